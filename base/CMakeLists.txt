@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 add_library(base STATIC
   assert.c display.c err.c glob.c heap.c json.c json_reader.c json_view.c loose_json.c map.c mem.c num.c num_text.c pattern.c
-  plain_text.c printable.c rng.c str.c strbuf.c times.c url_secret.c yaml.c yaml_value.c)
+  plain_text.c printable.c priority_set.c rng.c str.c strbuf.c times.c url_secret.c yaml.c yaml_value.c)
 target_link_libraries(base PUBLIC PkgConfig::jansson m
   PRIVATE PkgConfig::yaml PkgConfig::pcre2)
 

@@ -631,6 +631,13 @@ static bool record_is_event(enum record_kind kind)
            && kind != REC_MARK;
 }
 
+/* After such a record the sweep may have an attempt that earlier stops did not cover.
+ */
+static bool may_add_stops(enum record_kind kind)
+{
+    return kind == REC_ASSIGNED || kind == REC_ADOPTED || kind == REC_SWEEP_STATE;
+}
+
 enum err_code
 engine_apply(struct engine *engine, const struct record *record, struct err *err)
 {
@@ -644,6 +651,7 @@ engine_apply(struct engine *engine, const struct record *record, struct err *err
     struct sweep *sweep = engine_sweep(engine, record->key.sweep);
     if (sweep != NULL) {
         sweep_stir(engine, sweep);
+        sweep->stops_sent = may_add_stops(record->kind) ? 0 : sweep->stops_sent;
     }
     if (record_is_event(record->kind)) {
         if (sweep != NULL) {

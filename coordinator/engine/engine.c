@@ -30,6 +30,7 @@
 #include "coordinator/engine/engine_suggest.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/engine_trial.h"
+#include "coordinator/engine/placement.h"
 #include "coordinator/engine/sched.h"
 #include "coordinator/engine/standing.h"
 #include "coordinator/engine/strikes.h"
@@ -53,6 +54,7 @@ struct engine *engine_create(const struct engine_config *config)
     map_u64_init(&engine->agents);
     map_u64_init(&engine->peers);
     map_str_init(&engine->agents_by_id);
+    engine->index = agent_index_create();
     heap_init(&engine->leases);
     list_init(&engine->watched);
     list_init(&engine->odd);
@@ -83,6 +85,7 @@ void engine_destroy(struct engine *engine)
         sweep_destroy(item);
     }
     pos = 0;
+    agent_index_destroy(engine->index);
     heap_fini(&engine->leases);
     while (map_u64_next(&engine->agents, &pos, NULL, &item)) {
         agent_destroy(item);

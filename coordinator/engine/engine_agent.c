@@ -20,6 +20,7 @@
 #include "coordinator/engine/apply.h"
 #include "coordinator/engine/engine_limits.h"
 #include "coordinator/engine/engine_trial.h"
+#include "coordinator/engine/placement.h"
 #include "coordinator/engine/sched.h"
 #include "coordinator/engine/standing.h"
 #include "coordinator/pool/pool_call.h"
@@ -38,6 +39,7 @@ static void agent_forget_peer(struct engine *engine, struct agent *agent)
 {
     if (agent->peer != 0) {
         map_u64_del(&engine->peers, agent->peer);
+        agent_index_remove(agent);
         agent->peer = 0;
         engine_stir_all(engine);
     }
@@ -87,6 +89,7 @@ void engine_on_heartbeat(struct engine *engine,
     struct agent *agent = engine_heard(engine, event, effects);
     if (agent != NULL && event->as.leaving) {
         agent->leaving = true;
+        agent_reindex(agent);
         engine_stir_all(engine);
     }
 }
@@ -442,6 +445,7 @@ void engine_on_hello(struct engine *engine,
     }
     struct agent *agent = admit(engine, hello, effects);
     agent_forget_peer(engine, agent);
+    engine_on_peer_lost(engine, event->peer); /* a connection serves one agent */
     agent->peer = event->peer;
     map_u64_set(&engine->peers, agent->peer, agent);
     map_u64_fini(&agent->sweeps_sent);
@@ -449,6 +453,7 @@ void engine_on_hello(struct engine *engine,
     agent_set_offer(agent, hello);
     note_job(engine, agent, hello->job);
     agent->leaving = false;
+    agent_index_add(engine->index, agent);
     agent_touch(engine, agent);
     engine_stir_all(engine);
 
@@ -480,6 +485,7 @@ void engine_on_want(struct engine *engine,
     struct agent *agent = engine_heard(engine, event, effects);
     if (agent != NULL) {
         agent->wanted = event->as.want;
+        agent_reindex(agent);
     }
 }
 

@@ -7,6 +7,7 @@
 #include "base/compiler.h"
 #include "coordinator/engine/apply_edit.h"
 #include "coordinator/engine/engine_state.h"
+#include "coordinator/engine/placement.h"
 #include "coordinator/engine/standing.h"
 #include "coordinator/engine/strikes.h"
 
@@ -183,6 +184,36 @@ static void check_standing(const struct engine *engine, size_t i)
     }
 }
 
+/* The index gives the same results as a visit of every agent. */
+static void check_index(const struct engine *engine, const struct sweep *sweep)
+{
+    const struct agent *best = NULL;
+    uint64_t best_room = 0;
+    uint64_t all_room = 0;
+    uint64_t slots = 0;
+    bool on_demand = false;
+    size_t pos = 0;
+    void *item = NULL;
+    while (map_u64_next(&engine->peers, &pos, NULL, &item)) {
+        const struct agent *agent = item;
+        uint64_t room = agent_room(engine, agent, sweep);
+        bool best_struck = best != NULL && agent_is_struck(best);
+        bool better =
+            agent_is_struck(agent) == best_struck ? room > best_room : best_struck;
+        if (room > 0 && (best == NULL || better)) {
+            best = agent;
+            best_room = room;
+        }
+        all_room += room;
+        slots += agent_is_usable(agent) && !agent->aside ? agent->slots : 0;
+        on_demand = on_demand || agent->only_sweep == sweep->key;
+    }
+    ASSERT(engine_emptiest(engine, sweep) == best);
+    ASSERT(engine_room(engine, sweep) == all_room);
+    ASSERT(engine_slots(engine) == slots);
+    ASSERT(engine_has_on_demand(engine, sweep) == on_demand);
+}
+
 void engine_check(const struct engine *engine)
 {
     size_t pos = 0;
@@ -197,5 +228,6 @@ void engine_check(const struct engine *engine)
     ASSERT(engine->standings.len == engine->active.len);
     for (size_t i = 0; i < engine->active.len; i++) {
         check_standing(engine, i);
+        check_index(engine, engine->active.ptr[i]);
     }
 }

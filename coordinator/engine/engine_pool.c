@@ -21,17 +21,6 @@ typedef VEC(struct pool_need) pool_needs;
 
 /* ---- what is needed ---- */
 
-static uint64_t free_room(const struct engine *engine, const struct sweep *sweep)
-{
-    uint64_t room = 0;
-    size_t pos = 0;
-    void *item = NULL;
-    while (map_u64_next(&engine->peers, &pos, NULL, &item)) {
-        room += agent_room(engine, item, sweep);
-    }
-    return room;
-}
-
 /* How many points there can still be; UINT64_MAX: no end to them. Until the sampler has
  * said so, one more is always possible. */
 static uint64_t untried_points(const struct sweep *sweep)
@@ -62,7 +51,7 @@ static uint64_t waiting_trials(const struct engine *engine, const struct sweep *
     waiting = wants > UINT32_MAX ? UINT32_MAX : waiting + wants;
     uint64_t left = sweep_slots_left(engine, sweep);
     waiting = waiting < left ? waiting : left;
-    uint64_t room = free_room(engine, sweep);
+    uint64_t room = engine_room(engine, sweep);
     return waiting > room ? waiting - room : 0;
 }
 

@@ -316,9 +316,16 @@ void engine_let_go(struct engine *engine, struct sweep *sweep, struct effects *e
             trial_leave_files(sweep->trials.ptr[found->never.ptr[i]]);
         }
     }
-    while (stopping->let_go.len > 0
-           && map_u64_next(&engine->peers, &pos, NULL, &item)) {
-        tell_agent(sweep, item, effects);
+    if (stopping->let_go.len > 0 && map_u64_next(&engine->peers, &pos, NULL, &item)) {
+        tell_agent(sweep, item, effects); /* any agent can remove shared files */
+    }
+    while (item != NULL && stopping->let_go.len > 0) {
+        struct agent *holder = stopping->let_go.ptr[stopping->let_go.len - 1].agent;
+        if (holder->peer != 0) {
+            tell_agent(sweep, holder, effects);
+        } else {
+            stopping->let_go.len--;
+        }
     }
     vec_reset(&stopping->let_go);
 }

@@ -25,6 +25,7 @@
 #include "core/turn.h"
 
 struct agent;
+struct agent_index;
 struct sweep;
 struct trial;
 
@@ -126,7 +127,7 @@ struct good_end {
 /* An agent that could not prepare a sweep, or was excluded from it, see exclusion.c.
  */
 struct unprepared {
-    const struct agent *agent;
+    struct agent *agent;
     uint64_t boot;
     int64_t at_ms; /* wall clock */
     char *cause;   /* NULL: not said */
@@ -302,6 +303,7 @@ struct sweep {
     bool suggesting;        /* FX_SUGGEST is out, the history is frozen */
     bool exhausted;         /* the sampler has no more points */
     double best_told;       /* value of the best trial that somebody was told of */
+    uint32_t stops_sent;    /* bit for each stop_reason sent to all its attempts */
     bool rest_told;         /* FX_SWEEP_ENDED was sent for this state */
     size_t at;              /* index in engine.active while it is there */
     struct heap_node due_node, ends_node; /* standing.c: while it is active, in
@@ -319,6 +321,22 @@ struct sweep {
                                 find, in this step */
 };
 
+/* Agents to visit again because they changed since their last visit. */
+enum agent_visit {
+    VISIT_PREFETCH, /* may be able to prefetch an attempt */
+    VISIT_RECALL,   /* may hold a prefetched attempt that was not recalled */
+    VISIT_NR
+};
+
+/* An agent's place in engine.index, see placement.c. */
+struct agent_entry {
+    struct agent_index *index; /* NULL: the agent is not connected */
+    uint64_t order;            /* of connecting; the earlier agent wins a tie */
+    uint32_t slots;            /* its part of engine_slots */
+    struct list_node special_node;
+    struct heap_node visit_nodes[VISIT_NR];
+};
+
 struct agent {
     uint32_t key;
     char *id;
@@ -331,6 +349,7 @@ struct agent {
     char *aside_cause;             /* what told against it; NULL: nothing */
     int64_t aside_ms;              /* wall clock: when its rest began */
     bool drained;                  /* by a user: gets nothing more */
+    uint32_t unprepared;           /* sweeps that have it in sweep.unprepared */
     struct list_node watched_node; /* in engine.watched */
     /* not recorded: */
     uint64_t peer;        /* its connection; 0: none */
@@ -350,6 +369,7 @@ struct agent {
     const struct sweep *keeps_for; /* placement.c: NULL: nobody */
     struct mono seen;              /* last word from it */
     struct heap_node lease_node;   /* in engine.leases while expected */
+    struct agent_entry entry;
     struct map_u64 sweeps_sent; /* sweep << 32 | revision sent over this connection */
 };
 
@@ -410,6 +430,7 @@ struct engine {
     VEC(struct user *) users;
     uint32_t user_slots;  /* that the sweeps of one user have at once; 0: any number */
     struct map_u64 peers; /* connection → struct agent */
+    struct agent_index *index; /* the same agents by free capacity; owned */
     struct heap leases;
     struct list watched; /* agents that are drained, aside or have STRIKES_OUT
                             strikes */
@@ -441,7 +462,8 @@ struct engine {
     uint32_t worker;              /* key of the one looked at last that works */
     VEC(uint32_t) blocked;        /* keys of those that are so */
     VEC(struct promise) promises; /* sched.c: made in this step */
-    bool on_demand;               /* some agent works for one sweep only */
+    uint32_t prefetch_sweep;      /* sched.c: VISIT_PREFETCH is about this sweep … */
+    struct resources prefetch_needs; /* … and attempts with these needs */
     /* engine_pool.c: */
     struct map_u64 job_agents; /* number of a job → struct agent */
     bool pools_looked;         /* there is nothing to do for pools … */

@@ -229,23 +229,28 @@ static void cancel_listed(struct engine *engine,
     }
 }
 
-/* Calls for each live attempt of the sweep that is neither suspect nor spared. */
+/* Stops each live attempt of the sweep that is neither suspect nor spared; a recall
+ * stops only prefetched ones. This visits all agents and is requested in every step
+ * until the attempts have ended, so it is skipped until apply.c clears stops_sent. */
 static void stop_live(struct engine *engine,
                       struct sweep *sweep,
                       enum stop_reason reason,
-                      bool only_prefetched,
                       const char *cause,
                       struct effects *effects)
 {
     size_t pos = 0;
     void *item = NULL;
+    if ((sweep->stops_sent & 1u << reason) != 0) {
+        return;
+    }
+    sweep->stops_sent |= 1u << reason;
     while (map_u64_next(&engine->agents, &pos, NULL, &item)) {
         struct agent *agent = item;
         LIST_FOREACH (node, &agent->attempts) {
             struct attempt *attempt = container_of(node, struct attempt, agent_node);
             if (attempt->trial->sweep == sweep && !attempt->suspect
                 && !is_spared(attempt->trial)
-                && (attempt->prefetch || !only_prefetched)) {
+                && (attempt->prefetch || reason != STOP_RECALLED)) {
                 engine_stop_attempt(engine, attempt, reason, cause, effects);
             }
         }
@@ -257,7 +262,7 @@ void engine_recall_sweep(struct engine *engine,
                          const char *cause,
                          struct effects *effects)
 {
-    stop_live(engine, sweep, STOP_RECALLED, true, cause, effects);
+    stop_live(engine, sweep, STOP_RECALLED, cause, effects);
 }
 
 static void tell_rest(struct sweep *sweep, struct effects *effects)
@@ -288,7 +293,7 @@ static void wind_down(struct engine *engine,
         cancel_listed(engine, &sweep->held, cause, effects);
     }
     if (sweep->live > running) {
-        stop_live(engine, sweep, drain ? STOP_RECALLED : STOP_CANCELLED, drain, cause,
+        stop_live(engine, sweep, drain ? STOP_RECALLED : STOP_CANCELLED, cause,
                   effects);
     }
 }
@@ -349,10 +354,10 @@ reconcile_sweep(struct engine *engine, struct sweep *sweep, struct effects *effe
     if (sweep_state_is_final(sweep->state)) {
         wind_down(engine, sweep, sweep->cause, sweep->drain, effects);
     } else if (sweep->state == SWEEP_PAUSED && sweep->live > sweep->occupying) {
-        stop_live(engine, sweep, STOP_RECALLED, true, "sweep paused", effects);
+        stop_live(engine, sweep, STOP_RECALLED, "sweep paused", effects);
     }
     if (above_parallel(engine, sweep) && sweep->live > sweep->occupying) {
-        stop_live(engine, sweep, STOP_RECALLED, true, "more run than may", effects);
+        stop_live(engine, sweep, STOP_RECALLED, "more run than may", effects);
     }
     engine_let_go(engine, sweep, effects);
     bool rests = sweep_state_is_final(sweep->state)

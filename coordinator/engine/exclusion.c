@@ -15,6 +15,7 @@
 
 #include "base/compiler.h"
 #include "base/mem.h"
+#include "coordinator/engine/placement.h"
 
 static size_t find(const struct sweep *sweep, const struct agent *agent)
 {
@@ -27,6 +28,9 @@ static size_t find(const struct sweep *sweep, const struct agent *agent)
 
 static void forget_at(struct sweep *sweep, size_t i)
 {
+    struct agent *agent = sweep->unprepared.ptr[i].agent;
+    agent->unprepared--;
+    agent_reindex(agent);
     mem_free(sweep->unprepared.ptr[i].cause);
     vec_remove_at(&sweep->unprepared, i);
 }
@@ -58,6 +62,8 @@ void unprepared_note(const struct attempt *attempt, const struct record *record)
                                     .cause = mem_strdup(record->cause),
                                     .excluded = excluded };
         vec_push(&sweep->unprepared, lacks);
+        attempt->agent->unprepared++;
+        agent_reindex(attempt->agent);
     }
 }
 

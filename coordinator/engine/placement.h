@@ -25,6 +25,29 @@ uint64_t agent_room(const struct engine *engine,
                     const struct agent *agent,
                     const struct sweep *sweep);
 
+/* The sum of agent_room over all connected agents. */
+uint64_t engine_room(const struct engine *engine, const struct sweep *sweep);
+/* The connected agent with most room for the sweep, or NULL. An agent whose recent
+ * attempts all failed is taken last: other agents show whose fault that was. */
+struct agent *engine_emptiest(const struct engine *engine, const struct sweep *sweep);
+/* Slots, free or not, of the agents that take attempts of any sweep. */
+uint64_t engine_slots(const struct engine *engine);
+/* A connected agent works on demand for this sweep. */
+bool engine_has_on_demand(const struct engine *engine, const struct sweep *sweep);
+
+/* The index that answers these four without visiting every agent. */
+struct agent_index *agent_index_create(void) MUST_USE;
+void agent_index_destroy(struct agent_index *index);
+/* The agent connected, or disconnected. */
+void agent_index_add(struct agent_index *index, struct agent *agent);
+void agent_index_remove(struct agent *agent);
+/* Must follow every change of a field that agent_room or agent_is_struck reads. */
+void agent_reindex(struct agent *agent);
+/* Takes the earliest connected agent that is due for such a visit; NULL: none. */
+struct agent *engine_next_visit(struct engine *engine, enum agent_visit visit);
+/* Makes a connected agent due again although it has not changed. */
+void agent_revisit(struct agent *agent, enum agent_visit visit);
+
 /* Has agents keep room for the sweeps that need that. alone: fewer than two have work.
  */
 void engine_keep_room(struct engine *engine, bool alone);

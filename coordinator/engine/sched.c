@@ -118,28 +118,6 @@ static uint64_t pick_gpus(const struct agent *agent, uint32_t n)
     return picked;
 }
 
-/* The connected agent with most room for the sweep, or NULL. One on which everything
- * failed lately is taken last: what others make of the sweep shows whose fault it is.
- */
-static struct agent *emptiest(const struct engine *engine, const struct sweep *sweep)
-{
-    struct agent *best = NULL;
-    uint64_t best_room = 0;
-    size_t pos = 0;
-    void *item = NULL;
-    while (map_u64_next(&engine->peers, &pos, NULL, &item)) {
-        uint64_t room = agent_room(engine, item, sweep);
-        bool last = agent_is_struck(item);
-        bool best_last = best != NULL && agent_is_struck(best);
-        bool better = last == best_last ? room > best_room : best_last;
-        if (room > 0 && (best == NULL || better)) {
-            best = item;
-            best_room = room;
-        }
-    }
-    return best;
-}
-
 /* ---- assigning ---- */
 
 void engine_wait(struct engine *engine, struct mono until)
@@ -471,7 +449,7 @@ static void fill_slots(struct engine *engine, struct effects *effects)
         return;
     }
     while ((sweep = engine_neediest(engine)) != NULL) {
-        struct agent *agent = emptiest(engine, sweep);
+        struct agent *agent = engine_emptiest(engine, sweep);
         bool may = agent != NULL && user_may_begin(engine, sweep, agent);
         struct trial *trial = may ? queue_first(engine, sweep, agent, &agent) : NULL;
         if (trial != NULL) {
@@ -520,28 +498,72 @@ static uint32_t prefetch_room(const struct agent *agent, const struct sweep *swe
     return running > waiting ? running - waiting : 0;
 }
 
+/* Only agents that changed since their last visit can have new prefetch room, unless
+ * the sweep or its needs are different now. */
+static struct agent *next_to_prefetch(struct engine *engine, const struct sweep *sweep)
+{
+    const struct resources *need = sweep_next_needs(sweep);
+    if (list_is_empty(&sweep->queue) || !sweep_may_run(engine, sweep)) {
+        return NULL;
+    }
+    if (engine->prefetch_sweep != sweep->key
+        || !same_needs(&engine->prefetch_needs, need)) {
+        size_t pos = 0;
+        void *agent = NULL;
+        engine->prefetch_sweep = sweep->key;
+        engine->prefetch_needs = *need;
+        while (map_u64_next(&engine->peers, &pos, NULL, &agent)) {
+            agent_revisit(agent, VISIT_PREFETCH);
+        }
+    }
+    return engine_next_visit(engine, VISIT_PREFETCH);
+}
+
+/* Returns false if the agent has prefetch room that could not be filled now. */
+static bool prefetch_at(struct engine *engine,
+                        struct sweep *sweep,
+                        struct agent *agent,
+                        struct effects *effects)
+{
+    if (!agent_is_usable(agent) || agent_is_struck(agent)
+        || agent->prefetched >= agent->slots) {
+        return true;
+    }
+    uint32_t room = prefetch_room(agent, sweep);
+    const struct resources *need = sweep_next_needs(sweep);
+    if (agent_rests(engine, agent, sweep)) {
+        return room == 0;
+    }
+    /* A trial that is given up instead may have paused the sweep. */
+    for (; room > 0 && sweep_may_run(engine, sweep); room--) {
+        struct trial *trial = queue_first_for(engine, sweep, agent);
+        if (trial == NULL || !same_needs(sweep_next_needs(sweep), need)) {
+            break;
+        }
+        assign(engine, trial, agent, true, effects);
+    }
+    return room == 0;
+}
+
 static void
 fill_prefetch(struct engine *engine, struct sweep *sweep, struct effects *effects)
 {
-    size_t pos = 0;
-    void *item = NULL;
-    while (map_u64_next(&engine->peers, &pos, NULL, &item)) {
-        struct agent *agent = item;
-        if (list_is_empty(&sweep->queue) || agent_is_leaving(agent)
-            || agent_is_struck(agent) || agent_rests(engine, agent, sweep)
-            || agent->only_sweep != 0 || agent->prefetched >= agent->slots) {
+    AUTO_VEC VEC(struct agent *) unfilled = { 0 };
+    struct agent *agent = NULL;
+    bool local = sweep->spec->run.checkpoint == CHECKPOINT_LOCAL;
+    while ((agent = next_to_prefetch(engine, sweep)) != NULL) {
+        if (prefetch_at(engine, sweep, agent, effects)) {
             continue;
         }
-        uint32_t room = prefetch_room(agent, sweep);
-        const struct resources *need = sweep_next_needs(sweep);
-        /* A trial that is given up instead may have paused the sweep. */
-        for (; room > 0 && sweep_may_run(engine, sweep); room--) {
-            struct trial *trial = queue_first_for(engine, sweep, agent);
-            if (trial == NULL || !same_needs(sweep_next_needs(sweep), need)) {
-                break;
-            }
-            assign(engine, trial, agent, true, effects);
+        /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
+        vec_push(&unfilled, agent);
+        /* Without local checkpoints the queue is the same for every agent. */
+        if (!local && queue_first_for(engine, sweep, agent) == NULL) {
+            break;
         }
+    }
+    for (size_t i = 0; i < unfilled.len; i++) {
+        agent_revisit(unfilled.ptr[i], VISIT_PREFETCH);
     }
 }
 
@@ -549,13 +571,8 @@ void engine_recall_prefetched(struct engine *engine,
                               const char *cause,
                               struct effects *effects)
 {
-    size_t pos = 0;
-    void *item = NULL;
-    while (map_u64_next(&engine->peers, &pos, NULL, &item)) {
-        struct agent *agent = item;
-        if (agent->prefetched == 0) {
-            continue;
-        }
+    const struct agent *agent = NULL;
+    while ((agent = engine_next_visit(engine, VISIT_RECALL)) != NULL) {
         LIST_FOREACH (node, &agent->attempts) {
             struct attempt *attempt = container_of(node, struct attempt, agent_node);
             if (attempt->prefetch && attempt->stop == STOP_NONE) {
@@ -572,18 +589,9 @@ void engine_recall_prefetched(struct engine *engine,
  * that each sweep with work has its share: what others take first would grow old. */
 static uint64_t queue_target(const struct engine *engine, const struct sweep *sweep)
 {
-    uint64_t room = 0;
-    uint64_t slots = 0;
-    size_t pos = 0;
-    void *item = NULL;
-    while (map_u64_next(&engine->peers, &pos, NULL, &item)) {
-        const struct agent *agent = item;
-        room += agent_room(engine, agent, sweep);
-        bool counts =
-            !agent_is_leaving(agent) && !agent->aside && agent->only_sweep == 0;
-        slots += counts ? agent->slots : 0;
-    }
-    room = at_most(room, sweep_slots_left(engine, sweep));
+    uint64_t room =
+        at_most(engine_room(engine, sweep), sweep_slots_left(engine, sweep));
+    uint64_t slots = engine_slots(engine);
     if (sweep->spec->run.parallel > 0) {
         slots = at_most(slots, sweep->spec->run.parallel);
     }

@@ -188,13 +188,7 @@ void standings_fini(struct engine *engine)
 
 void engine_stir_all(struct engine *engine)
 {
-    size_t pos = 0;
-    void *item = NULL;
     forget_needs(engine); /* found again, without those that nobody has now */
-    engine->on_demand = false;
-    while (map_u64_next(&engine->peers, &pos, NULL, &item)) {
-        engine->on_demand |= ((const struct agent *)item)->only_sweep != 0;
-    }
     for (size_t i = 0; i < engine->active.len; i++) {
         sweep_stir(engine, engine->active.ptr[i]);
     }
@@ -264,17 +258,8 @@ static int64_t sweep_ends_ms(const struct sweep *sweep)
 /* An agent works for this sweep alone, keeps room for it, or gets nothing of it. */
 static bool is_odd(const struct engine *engine, const struct sweep *sweep)
 {
-    size_t pos = 0;
-    void *item = NULL;
-    if (sweep->keeper != NULL || sweep->unprepared.len > 0) {
-        return true;
-    }
-    while (engine->on_demand && map_u64_next(&engine->peers, &pos, NULL, &item)) {
-        if (((const struct agent *)item)->only_sweep == sweep->key) {
-            return true;
-        }
-    }
-    return false;
+    return sweep->keeper != NULL || sweep->unprepared.len > 0
+           || engine_has_on_demand(engine, sweep);
 }
 
 static const struct user *counted_user(const struct engine *engine,
@@ -499,17 +484,6 @@ const struct sweep *engine_sweep_like(struct engine *engine, uint32_t kind)
     return like;
 }
 
-static uint64_t room_for(const struct engine *engine, const struct sweep *sweep)
-{
-    uint64_t room = 0;
-    size_t pos = 0;
-    void *item = NULL;
-    while (sweep != NULL && map_u64_next(&engine->peers, &pos, NULL, &item)) {
-        room += agent_room(engine, item, sweep);
-    }
-    return room;
-}
-
 bool engine_look_for_room(struct engine *engine)
 {
     bool any = false;
@@ -517,7 +491,8 @@ bool engine_look_for_room(struct engine *engine)
     for (uint32_t i = 0; i < engine->needs.len; i++) {
         struct needs *needs = &engine->needs.ptr[i];
         bool full = needs->user != NULL && needs->user->full;
-        needs->room = full ? 0 : room_for(engine, engine_sweep_like(engine, i));
+        const struct sweep *like = full ? NULL : engine_sweep_like(engine, i);
+        needs->room = like != NULL ? engine_room(engine, like) : 0;
         any = any || engine->needs.ptr[i].room > 0;
     }
     return any;

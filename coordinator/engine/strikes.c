@@ -17,6 +17,7 @@
 #include "base/assert.h"
 #include "base/compiler.h"
 #include "base/mem.h"
+#include "coordinator/engine/placement.h"
 
 enum lesson {
     LESSON_NONE,
@@ -91,6 +92,7 @@ static void watch(struct engine *engine, struct agent *agent)
     } else if (!wanted && linked) {
         list_remove(&engine->watched, &agent->watched_node);
     }
+    agent_reindex(agent);
 }
 
 void strikes_note(struct engine *engine,
