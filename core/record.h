@@ -32,7 +32,7 @@
 
 /* X(SUFFIX, stored number) */
 #define RECORD_KINDS(X)                                                                \
-    X(SESSION, 1)       /* a coordinator opened the home */                            \
+    X(SESSION, 1)       /* a coordinator's start, or its clock */                      \
     X(SWEEP_CREATED, 2) /* a sweep was submitted */                                    \
     X(SWEEP_STATE, 3)   /* paused, resumed, finished, … */                           \
     X(AGENT, 4)         /* an agent said hello with a new boot */                      \
@@ -97,6 +97,12 @@ struct rec_note {
  *   2  `forbid` is exact with decimals, and samplers find the little that it leaves;
  *      they learn from trials that failed for a reason of their own */
 #define SWEEP_RULES 2u
+
+/* A coordinator opened the home, or one that runs compared its clocks. */
+struct rec_session {
+    bool continues;  /* the same coordinator wrote the records before this one … */
+    int64_t jump_ms; /* … and its wall clock was since set forward by this much */
+};
 
 /* sweep: a new sweep. Its record's key.sweep is its key, record.run_key its run. */
 struct rec_sweep_created {
@@ -362,6 +368,7 @@ struct record {
     uint64_t seq;      /* the attempt's entries up to here are covered; 0: none */
     const char *cause; /* one line for people; NULL: none */
     union {
+        struct rec_session session;
         struct rec_sweep_created sweep_created;
         struct rec_sweep_state sweep_state;
         struct rec_sweep_edited sweep_edited;

@@ -4,7 +4,7 @@
  * Owns what the general columns mean for each kind:
  *
  *   kind            state        reason  number     number2      value  data
- *   SESSION         -            -       -          -            -      -
+ *   SESSION         1: continues -       jump (ms)  -            -      -
  *   SWEEP_CREATED   -            -       rules      tags         -      strings
  *   SWEEP_STATE     sweep state  end     -          -            -      -
  *   SWEEP_EDITED    -            -       revision   tags         -      cursor, points
@@ -221,6 +221,21 @@ static void put_dropped(const struct rec_artifacts_dropped *dropped,
     blob_put_str(blob, dropped->path);
 }
 
+static void put_session(const struct rec_session *session, struct event_row *row)
+{
+    row->state = session->continues ? 1 : 0;
+    row->number = (uint64_t)session->jump_ms;
+}
+
+static void put_late_project(const struct rec_project *late,
+                             struct event_row *row,
+                             struct strbuf *blob)
+{
+    row->number2 = late->tags_len;
+    blob_put_str(blob, late->project);
+    put_tags(late->tags, late->tags_len, blob);
+}
+
 static void put_sweep_state(const struct rec_sweep_state *to, struct event_row *row)
 {
     row->state = (int64_t)to->state;
@@ -282,9 +297,7 @@ put_body(const struct record *record, struct event_row *row, struct strbuf *blob
         put_edited(&record->as.sweep_edited, row, blob);
         return;
     case REC_PROJECT:
-        row->number2 = record->as.project.tags_len;
-        blob_put_str(blob, record->as.project.project);
-        put_tags(record->as.project.tags, record->as.project.tags_len, blob);
+        put_late_project(&record->as.project, row, blob);
         return;
     case REC_AGENT:
         put_agent(&record->as.agent, row, blob);
@@ -331,6 +344,8 @@ put_body(const struct record *record, struct event_row *row, struct strbuf *blob
         event_put_site(record, row, blob);
         return;
     case REC_SESSION:
+        put_session(&record->as.session, row);
+        return;
     case REC_REQUEUED:
         return;
     case REC_POINTS:
@@ -437,6 +452,13 @@ static void get_sweep(struct stmt *row,
 }
 
 /* Earlier versions kept how it ended in words only. */
+static void get_agent_state(struct stmt *row, struct rec_agent_state *out)
+{
+    out->agent = col_u32(row, COL_AGENT);
+    out->aside = col_u32(row, COL_STATE) == 1;
+    out->drained = has_flag(row, EVENT_DRAIN);
+}
+
 static void get_sweep_state(struct stmt *row, struct record *out)
 {
     struct rec_sweep_state *to = &out->as.sweep_state;
@@ -693,9 +715,7 @@ static bool get_body(struct stmt *row,
         get_trial_state(row, in, scratch, &out->as.trial_state);
         return state < TRIAL_STATE_NR;
     case REC_AGENT_STATE:
-        out->as.agent_state.agent = col_u32(row, COL_AGENT);
-        out->as.agent_state.aside = state == 1;
-        out->as.agent_state.drained = has_flag(row, EVENT_DRAIN);
+        get_agent_state(row, &out->as.agent_state);
         return state <= 1;
     case REC_PRIOR:
         get_prior(row, in, scratch, &out->as.prior);
@@ -712,6 +732,8 @@ static bool get_body(struct stmt *row,
         event_get_site(row, in, out);
         return true;
     case REC_SESSION:
+        out->as.session = (struct rec_session){ state == 1, col_i64(row, COL_NUMBER) };
+        return true;
     case REC_REQUEUED:
         return true;
     case REC_POINTS:

@@ -301,16 +301,53 @@ static int64_t since(int64_t from_ms, int64_t to_ms)
     return from_ms > 0 && to_ms > from_ms ? to_ms - from_ms : 0;
 }
 
-/* A coordinator's time ends with its last record when it did not say goodbye. */
+static void shift_backoffs(const struct list *trials, int64_t shift_ms)
+{
+    LIST_FOREACH (node, trials) {
+        struct past *past = container_of(node, struct trial, queue_node)->past;
+        if (past != NULL) {
+            past->until_ms += shift_ms;
+        }
+    }
+}
+
+/* Keeps the time that is left of each wait when the wall clock is set. */
+static void shift_waits(struct engine *engine, int64_t shift_ms)
+{
+    size_t pos = 0;
+    void *agent = NULL;
+    while (map_u64_next(&engine->agents, &pos, NULL, &agent)) {
+        ((struct agent *)agent)->aside_ms += shift_ms;
+    }
+    for (size_t i = 0; i < engine->active.len; i++) {
+        struct sweep *sweep = engine->active.ptr[i];
+        shift_backoffs(&sweep->held, shift_ms);
+        shift_backoffs(&sweep->queue, shift_ms); /* a replay has them still held */
+        for (size_t k = 0; k < sweep->unprepared.len; k++) {
+            sweep->unprepared.ptr[k].at_ms += shift_ms;
+        }
+    }
+}
+
+/* Times before and after this record may be of different clocks, so no duration spans
+ * it. A previous coordinator's time ends with its last record. If the new one starts
+ * before that, its clock is behind; if after, that cannot be told from downtime. */
 static void apply_session(struct engine *engine, const struct record *record)
 {
+    const struct rec_session *session = &record->as.session;
+    int64_t end_ms =
+        session->continues ? record->time.ms - session->jump_ms : engine->last.ms;
     for (size_t i = 0; i < engine->active.len; i++) {
         struct sweep *sweep = engine->active.ptr[i];
         if (sweep->state == SWEEP_RUNNING) {
-            sweep->elapsed_ms += since(sweep->running_since_ms, engine->last.ms);
+            sweep->elapsed_ms += since(sweep->running_since_ms, end_ms);
             sweep->running_since_ms = record->time.ms;
         }
     }
+    if (session->jump_ms != 0 || record->time.ms < end_ms) {
+        shift_waits(engine, record->time.ms - end_ms);
+    }
+    engine->last = record->time;
 }
 
 static struct user *user_named(struct engine *engine, const char *name)

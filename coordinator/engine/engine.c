@@ -37,6 +37,10 @@
 
 /* Shortest prefix of a run id that names a sweep. */
 #define REF_PREFIX_MIN 6u
+/* The two clocks are read one after the other, so a smaller change is not a jump. */
+#define CLOCK_JUMP_MS_MIN 1000
+/* The most of a time budget that a killed coordinator leaves uncounted. */
+#define CLOCK_RECORD_MS 60000
 
 struct engine *engine_create(const struct engine_config *config)
 {
@@ -366,6 +370,33 @@ static void on_start(struct engine *engine, struct effects *effects)
 
 /* ---- the step ---- */
 
+/* Durations that survive a restart are differences of the records' wall-clock times, so
+ * a jump of that clock is recorded before anything else uses the new time. While a time
+ * budget runs, the time is also recorded if nothing else happens. */
+static void
+take_time(struct engine *engine, const struct event *event, struct effects *effects)
+{
+    int64_t offset_ms = event->wall.ms - event->now.ns / NS_PER_MS;
+    int64_t jump_ms = offset_ms - engine->clock_offset_ms;
+    bool jumped = jump_ms <= -CLOCK_JUMP_MS_MIN || jump_ms >= CLOCK_JUMP_MS_MIN;
+    bool overdue = engine->time_ends.len > 0 && !engine->disk_full
+                   && event->wall.ms - engine->last.ms >= CLOCK_RECORD_MS;
+    if (!mono_before(event->now, engine->now)) {
+        engine->now = event->now;
+    }
+    engine->wall = event->wall;
+    if (!engine->started) {
+        engine->clock_offset_ms = offset_ms;
+    } else if (jumped || overdue) {
+        struct record record = {
+            .kind = REC_SESSION, .as.session = { .continues = true, .jump_ms = jump_ms }
+        };
+        engine->clock_offset_ms = offset_ms;
+        engine_emit(engine, effects, &record);
+        engine_stir_all(engine);
+    }
+}
+
 static void on_shutdown(struct engine *engine, struct effects *effects)
 {
     engine->draining = true;
@@ -457,10 +488,7 @@ void engine_step(struct engine *engine,
                  struct effects *effects)
 {
     ASSERT(engine->started || event->kind == EV_START);
-    if (!mono_before(event->now, engine->now)) {
-        engine->now = event->now;
-    }
-    engine->wall = event->wall;
+    take_time(engine, event, effects);
     engine_expire_leases(engine, effects);
     take_event(engine, event, effects);
     engine_stir_due(engine);

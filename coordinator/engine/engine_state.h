@@ -442,8 +442,9 @@ struct engine {
     /* not recorded: */
     struct mono now;
     struct wall wall;
-    bool started;      /* EV_START was taken … */
-    struct mono began; /* … then */
+    int64_t clock_offset_ms; /* of wall from now, at the newest REC_SESSION */
+    bool started;            /* EV_START was taken … */
+    struct mono began;       /* … then */
     bool disk_full;
     bool draining, drained_told;
     struct mono patience; /* sched.c: the first wait for a checkpoint's agent to end */

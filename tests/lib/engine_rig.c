@@ -244,7 +244,7 @@ void rig_step(struct rig *rig, struct event event)
     struct effects effects = { 0 };
     size_t asked = rig->suggests.len;
     event.now = mono_from_ms(rig->now_ms);
-    event.wall = (struct wall){ rig->now_ms };
+    event.wall = (struct wall){ rig->now_ms + rig->wall_ahead_ms };
     engine_step(rig->engine, &event, &effects);
     engine_check(rig->engine);
     for (size_t i = 0; i < effects.list.len; i++) {

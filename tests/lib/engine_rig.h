@@ -33,6 +33,7 @@ struct rig {
     struct engine *engine;
     const struct pruner_registry *pruners;
     int64_t now_ms;
+    int64_t wall_ahead_ms;        /* of the wall clock from now_ms */
     bool auto_suggest;            /* true: FX_SUGGEST is answered at once */
     uint32_t points;              /* the sampler is exhausted after so many; 0: never */
     VEC(struct record *) records; /* all that was persisted, in order */

@@ -9,6 +9,7 @@ add_unit_test(engine_project test_engine_project.c ../../../lib/engine_rig.c LIB
 add_unit_test(engine_found test_engine_found.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_aside test_engine_aside.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_backoff test_engine_backoff.c ../../../lib/engine_rig.c LIBS engine)
+add_unit_test(engine_clock test_engine_clock.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_log test_engine_log.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_posted test_engine_posted.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_keep test_engine_keep.c ../../../lib/engine_rig.c LIBS engine)
