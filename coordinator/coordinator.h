@@ -63,7 +63,7 @@ struct coordinator_config {
     uint64_t log_limit_bytes;      /* the output of one attempt; 0: LOG_BYTES_MAX */
     /* For pools of jobs; see coordinator/site.h. */
     struct {
-        const char *programs, *folder, *winnow, *key;
+        const char *programs, *folder, *winnow, *key, *access;
     } pools;
     const char
         *artifacts; /* bucket that keeps them, s3://…, from now on; NULL: as before */

@@ -32,6 +32,7 @@ void jobs_open(struct coordinator *c, const struct coordinator_config *config)
                                 .winnow = config->pools.winnow,
                                 .connect = coordinator_endpoint(c),
                                 .key = config->pools.key,
+                                .access = config->pools.access,
                                 .said = on_said,
                                 .ctx = c };
     c->site = site_create(&site);

@@ -80,6 +80,7 @@ struct site *site_create(const struct site_config *config)
     site->config.winnow = mem_strdup(config->winnow);
     site->config.connect = reachable(config->connect);
     site->config.key = mem_strdup(config->key);
+    site->config.access = mem_strdup(config->access);
     list_init(&site->runs);
     return site;
 }
@@ -91,6 +92,7 @@ static void site_destroy(struct site *site)
     mem_free(mem_take(&site->config.winnow));
     mem_free(mem_take(&site->config.connect));
     mem_free(mem_take(&site->config.key));
+    mem_free(mem_take(&site->config.access));
     mem_free(site);
 }
 
@@ -132,6 +134,8 @@ static void tell(struct run *run)
                                   .jobs = run->call->jobs.ptr,
                                   .jobs_len = run->call->jobs.len,
                                   .ok = ok,
+                                  .limited =
+                                      !run->late && run->status == POOL_EXIT_LIMIT,
                                   .text = ok ? strbuf_cstr(&run->out.text) : failure };
     if (site->closed == NULL) {
         site->config.said(site->config.ctx, &answer);
@@ -258,6 +262,9 @@ static void make_env(const struct run *run, words *out)
     }
     if (config->key != NULL) {
         add(out, mem_printf("WINNOW_KEY=%s", config->key));
+    }
+    if (config->access != NULL) {
+        add(out, mem_printf("WINNOW_ACCESS=%s", config->access));
     }
     add(out, NULL);
 }

@@ -18,6 +18,8 @@ struct site_config {
     const char *winnow;     /* the program for agents */
     const char *connect;    /* for agents; NULL: they find it in `folder` */
     const char *key;        /* … file; NULL: none */
+    const char *access;     /* absolute path of this coordinator's access file; NULL:
+                               none */
     /* A call has ended; borrowed for the call. */
     void (*said)(void *ctx, const struct pool_answer *answer);
     void *ctx;

@@ -44,6 +44,8 @@
     X(NAME, "name", 0, "NAME", "another name than its kind")                           \
     X(PARTITION, "partition", 0, "NAME", "of Slurm (default: the site's)")             \
     X(MAX_JOBS, "max-jobs", 0, "N", "jobs at once (default 20)")                       \
+    X(MAX_WAITING, "max-waiting", 0, "N",                                              \
+      "maximum number of jobs waiting in the queue")                                   \
     X(BEFORE, "before", 0, "COMMAND", "runs first in each job, as 'module load cuda'") \
     X(IMAGE, "image", 0, "IMAGE", "of containers on Kubernetes; it has winnow")        \
     X(HOSTS, "hosts", 0, "LIST", "to log in to by ssh, as node1,node2:4")              \

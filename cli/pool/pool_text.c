@@ -18,7 +18,7 @@ static const struct {
              { OPT_TIME, "time" },           { OPT_BEFORE, "before" },
              { OPT_IMAGE, "image" },         { OPT_HOSTS, "hosts" },
              { OPT_NAME, "name" },           { OPT_SLOTS, "slots" },
-             { OPT_IDLE_EXIT, "idle" } };
+             { OPT_IDLE_EXIT, "idle" },      { OPT_MAX_WAITING, "max_waiting" } };
 
 /* Numbers are numbers in a sweep file, too. */
 static void put(json_t *pool, const char *key, const char *value)

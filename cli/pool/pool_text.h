@@ -8,7 +8,8 @@
 
 /* Options that say what a pool is like, for OPTS. */
 #define POOL_OPTIONS                                                                   \
-    OPT_PARTITION, OPT_MAX_JOBS, OPT_TIME, OPT_BEFORE, OPT_IMAGE, OPT_HOSTS, OPT_SET
+    OPT_PARTITION, OPT_MAX_JOBS, OPT_MAX_WAITING, OPT_TIME, OPT_BEFORE, OPT_IMAGE,     \
+        OPT_HOSTS, OPT_SET
 
 /* As core/spec/pool_spec.h reads it, and checked; owned. words: for the site's own
  * command. */

@@ -298,8 +298,13 @@ void engine_on_pool_said(struct engine *engine,
         emit_job(engine, effects, &changes.ptr[i].job, changes.ptr[i].cause);
     }
     pool_changes_fini(&changes);
-    const struct pool *pool = pools_find(&engine->pools, said->pool);
-    if (!said->ok && pool != NULL) {
+    struct pool *pool = pools_find(&engine->pools, said->pool);
+    bool limited = said->limited && said->call == POOL_ASK;
+    if (pool != NULL && limited && !pool->limit_warned) {
+        pool->limit_warned = true;
+        engine_warn(effects, mem_printf("pool '%s' waits at a submit limit: %s",
+                                        pool->spec->name, said->text));
+    } else if (pool != NULL && !limited && !said->ok) {
         engine_warn(effects, mem_printf("pool '%s': %s", pool->spec->name, said->text));
     }
     engine->pools_looked = false;

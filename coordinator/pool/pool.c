@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/str.h"
 
 void pools_init(struct pools *pools)
 {
@@ -33,6 +34,7 @@ static void pool_destroy(struct pool *pool)
     mem_free(pool->text);
     mem_free(pool->stopped);
     mem_free(pool->last_words);
+    mem_free(pool->limit);
     mem_free(pool);
 }
 
@@ -133,6 +135,7 @@ apply_pool(struct pools *pools, const struct record *record, struct err *err)
         pool->stopped = mem_strdup(record->cause != NULL ? record->cause : "stopped");
     }
     pool->fails = 0;
+    mem_free(mem_take(&pool->limit));
     pool->not_before = (struct mono){ 0 };
     return ERR_OK;
 }
@@ -143,6 +146,9 @@ static void job_ended(struct pool *pool, size_t at, const char *cause)
     job_destroy(pool->jobs.ptr[at]);
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
     vec_remove_at(&pool->jobs, at);
+    if (cause != NULL && str_starts(str_from(cause), STR_LIT(POOL_LIMIT_CAUSE))) {
+        return; /* it was never submitted */
+    }
     pool->ended++;
     if (!refused || pool->last_words == NULL) { /* a refusal says more */
         mem_free(pool->last_words);
@@ -174,6 +180,11 @@ static void apply_job(struct pools *pools, const struct record *record, struct m
         vec_push(&pool->jobs, made);
     }
     struct pool_job *job = pool->jobs.ptr[at];
+    if (said->state != job->state) {
+        job->silent_since = now;
+        job->started = false;
+    }
+    job->started = job->started || (said->spoke && !job->spoke);
     job->state = said->state;
     job->spoke = job->spoke || said->spoke;
     job->size = said->size;
@@ -203,10 +214,27 @@ static bool is_unsure(const struct pool_job *job, struct mono now)
     return job->state == JOB_ASKED && mono_diff_ms(now, job->since) > POOL_UNSURE_MS;
 }
 
+/* An agent that has yet to start may be behind slow `before` lines. */
+bool pool_job_is_lost(const struct pool_job *job, struct mono now)
+{
+    int64_t most_ms = job->started ? POOL_SILENT_MS : POOL_LOST_MS;
+    return job->state == JOB_RUNS && !job->connected
+           && (job->unreachable || mono_diff_ms(now, job->silent_since) > most_ms);
+}
+
+/* Whether it counts towards max_jobs. A lost job that was cancelled, or that cannot be,
+ * may stay listed for as long as its host is down. */
+static bool is_live(const struct pool_job *job, struct mono now)
+{
+    return !is_unsure(job, now)
+           && !(pool_job_is_lost(job, now) && (job->told || job->unreachable));
+}
+
 /* It will bring room that is not there yet. */
 static bool is_coming(const struct pool_job *job, struct mono now)
 {
-    return !job->connected && !job->leaving && !is_unsure(job, now);
+    return !job->connected && !job->leaving && !is_unsure(job, now)
+           && !pool_job_is_lost(job, now);
 }
 
 static bool fits(const struct pool_job *job, const struct pool_need *need)
@@ -310,9 +338,19 @@ static size_t live_jobs(const struct pool *pool, struct mono now)
 {
     size_t live = 0;
     for (size_t i = 0; i < pool->jobs.len; i++) {
-        live += is_unsure(pool->jobs.ptr[i], now) ? 0 : 1;
+        live += is_live(pool->jobs.ptr[i], now) ? 1 : 0;
     }
     return live;
+}
+
+static bool is_at_max_waiting(const struct pool *pool, struct mono now)
+{
+    size_t waiting = 0;
+    for (size_t i = 0; i < pool->jobs.len; i++) {
+        const struct pool_job *job = pool->jobs.ptr[i];
+        waiting += job->state != JOB_RUNS && is_live(job, now) ? 1 : 0;
+    }
+    return pool->spec->max_waiting > 0 && waiting >= pool->spec->max_waiting;
 }
 
 static unsigned fails_most(const struct pool *pool)
@@ -336,7 +374,7 @@ static bool may_ask(const struct pool *pool, struct mono now)
     return !pool->busy && !pool->unused && pool->fails < fails_most(pool)
            && pool->stopped == NULL && !pool->leaving
            && !mono_before(now, pool->not_before) && live < pool->spec->max_jobs
-           && (pool->proven || live == 0);
+           && (pool->proven || live == 0) && !is_at_max_waiting(pool, now);
 }
 
 static bool
@@ -383,7 +421,7 @@ static struct pool_job *surplus_job(const struct pool *pool, struct mono now)
     struct pool_job *useless = NULL;
     for (size_t i = 0; i < pool->jobs.len; i++) {
         struct pool_job *job = pool->jobs.ptr[i];
-        live += job->leaving || is_unsure(job, now) ? 0 : 1;
+        live += !job->leaving && is_live(job, now) ? 1 : 0;
         if (is_coming(job, now) && job->state != JOB_RUNS) {
             newest = job;
             useless = job->spare == slots_of(job) ? job : useless;
@@ -408,6 +446,34 @@ static void mark_surplus(struct pool *pool, struct mono now)
     }
 }
 
+/* Cancels a lost job whose place under max_jobs a waiting trial needs; one at a time,
+ * because their agents may still return. */
+static void mark_lost(const struct pool *pool, const struct deal *deal)
+{
+    struct pool_job *lost = NULL;
+    bool needed = false;
+    for (size_t i = 0; i < deal->len; i++) {
+        needed = needed || (serves(pool, &deal->needs[i]) && deal->left[i] > 0);
+    }
+    if (!needed || pool->stopped != NULL || pool->unused
+        || live_jobs(pool, deal->now) < pool->spec->max_jobs) {
+        return;
+    }
+    for (size_t i = 0; i < pool->jobs.len; i++) {
+        struct pool_job *job = pool->jobs.ptr[i];
+        if (job->leaving && is_live(job, deal->now)) {
+            return;
+        }
+        if (job->started && pool_job_is_lost(job, deal->now) && is_live(job, deal->now)
+            && mono_diff_ms(deal->now, job->silent_since) > POOL_REPLACE_MS) {
+            lost = job;
+        }
+    }
+    if (lost != NULL) {
+        lost->leaving = true;
+    }
+}
+
 static bool has_untold(const struct pool *pool, struct mono now)
 {
     for (size_t i = 0; i < pool->jobs.len; i++) {
@@ -421,11 +487,17 @@ static bool has_untold(const struct pool *pool, struct mono now)
 
 /* ---- the next thing ---- */
 
-/* Records know no time: what was asked for before a restart may yet be accepted. */
-static void date_jobs(const struct pool *pool, struct mono now)
+/* Records know no time: what was asked for before a restart may yet be accepted.
+ * resumed: nobody has listened for agents until now. The answer to a look that is under
+ * way may be older than that gap. */
+static void date_jobs(const struct pool *pool, bool resumed, struct mono now)
 {
     for (size_t i = 0; i < pool->jobs.len; i++) {
         struct pool_job *job = pool->jobs.ptr[i];
+        if (resumed || job->since.ns == 0) {
+            job->unobserved = pool->busy ? 2 : 1;
+            job->silent_since = now;
+        }
         job->since = job->since.ns == 0 ? now : job->since;
     }
 }
@@ -467,6 +539,10 @@ next_of_all(const struct pools *pools, const struct deal *deal, struct pool_act 
         if (!pools->held) {
             pool->wanted = is_wanted(pool, deal);
             mark_surplus(pool, deal->now);
+            mark_lost(pool, deal);
+            if (!pool->wanted) {
+                mem_free(mem_take(&pool->limit));
+            }
         }
         if (next_of_pool(pool, deal->now, out)) {
             pool->busy = out->kind == POOL_LOOK || out->kind == POOL_BACK;
@@ -488,8 +564,10 @@ bool pools_next(struct pools *pools,
 {
     struct deal deal = { .needs = needs, .len = needs_len, .now = now };
     deal.left = mem_alloc_array(needs_len, sizeof *deal.left);
+    bool resumed = mono_diff_ms(now, pools->ticked) > POOL_GAP_MS;
+    pools->ticked = now;
     for (size_t i = 0; i < pools->list.len; i++) {
-        date_jobs(pools->list.ptr[i], now);
+        date_jobs(pools->list.ptr[i], resumed, now);
     }
     bool found = next_of_all(pools, &deal, out);
     mem_free(deal.left);
@@ -513,7 +591,9 @@ void pool_job_seen(
     if (job->connected && !connected) { /* it may have ended with its agent */
         pool->look_ms = POOL_LOOK_MS_MIN;
         pool->look_at = now;
+        job->silent_since = now;
     }
+    job->started = job->started || connected;
     if (busy && !job->worked) {
         pool->fails = 0;
     }

@@ -44,6 +44,20 @@
 #define POOL_TOLD_MS ((int64_t)60 * MS_PER_S)
 /* Jobs that wait and are not needed are given back after this. */
 #define POOL_SURPLUS_MS ((int64_t)5 * MS_PER_S)
+/* A running job whose agent is gone for so long no longer stands for a waiting trial …
+ */
+#define POOL_SILENT_MS ((int64_t)10 * MS_PER_S)
+/* … and is cancelled after this if max_jobs keeps it from being replaced. */
+#define POOL_REPLACE_MS ((int64_t)60 * MS_PER_S)
+/* A longer gap between two ticks means that the coordinator was suspended. */
+#define POOL_GAP_MS ((int64_t)10 * MS_PER_S)
+/* Exit status of `ask` for a submit limit: EX_TEMPFAIL. */
+#define POOL_EXIT_LIMIT 75
+/* Start of the recorded cause of a job that met one. */
+#define POOL_LIMIT_CAUSE "submit limit: "
+/* Longest wait at a submit limit while the pool has jobs, whose progress ends the wait.
+ * Without jobs it is POOL_LOOK_MS_MAX. */
+#define POOL_LIMIT_MS_MAX ((int64_t)120 * MS_PER_S)
 
 struct pool_job {
     uint32_t number;
@@ -63,6 +77,12 @@ struct pool_job {
     struct mono told_at; /* … then */
     uint32_t spare;      /* slots that no trial is for, while it is on its way */
     unsigned missed;     /* looks in a row that did not find it */
+    /* It may have started while no coordinator listened, until so many more looks have
+     * found it waiting. */
+    unsigned unobserved;
+    bool started;             /* its agent has connected since it last waited */
+    struct mono silent_since; /* it has been running without an agent since then */
+    bool unreachable;         /* `look` cannot reach its host */
 };
 
 struct pool {
@@ -86,11 +106,15 @@ struct pool {
     bool wanted;               /* trials waited for it when it was looked at last */
     bool surplus;              /* more jobs wait than are needed … */
     struct mono surplus_since; /* … since then */
+    char *limit;       /* the submit limit that the last `ask` met; NULL: none */
+    int64_t limit_ms;  /* the current wait at that limit */
+    bool limit_warned; /* set by the caller */
 };
 
 struct pools {
     VEC(struct pool *) list; /* in order of their making */
     uint32_t next_pool, next_job;
+    struct mono ticked; /* last call of pools_next */
     bool held; /* set by the caller: needs are not known now, so nothing is asked for or
                   given back for their sake */
 };
@@ -150,6 +174,7 @@ struct pool_answer {
     const uint32_t *jobs; /* that the call was about */
     size_t jobs_len;
     bool ok;
+    bool limited;     /* it failed at a submit limit: the job was not submitted */
     const char *text; /* what the site's program printed, or why it failed */
 };
 
@@ -164,6 +189,10 @@ void pools_heard(struct pools *pools,
                  const struct pool_answer *answer,
                  struct mono now,
                  pool_changes *out);
+
+/* Whether the job is listed as running although its agent or its host has stopped
+ * responding. */
+bool pool_job_is_lost(const struct pool_job *job, struct mono now);
 
 /* How the job's agent is now. */
 void pool_job_seen(struct pool *pool,

@@ -82,6 +82,10 @@ static void put_names(struct pool_call *call, struct pool *pool, const char *hom
         job->told = job->told || call->call == POOL_BACK;
         pool_job_name(home_id, job->number, name);
         vec_push(&call->words, mem_strdup(name));
+        if (job->id
+            != NULL) { /* one variable for all could exceed the kernel's limit */
+            vec_push(&call->env, mem_printf("WINNOW_ID_%u=%s", job->number, job->id));
+        }
         vec_push(&call->jobs, job->number);
     }
 }

@@ -31,6 +31,27 @@ static void fail(struct pool *pool, struct mono now)
     pool->not_before = mono_add_ms(now, POOL_BACKOFF_MS << doublings);
 }
 
+/* Not a failure: the pool tries again for as long as trials wait. */
+static void wait_at_limit(struct pool *pool, const char *text, struct mono now)
+{
+    /* The refused job is still among them. */
+    int64_t most_ms = pool->jobs.len > 1 ? POOL_LIMIT_MS_MAX : POOL_LOOK_MS_MAX;
+    pool->limit_ms = pool->limit == NULL ? POOL_LOOK_MS_MIN : 2 * pool->limit_ms;
+    pool->limit_ms = pool->limit_ms < most_ms ? pool->limit_ms : most_ms;
+    pool->not_before = mono_add_ms(now, pool->limit_ms);
+    mem_free(pool->limit);
+    pool->limit = mem_strdup(text);
+}
+
+/* A job has left the queue, which may have made room under a submit limit. */
+static void retry_limit(struct pool *pool, struct mono now)
+{
+    if (pool->limit != NULL) {
+        pool->not_before = now;
+        pool->limit_ms = POOL_LOOK_MS_MIN;
+    }
+}
+
 /* The job is as before until that is recorded. */
 static void change(const struct pool *pool,
                    const struct pool_job *job,
@@ -60,8 +81,12 @@ static void end_job(struct pool *pool,
                     pool_changes *out)
 {
     char *cause = NULL;
+    retry_limit(pool, now);
     if (job->leaving) {
         cause = mem_strdup("given back");
+    } else if (!job->spoke && job->state != JOB_ASKED && job->unobserved > 0) {
+        cause = mem_printf("started while the coordinator was down%s%s",
+                           words[0] != '\0' ? ": " : "", words);
     } else if (!job->spoke && job->state != JOB_ASKED) {
         fail(pool, now);
         cause = mem_printf("ended before its agent came%s%s",
@@ -155,8 +180,17 @@ static void job_found(struct pool *pool,
         pool->look_ms = POOL_LOOK_MS_MIN;
         change(pool, job, state, new_id ? mem_take(&id) : NULL, NULL, out);
     }
+    if (state == JOB_RUNS && job->state != JOB_RUNS) {
+        retry_limit(pool, now);
+    }
+    if (state == JOB_WAITS && job->unobserved > 0) {
+        job->unobserved--;
+    }
+    job->unreachable =
+        state == JOB_RUNS && str_starts(seen->words, STR_LIT("unreachable"));
+    bool explained = (state == JOB_WAITS && words[0] != '\0') || job->unreachable;
     mem_free(job->words);
-    job->words = state == JOB_WAITS && words[0] != '\0' ? mem_take(&words) : NULL;
+    job->words = explained ? mem_take(&words) : NULL;
     bool late = job->state == JOB_ASKED; /* told before the site had it */
     if (job->told && (late || mono_diff_ms(now, job->told_at) > POOL_TOLD_MS)) {
         job->told = false;
@@ -185,6 +219,15 @@ static void heard_look(struct pool *pool,
 
 /* ---- ask and back ---- */
 
+static bool has_unreachable(const struct pool *pool)
+{
+    bool found = false;
+    for (size_t i = 0; i < pool->jobs.len; i++) {
+        found = found || pool->jobs.ptr[i]->unreachable;
+    }
+    return found;
+}
+
 /* Also a refusal may be of a job that the site has: its controller was slow to say so.
  * The next looks tell. */
 static void heard_ask(struct pool *pool,
@@ -193,6 +236,13 @@ static void heard_ask(struct pool *pool,
                       struct mono now,
                       pool_changes *out)
 {
+    if (answer->limited) {
+        wait_at_limit(pool, answer->text, now);
+        change(pool, job, JOB_ENDED, NULL,
+               mem_printf(POOL_LIMIT_CAUSE "%s", answer->text), out);
+        return;
+    }
+    mem_free(mem_take(&pool->limit));
     pool->look_ms = POOL_LOOK_MS_MIN;
     pool->look_at = mono_add_ms(now, POOL_LOOK_MS_MIN);
     if (answer->ok) {
@@ -200,7 +250,11 @@ static void heard_ask(struct pool *pool,
         change(pool, job, JOB_WAITS, mem_strndup(answer->text, len), NULL, out);
         return;
     }
-    fail(pool, now);
+    if (has_unreachable(pool)) { /* an outage must not stop the pool */
+        pool->not_before = mono_add_ms(now, POOL_LOOK_MS_MAX);
+    } else {
+        fail(pool, now);
+    }
     mem_free(pool->last_words);
     pool->last_words = mem_strdup(answer->text);
     job->since = mono_add_ms(now, -POOL_UNSURE_MS - 1);

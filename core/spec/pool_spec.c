@@ -220,6 +220,7 @@ static void read_map(struct spec_item item, struct pool_spec *spec)
     read_name(spec_key(&map, "name"), kind, spec);
     spec->slots = is_whole(spec->kind) ? 0 : 1;
     spec_u32(spec_key(&map, "max_jobs"), 1, MAX_JOBS_MAX, &spec->max_jobs);
+    spec_u32(spec_key(&map, "max_waiting"), 1, MAX_JOBS_MAX, &spec->max_waiting);
     spec_u32(spec_key(&map, "slots"), 0, SLOTS_PER_AGENT_MAX, &spec->slots);
     spec_duration(spec_key(&map, "time"), &spec->time_ms);
     spec_duration(spec_key(&map, "idle"), &spec->idle_ms);
@@ -326,6 +327,9 @@ void pool_spec_print(const struct pool_spec *spec, struct strbuf *out)
     json_emit_str(str_from(spec->kind), out);
     put_text("name", spec->name, out);
     strbuf_addf(out, ", max_jobs: %u, slots: %u", spec->max_jobs, spec->slots);
+    if (spec->max_waiting > 0) {
+        strbuf_addf(out, ", max_waiting: %u", spec->max_waiting);
+    }
     if (spec->time_ms > 0) {
         strbuf_addf(out, ", time: %lldms", (long long)spec->time_ms);
     }

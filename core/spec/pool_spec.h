@@ -28,7 +28,8 @@ struct pool_option {
 struct pool_spec {
     char *name; /* its kind's, unless it is given */
     char *kind; /* slurm, kubernetes, …, or the path of a program of the site's */
-    uint32_t max_jobs; /* at once */
+    uint32_t max_jobs;    /* at once */
+    uint32_t max_waiting; /* of those, in the queue; 0: no limit */
     uint32_t slots;  /* trials at once in a job; 0: as many as its machine has room for
                       */
     int64_t time_ms; /* of a job; 0: as long as the site gives by itself */

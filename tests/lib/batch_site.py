@@ -11,7 +11,8 @@ import shlex
 import subprocess
 import sys
 
-COMMANDS = ("sbatch squeue scancel qsub qstat qdel bsub bjobs bkill kubectl ssh").split()
+COMMANDS = ("sbatch squeue scancel scontrol qsub qstat qdel qrerun bsub bjobs bkill brequeue "
+            "kubectl ssh").split()
 
 
 class Site:
@@ -122,48 +123,72 @@ def last(values):
 
 def sbatch(site, words):
     script = sys.stdin.read()
-    between = [f"--job-name={os.environ[name]}" for name in ("SBATCH_JOB_NAME",)
-               if name in os.environ]
+    variables = {"JOB_NAME": "job-name", "GRES": "gres", "GPUS": "gpus", "CLUSTERS": "clusters",
+                 "MEM_PER_NODE": "mem", "MEM_PER_CPU": "mem-per-cpu", "PARTITION": "partition"}
+    between = [f"--{option}={os.environ['SBATCH_' + name]}" for name, option in variables.items()
+               if "SBATCH_" + name in os.environ]
     got = options("sbatch", words, ["--parsable!", "--requeue!", "--job-name", "--output",
                                     "--open-mode", "--nodes", "--ntasks-per-node", "--mem",
                                     "--cpus-per-task", "--gres", "--time", "--partition",
-                                    "--qos"], script, "#SBATCH", between)
-    if last(got.partition) not in (None, "gpu", "it's"):
+                                    "--qos", "--clusters", "--gpus", "--mem-per-cpu"],
+                  script, "#SBATCH", between)
+    if last(got.partition) not in (None, "gpu", "it's", "hidden"):
         fail("sbatch: error: invalid partition specified: x\nsbatch: error: Batch job "
              "submission failed: Invalid partition name specified")
     asked = vars(got)
+    if got.mem and asked["mem-per-cpu"]:
+        fail("sbatch: fatal: --mem, --mem-per-cpu, and --mem-per-gpu are mutually exclusive.")
+    cluster = last(got.clusters)
     number = site.add(name=last(asked["job-name"]), script=script, output=last(got.output),
+                      cluster=cluster, hidden=last(got.partition) == "hidden",
                       asked=[last(asked[name]) for name in ("nodes", "cpus-per-task", "mem",
                                                             "gres", "time", "partition")])
-    print(f"{number};cluster" if got.parsable else f"Submitted batch job {number}")
+    parsable = f"{number};{cluster}" if cluster else number
+    print(parsable if got.parsable else f"Submitted batch job {number}")
 
 
 def squeue(site, words):
-    got = options("squeue", words, ["--noheader!", "--user", "--name", "--states", "--format"])
+    got = options("squeue", words, ["--noheader!", "--all!", "--user", "--states", "--format",
+                                    "--clusters"])
+    if got.clusters:
+        print("CLUSTER:", last(got.clusters))
     states = {"waits": "PENDING", "runs": "RUNNING"}
     for job in site.load("jobs"):
         state = states.get(job["state"]) or ("FAILED" if job.get("status") else "COMPLETED")
-        if job["name"] in last(got.name).split(",") and (job["state"] in states or got.states):
+        visible = job["cluster"] == last(got.clusters) and (got.all or not job["hidden"])
+        if visible and (job["state"] in states or got.states):
             line = last(got.format).replace("%j", job["name"]).replace("%T", state)
             print(line.replace("%i", str(job["id"])).replace("%r", job["why"] or "None"))
 
 
 def scancel(site, words):
-    for number in options("scancel", words, ["--quiet!"]).rest:
-        site.change(int(number), state="ended", status=15)
+    got = options("scancel", words, ["--quiet!", "--clusters"])
+    for number in map(int, got.rest):
+        if site.job(number)["cluster"] == last(got.clusters):
+            site.change(number, state="ended", status=15)
+
+
+def requeue(site, name):
+    site.change(int(name.split(".")[0]), state="waits")
+
+
+def scontrol(site, words):
+    assert words[0] == "requeue", words
+    requeue(site, words[1])
 
 
 # ---- PBS ----
 
 def qsub(site, words):
     script = sys.stdin.read()
-    got = options("qsub", words, ["-N", "-S", "-r", "-j", "-o", "-l", "-q", "-A"], script, "#PBS")
+    got = options("qsub", words, ["-N", "-S", "-r", "-j", "-o", "-l", "-q", "-A", "-V!"], script,
+                  "#PBS")
     if not re.fullmatch(r"[A-Za-z][\w-]{0,14}", last(got.N)):
         fail("qsub: illegal -N value")
     if last(got.q) not in (None, "gpu"):
         fail("qsub: Unknown queue", 170)
     # a job of PBS begins with few variables
-    env = {name: os.environ[name] for name in ("PATH", "HOME")}
+    env = {**(os.environ if got.V else {}), "PATH": "/usr/bin:/bin", "HOME": os.environ["HOME"]}
     number = site.add(name=last(got.N), script=script, output=last(got.o), env=env, asked=got.l)
     print(f"{number}.pbs")
 
@@ -177,7 +202,9 @@ def known_pbs_job(site, command, name):
 
 
 def qstat(site, words):
-    got = options("qstat", words, ["-xf!"])
+    got = options("qstat", words, ["-xf!", "-f!"])
+    if got.xf and os.path.exists(os.path.join(site.folder, "no-history")):
+        fail("qstat: PBS is not configured to maintain job history", 0)
     jobs = [known_pbs_job(site, "qstat", name) for name in got.rest]
     for job in jobs:
         if job:
@@ -206,26 +233,30 @@ def qdel(site, words):
     sys.exit(status)
 
 
+def qrerun(site, words):
+    requeue(site, *words)
+
+
 # ---- LSF ----
 
 def bsub(site, words):
     script = sys.stdin.read()
-    got = options("bsub", words, ["-J", "-r!", "-o", "-n", "-R", "-gpu", "-W", "-q", "-P"],
+    got = options("bsub", words, ["-J", "-r!", "-o", "-n", "-R", "-gpu", "-W", "-q", "-P", "-M"],
                   script, "#BSUB")
     if last(got.q) not in (None, "gpu"):
         fail(f"{last(got.q)}: No such queue. Job not submitted.", 255)
     number = site.add(name=last(got.J), script=script, output=last(got.o),
-                      asked=[*got.n, *got.R, *got.gpu, *got.W])
+                      asked=[*got.n, *got.R, *got.M, *got.gpu, *got.W])
     print(f"Job <{number}> is submitted to default queue <normal>.")
 
 
 def bjobs(site, words):
-    got = options("bjobs", words, ["-a!", "-noheader!", "-J", "-o"])
+    got = options("bjobs", words, ["-a!", "-noheader!", "-o"])
     fields = last(got.o).split()
-    assert fields.pop() == "delimiter='|'" and last(got.J) == "winnow-*", words
+    assert fields.pop() == "delimiter='|'", words
     jobs = [job for job in site.load("jobs") if got.a or job["state"] != "ended"]
     if not jobs:
-        fail("Job <winnow-*> is not found", 255)
+        fail("No job found", 255)
     for job in jobs:
         ended = "EXIT" if job.get("status") else "DONE"
         row = {"job_name": job["name"], "jobid": str(job["id"]), "exit_reason": "-",
@@ -240,12 +271,17 @@ def bkill(site, words):
         print(f"Job <{number}> is being terminated")
 
 
+def brequeue(site, words):
+    requeue(site, *words)
+
+
 # ---- Kubernetes ----
 
 def kubectl(site, words):
     """Keeps what is created; what `get` answers is said by the test."""
-    words = [word for word in words
-             if not word.startswith(("--request-timeout=", "--context=", "--namespace="))]
+    if any(word.startswith("--request-timeout") for word in words):  # as in a Pod
+        fail("The connection to the server localhost:8080 was refused")
+    words = [word for word in words if not word.startswith(("--context=", "--namespace="))]
     given = sys.stdin.read() if "-" in words else ""
     if words[0] == "create":
         kind = re.search(r"^kind: (\w+)", given, re.M).group(1)

@@ -13,6 +13,8 @@ from lab import equal, main, process_alive, repo, wait_for
 
 SEED = int(os.environ.get("WINNOW_SEED", "7"))
 NAME = "winnow-0123abcd-%d"
+POLICY = ("Batch job submission failed: Job violates accounting/QOS policy (job submit limit, "
+          "user's size and/or time limits)")
 # An agent that says how it was started, and lives until the test lets it end.
 AGENT = r"""#!/bin/sh
 case $1 in
@@ -57,15 +59,15 @@ class Pool:
         equal(len(lines), 1, "lines of ask")
         return lines[0]
 
-    def refused(self, number, *args, **env):
-        done = self.call("ask", *args, status=1, WINNOW_JOB=NAME % number, **env)
+    def refused(self, number, *args, status=1, **env):
+        done = self.call("ask", *args, status=status, WINNOW_JOB=NAME % number, **env)
         equal(done.stdout, "", "output of a refusal")
         return done.stderr.splitlines()[-1]
 
-    def look(self, *numbers):
+    def look(self, *numbers, **env):
         """{number: (state, id, text)}"""
         rows = [line.split("\t") for line in
-                self.call("look", *[NAME % number for number in numbers]).out_lines()]
+                self.call("look", *[NAME % number for number in numbers], **env).out_lines()]
         assert all(len(row) == 4 for row in rows), rows
         return {int(row[0].rsplit("-", 1)[1]): tuple(row[1:]) for row in rows}
 
@@ -145,6 +147,65 @@ def batch(kind, asked, refusal, reason):
     return test
 
 
+def batch_details(kind, rename, variable, limits):
+    """Ids, submit limits, the access file, and calls from inside a job."""
+    def test(lab):
+        pool, site = Pool(lab, kind), Site(lab.path("site"))
+        outer = {"SLURM_JOB_ID": "9", "PBS_JOBID": "9", "LSB_JOBID": "9", "LSB_HOSTS": "n1",
+                 "TMPDIR": lab.folder, "CUDA_VISIBLE_DEVICES": "3"}
+        before = f'printf "%s\\n" "$WINNOW_ACCESS" "$MINE" "$PATH" >{lab.path("seen")}; exit'
+        place = pool.ask(1, rename, "mine", WINNOW_ACCESS="/it's/access", WINNOW_BEFORE=before,
+                         MINE="a,b c", **outer)
+        equal([name for name in outer if name in site.job(1)["env"]], [], "the outer job's")
+        equal(pool.look(1)[1][:2], ("waits", place), "a renamed job")
+        equal(site.run(1), 0)
+        equal(lab.lines("seen"), ["/it's/access", "a,b c", pool.env["PATH"]])
+
+        pool.call("requeue", **{variable: place})
+        equal(site.job(1)["state"], "waits")
+        assert variable in pool.call("requeue", status=1).stderr
+
+        os.unlink(os.path.join(pool.folder, ".winnow/jobs", NAME % 1 + ".id"))
+        equal(pool.look(1, WINNOW_ID_1=place)[1][:2], ("waits", place), "the recorded id")
+        pool.call("back", NAME % 1, WINNOW_ID_1=place)
+        equal(site.job(1)["state"], "ended")
+
+        for text, status in limits:
+            site.say(text)
+            assert text.split(": ")[-1] in pool.refused(2, status=status)
+    test.__name__ = kind + "_ids_and_limits"
+    return test
+
+
+def slurm_finds_jobs(lab):
+    """In hidden partitions, on other clusters, and by name if `ask` was interrupted."""
+    pool, site = Pool(lab, "slurm"), Site(lab.path("site"))
+    ids = [pool.ask(1, WINNOW_POOL_PARTITION="hidden"), pool.ask(2, "--clusters=other"),
+           pool.ask(3, SBATCH_CLUSTERS="third"), pool.ask(4)]
+    equal(ids, ["1", "2;other", "3;third", "4"])
+    os.unlink(os.path.join(pool.folder, ".winnow/jobs", NAME % 4 + ".id"))
+    equal(pool.look(1, 2, 3, 4), {at + 1: ("waits", ids[at], "") for at in range(4)})
+    equal(pool.look(5, WINNOW_ID_5="2"), {}, "the same number on another cluster")
+    pool.back(1, 2, 3, 4)
+    equal({job["state"] for job in site.load("jobs")}, {"ended"})
+
+
+def slurm_resources(lab):
+    """The pool's request wins over SBATCH_* defaults, and arguments win over both."""
+    pool, site = Pool(lab, "slurm"), Site(lab.path("site"))
+    cases = [
+        ((), {"SBATCH_GRES": "tmp:5,gpu:a100:1", "SBATCH_MEM_PER_NODE": "1"},
+         ["4001M", "tmp:5,gpu:a100:2"]),
+        ((), {"SBATCH_GPUS": "v100:1", "SBATCH_MEM_PER_CPU": "1"}, ["4001M", "gpu:v100:2"]),
+        ((), {"SBATCH_GRES": "gpu:1", "WINNOW_GPUS": "0"}, ["4001M", "gpu:1"]),
+        (("--gres", "tmp:5"), {}, ["4001M", "tmp:5,gpu:2"]),
+        (("--gpus=2", "--mem-per-cpu=1G"), {}, [None, None])]
+    for number, (args, env, asked) in enumerate(cases, 1):
+        pool.ask(number, *args, **env)
+        equal(site.job(number)["asked"][2:4], asked, f"{args} {env}")
+    assert "'--wait'" in pool.refused(9, "--wait")
+
+
 def slurm_details(lab):
     """Slurm's variables of a surrounding job or of a user do not reach the job."""
     pool, site = Pool(lab, "slurm"), Site(lab.path("site"))
@@ -160,6 +221,7 @@ def slurm_details(lab):
 def pbs_forgets(lab):
     """A server that keeps no history does not know why a job ended; its output does."""
     pool, site = Pool(lab, "pbs"), Site(lab.path("site"))
+    lab.write("site/no-history", "")
     pool.ask(1)
     pool.ask(2)
     site.run(1)
@@ -200,9 +262,9 @@ def kubernetes(lab):
                     WINNOW_BEFORE=f"TOLD=$(cat {lab.path('told')})\n\nexport TOLD")
     equal(pool.ask(1), "job/" + NAME % 1)
     job, secret = [job["script"] for job in site.load("jobs")]
-    for part in ("image: 'it''s:1'", "cpu: 6, memory: 4001Mi, nvidia.com/gpu: 2",
+    for part in ("image: 'it''s:1'", "cpu: 6, memory: 4457Mi, nvidia.com/gpu: 2",
                  "imagePullSecrets: [{name: reg},]", "envFrom: [{secretRef: {name: s3}},]",
-                 "activeDeadlineSeconds: 4201"):
+                 "activeDeadlineSeconds: 4201", "--memory 4001MiB"):
         assert part in job, job
     assert "uid: 0b5e1b0c-5a0e-4a51-9b0c-0123456789ab" in secret, secret
     assert "\n    secret }$x`b'\"\\\n" in secret, secret
@@ -255,6 +317,8 @@ J5 1 waits "" ""'''.split("\n")), "events": NAME % 5 + " exceeded quota: q"})
     patched = pool.call("ask", "--patch", "{}", WINNOW_DRY_RUN="1", WINNOW_JOB=NAME % 7).stdout
     assert patched.endswith("# patched: --local -f - -o yaml --patch {}\n"), patched
     assert "127.0.0.1" in pool.refused(7, WINNOW_CONNECT="tcp://127.0.0.1:5570")
+    site.say('Error from server (Forbidden): jobs.batch "j" is forbidden: exceeded quota: q')
+    assert "exceeded quota" in pool.refused(7, status=75, WINNOW_POOL_SECRETS="")
     site.say('E1224 00:50:52 "Unhandled"\nerror: no server')
     equal(pool.refused(7), "error: no server")
     equal(pool.call("look", NAME % 1, status=1).stdout, "")
@@ -278,6 +342,7 @@ def ssh(lab):
     equal("\n".join(lines[3:lines.index("agent")]), told)
     full = pool.refused(4)
     assert "dead: ssh: connect to host dead port 22: Connection refused" in full, full
+    assert "are taken" in pool.refused(4, status=75, WINNOW_POOL_HOSTS="a:2,b")
 
     equal({number: row[:2] for number, row in pool.look(1, 2, 3, 4).items()},
           {number: ("runs", ids[number - 1]) for number in (1, 2, 3)})
@@ -293,6 +358,7 @@ def ssh(lab):
     site.say("Connection timed out", status=255)
     state, _, text = pool.look(1)[1]
     assert state == "runs" and "Connection timed out" in text, text
+    assert text.startswith("unreachable"), text
     assert "Connection timed out" in pool.call("back", NAME % 1, status=1).stderr
     site.say(None)
     pool.back(1, 2, 3, 5, 9)
@@ -322,6 +388,15 @@ main(batch("slurm", ["1", "6", "4001M", "gpu:2", "61", None],
            "Invalid partition name specified", "QOSMaxJobsPerUserLimit"),
      batch("pbs", ["select=1:ncpus=6:mem=4001mb:ngpus=2", "walltime=3601"], "qsub: Unknown queue",
            "Insufficient amount of resource: ncpus (R: 6 A: 0 T: 4) " + "and more " * 12 + "."),
-     batch("lsf", ["6", "span[ptile=6]", "rusage[mem=4001MB]", "num=2", "61"],
+     batch("lsf", ["6", "span[ptile=6]", "rusage[mem=4001MB]", "4001MB", "num=2", "61"],
            "nosuch: No such queue. Job not submitted.", "Job slot limit reached;"),
-     slurm_details, pbs_forgets, a_trial_on_slurm, kubernetes, ssh)
+     batch_details("slurm", "--job-name", "SLURM_JOB_ID", [
+         (f"sbatch: error: {reason}\nsbatch: error: {POLICY}", status) for reason, status in (
+             ("QOSMaxSubmitJobPerUserLimit", 75), ("AssocMaxSubmitJobLimit", 75),
+             ("AssocGrpSubmitJobsLimit", 75), ("QOSMaxWallDurationPerJobLimit", 1))]),
+     batch_details("pbs", "-N", "PBS_JOBID", [
+         ("qsub: would exceed queue workq's per-user limit", 75),
+         ("qsub: Maximum number of jobs for user a already in complex", 75),
+         ("qsub: Job violates queue and/or server resource limits", 1)]),
+     batch_details("lsf", "-J", "LSB_JOBID", [("User <a>: Pending job threshold reached.", 75)]),
+     slurm_finds_jobs, slurm_resources, slurm_details, pbs_forgets, a_trial_on_slurm, kubernetes, ssh)
