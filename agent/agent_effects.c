@@ -56,6 +56,8 @@ static void fx_hello(struct agent *agent, const struct agent_effect *effect)
                     effect->as.hello.held_len);
     hello.time_ms = clock_wall().ms;
     hello.job = agent->job;
+    hello.job_id = agent->resources.job_id;
+    hello.job_node = agent->resources.job_node;
     uint8_t *data = NULL;
     size_t len = 0;
     enum err_code code = wire_pack_hello(&hello, &data, &len, NULL);

@@ -27,6 +27,7 @@
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
+#include "core/spec/pool_spec.h"
 #include "core/spec/sweep_spec.h"
 
 /* ---- ends -------------------------------------------------------------------------
@@ -334,6 +335,17 @@ work_dir_take(struct trial *trial, const char **dir_out, struct err *err)
     return ERR_OK;
 }
 
+static void warn_idle_gpus(struct agent *agent, uint64_t gpu_mask)
+{
+    bool in_job = agent->job != NULL || agent->resources.job_id != NULL;
+    if (in_job && agent->resources.gpus.len > 0 && gpu_mask == 0
+        && !agent->idle_gpus_told) {
+        agent->idle_gpus_told = true;
+        agent_tell(agent, AGENT_NOTICE_TRIALS,
+                   "this job has GPUs, but " POOL_IDLE_GPUS);
+    }
+}
+
 static enum err_code
 launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct err *err)
 {
@@ -388,6 +400,7 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
                                  .resume = checkpoint.resume };
     code = trial_launch_init(&trial->launch, &trial->agent->env, &words, err);
     mem_free(checkpoint.dir);
+    warn_idle_gpus(trial->agent, start->gpu_mask);
     return code;
 }
 

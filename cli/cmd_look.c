@@ -50,6 +50,9 @@ static const struct table_column ls_columns[] = {
         { "agent", "agent", OUTPUT_TEXT, TABLE_PLAIN },                                \
         { "cpu_ms", "cpu time", OUTPUT_SPAN, TABLE_PLAIN },                            \
         { "memory_bytes", "memory", OUTPUT_SIZE, TABLE_PLAIN },                        \
+        { "node", "node", OUTPUT_TEXT, TABLE_PLAIN },                                  \
+        { "job", "job", OUTPUT_TEXT, TABLE_PLAIN },                                    \
+        { "unused_gpus", "unused gpus", OUTPUT_TEXT, TABLE_PLAIN },                    \
     {                                                                                  \
         "metrics.*", "", OUTPUT_TEXT, TABLE_PLAIN                                      \
     }
@@ -121,6 +124,8 @@ static const struct output_column attempt_columns[] = {
     { "number", "attempt", OUTPUT_TEXT },
     { "end", "end", OUTPUT_TEXT },
     { "agent", "agent", OUTPUT_TEXT },
+    { "node", "node", OUTPUT_TEXT },
+    { "job", "job", OUTPUT_TEXT },
     { "start_time", "started", OUTPUT_TIME },
     { "end_time", "ended", OUTPUT_TIME },
     { "exit_status", "exit", OUTPUT_TEXT },

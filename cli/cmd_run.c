@@ -97,6 +97,7 @@ int cmd_run(const struct opts *opts)
                != ERR_OK) {
         return output_fail(&err);
     }
+    pool_warn_idle_gpus(spec, pool);
     config.pool = pool;
     config.listen = opts->values[OPT_LISTEN];
     config.cache_dir = cache_dir;

@@ -14,6 +14,7 @@
 #include "cli/io/output.h"
 #include "cli/io/where.h"
 #include "cli/local_run.h"
+#include "cli/pool/pool_text.h"
 #include "cli/project_send.h"
 
 /* Words of the command that name files beside the project: agents will not have them.
@@ -71,6 +72,7 @@ static enum err_code submit(const struct opts *opts,
         || file_doubts(&file, spec, false, err) != ERR_OK) {
         return err->code;
     }
+    pool_warn_idle_gpus(spec, NULL);
     *total_out = sweep_spec_trials(spec);
     enum err_code code = send(opts, where, &file, spec, answer_out, err);
     if (code == ERR_CLOSED && where->connect == NULL) {

@@ -90,6 +90,8 @@ static json_t *look_job(const struct coordinator *c, const struct pool_job *job)
     }
     if (job->words != NULL) {
         json_put_str(object, "words", job->words);
+    } else if (job->started && pool_job_is_lost(job, c->now)) {
+        json_put_str(object, "words", "its agent does not respond");
     }
     return object;
 }
@@ -126,6 +128,12 @@ static json_t *look_pool(const struct coordinator *c, const struct pool *pool)
     json_put(object, "jobs", jobs);
     for (size_t i = 0; i < pool->jobs.len; i++) {
         json_push(jobs, look_job(c, pool->jobs.ptr[i]));
+    }
+    if (pool->spec->max_waiting > 0) {
+        json_put_i64(object, "max_waiting", pool->spec->max_waiting);
+    }
+    if (pool->limit != NULL) {
+        json_put_str(object, "limit", pool->limit);
     }
     return object;
 }

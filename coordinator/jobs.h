@@ -22,7 +22,7 @@ void jobs_answer_destroy(struct pool_answer *answer);
 
 /* [{"name", "kind", "sweep"?, "state": "in use" | "stopped" | "leaving", "cause"?,
  * "max_jobs", "ended", "last"?, "fails", "jobs": [{"name", "id"?, "state", "agent",
- * "words"?}]}] */
+ * "words"?}], "max_waiting"?, "limit"?}] */
 json_t *jobs_look(const struct coordinator *c) MUST_USE;
 
 #endif

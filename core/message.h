@@ -32,8 +32,10 @@ struct msg_hello {
     int64_t time_ms;      /* its wall clock; 0: it says none */
     bool may_take_name;   /* it is new: it may be called like its key if nobody is */
     const char *host;
-    const char *program; /* "winnow 0.1.0", for people */
-    const char *job;     /* that a pool asked for, and that it runs in; NULL: none */
+    const char *program;  /* "winnow 0.1.0", for people */
+    const char *job;      /* that a pool asked for, and that it runs in; NULL: none */
+    const char *job_id;   /* of the batch job that it runs in; NULL: none */
+    const char *job_node; /* the batch system's name for `host`; NULL: the same */
     uint64_t boot;
     uint32_t pid;
     uint32_t slots, cpus;

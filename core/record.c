@@ -137,6 +137,14 @@ static void pack_sweep_edited(struct packer *packer, struct rec_sweep_edited *ed
     pack_text(packer, &edited->project);
 }
 
+static void pack_agent(struct packer *packer, struct rec_agent *agent)
+{
+    pack_text(packer, &agent->id);
+    pack_text(packer, &agent->host);
+    pack_text(packer, &agent->job);
+    pack_text(packer, &agent->node);
+}
+
 static void pack_record(struct packer *packer, struct record *record)
 {
     pack_text(packer, &record->cause);
@@ -152,8 +160,7 @@ static void pack_record(struct packer *packer, struct record *record)
         pack_notes(packer, &record->as.project.tags, record->as.project.tags_len);
         return;
     case REC_AGENT:
-        pack_text(packer, &record->as.agent.id);
-        pack_text(packer, &record->as.agent.host);
+        pack_agent(packer, &record->as.agent);
         return;
     case REC_TRIAL_CREATED:
         PACK_COLUMN(packer, record->as.trial_created.x, record->as.trial_created.x_len);

@@ -157,6 +157,9 @@ struct rec_agent {
     uint64_t boot;
     uint32_t pid;
     uint32_t slots;
+    const char *job;  /* id of the batch job that this process runs in; NULL: none */
+    const char *node; /* with `job`: its machine … */
+    uint32_t gpus;    /* … and how many GPUs it offers */
 };
 
 /* A parameter's value as people see it. */

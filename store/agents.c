@@ -16,4 +16,13 @@ void agents_put(struct store *store, const struct record *record)
     bind_i64(stmt, agent->slots);
     bind_i64(stmt, record->time.ms);
     stmt_do(stmt);
+    if (agent->job != NULL) {
+        stmt = stmt_use(&store->db, SQL_AGENT_JOB_PUT);
+        bind_i64(stmt, agent->agent);
+        bind_u64(stmt, agent->boot);
+        bind_i64(stmt, agent->gpus);
+        bind_text(stmt, agent->node == NULL ? "" : agent->node);
+        bind_text(stmt, agent->job);
+        stmt_do(stmt);
+    }
 }

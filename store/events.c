@@ -111,6 +111,11 @@ put_agent(const struct rec_agent *agent, struct event_row *row, struct strbuf *b
     blob_put_u64(blob, agent->slots);
     blob_put_str(blob, agent->id);
     blob_put_str(blob, agent->host);
+    if (agent->job != NULL) {
+        blob_put_str(blob, agent->job);
+        blob_put_str(blob, agent->node);
+        blob_put_u64(blob, agent->gpus);
+    }
 }
 
 /* Bits 32, 16 and 0: rule, bracket, number. */
@@ -531,6 +536,11 @@ static void get_agent(struct stmt *row, struct blob_reader *in, struct rec_agent
     out->slots = (uint32_t)blob_get_u64(in);
     out->id = blob_get_str(in);
     out->host = blob_get_str(in);
+    if (in->at < in->len) {
+        out->job = blob_get_str(in);
+        out->node = blob_get_str(in);
+        out->gpus = (uint32_t)blob_get_u64(in);
+    }
 }
 
 /* max: so many; 0: all that there are. */

@@ -3,11 +3,12 @@
  * and what they look like to a process that may not open them all. Does not know who
  * asks for one.
  *
- * Nothing is opened: that may wake a device up for seconds. access(2) asks the control
- * group of devices too. */
+ * Opening a device may wake it up for seconds, so it is done only on request. access(2)
+ * asks the control group of devices too, but not the driver. */
 #include "agent/machine/gpu_nodes.h"
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <stdbool.h>
 #include <unistd.h>
 
@@ -43,14 +44,20 @@ static uint32_t entries_in(const char *root, const char *path)
     return n;
 }
 
-void gpu_nodes_nvidia(const char *root, struct gpu_nodes *out)
+static bool device_opens(const char *path)
+{
+    AUTO_FD int fd = open(path, O_RDWR | O_CLOEXEC);
+    return fd >= 0;
+}
+
+void gpu_nodes_nvidia(const char *root, bool probe, struct gpu_nodes *out)
 {
     *out = (struct gpu_nodes){ .all = entries_in(root, "/proc/driver/nvidia/gpus") };
     bool is_any = false;
     for (uint32_t i = 0; i < GPUS_PER_AGENT_MAX && out->all > 0; i++) {
         AUTO_FREE char *node = mem_printf("%s/dev/nvidia%u", root, i);
         is_any = is_any || access(node, F_OK) == 0;
-        if (access(node, R_OK | W_OK) == 0) {
+        if (access(node, R_OK | W_OK) == 0 && (!probe || device_opens(node))) {
             node_add(out, i);
         }
     }

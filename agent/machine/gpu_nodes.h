@@ -6,6 +6,7 @@
 
 #include "base/limits.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct gpu_nodes {
@@ -15,8 +16,9 @@ struct gpu_nodes {
                                           libraries number them 0, 1, … */
 };
 
-/* `root` stands before all paths, "" outside of tests. */
-void gpu_nodes_nvidia(const char *root, struct gpu_nodes *out);
+/* `root` stands before all paths, "" outside of tests. probe: open each device to find
+ * out whether it is usable. */
+void gpu_nodes_nvidia(const char *root, bool probe, struct gpu_nodes *out);
 void gpu_nodes_amd(const char *root, struct gpu_nodes *out);
 
 #endif

@@ -12,6 +12,7 @@
 #define _GNU_SOURCE
 #include "agent/machine/resources.h"
 
+#include <ctype.h>
 #include <sched.h>
 #include <string.h>
 #include <unistd.h>
@@ -213,6 +214,19 @@ static void find_jobs(const struct resources_system *system,
     cpus_at_most(found, sge_cpus(system, host), RESOURCES_BY_SGE);
 }
 
+static void find_job_id(const struct resources_system *system,
+                        struct resources_found *found)
+{
+    /* Other programs set JOB_ID too. */
+    const char *names[] = { "SLURM_JOB_ID", "PBS_JOBID", "LSB_JOBID",
+                            variable(system, "SGE_TASK_ID") != NULL ? "JOB_ID" : "" };
+    for (size_t i = 0; i < ARRAY_LEN(names) && found->job_id == NULL; i++) {
+        const char *id = variable(system, names[i]);
+        found->job_id = id != NULL && id[0] != '\0' ? id : NULL;
+    }
+    found->job_node = variable(system, "SLURMD_NODENAME");
+}
+
 /* ---- devices ---- */
 
 /* True when the variable is set: what it shows is all that there is for us. */
@@ -253,23 +267,42 @@ static void gpus_renumber(const struct gpu_nodes *nodes, struct gpus *gpus)
     *gpus = found;
 }
 
+/* Whether CUDA_VISIBLE_DEVICES has the machine's numbers for confined devices: CUDA
+ * would not find them. */
+static bool has_machine_numbers(const struct gpu_nodes *nodes, const struct gpus *gpus)
+{
+    bool beyond = false;
+    for (size_t i = 0; i < gpus->len; i++) {
+        beyond = beyond
+                 || (isdigit((unsigned char)gpus->names[i][0])
+                     && gpus->numbers[i] >= nodes->len);
+    }
+    return beyond && nodes->len > 0;
+}
+
 static void find_gpus(const struct resources_system *system,
                       struct resources_found *found)
 {
     const char *root = system->root != NULL ? system->root : "";
     struct gpu_nodes nodes;
-    gpu_nodes_nvidia(root, &nodes);
+    gpu_nodes_nvidia(root, found->job_id != NULL, &nodes);
     bool is_amd = nodes.all == 0;
     if (is_amd) {
         gpu_nodes_amd(root, &nodes);
         is_amd = nodes.all > 0;
     }
     const char *by = is_amd ? GPUS_BY_ROCR : GPUS_BY_CUDA;
-    if ((is_amd && gpus_by(system, GPUS_BY_HIP, GPUS_BY_HIP, found))
-        || gpus_by(system, by, by, found)) {
+    bool is_limited = nodes.len < nodes.all;
+    if (is_amd && gpus_by(system, GPUS_BY_HIP, GPUS_BY_HIP, found)) {
         return;
     }
-    bool is_limited = nodes.len < nodes.all;
+    if (gpus_by(system, by, by, found)) {
+        if (is_limited && found->job_id != NULL
+            && has_machine_numbers(&nodes, &found->gpus)) {
+            gpus_renumber(&nodes, &found->gpus);
+        }
+        return;
+    }
     if (gpus_by(system, "SLURM_STEP_GPUS", by, found)
         || gpus_by(system, "SLURM_JOB_GPUS", by, found)) {
         if (is_limited) {
@@ -299,6 +332,7 @@ void resources_find(const struct resources_system *system,
     find_groups(&looked_at, found);
     find_slurm(&looked_at, found);
     find_jobs(&looked_at, found);
+    find_job_id(&looked_at, found);
     find_gpus(&looked_at, found);
 }
 

@@ -37,6 +37,9 @@ struct resources_found {
     uint64_t memory_bytes;  /* 0: unknown */
     struct gpus gpus;
     enum resource_source cpus_by, memory_by, gpus_by;
+    /* Borrowed from the environment; NULL: not set. */
+    const char *job_id;   /* of the batch job that this process runs in */
+    const char *job_node; /* the batch system's name for this machine */
 };
 
 /* The system that is looked at. Zeroed: the running one. */

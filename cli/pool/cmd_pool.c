@@ -15,6 +15,7 @@
 #include "cli/io/output.h"
 #include "cli/io/where.h"
 #include "cli/pool/pool_text.h"
+#include "cli/pool/waiting.h"
 #include "coordinator/pool/pool_call.h"
 
 static enum err_code ask(const struct opts *opts,
@@ -38,7 +39,10 @@ static json_t *row_of(const json_t *pool, const json_t *job)
     json_put_str(row, "job", job != NULL ? json_text(job, "name") : "");
     json_put_str(row, "id", job != NULL ? json_text(job, "id") : "");
     const char *why = job != NULL ? json_text(job, "words") : json_text(pool, "cause");
-    if (job == NULL && why[0] == '\0') {
+    AUTO_FREE char *limit = job == NULL ? waiting_limit(pool) : NULL;
+    if (limit != NULL) {
+        why = limit;
+    } else if (job == NULL && why[0] == '\0') {
         why = json_text(pool, "last");
     }
     json_put_str(row, "why", why);
@@ -144,6 +148,7 @@ static int add(const struct opts *opts)
     if (ask(opts, "pool", args, &answer, &err) != ERR_OK) {
         return output_fail(&err);
     }
+    pool_warn_idle_gpus(NULL, text);
     output_say("jobs are asked for when trials wait; `winnow pool` shows them");
     return 0;
 }

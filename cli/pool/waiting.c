@@ -9,6 +9,12 @@
 #include "base/mem.h"
 #include "cli/io/where.h"
 
+char *waiting_limit(const json_t *pool)
+{
+    const char *limit = json_text(pool, "limit");
+    return limit[0] != '\0' ? mem_printf("waits at a submit limit: %s", limit) : NULL;
+}
+
 /* Owned; NULL: nothing of it waits. */
 static char *words_of(const json_t *pool)
 {
@@ -25,6 +31,10 @@ static char *words_of(const json_t *pool)
             waiting++;
             why = json_text(job, "words");
         }
+    }
+    AUTO_FREE char *limit = waiting_limit(pool);
+    if (waiting == 0 && limit != NULL) {
+        return mem_take(&limit);
     }
     return waiting == 0
                ? NULL

@@ -10,4 +10,7 @@ struct where;
 /* Adds a cause to running sweeps of `ls`: "3 jobs wait at slurm: Resources". */
 void waiting_show(const struct where *where, json_t *sweeps);
 
+/* "waits at a submit limit: …" for a pool that does; owned. NULL: it does not. */
+char *waiting_limit(const json_t *pool) MUST_USE;
+
 #endif

@@ -19,6 +19,7 @@
 #include "base/mem.h"
 #include "coordinator/engine/apply.h"
 #include "coordinator/engine/engine_limits.h"
+#include "coordinator/engine/engine_pool.h"
 #include "coordinator/engine/engine_trial.h"
 #include "coordinator/engine/placement.h"
 #include "coordinator/engine/sched.h"
@@ -267,6 +268,7 @@ admit(struct engine *engine, const struct msg_hello *hello, struct effects *effe
                       .pid = hello->pid,
                       .slots = hello->slots },
     };
+    engine_describe_job(engine, hello, &record.as.agent);
     engine_emit(engine, effects, &record);
     return map_str_get(&engine->agents_by_id, str_from(hello->agent_id));
 }
@@ -452,6 +454,7 @@ void engine_on_hello(struct engine *engine,
     map_u64_init(&agent->sweeps_sent);
     agent_set_offer(agent, hello);
     note_job(engine, agent, hello->job);
+    agent->in_job = agent->job != 0 || hello->job_id != NULL;
     agent->leaving = false;
     agent_index_add(engine->index, agent);
     agent_touch(engine, agent);

@@ -285,6 +285,42 @@ bool engine_pools_due(const struct engine *engine, struct mono *at_out)
     return has_pools(engine) && (engine->active.len > 0 || pools_stir(&engine->pools));
 }
 
+/* ---- agents in jobs ---- */
+
+/* The pool's id also names the cluster. An agent may connect before `ask` has printed
+ * it. */
+void engine_describe_job(const struct engine *engine,
+                         const struct msg_hello *hello,
+                         struct rec_agent *agent)
+{
+    const struct pool_job *job =
+        pools_job(&engine->pools, pool_job_number(hello->job, engine->home_id), NULL);
+    agent->job = hello->job_id;
+    if (job != NULL && job->id != NULL && job->id[0] != '\0') {
+        agent->job = job->id;
+    } else if (job != NULL && agent->job == NULL) {
+        agent->job = hello->job;
+    }
+    if (agent->job != NULL) {
+        agent->node = hello->job_node != NULL ? hello->job_node : hello->host;
+        agent->gpus = gpus_in(hello->gpu_mask);
+    }
+}
+
+void engine_warn_idle_gpus(const struct attempt *attempt, struct effects *effects)
+{
+    const struct agent *agent = attempt->agent;
+    struct sweep *sweep = attempt->trial->sweep;
+    if (agent->in_job && agent->gpu_mask != 0 && agent->used_gpus == 0
+        && attempt->revision->spec->run.resources.gpus == 0 && !sweep->idle_gpus_told) {
+        sweep->idle_gpus_told = true;
+        engine_warn(
+            effects,
+            mem_printf("sweep '%s': the job on %s has GPUs, but " POOL_IDLE_GPUS,
+                       sweep->spec->name, agent->host));
+    }
+}
+
 /* ---- what the site said ---- */
 
 void engine_on_pool_said(struct engine *engine,

@@ -16,4 +16,11 @@ void engine_run_pools(struct engine *engine, struct effects *effects);
 /* When that must be done again; false: when something happens. */
 bool engine_pools_due(const struct engine *engine, struct mono *at_out);
 
+/* Fills in the job of an agent that runs in one. The strings are borrowed. */
+void engine_describe_job(const struct engine *engine,
+                         const struct msg_hello *hello,
+                         struct rec_agent *agent);
+/* Warns, once for each sweep, if the attempt gets no GPU in a job that has some. */
+void engine_warn_idle_gpus(const struct attempt *attempt, struct effects *effects);
+
 #endif

@@ -304,6 +304,7 @@ struct sweep {
     bool exhausted;         /* the sampler has no more points */
     double best_told;       /* value of the best trial that somebody was told of */
     uint32_t stops_sent;    /* bit for each stop_reason sent to all its attempts */
+    bool idle_gpus_told;    /* a trial got none of its job's GPUs */
     bool rest_told;         /* FX_SWEEP_ENDED was sent for this state */
     size_t at;              /* index in engine.active while it is there */
     struct heap_node due_node, ends_node; /* standing.c: while it is active, in
@@ -359,6 +360,7 @@ struct agent {
     uint32_t only_sweep; /* works on demand for this sweep only; 0: an ordinary agent */
     uint32_t wanted;     /* attempts it takes now, when it works on demand */
     uint32_t job;        /* of a pool, that it runs in; 0: none */
+    bool in_job;         /* of a pool, or any other batch job */
     uint32_t pid;        /* of its process; 0: not heard since a restart */
     uint32_t slots, cpus;
     uint64_t memory_bytes, gpu_mask;

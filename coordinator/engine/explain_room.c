@@ -36,8 +36,10 @@ static void tell_pool(const struct asking *ask, const struct pool *pool)
     size_t waiting = 0;
     for (size_t i = 0; i < pool->jobs.len; i++) {
         const struct pool_job *job = pool->jobs.ptr[i];
-        bool refused = job->state == JOB_ASKED && pool->fails > 0;
-        if (!job->connected && !job->leaving && !refused) {
+        bool refused =
+            job->state == JOB_ASKED && (pool->fails > 0 || pool->limit != NULL);
+        if (!job->connected && !job->leaving && !refused
+            && !pool_job_is_lost(job, ask->engine->now)) {
             waiting++;
             words = job->words != NULL ? job->words : words;
             id = job->id != NULL ? job->id : id;
@@ -55,6 +57,11 @@ static void tell_pool(const struct asking *ask, const struct pool *pool)
                            waiting == 1 ? "s" : "", id != NULL ? ", as " : "",
                            id != NULL ? id : "", words != NULL ? ": " : "",
                            words != NULL ? words : ""),
+                NULL);
+    } else if (pool->limit != NULL) {
+        because(ask, EXPLAIN_JOBS,
+                mem_printf("pool '%s' waits at a submit limit: %s", pool->spec->name,
+                           pool->limit),
                 NULL);
     } else if (pool->fails > 0) {
         because(ask, EXPLAIN_JOBS,

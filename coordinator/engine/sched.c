@@ -27,6 +27,7 @@
 #include "coordinator/engine/apply_edit.h"
 #include "coordinator/engine/engine_aside.h"
 #include "coordinator/engine/engine_limits.h"
+#include "coordinator/engine/engine_pool.h"
 #include "coordinator/engine/engine_promote.h"
 #include "coordinator/engine/engine_suggest.h"
 #include "coordinator/engine/engine_sweep.h"
@@ -262,6 +263,7 @@ static void assign(struct engine *engine,
     engine_emit(engine, effects, &record);
     ASSERT(trial->live != NULL);
     engine_send_assign(trial->live, effects);
+    engine_warn_idle_gpus(trial->live, effects);
 }
 
 bool trial_is_in_budget(const struct trial *trial)

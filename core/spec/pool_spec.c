@@ -356,6 +356,32 @@ void spec_print_pools(const struct sweep_spec *spec, struct strbuf *out)
     }
 }
 
+/* Of sbatch, qsub and bsub, with the value in the same word or in the next one. */
+static bool requests_gpus(const char *kind, const char *previous, const char *word)
+{
+    struct str text = str_from(word);
+    if (strcmp(kind, "slurm") == 0) {
+        bool is_gres =
+            strcmp(previous, "--gres") == 0 || str_starts(text, STR_LIT("--gres="));
+        return (is_gres && strstr(word, "gpu") != NULL
+                && !str_ends(text, STR_LIT(":0")))
+               || str_starts(text, STR_LIT("--gpus"))
+               || str_starts(text, STR_LIT("-G"));
+    }
+    return strcmp(word, "-gpu") == 0
+           || (strstr(word, "ngpus") != NULL && strstr(word, "ngpus=0") == NULL);
+}
+
+const char *pool_spec_gpu_argument(const struct pool_spec *spec)
+{
+    for (size_t i = 0; i < spec->args_len; i++) {
+        if (requests_gpus(spec->kind, i > 0 ? spec->args[i - 1] : "", spec->args[i])) {
+            return spec->args[i];
+        }
+    }
+    return NULL;
+}
+
 void pool_spec_destroy(struct pool_spec *spec)
 {
     if (spec == NULL) {

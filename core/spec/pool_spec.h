@@ -20,6 +20,11 @@
 /* Of one option, such as all hosts: it becomes a variable of a program. */
 #define POOL_OPTION_BYTES_MAX 65536
 
+/* Ends each warning about a job's GPUs that trials do not get. */
+#define POOL_IDLE_GPUS                                                                 \
+    "trials see no GPU unless the sweep file requests one: add run: {resources: "      \
+    "{gpus: 1}}"
+
 /* What only one kind of site has: PARTITION=short. */
 struct pool_option {
     char *name, *value;
@@ -50,6 +55,8 @@ enum err_code pool_spec_parse(const char *text,
                               struct err *err) MUST_USE;
 /* As a map on one line, with all defaults filled in. */
 void pool_spec_print(const struct pool_spec *spec, struct strbuf *out);
+/* The argument by which its jobs request GPUs, borrowed; NULL: none does. */
+const char *pool_spec_gpu_argument(const struct pool_spec *spec);
 void pool_spec_destroy(struct pool_spec *spec);
 void pool_spec_cleanup(struct pool_spec **spec);
 #define AUTO_POOL_SPEC CLEANUP(pool_spec_cleanup)

@@ -79,6 +79,8 @@ enum err_code wire_pack_hello(const struct msg_hello *hello,
     body.host = wire_lend(hello->host);
     body.program = wire_lend(hello->program);
     body.job = wire_lend(hello->job);
+    body.job_id = wire_lend(hello->job_id);
+    body.job_node = wire_lend(hello->job_node);
     WIRE_FLAG(&body, may_take_name, hello->may_take_name);
     WIRE_PUT(&body, boot, hello->boot);
     WIRE_PUT(&body, time_ms, hello->time_ms);
@@ -135,6 +137,14 @@ static enum err_code hello_check(const Winnow__Hello *hello, struct err *err)
     return ERR_OK;
 }
 
+/* For names that are only displayed: a bad one is no reason to reject the agent. */
+static const char *name_or_null(const char *name)
+{
+    bool good = name != NULL && wire_text_within(name, 1, NAME_BYTES_MAX)
+                && wire_is_plain(name);
+    return good ? name : NULL;
+}
+
 enum err_code wire_read_hello(struct wire_memory *memory,
                               const Winnow__Hello *from,
                               struct msg_hello *out,
@@ -158,6 +168,8 @@ enum err_code wire_read_hello(struct wire_memory *memory,
                                .host = from->host != NULL ? from->host : "",
                                .program = from->program,
                                .job = from->job,
+                               .job_id = name_or_null(from->job_id),
+                               .job_node = name_or_null(from->job_node),
                                .boot = from->boot,
                                .time_ms = from->time_ms,
                                .pid = from->pid,

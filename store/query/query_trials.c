@@ -39,7 +39,30 @@ static const char *state_text(int64_t state)
                : "unknown";
 }
 
-/* Of its newest attempt, once that has ended. */
+/* SQL_JOB_COLUMNS, from that column on; nothing for an attempt outside of a job. */
+static void put_job(json_t *object, struct stmt *row, int column)
+{
+    struct str gpus;
+    struct str node;
+    if (col_is_null(row, column)) {
+        return;
+    }
+    struct str rest = str_from(col_text(row, column));
+    if (!str_split_next(&rest, '\t', &gpus) || !str_split_next(&rest, '\t', &node)) {
+        return;
+    }
+    uint64_t unused = 0;
+    AUTO_FREE char *node_name = mem_strndup(node.ptr, node.len);
+    AUTO_FREE char *job = mem_strndup(rest.ptr, rest.len);
+    json_put_str(object, "node", node_name);
+    json_put_str(object, "job", job);
+    if (col_u64(row, column + 1) == 0 && num_parse_u64(gpus, &unused) == ERR_OK
+        && unused > 0) {
+        json_put_i64(object, "unused_gpus", (int64_t)unused);
+    }
+}
+
+/* Of its newest attempt: its job, and what it used once it has ended. */
 static void
 put_usage(struct store_reader *reader, json_t *trial, uint64_t run, int64_t attempt)
 {
@@ -48,6 +71,7 @@ put_usage(struct store_reader *reader, json_t *trial, uint64_t run, int64_t atte
     if (stmt_next(row)) {
         put_col_i64(trial, "cpu_ms", row, 0);
         put_col_i64(trial, "memory_bytes", row, 1);
+        put_job(trial, row, 2);
         stmt_end(row);
     }
 }
@@ -357,6 +381,7 @@ static void push_attempt(struct stmt *row, json_t *array)
     if (col_i64(row, 17) == 1) {
         json_put_bool(attempt, "resumed", true);
     }
+    put_job(attempt, row, 18);
 }
 
 static void put_attempts(struct store_reader *reader, json_t *trial, uint64_t run)

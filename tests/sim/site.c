@@ -47,6 +47,7 @@ struct flight {
     uint64_t life; /* of the coordinator */
     bool over, reached;
     bool ok;
+    bool limited;  /* refused at a submit limit */
     bool troubled; /* it may take long */
     char *text;
 };
@@ -316,6 +317,11 @@ static void do_ask(struct sim *sim, struct flight *flight)
         refuse(flight, "invalid partition");
         return;
     }
+    if (trouble(sim, 0.15)) {
+        flight->limited = true;
+        refuse(flight, "QOSMaxSubmitJobPerUserLimit");
+        return;
+    }
     SIM_CHECK(sim, job_numbered(sim, number) == NULL, "jobs: %u is there twice",
               number);
     struct sim_job *job = mem_alloc(sizeof *job);
@@ -415,6 +421,7 @@ static void on_answer(struct sim *sim, uint64_t index, uint64_t unused)
                                       .jobs = flight->call->jobs.ptr,
                                       .jobs_len = flight->call->jobs.len,
                                       .ok = flight->ok,
+                                      .limited = flight->limited,
                                       .text = flight->text };
         TRACE(sim, "the site answers call %llu, good %llu", index, flight->ok);
         note_known(sim, flight);

@@ -255,6 +255,20 @@ static void test_some_devices_only(void **state)
     look(&machine, elsewhere, &found);
     assert_int_equal(found.gpus.len, 1);
     assert_string_equal(found.gpus.names[0], "0");
+
+    /* A device that passes access(2) but does not open, as a directory does. */
+    static const char *const confined[] = { "SLURM_JOB_ID=7", "SLURM_JOB_GPUS=5",
+                                            NULL };
+    static const char *const visible[] = { "PBS_JOBID=7.s", "CUDA_VISIBLE_DEVICES=6",
+                                           NULL };
+    put(&machine, "/dev/nvidia0/file", "");
+    look(&machine, confined, &found);
+    assert_string_equal(found.job_id, "7");
+    assert_int_equal(found.gpus.len, 1);
+    assert_string_equal(found.gpus.names[0], "0");
+    look(&machine, visible, &found);
+    assert_int_equal(found.gpus.len, 1);
+    assert_string_equal(found.gpus.names[0], "1");
     tmpdir_fini(&machine.dir);
 }
 

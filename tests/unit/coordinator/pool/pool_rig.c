@@ -131,7 +131,7 @@ static void list_jobs(const struct pool_rig *rig, uint32_t *jobs, size_t *len)
     }
 }
 
-void pool_rig_said(struct pool_rig *rig, bool ok, const char *text)
+static void hear(struct pool_rig *rig, bool ok, bool limited, const char *text)
 {
     uint32_t jobs[64];
     pool_changes changes = { 0 };
@@ -139,6 +139,7 @@ void pool_rig_said(struct pool_rig *rig, bool ok, const char *text)
                                   .call = rig->act.kind,
                                   .jobs = jobs,
                                   .ok = ok,
+                                  .limited = limited,
                                   .text = text };
     list_jobs(rig, jobs, &answer.jobs_len);
     pools_heard(&rig->pools, &answer, now(rig), &changes);
@@ -149,6 +150,16 @@ void pool_rig_said(struct pool_rig *rig, bool ok, const char *text)
         pool_rig_record(rig, &record);
     }
     pool_changes_fini(&changes);
+}
+
+void pool_rig_said(struct pool_rig *rig, bool ok, const char *text)
+{
+    hear(rig, ok, false, text);
+}
+
+void pool_rig_limited(struct pool_rig *rig, const char *text)
+{
+    hear(rig, false, true, text);
 }
 
 enum pool_act_kind pool_rig_look_until(struct pool_rig *rig, const char *text)

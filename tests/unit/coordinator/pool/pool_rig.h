@@ -40,6 +40,8 @@ enum pool_act_kind pool_rig_pass(struct pool_rig *rig, int64_t most_ms);
 
 /* The site's answer to the newest act. */
 void pool_rig_said(struct pool_rig *rig, bool ok, const char *text);
+/* The newest act, an `ask`, met a submit limit. */
+void pool_rig_limited(struct pool_rig *rig, const char *text);
 /* The next act that is no look, of which each finds that text; NULL: they fail. NO_ACT:
  * none came for half an hour. */
 enum pool_act_kind pool_rig_look_until(struct pool_rig *rig, const char *text);

@@ -92,6 +92,7 @@ static void test_jobs_are_named(void **state)
     assert_int_equal(look->words.len, 4);
     assert_string_equal(look->words.ptr[0], "look");
     assert_string_equal(look->words.ptr[3], "winnow-01234567-3");
+    assert_true(has(look, "WINNOW_ID_3=4711"));
     pool_rig_job(&rig, 2)->leaving = true;
     struct pool_call *back = pool_call_make(pool, POOL_BACK, NULL, HOME);
     assert_int_equal(back->words.len, 2);

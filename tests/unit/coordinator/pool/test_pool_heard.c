@@ -238,6 +238,131 @@ static void test_a_job_that_is_requeued(void **state)
     pool_rig_fini(&rig);
 }
 
+static void test_a_submit_limit_is_waited_for(void **state)
+{
+    UNUSED(state);
+    struct pool_rig rig;
+    uint32_t key = begin(&rig);
+    const struct pool *pool = pool_rig_pool(&rig, key);
+    int64_t since_ms = rig.now_ms;
+    for (int i = 0; i < 100; i++) {
+        assert_int_equal(pool_rig_pass(&rig, POOL_LOOK_MS_MAX), POOL_ASK);
+        pool_rig_limited(&rig, "AssocMaxSubmitJobLimit");
+    }
+    assert_true(rig.now_ms - since_ms > 90 * POOL_LOOK_MS_MAX);
+    assert_string_equal(pool->limit, "AssocMaxSubmitJobLimit");
+    assert_int_equal(pool->fails + pool->ended + pool->jobs.len, 0);
+
+    uint32_t job = pool_rig_ask(&rig);
+    assert_null(pool->limit);
+    pool_rig_agent(&rig, job, true, true);
+    for (int i = 0; i < 9; i++) {
+        assert_int_equal(pool_rig_look_until(&rig, NULL), POOL_ASK);
+        pool_rig_limited(&rig, "AssocMaxSubmitJobLimit");
+    }
+    pool_rig_agent(&rig, job, false, false);
+    pool_rig_look(&rig, "winnow-0-101\tended\t1\tTIMEOUT\n");
+    assert_int_equal(pool_rig_next(&rig), POOL_ASK); /* its place is free */
+    pool_rig_fini(&rig);
+}
+
+static void test_max_waiting(void **state)
+{
+    UNUSED(state);
+    struct pool_rig rig;
+    pool_rig_init(&rig);
+    pool_rig_add(&rig, SLURM(", max_waiting: 2"), 0);
+    pool_rig_wait(&rig, 20);
+    pool_rig_agent(&rig, pool_rig_ask(&rig), true, true);
+    pool_rig_ask(&rig);
+    uint32_t third = pool_rig_ask(&rig);
+    assert_int_equal(pool_rig_look_until(&rig, NULL), NO_ACT);
+    pool_rig_agent(&rig, third, true, true);
+    pool_rig_ask(&rig);
+    assert_int_equal(pool_rig_look_until(&rig, NULL), NO_ACT);
+    pool_rig_fini(&rig);
+}
+
+/* Their agents found no coordinator and exited as idle. */
+static void check_jobs_that_started_unobserved(bool restart)
+{
+    struct pool_rig rig;
+    uint32_t pool = begin(&rig);
+    pool_rig_agent(&rig, pool_rig_ask(&rig), true, true);
+    for (int i = 0; i < 3; i++) {
+        pool_rig_ask(&rig);
+    }
+    pool_rig_wait(&rig, 3);
+    if (restart) {
+        pool_rig_restart(&rig);
+    } else {
+        rig.now_ms += LONG_MS;
+    }
+    pool_rig_look(&rig, "winnow-0-2\tended\t2\tCOMPLETED\nwinnow-0-3\truns\t3\t\n"
+                        "winnow-0-4\twaits\t4\t\n");
+    assert_int_equal(pool_rig_pool(&rig, pool)->fails, 0);
+    pool_rig_wait(&rig, 2);
+    pool_rig_look(&rig, "winnow-0-3\tended\t3\tFAILED\nwinnow-0-4\tended\t4\tFAILED\n");
+    assert_int_equal(pool_rig_pool(&rig, pool)->fails,
+                     1); /* only 4 was seen to start */
+    pool_rig_fini(&rig);
+}
+
+static void test_jobs_that_start_while_the_coordinator_is_down(void **state)
+{
+    UNUSED(state);
+    check_jobs_that_started_unobserved(true);
+    check_jobs_that_started_unobserved(false); /* suspended */
+}
+
+#define RUNS "winnow-0-1\truns\t1\t\n"
+
+static void lose_the_only_agent(struct pool_rig *rig, const char *pool)
+{
+    pool_rig_init(rig);
+    pool_rig_add(rig, pool, 0);
+    pool_rig_wait(rig, 1);
+    pool_rig_agent(rig, pool_rig_ask(rig), true, true);
+    pool_rig_agent(rig, 1, false, false);
+}
+
+static void test_a_job_whose_agent_is_lost_is_replaced(void **state)
+{
+    UNUSED(state);
+    struct pool_rig rig;
+    lose_the_only_agent(&rig, SLURM(", max_jobs: 2"));
+    int64_t since_ms = rig.now_ms;
+    assert_int_equal(pool_rig_look_until(&rig, RUNS), POOL_ASK);
+    assert_int_equal(rig.now_ms - since_ms, POOL_SILENT_MS + POOL_TICK_MS);
+    assert_false(pool_rig_job(&rig, 1)->leaving);
+    pool_rig_fini(&rig);
+
+    lose_the_only_agent(&rig, SLURM(", max_jobs: 1"));
+    assert_int_equal(pool_rig_look_until(&rig, RUNS), POOL_BACK);
+    assert_true(rig.now_ms - since_ms > POOL_REPLACE_MS);
+    pool_rig_said(&rig, true, "");
+    assert_int_equal(pool_rig_look_until(&rig, RUNS), POOL_ASK); /* still listed */
+    pool_rig_fini(&rig);
+}
+
+/* Also the first job, before its agent has connected. */
+static void test_an_unreachable_host_holds_no_trial(void **state)
+{
+    UNUSED(state);
+    static const char line[] = "winnow-0-1\truns\ta/1\tunreachable: a: timed out\n";
+    struct pool_rig rig;
+    pool_rig_init(&rig);
+    pool_rig_add(&rig, "{kind: ssh, hosts: 'a,b', max_jobs: 1}", 0);
+    pool_rig_wait(&rig, 1);
+    pool_rig_ask(&rig);
+    for (int i = 0; i < 20; i++) { /* an outage of all hosts does not stop the pool */
+        assert_int_equal(pool_rig_look_until(&rig, line), POOL_ASK);
+        pool_rig_said(&rig, false, "b: timed out");
+    }
+    assert_string_equal(pool_rig_job(&rig, 1)->words, "unreachable: a: timed out");
+    pool_rig_fini(&rig);
+}
+
 static void test_answers_for_a_pool_that_is_gone(void **state)
 {
     UNUSED(state);
@@ -264,6 +389,11 @@ int main(void)
         TEST(test_a_job_accepted_after_it_was_given_back),
         TEST(test_a_job_that_never_was),
         TEST(test_a_job_that_is_requeued),
+        TEST(test_a_submit_limit_is_waited_for),
+        TEST(test_max_waiting),
+        TEST(test_jobs_that_start_while_the_coordinator_is_down),
+        TEST(test_a_job_whose_agent_is_lost_is_replaced),
+        TEST(test_an_unreachable_host_holds_no_trial),
         TEST(test_answers_for_a_pool_that_is_gone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
