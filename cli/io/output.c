@@ -183,6 +183,22 @@ static void grid_from_columns(struct grid *grid,
     }
 }
 
+/* Columns of trials have the same positions whether or not they ran in batch jobs. */
+static void grid_move_job_last(struct grid *grid)
+{
+    static const char *const paths[] = { "node", "job", "unused_gpus" };
+    for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
+        for (size_t c = 0; c < grid->columns.len; c++) {
+            struct grid_column column = grid->columns.ptr[c];
+            if (strcmp(column.path, paths[i]) == 0) {
+                vec_remove_at(&grid->columns, c);
+                vec_push(&grid->columns, column);
+                break;
+            }
+        }
+    }
+}
+
 /* All members of all rows; objects one level deep become "head.key". */
 static void grid_from_rows(struct grid *grid, const json_t *rows)
 {
@@ -206,6 +222,9 @@ static void grid_from_rows(struct grid *grid, const json_t *rows)
         }
     }
     map_str_fini(&seen);
+    if (json_object_get(json_array_get(rows, 0), "run_id") != NULL) {
+        grid_move_job_last(grid);
+    }
 }
 
 /* ---- csv and tsv ---------------------------------------------------------------- */

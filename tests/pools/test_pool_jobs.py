@@ -54,8 +54,8 @@ def test_a_pool_job(lab):
     for command in (["trials", "s"], ["show", "s/1"]):
         shown = lab.winnow(*command, env={"COLUMNS": "300"}).out
         assert "n7" in shown and "41;other" in shown, shown
-    header = lab.winnow("trials", "s", "-o", "csv").out.splitlines()[0]
-    assert header.endswith(",node,job,unused_gpus"), header
+        header = lab.winnow(*command, "-o", "csv").out.splitlines()[0]
+        assert header.endswith(",node,job,unused_gpus"), header
 
 
 def test_agents_started_by_hand(lab):
