@@ -165,7 +165,7 @@ struct agent {
     uint64_t takings;       /* so far */
     bool peer_counts_bytes; /* its coordinator is of an earlier release: narrow.h */
     bool spool_failed;      /* said once: the spool cannot be written */
-    bool idle_gpus_told;    /* a trial ran without the job's GPUs */
+    bool idle_gpus_told;    /* trials leave the job's GPUs idle */
     bool held_back_told;    /* programs hold their output back */
     bool leaving;           /* an end without waiting was asked for */
     atomic_bool hurry;      /* what runs on the pool is to end soon */

@@ -335,14 +335,18 @@ work_dir_take(struct trial *trial, const char **dir_out, struct err *err)
     return ERR_OK;
 }
 
-static void warn_idle_gpus(struct agent *agent, uint64_t gpu_mask)
+static void warn_idle_gpus(struct agent *agent, uint32_t trial_gpus)
 {
     bool in_job = agent->job != NULL || agent->resources.job_id != NULL;
-    if (in_job && agent->resources.gpus.len > 0 && gpu_mask == 0
-        && !agent->idle_gpus_told) {
+    if (!in_job || agent->idle_gpus_told) {
+        return;
+    }
+    AUTO_FREE char *why =
+        pool_idle_gpus((uint32_t)agent->resources.gpus.len, agent->slots, trial_gpus);
+    if (why != NULL) {
+        AUTO_FREE char *text = mem_printf("this job has GPUs, but %s", why);
         agent->idle_gpus_told = true;
-        agent_tell(agent, AGENT_NOTICE_TRIALS,
-                   "this job has GPUs, but " POOL_IDLE_GPUS);
+        agent_tell(agent, AGENT_NOTICE_TRIALS, text);
     }
 }
 
@@ -400,7 +404,7 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
                                  .resume = checkpoint.resume };
     code = trial_launch_init(&trial->launch, &trial->agent->env, &words, err);
     mem_free(checkpoint.dir);
-    warn_idle_gpus(trial->agent, start->gpu_mask);
+    warn_idle_gpus(trial->agent, words.spec->run.resources.gpus);
     return code;
 }
 

@@ -107,8 +107,9 @@ static void warn_of_pool(const struct pool_spec *pool)
         request = gpu_variable();
     }
     if (request != NULL) {
-        output_say("pool '%s' requests GPUs with '%s', but " POOL_IDLE_GPUS, pool->name,
-                   request);
+        AUTO_FREE char *why = pool_idle_gpus(1, 1, 0);
+        output_say("pool '%s' requests GPUs with '%s', but %s", pool->name, request,
+                   why);
     }
 }
 

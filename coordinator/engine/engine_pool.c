@@ -311,13 +311,18 @@ void engine_warn_idle_gpus(const struct attempt *attempt, struct effects *effect
 {
     const struct agent *agent = attempt->agent;
     struct sweep *sweep = attempt->trial->sweep;
-    if (agent->in_job && agent->gpu_mask != 0 && agent->used_gpus == 0
-        && attempt->revision->spec->run.resources.gpus == 0 && !sweep->idle_gpus_told) {
+    if (!agent->in_job || sweep->idle_gpus_told) {
+        return;
+    }
+    /* What other sweeps' trials use is not idle. */
+    uint64_t others = agent->used_gpus & ~attempt->gpu_mask;
+    AUTO_FREE char *why =
+        pool_idle_gpus(gpus_in(agent->gpu_mask & ~others), agent->slots,
+                       attempt->revision->spec->run.resources.gpus);
+    if (why != NULL) {
         sweep->idle_gpus_told = true;
-        engine_warn(
-            effects,
-            mem_printf("sweep '%s': the job on %s has GPUs, but " POOL_IDLE_GPUS,
-                       sweep->spec->name, agent->host));
+        engine_warn(effects, mem_printf("sweep '%s': the job on %s has GPUs, but %s",
+                                        sweep->spec->name, agent->host, why));
     }
 }
 

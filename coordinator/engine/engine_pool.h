@@ -20,7 +20,7 @@ bool engine_pools_due(const struct engine *engine, struct mono *at_out);
 void engine_describe_job(const struct engine *engine,
                          const struct msg_hello *hello,
                          struct rec_agent *agent);
-/* Warns, once for each sweep, if the attempt gets no GPU in a job that has some. */
+/* Warns, once for each sweep, if its trials leave GPUs of the attempt's job idle. */
 void engine_warn_idle_gpus(const struct attempt *attempt, struct effects *effects);
 
 #endif

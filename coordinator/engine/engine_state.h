@@ -304,7 +304,7 @@ struct sweep {
     bool exhausted;         /* the sampler has no more points */
     double best_told;       /* value of the best trial that somebody was told of */
     uint32_t stops_sent;    /* bit for each stop_reason sent to all its attempts */
-    bool idle_gpus_told;    /* a trial got none of its job's GPUs */
+    bool idle_gpus_told;    /* its trials leave a job's GPUs idle */
     bool rest_told;         /* FX_SWEEP_ENDED was sent for this state */
     size_t at;              /* index in engine.active while it is there */
     struct heap_node due_node, ends_node; /* standing.c: while it is active, in

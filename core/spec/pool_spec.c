@@ -382,6 +382,21 @@ const char *pool_spec_gpu_argument(const struct pool_spec *spec)
     return NULL;
 }
 
+char *pool_idle_gpus(uint32_t job_gpus, uint32_t slots, uint32_t trial_gpus)
+{
+    uint32_t used = slots * trial_gpus;
+    if (used >= job_gpus) {
+        return NULL;
+    }
+    if (trial_gpus == 0) {
+        return mem_strdup("trials see no GPU unless the sweep file requests one: add "
+                          "run: {resources: {gpus: 1}}");
+    }
+    return mem_printf(
+        "trials use only %u of the %u: raise --slots or run.resources.gpus", used,
+        job_gpus);
+}
+
 void pool_spec_destroy(struct pool_spec *spec)
 {
     if (spec == NULL) {

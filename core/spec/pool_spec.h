@@ -20,11 +20,6 @@
 /* Of one option, such as all hosts: it becomes a variable of a program. */
 #define POOL_OPTION_BYTES_MAX 65536
 
-/* Ends each warning about a job's GPUs that trials do not get. */
-#define POOL_IDLE_GPUS                                                                 \
-    "trials see no GPU unless the sweep file requests one: add run: {resources: "      \
-    "{gpus: 1}}"
-
 /* What only one kind of site has: PARTITION=short. */
 struct pool_option {
     char *name, *value;
@@ -57,6 +52,9 @@ enum err_code pool_spec_parse(const char *text,
 void pool_spec_print(const struct pool_spec *spec, struct strbuf *out);
 /* The argument by which its jobs request GPUs, borrowed; NULL: none does. */
 const char *pool_spec_gpu_argument(const struct pool_spec *spec);
+/* Why some of a job's GPUs stay idle, and the remedy, as the end of a warning; owned.
+ * NULL: `slots` trials with `trial_gpus` each use all of them. */
+char *pool_idle_gpus(uint32_t job_gpus, uint32_t slots, uint32_t trial_gpus) MUST_USE;
 void pool_spec_destroy(struct pool_spec *spec);
 void pool_spec_cleanup(struct pool_spec **spec);
 #define AUTO_POOL_SPEC CLEANUP(pool_spec_cleanup)

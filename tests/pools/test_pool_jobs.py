@@ -71,6 +71,11 @@ def test_agents_started_by_hand(lab):
           [("11.pbs", 1), ("12.pbs", None)])
     equal(attempts[0]["node"], attempts[0]["host"])
 
+    lab.write("sweep.yaml", grid("c", 1, 1).replace("run: {", "run: {resources: {gpus: 1}, "))
+    done = lab.winnow("run", "sweep.yaml", "--http", "none", "--slots", "1",
+                      env={"LSB_JOBID": "13", "CUDA_VISIBLE_DEVICES": "0,1,2"})
+    assert "trials use only 1 of the 3" in done.err, done
+
 
 def test_warnings_before_any_job(lab):
     lab.coordinator()

@@ -29,12 +29,17 @@ def ended(lab):
 
 def check_a_job_is_cancelled(lab, slurm):
     """Its trial runs again in another job, and each trial ends once."""
-    running = run(lab, slurm, 40, "--max-jobs", "3")
+    running = run(lab, slurm, 40, "--max-jobs", "3", "--max-waiting", "1", "--", "-J", "mine")
     running.wait_err("sweep jobs")
     wait_for("trials that have ended", lambda: len(ended(lab)) > 3)
     slurm.ask("scancel", slurm.jobs("running")[0])
     equal(running.wait(), 0, "exit status")
     equal(sorted(trial["value"] for trial in ended(lab)), list(range(1, 41)), "values")
+    nodes = dict(line.split("|") for line in
+                 slurm.ask("squeue", "-h", "-t", "all", "-o", "%i|%N").splitlines())
+    equal([trial for trial in ended(lab) if nodes.get(trial["job"]) != trial["node"]], [],
+          "trials with another node or job than Slurm's")
+    assert len(nodes) <= 4, f"renamed jobs were submitted again: {nodes}"
     wait_for("the end of all jobs", lambda: not slurm.jobs())
 
 
