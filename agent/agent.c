@@ -751,6 +751,7 @@ enum err_code agent_create(const struct agent_config *config,
     agent->samplers = config->samplers;
     agent->pruners = config->pruners;
     agent->job = config->job;
+    agent->is_preempted = config->is_preempted;
     agent->notice = config->notice;
     agent->notice_ctx = config->notice_ctx;
     agent->lock_fd = -1;

@@ -54,6 +54,9 @@ struct agent_config {
     const char *work_dir;                    /* made if absent */
     const char *job; /* that a pool asked for and that it runs in; outlives the agent;
                         NULL: none */
+    /* Whether the batch system has preempted that job, which may signal trials long
+     * before the agent. Blocking, called on the thread pool. NULL: there is no job. */
+    bool (*is_preempted)(void);
     int lock_fd; /* of identity_lock, which gave work_dir; taken. 0: not locked yet */
     const char *key_name;    /* of the key that it connects with; NULL: none */
     const char *host;        /* NULL: the machine's name */
@@ -120,8 +123,9 @@ struct agent_status {
     size_t running;      /* attempts whose program is starting or runs */
     size_t held;         /* all attempts not yet forgotten */
     size_t files;        /* that the coordinator does not have yet */
-    int64_t trial_ms;    /* how long the longest trial took that ended by itself */
-    bool ready;          /* the coordinator said welcome */
+    int64_t trial_ms; /* how long the longest trial took that ended by itself and could
+                         not have continued at another agent */
+    bool ready;       /* the coordinator said welcome */
 };
 void agent_status(const struct agent *agent, struct agent_status *status_out);
 

@@ -76,10 +76,13 @@ struct trial {
     struct work_copy *project; /* the same; NULL: it works in the folder itself */
     int64_t grace_ms;
     struct trial_launch launch; /* kept until the program runs, for messages */
-    uv_work_t copy;             /* of the project, while `copying` */
+    uv_work_t copy; /* of the project, or the check for preemption, while `copying` */
     struct err copy_err;
     bool copying;
-    bool resumed; /* its checkpoint folder held something */
+    char *checkpoint_dir;       /* NULL: it has none */
+    uint64_t checkpoint_digest; /* when it started */
+    bool preempted;             /* its job was, when its program exited */
+    bool resumed;               /* its checkpoint folder held something */
     bool waiting; /* for the programs of an earlier agent process to end */
     struct agent_fx_start start; /* how it was or is to be started */
     bool stopping;               /* TERM or KILL was asked for */
@@ -128,7 +131,9 @@ struct agent {
     uv_loop_t *loop;
     const struct sampler_registry *samplers;
     const struct pruner_registry *pruners;
-    const char *job; /* as in its config */
+    const char *job;            /* as in its config */
+    bool (*is_preempted)(void); /* the same */
+    bool preempted;             /* it returned true once */
     agent_notice_fn notice;
     void *notice_ctx;
 

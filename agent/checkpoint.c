@@ -24,6 +24,10 @@
 #define LOCAL_NAME "checkpoints"
 /* Of folders that are being removed. */
 #define GONE_PREFIX ".gone-"
+/* A digest is made on the event loop, so it looks at this many entries at most … */
+#define DIGEST_ENTRIES_MAX 1000u
+/* … and reads only files up to this size. */
+#define DIGEST_FILE_BYTES_MAX 16384
 
 /* ---- names ---- */
 
@@ -104,6 +108,64 @@ enum err_code checkpoint_take(struct agent *agent,
     checkpoint_out->resume = holds_something(dir);
     checkpoint_out->dir = mem_take(&dir);
     return ERR_OK;
+}
+
+/* ---- changes ---- */
+
+/* Small files count by content: saving the same state again is no progress. */
+static uint64_t file_digest(const char *path, const struct stat *status)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(DIGEST_FILE_BYTES_MAX);
+    if (!S_ISREG(status->st_mode) || status->st_size > DIGEST_FILE_BYTES_MAX
+        || fsx_read_file(path, &text, NULL) != ERR_OK) {
+        strbuf_reset(&text);
+        strbuf_addf(&text, "%lld %lld.%ld", (long long)status->st_size,
+                    (long long)status->st_mtim.tv_sec, status->st_mtim.tv_nsec);
+    }
+    return str_hash64(strbuf_str(&text));
+}
+
+struct digest {
+    uint64_t sum; /* independent of the order of entries */
+    size_t entries;
+    VEC(char *) dirs; /* still to be listed */
+};
+
+static void digest_dir(struct digest *digest, const char *path)
+{
+    DIR *dir = opendir(path);
+    const struct dirent *entry = NULL;
+    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
+    while (dir != NULL && digest->entries < DIGEST_ENTRIES_MAX
+           && (entry = readdir(dir)) != NULL) {
+        AUTO_FREE char *one = fsx_path_join(path, entry->d_name);
+        struct stat status;
+        if (is_dots(entry->d_name) || lstat(one, &status) != 0) {
+            continue;
+        }
+        digest->entries++;
+        if (S_ISDIR(status.st_mode)) {
+            vec_push(&digest->dirs, mem_strdup(one));
+        } else {
+            digest->sum += (str_hash64(str_from(one)) | 1) * file_digest(one, &status);
+        }
+    }
+    if (dir != NULL) {
+        closedir(dir);
+    }
+}
+
+uint64_t checkpoint_digest(const char *dir)
+{
+    struct digest digest = { .sum = 0 };
+    digest_dir(&digest, dir);
+    while (digest.dirs.len > 0) {
+        AUTO_FREE char *below = digest.dirs.ptr[--digest.dirs.len];
+        digest_dir(&digest, below);
+    }
+    vec_fini(&digest.dirs);
+    /* What is too large to compare counts as changed. */
+    return digest.entries < DIGEST_ENTRIES_MAX ? digest.sum : (uint64_t)clock_mono().ns;
 }
 
 /* ---- dropping ---- */

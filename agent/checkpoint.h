@@ -32,6 +32,9 @@ enum err_code checkpoint_take(struct agent *agent,
                               struct checkpoint *checkpoint_out,
                               struct err *err) MUST_USE;
 
+/* A hash of what the directory holds, to tell whether a program changed it. */
+uint64_t checkpoint_digest(const char *dir);
+
 /* Removes the trial's folder. `sweep` NULL: not known any more; then a local folder is
  * found by the trial's run id, one elsewhere stays. */
 void checkpoint_drop(struct agent *agent,

@@ -28,7 +28,12 @@
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
 #include "core/spec/pool_spec.h"
+#include "core/spec/results.h"
 #include "core/spec/sweep_spec.h"
+
+/* A program that succeeds faster has hardly handled a signal, and checking the job for
+ * each of them would flood the batch system. */
+#define PREEMPTION_CHECK_MS_MIN 1000
 
 /* ---- ends -------------------------------------------------------------------------
  */
@@ -71,6 +76,7 @@ static void trial_free(struct trial *trial)
     run_files_destroy(trial->files);
     vec_fini(&trial->points.items);
     sweep_file_unref(trial->sweep);
+    mem_free(trial->checkpoint_dir);
     mem_free(trial->name);
     mem_free(trial);
 }
@@ -139,12 +145,34 @@ exec_cause(const struct trial *trial, const struct helper_news *news, struct err
     err_set_errno(err, news->error, "cannot start a process for '%s'", program);
 }
 
+/* The objective's steps show progress; those of other results matter only to the least
+ * and greatest value. */
+static bool steps_were_counted(const struct trial *trial)
+{
+    const struct sweep_spec *spec = trial->sweep->spec;
+    bool counted = false;
+    for (size_t i = 0; i < results_len(spec) && trial->checkpoint_dir != NULL; i++) {
+        const struct objective *of = results_at(spec, i);
+        counted = counted
+                  || ((i == 0 || objective_reads(of) != READ_LAST)
+                      && metric_names_counted(trial->names, of->metric));
+    }
+    return counted;
+}
+
 static void tell_exited(struct trial *trial,
                         const struct helper_news *news,
                         enum agent_memory memory)
 {
     int64_t took_ms = (int64_t)news->wall_ms;
-    if (!trial->told && !news->term_sent && took_ms > trial->agent->trial_ms) {
+    /* The end of a job costs it nothing, so it may start at any time. */
+    bool movable = trial->sweep->checkpoint_path != NULL;
+    bool interrupted = trial->stopping || news->signalled || trial->preempted;
+    bool saved =
+        interrupted && trial->checkpoint_dir != NULL
+        && checkpoint_digest(trial->checkpoint_dir) != trial->checkpoint_digest;
+    if (!movable && !trial->told && !news->term_sent
+        && took_ms > trial->agent->trial_ms) {
         trial->agent->trial_ms = took_ms;
     }
     struct agent_event event = { .kind = AGENT_EV_EXITED, .serial = trial->serial };
@@ -152,11 +180,14 @@ static void tell_exited(struct trial *trial,
         .unknown = news->outcome == HELPER_OUTCOME_UNKNOWN,
         .term_sent = news->term_sent || trial->told,
         .kill_sent = news->kill_sent,
-        .signalled = news->signalled,
+        .signalled = news->signalled || trial->preempted,
+        .preempted = trial->preempted,
         .wall_ms = news->wall_ms,
         .memory = memory,
         .ended = { .exit_status = news->exit_code,
                    .signal = news->signal,
+                   .checkpoint_changed = saved,
+                   .steps_counted = steps_were_counted(trial),
                    .user_cpu_ms = news->user_ms,
                    .system_cpu_ms = news->system_ms,
                    .max_rss_bytes = news->held_bytes > news->rss_bytes
@@ -199,13 +230,56 @@ static void on_over(void *ctx)
     artifacts_end(trial);
 }
 
+static void preemption_check(uv_work_t *work)
+{
+    struct trial *trial = container_of(work, struct trial, copy);
+    trial->preempted = trial->agent->is_preempted();
+}
+
+static void preemption_checked(uv_work_t *work, int status)
+{
+    UNUSED(status);
+    struct trial *trial = container_of(work, struct trial, copy);
+    struct agent *agent = trial->agent;
+    trial->copying = false;
+    if (trial->abandoned) {
+        trial_abandoned(trial);
+        return;
+    }
+    if (trial->preempted && !agent->preempted && !agent->leaving) {
+        agent->preempted = true;
+        agent_tell(agent, AGENT_NOTICE_TRIALS,
+                   "this job was preempted; starting no more trials");
+        agent_shutdown(agent, AGENT_SHUTDOWN_DRAIN);
+    }
+    tell_exited(trial, &trial->end, trial->end_memory);
+}
+
+/* Slurm starts a preemption's grace time with TERM to the job's steps only. A trial
+ * under srun then exits as if by itself, with status 0 if it saved its state and
+ * returned. */
+static bool may_be_preempted(const struct trial *trial)
+{
+    const struct helper_news *end = &trial->end;
+    bool quick_success = end->exit_code == 0 && end->wall_ms < PREEMPTION_CHECK_MS_MIN
+                         && trial->checkpoint_dir == NULL;
+    return trial->agent->is_preempted != NULL && !quick_success && !trial->told
+           && !end->term_sent && !end->kill_sent && !end->signalled;
+}
+
 void trial_over(struct trial *trial)
 {
     process_close(trial);
     if (trial->end.outcome == HELPER_OUTCOME_ENDED) {
         usage_tell_all(trial, &trial->end);
     }
-    tell_exited(trial, &trial->end, trial->end_memory);
+    trial->copying = may_be_preempted(trial)
+                     && uv_queue_work(trial->agent->loop, &trial->copy,
+                                      preemption_check, preemption_checked)
+                            == 0;
+    if (!trial->copying) {
+        tell_exited(trial, &trial->end, trial->end_memory);
+    }
 }
 
 /* The run's tags say in what it ran, with MLflow's names where it has some, and its
@@ -403,8 +477,11 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
                                  .environment = trial->prepared->env,
                                  .resume = checkpoint.resume };
     code = trial_launch_init(&trial->launch, &trial->agent->env, &words, err);
-    mem_free(checkpoint.dir);
     warn_idle_gpus(trial->agent, words.spec->run.resources.gpus);
+    mem_free(trial->checkpoint_dir); /* of a start that found no space */
+    trial->checkpoint_dir = checkpoint.dir;
+    trial->checkpoint_digest =
+        checkpoint.resume ? checkpoint_digest(checkpoint.dir) : 0;
     return code;
 }
 

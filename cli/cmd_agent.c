@@ -127,6 +127,11 @@ life_begin(struct work *work, const struct opts *opts, struct err *err)
     opt_duration_ms(&r, OPT_IDLE_EXIT, &work->life.idle_exit_ms);
     left_ms = left_ms > 0 ? left_ms : job_left_ms();
     work->life.ends_ms = left_ms > 0 ? work->life.begun_ms + left_ms : 0;
+    opt_duration_ms(&r, OPT_LEAD_TIME, &work->life.lead_ms);
+    if (left_ms > 0 && life_lead_ms(&work->life) < work->life.lead_ms) {
+        output_say(
+            "--lead-time is more than half of the time that this job has; using half");
+    }
     if (r.code == ERR_OK && (left_ms > 0 || work->life.idle_exit_ms > 0)) {
         uv_timer_start(&work->life_timer, on_life, LIFE_MS, LIFE_MS);
     }
@@ -237,6 +242,7 @@ make_agent(struct work *work, const struct opts *opts, struct err *err)
         .program = program,
         .key_name = work->has_keys ? work->keys.name : NULL,
         .job = getenv(JOB_ENV),
+        .is_preempted = job_preemption_check(),
         .notice = on_notice,
         .notice_ctx = work,
     };

@@ -7,6 +7,7 @@
 
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "cli/jobs/job.h"
 #include "coordinator/http/front.h"
 #include "proto/transport_loop.h"
 #include "pruners/registry.h"
@@ -41,6 +42,7 @@ enum err_code in_process_agent(const struct in_process_agent *wish,
         .pruners = &pruner_registry_all,
         .work_dir = work_dir,
         .in_place = true,
+        .is_preempted = job_preemption_check(),
         .program = "winnow " WINNOW_VERSION,
         .slots = wish->offer->slots,
         .resources = wish->offer->resources,

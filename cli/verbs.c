@@ -122,8 +122,8 @@ static const struct verb verbs[] = {
                  "  winnow invite --for 3d --uses 1000\n"
                  "  winnow invite --address lab.example.org:15570\n" },
     { .name = "agent", .fn = cmd_agent,
-      .options = OPTS(OPT_JOIN, OPT_CONNECT, OPT_KEY, OPT_WORK_DIR, OPT_TIME, OPT_IDLE_EXIT,
-                      OFFER_OPTIONS, OPT_NODES, CACHE_OPTIONS),
+      .options = OPTS(OPT_JOIN, OPT_CONNECT, OPT_KEY, OPT_WORK_DIR, OPT_TIME, OPT_LEAD_TIME,
+                      OPT_IDLE_EXIT, OFFER_OPTIONS, OPT_NODES, CACHE_OPTIONS),
       .says = { OPT_CONNECT, "the coordinator to work for, tcp://HOST:PORT (WINNOW_CONNECT)" },
       .summary = "work: run the trials of a coordinator on this machine",
       .text = "Keeps trying when the coordinator cannot be reached. SIGTERM or SIGINT ends its\n"

@@ -208,6 +208,7 @@ static void pack_record(struct packer *packer, struct record *record)
     case REC_STARTED:
     case REC_REQUEUED:
     case REC_ADOPTED:
+    case REC_LATE_END:
     case REC_MARK:
     case REC_AGENT_STATE:
         return;

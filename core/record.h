@@ -57,7 +57,8 @@
     X(PROJECT, 25)           /* found out of a sweep's project after it began */       \
     X(POOL, 26)              /* jobs are wanted from a site, and how; or no more */    \
     X(JOB, 27)               /* one of them was asked for, waits, runs or ended */     \
-    X(MODEL, 28)             /* what became of a sweep's best model; cause: in words */
+    X(MODEL, 28)    /* what became of a sweep's best model; cause: in words */         \
+    X(LATE_END, 29) /* the last report of a lost attempt arrived; as.ended */
 
 #define RECORD_ENUM(suffix, number) REC_##suffix = (number),
 enum record_kind {
@@ -203,7 +204,8 @@ struct rec_assigned {
     bool checkpoint;   /* it has a folder for checkpoints */
     /* The trial had been stopped by a rule and goes on: why; rule NULL: it had not. */
     struct rec_verdict promotion;
-    bool fresh; /* … which is emptied, because another agent's was used last */
+    bool fresh; /* … which is emptied: another agent's was used last, or see
+                   from_scratch */
 };
 
 struct rec_started {
@@ -245,6 +247,11 @@ struct rec_ended {
     unsigned log_actions; /* bits of enum log_action: rules of `on_log` that matched */
     bool unprepared; /* its agent could not prepare what the sweep's programs need */
     bool standby;    /* pruned, but it may go on from its checkpoint */
+    bool checkpoint_changed; /* the program changed its checkpoint directory */
+    bool steps_counted; /* steps of a result were counted by the agent, or restarted */
+    bool advanced;      /* preempted, and its checkpoint had advanced */
+    bool from_scratch;  /* recorded as lost because reports of earlier attempts are
+                           missing: the next attempt must not resume */
     bool has_value;
     double value;
     int64_t step;

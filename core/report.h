@@ -23,7 +23,8 @@ struct report {
     struct rec_notes notes;   /* no run_key is said */
     bool has_ended;
     /* What the coordinator makes of the end is not said: state, counts, fenced,
-     * standby, value and step. start_ms comes from `started`. */
+     * standby, advanced, from_scratch, value and step. start_ms comes from `started`.
+     */
     struct rec_ended ended;
     const char *cause;             /* of the end: one line for people; NULL: none */
     struct rec_verdict stopped_by; /* the end is the agent's decision; rule NULL: no */

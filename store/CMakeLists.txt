@@ -26,6 +26,7 @@ add_library(store STATIC
   query/event_range.c
   events.c
   events_site.c
+  events_stop.c
   joined.c
   track/judged.c
   query/marks.c

@@ -182,6 +182,7 @@ static void apply_record(struct store *store, const struct record *record)
     case REC_REQUEUED:
     case REC_ADOPTED:
     case REC_ENDED:
+    case REC_LATE_END:
     case REC_TRIAL_STATE:
     case REC_AGENT_STATE:
     case REC_PRIOR:

@@ -118,37 +118,6 @@ put_agent(const struct rec_agent *agent, struct event_row *row, struct strbuf *b
     }
 }
 
-/* Bits 32, 16 and 0: rule, bracket, number. */
-static uint64_t pack_rung(struct rung_key key)
-{
-    return (uint64_t)key.leaf << 32 | (uint64_t)key.bracket << 16 | key.number;
-}
-
-static struct rung_key unpack_rung(uint64_t packed)
-{
-    return (struct rung_key){ .leaf = (uint16_t)(packed >> 32),
-                              .bracket = (uint16_t)(packed >> 16),
-                              .number = (uint16_t)packed };
-}
-
-static void put_stop(const struct rec_stop_requested *stop,
-                     struct event_row *row,
-                     struct strbuf *blob)
-{
-    row->reason = (int64_t)stop->reason;
-    row->flags =
-        flag(stop->by_agent, EVENT_BY_AGENT) | flag(stop->judged, EVENT_JUDGED);
-    if (stop->verdict.rule == NULL) {
-        return;
-    }
-    row->number = (uint64_t)stop->verdict.step;
-    row->number2 = stop->verdict.compared;
-    row->value = stop->verdict.value;
-    blob_put_str(blob, stop->verdict.rule);
-    blob_put_i64(blob, stop->verdict.rung);
-    blob_put_f64s(blob, &stop->verdict.threshold, 1);
-}
-
 static void
 put_ended(const struct rec_ended *ended, struct event_row *row, struct strbuf *blob)
 {
@@ -157,7 +126,10 @@ put_ended(const struct rec_ended *ended, struct event_row *row, struct strbuf *b
     row->flags = flag(ended->counts, EVENT_COUNTS) | flag(ended->fenced, EVENT_FENCED)
                  | flag(ended->has_value, EVENT_HAS_VALUE)
                  | flag(ended->unprepared, EVENT_UNPREPARED)
-                 | flag(ended->standby, EVENT_STANDBY);
+                 | flag(ended->standby, EVENT_STANDBY)
+                 | flag(ended->steps_counted, EVENT_STEPS_COUNTED)
+                 | flag(ended->advanced, EVENT_ADVANCED)
+                 | flag(ended->from_scratch, EVENT_FROM_SCRATCH);
     for (size_t i = 0; i < ARRAY_LEN(log_flags); i++) {
         row->flags |=
             flag((ended->log_actions & log_flags[i].action) != 0, log_flags[i].flag);
@@ -174,14 +146,6 @@ put_ended(const struct rec_ended *ended, struct event_row *row, struct strbuf *b
     blob_put_u64(blob, ended->points_thinned);
     blob_put_u64(blob, ended->names_refused);
     put_results(ended->results, ended->results_len, blob);
-}
-
-static void put_rung(const struct rec_rung *rung, struct event_row *row)
-{
-    row->number = (uint64_t)rung->step;
-    row->number2 = pack_rung(rung->key);
-    row->value = rung->value;
-    row->flags = flag(rung->by_agent, EVENT_BY_AGENT);
 }
 
 static void
@@ -270,6 +234,12 @@ static void put_agent_state(const struct rec_agent_state *state, struct event_ro
     row->flags = flag(state->drained, EVENT_DRAIN);
 }
 
+static void put_model(const struct rec_model *model, struct event_row *row)
+{
+    row->number = model->trial;
+    row->number2 = (uint64_t)model->version;
+}
+
 static void put_started(const struct rec_started *started, struct event_row *row)
 {
     row->number = (uint64_t)started->time_ms;
@@ -317,15 +287,16 @@ put_body(const struct record *record, struct event_row *row, struct strbuf *blob
         put_started(&record->as.started, row);
         return;
     case REC_STOP_REQUESTED:
-        put_stop(&record->as.stop_requested, row, blob);
+        event_put_stop(&record->as.stop_requested, row, blob);
         return;
     case REC_RUNG:
-        put_rung(&record->as.rung, row);
+        event_put_rung(&record->as.rung, row);
         return;
     case REC_ARTIFACTS_DROPPED:
         put_dropped(&record->as.artifacts_dropped, row, blob);
         return;
     case REC_ENDED:
+    case REC_LATE_END:
         put_ended(&record->as.ended, row, blob);
         return;
     case REC_PRIOR:
@@ -341,8 +312,7 @@ put_body(const struct record *record, struct event_row *row, struct strbuf *blob
         row->flags = flag(record->as.adopted.began, EVENT_BEGAN);
         return;
     case REC_MODEL:
-        row->number = record->as.model.trial;
-        row->number2 = (uint64_t)record->as.model.version;
+        put_model(&record->as.model, row);
         return;
     case REC_POOL:
     case REC_JOB:
@@ -584,23 +554,6 @@ static void get_prior(struct stmt *row,
     out->step = col_i64(row, COL_NUMBER);
 }
 
-static void
-get_stop(struct stmt *row, struct blob_reader *in, struct rec_stop_requested *out)
-{
-    out->reason = (enum stop_reason)col_u32(row, COL_REASON);
-    out->by_agent = has_flag(row, EVENT_BY_AGENT);
-    out->judged = has_flag(row, EVENT_JUDGED);
-    if (in->len == 0) {
-        return; /* no rule */
-    }
-    out->verdict.step = col_i64(row, COL_NUMBER);
-    out->verdict.compared = (uint32_t)col_u64(row, COL_NUMBER2);
-    out->verdict.value = col_f64(row, COL_VALUE);
-    out->verdict.rule = blob_get_str(in);
-    out->verdict.rung = (int32_t)blob_get_i64(in);
-    out->verdict.threshold = blob_get_f64(in);
-}
-
 static void get_ended(struct stmt *row,
                       struct blob_reader *in,
                       struct event_scratch *scratch,
@@ -619,6 +572,9 @@ static void get_ended(struct stmt *row,
         out->log_actions |= set ? (unsigned)log_flags[i].action : 0;
     }
     out->standby = has_flag(row, EVENT_STANDBY);
+    out->steps_counted = has_flag(row, EVENT_STEPS_COUNTED);
+    out->advanced = has_flag(row, EVENT_ADVANCED);
+    out->from_scratch = has_flag(row, EVENT_FROM_SCRATCH);
     out->has_value = has_flag(row, EVENT_HAS_VALUE);
     out->value = out->has_value ? col_f64(row, COL_VALUE) : 0;
     out->step = col_i64(row, COL_NUMBER);
@@ -636,20 +592,18 @@ static void get_ended(struct stmt *row,
     out->results_len = scratch->results.len;
 }
 
-static void get_rung(struct stmt *row, struct rec_rung *out)
-{
-    out->step = col_i64(row, COL_NUMBER);
-    out->key = unpack_rung(col_u64(row, COL_NUMBER2));
-    out->value = col_f64(row, COL_VALUE);
-    out->by_agent = has_flag(row, EVENT_BY_AGENT);
-}
-
 static bool
 get_dropped(struct stmt *row, struct blob_reader *in, struct rec_artifacts_dropped *out)
 {
     out->keep = col_u32(row, COL_NUMBER);
     out->path = blob_get_str(in);
     return out->path != NULL;
+}
+
+static void get_model(struct stmt *row, struct rec_model *out)
+{
+    out->trial = col_u32(row, COL_NUMBER);
+    out->version = col_i64(row, COL_NUMBER2);
 }
 
 static void get_started(struct stmt *row, struct rec_started *out)
@@ -711,14 +665,15 @@ static bool get_body(struct stmt *row,
         get_started(row, &out->as.started);
         return true;
     case REC_STOP_REQUESTED:
-        get_stop(row, in, &out->as.stop_requested);
+        event_get_stop(row, in, &out->as.stop_requested);
         return col_u32(row, COL_REASON) < STOP_REASON_NR;
     case REC_RUNG:
-        get_rung(row, &out->as.rung);
+        event_get_rung(row, &out->as.rung);
         return true;
     case REC_ARTIFACTS_DROPPED:
         return get_dropped(row, in, &out->as.artifacts_dropped);
     case REC_ENDED:
+    case REC_LATE_END:
         get_ended(row, in, scratch, &out->as.ended);
         return true;
     case REC_TRIAL_STATE:
@@ -734,8 +689,7 @@ static bool get_body(struct stmt *row,
         out->as.adopted.began = has_flag(row, EVENT_BEGAN);
         return true;
     case REC_MODEL:
-        out->as.model.trial = col_u32(row, COL_NUMBER);
-        out->as.model.version = col_i64(row, COL_NUMBER2);
+        get_model(row, &out->as.model);
         return true;
     case REC_POOL:
     case REC_JOB:

@@ -26,6 +26,9 @@ enum event_flags {
     EVENT_FAIL_SWEEP = 1u << 22,
     EVENT_BEGAN = 1u << 23,
     EVENT_STANDBY = 1u << 14,
+    EVENT_STEPS_COUNTED = 1u << 24,
+    EVENT_ADVANCED = 1u << 25,
+    EVENT_FROM_SCRATCH = 1u << 26,
 };
 
 /* The columns that differ by kind. */
@@ -69,6 +72,16 @@ static inline bool has_flag(struct stmt *row, enum event_flags bit)
 {
     return (col_u32(row, COL_FLAGS) & (uint32_t)bit) != 0;
 }
+
+/* events_stop.c: stops and rungs. */
+void event_put_stop(const struct rec_stop_requested *stop,
+                    struct event_row *row,
+                    struct strbuf *blob);
+void event_put_rung(const struct rec_rung *rung, struct event_row *row);
+void event_get_stop(struct stmt *row,
+                    struct blob_reader *in,
+                    struct rec_stop_requested *out);
+void event_get_rung(struct stmt *row, struct rec_rung *out);
 
 /* events_site.c: pools and their jobs. */
 void event_put_site(const struct record *record,

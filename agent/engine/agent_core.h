@@ -230,6 +230,7 @@ struct agent_ev_exited {
     bool term_sent;   /* TERM went to the tree while the program ran */
     bool kill_sent;   /* KILL did */
     bool signalled;   /* somebody else signalled all processes around it */
+    bool preempted;   /* … or may have: the batch system has preempted its job */
     uint64_t wall_ms; /* that the program ran */
     enum agent_memory memory;
     /* As it is reported: the shell says exit_status (-1 when a signal ended it),

@@ -42,7 +42,8 @@ bool doubt_begin(struct agent_core *core,
     attempt->doubted = *ending;
     if (ev->signalled && ending->ended.log_actions == 0) {
         ending_change(&attempt->doubted, END_PREEMPTED,
-                      "all processes of its job were signalled");
+                      ev->preempted ? "its job was preempted"
+                                    : "all processes of its job were signalled");
     }
     attempt->limit_at = NEVER;
     attempt->over_at = core_in(core, AGENT_DOUBT_MS);

@@ -18,6 +18,7 @@
 struct life {
     int64_t begun_ms;
     int64_t ends_ms;      /* of the job; 0: it has no end */
+    int64_t lead_ms;      /* trials get TERM so long before; 0: the default */
     int64_t idle_exit_ms; /* ends after so long without a trial; 0: never */
     int64_t idle_from_ms; /* kept by life_judge */
 };
@@ -36,6 +37,10 @@ enum life_verdict {
     LIFE_IDLE,  /* end: there was nothing to do for too long */
     LIFE_NR
 };
+
+/* The lead time in effect: at most half of the job, so that trials get some work done.
+ * By default LIFE_SAVE_MS, or a tenth of a short job. */
+int64_t life_lead_ms(const struct life *life);
 
 enum life_verdict life_judge(struct life *life, const struct life_facts *facts);
 

@@ -38,6 +38,7 @@
 #include "agent/helper/memory.h"
 #include "agent/helper/payload.h"
 #include "agent/helper/spawn.h"
+#include "agent/helper/srun.h"
 #include "agent/helper/tree.h"
 #include "agent/helper/wire.h"
 #include "base/compiler.h"
@@ -49,6 +50,8 @@
 #define SUBREAPER_KILL_PAUSE_NS (2 * NS_PER_MS)
 /* While killing, a new walk is made after this even without SIGCHLD. */
 #define SUBREAPER_KILL_AGAIN_NS (50 * NS_PER_MS)
+/* srun gets this long to have its tasks killed, which would outlive its own death. */
+#define SUBREAPER_SRUN_NS (2000 * NS_PER_MS)
 /* Stack of the child until it executes: a path or two, and room. */
 #define SUBREAPER_STACK_BYTES 65536
 #define SUBREAPER_NEVER_NS    INT64_MAX
@@ -72,7 +75,10 @@ enum phase {
 struct subreaper {
     const struct subreaper_job *job;
     enum phase phase;
-    int control; /* -1 once the agent closed it */
+    char *const *env; /* the trial's */
+    bool has_steps;   /* tasks of srun got TERM */
+    bool has_aborted; /* srun itself did */
+    int control;      /* -1 once the agent closed it */
     pid_t leader;
     bool has_failed; /* EXEC_FAILED was sent */
     bool has_leader_ended;
@@ -115,10 +121,17 @@ static void give_up(const struct subreaper_job *job, struct wire_failure failure
 
 static void tree_start_kill(struct subreaper *self)
 {
-    self->phase = PHASE_KILL;
     if (!self->has_leader_ended) {
         self->flags |= HELPER_ENDED_KILL_SENT;
     }
+    if (self->has_steps && !self->has_aborted) {
+        self->has_aborted = true;
+        if (tree_term_srun(&self->tree) > 0) {
+            self->deadline_ns = wire_mono_ns() + SUBREAPER_SRUN_NS;
+            return;
+        }
+    }
+    self->phase = PHASE_KILL;
     tree_kill(&self->tree, (struct tree_except){ NULL, 0 });
     self->killed_ns = wire_mono_ns();
     self->deadline_ns = self->killed_ns + SUBREAPER_KILL_AGAIN_NS;
@@ -136,7 +149,10 @@ static void tree_start_term(struct subreaper *self, uint32_t grace_ms)
     if (!self->has_leader_ended) {
         self->flags |= HELPER_ENDED_TERM_SENT;
     }
-    tree_term(&self->tree);
+    if (!self->has_steps) { /* else it would hit the processes that signal the steps */
+        tree_term(&self->tree);
+        self->has_steps = srun_signal_steps(&self->tree, self->env);
+    }
 }
 
 static void
@@ -238,7 +254,8 @@ static void send_started(const struct subreaper *self)
     wire_send(self->control, &message, sizeof message);
 }
 
-/* Others outlived the leader: they get TERM unless they had it, and less time. */
+/* Others outlived the leader: they get TERM unless they had it, and less time. Tasks of
+ * srun keep their grace: the leader was only the script that started them. */
 static void on_leader_left_others(struct subreaper *self)
 {
     uint32_t grace_ms = self->job->start.grace_ms;
@@ -247,7 +264,7 @@ static void on_leader_left_others(struct subreaper *self)
     }
     if (self->phase == PHASE_RUN) {
         tree_start_term(self, grace_ms);
-    } else if (self->phase == PHASE_TERM) {
+    } else if (self->phase == PHASE_TERM && !self->has_steps) {
         int64_t deadline_ns = wire_mono_ns() + (int64_t)grace_ms * NS_PER_MS;
         self->deadline_ns = ns_min(self->deadline_ns, deadline_ns);
     }
@@ -569,6 +586,7 @@ bool subreaper_run(const struct subreaper_job *job)
     struct subreaper self;
     memset(&self, 0, offsetof(struct subreaper, tree));
     self.job = job;
+    self.env = payload.env;
     self.control = job->fds[HELPER_FD_CONTROL];
     self.outputs[0] = -1;
     self.outputs[1] = -1;

@@ -31,6 +31,7 @@
 
 struct proc_stat {
     char state;
+    bool is_srun;
     pid_t ppid;
     uint64_t start_ticks;
     uint64_t user_ticks;
@@ -66,6 +67,7 @@ static bool stat_parse(const char *text, struct proc_stat *stat_out)
         return false;
     }
     stat_out->state = at[2];
+    stat_out->is_srun = strstr(text, " (srun) ") != NULL;
     at = spaces_skip(at + 2, 1);
     stat_out->ppid = (pid_t)digits_take(&at);
     at = spaces_skip(at, 10);
@@ -120,6 +122,8 @@ static void child_add(struct tree *tree, pid_t pid, pid_t parent)
         .pid = pid,
         .state = stat.state,
         .is_child = parent == getpid(),
+        .is_srun = stat.is_srun,
+        .parent = parent,
         .start_ticks = stat.start_ticks,
         .user_ticks = stat.user_ticks,
         .system_ticks = stat.system_ticks,
@@ -247,7 +251,9 @@ void tree_term(struct tree *tree)
     struct tree_except none = { NULL, 0 };
     tree_walk(tree, none);
     for (size_t i = 0; i < tree->n; i++) {
-        proc_term(&tree->procs[i]);
+        if (!tree->procs[i].is_srun) {
+            proc_term(&tree->procs[i]);
+        }
     }
     /* A list of children can skip entries while siblings exit: look once more. */
     size_t n_first = tree->n;
@@ -258,10 +264,23 @@ void tree_term(struct tree *tree)
     memcpy(first, tree->procs, n_first * sizeof *first);
     tree_walk(tree, none);
     for (size_t i = 0; i < tree->n; i++) {
-        if (!has_seen(first, n_first, tree->procs[i].pid)) {
+        if (!tree->procs[i].is_srun && !has_seen(first, n_first, tree->procs[i].pid)) {
             proc_term(&tree->procs[i]);
         }
     }
+}
+
+size_t tree_term_srun(struct tree *tree)
+{
+    size_t found = 0;
+    tree_walk(tree, (struct tree_except){ NULL, 0 });
+    for (size_t i = 0; i < tree->n; i++) {
+        if (tree->procs[i].is_srun) {
+            proc_term(&tree->procs[i]);
+            found++;
+        }
+    }
+    return found;
 }
 
 size_t tree_kill(struct tree *tree, struct tree_except except)

@@ -47,6 +47,9 @@ void metric_names_want_groups(struct metric_names *names,
 void metric_names_destroy(struct metric_names *names);
 /* Distinct names that were refused because the attempt has enough. */
 uint64_t metric_names_refused(const struct metric_names *names);
+/* True when the metric's steps are no positions in the trial: they were counted here,
+ * or they restarted. */
+bool metric_names_counted(const struct metric_names *names, const char *name);
 /* Lines that patterns and presets were not applied to, because they had taken more than
  * SEARCH_STEPS_PER_SECOND. */
 uint64_t metric_names_unsearched(const struct metric_names *names);

@@ -131,6 +131,12 @@ uint64_t metric_names_refused(const struct metric_names *names)
     return map_str_len(&names->refused);
 }
 
+bool metric_names_counted(const struct metric_names *names, const char *name)
+{
+    const struct name_entry *entry = map_str_get(&names->entries, str_from(name));
+    return entry != NULL && entry->counted;
+}
+
 bool metric_name_is_valid(struct str name)
 {
     return entry_name_fault(ENTRY_METRIC, name) == NULL;
@@ -224,6 +230,7 @@ static void entry_count(struct name_entry *entry, const struct agent_point *poin
     if (entry->count == 0 || point->step > entry->top_step) {
         entry->top_step = point->step;
     }
+    entry->counted |= entry->count > 0 && point->step < entry->last_step;
     entry->count++;
     entry->last_step = point->step;
     entry->last_value = point->value;
@@ -240,6 +247,7 @@ bool metric_names_point(struct metric_names *names,
     }
     point_out->name = entry->text;
     point_out->step = step != NULL ? *step : (int64_t)entry->count;
+    entry->counted |= step == NULL;
     entry_count(entry, point_out);
     return true;
 }
@@ -452,6 +460,7 @@ void scan_settle(struct line_scan *scan, size_t from)
         point.step = stepped ? scan->step : (int64_t)entry->count;
         scan->settled++;
         if (is_news(scan, entry, &point, stepped)) {
+            entry->counted |= !stepped || scan->numbered;
             take_point(scan->names, &point);
             scan->points->items.ptr[len++] = point;
         }

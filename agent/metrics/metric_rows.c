@@ -479,6 +479,7 @@ static void read_row(struct metric_rows *rows,
     }
     if (stepped) {
         scan_set_step(&scan, now.step);
+        scan.numbered = !rows->stepped || rows->fractions || rows->lap > 0;
     }
     tell_points(rows, &scan, sink);
     remember_numbers(rows, told);

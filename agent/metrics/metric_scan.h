@@ -18,6 +18,7 @@ struct name_entry {
     int64_t last_step; /* of the newest, when count > 0 */
     int64_t top_step;  /* the greatest */
     double last_value;
+    bool counted;      /* a step was not the program's, or below the one before */
     size_t capital_of; /* 1 + the place of a wanted name; 0: of none */
     char text[];
 };
@@ -152,6 +153,7 @@ struct line_scan {
     int64_t time_ms;
     size_t step_rank; /* of the best step name found so far; STEP_NONE: none */
     int64_t step;
+    bool numbered; /* the step is made from a count of rows */
     bool has_epoch;
     int64_t epoch;
     bool drawn;     /* it is one of several drawings of a line */

@@ -39,6 +39,8 @@
       "end after so long without a trial, as 5min (default: never)")                   \
     X(TIME, "time", 0, "TIME",                                                         \
       "end after so long; begin nothing longer (default: the limit of Slurm)")         \
+    X(LEAD_TIME, "lead-time", 0, "TIME",                                               \
+      "signal trials so long before the job ends, to save (default 45s)")              \
     X(POOL, "pool", 0, "KIND",                                                         \
       "run trials in jobs: slurm, kubernetes, ssh, pbs, lsf or a program")             \
     X(NAME, "name", 0, "NAME", "another name than its kind")                           \

@@ -3,7 +3,9 @@
 #include "cli/jobs/job.h"
 
 #include <stdlib.h>
+#include <string.h>
 
+#include "base/mem.h"
 #include "base/num.h"
 #include "base/str.h"
 #include "base/strbuf.h"
@@ -44,26 +46,63 @@ int64_t job_time_ms(const char *text)
     return (int64_t)(days * 86400 + seconds) * MS_PER_S;
 }
 
-static int64_t ask_slurm(const char *job)
+/* The job's value of one field of squeue (mem_free); NULL: there is none. The last task
+ * of an array has the array's id, for which squeue lists all tasks. */
+static char *squeue_field(const char *option, const char *format)
 {
-    const char *argv[] = {
-        "squeue", "--noheader", "--jobs", job, "--format", "%L", NULL
+    /* Users' defaults could filter the job out, or change how times are printed. */
+    static const char *const environment[] = {
+        "SQUEUE_ACCOUNT", "SQUEUE_FORMAT",    "SQUEUE_FORMAT2",    "SQUEUE_LICENSES",
+        "SQUEUE_NAMES",   "SQUEUE_PARTITION", "SQUEUE_QOS",        "SQUEUE_STATES",
+        "SQUEUE_USERS",   "SLURM_CLUSTERS",   "SLURM_TIME_FORMAT", NULL
     };
-    struct command command = { .argv = argv, .timeout_ms = ASK_MS };
+    const char *array = variable("SLURM_ARRAY_JOB_ID");
+    const char *task = variable("SLURM_ARRAY_TASK_ID");
+    AUTO_FREE char *job = array != NULL && task != NULL
+                              ? mem_printf("%s_%s", array, task)
+                              : mem_strdup(variable("SLURM_JOB_ID"));
+    const char *argv[] = {
+        "squeue", "--noheader", "--jobs", job, option, format, NULL
+    };
+    struct command command = { .argv = argv,
+                               .environment = environment,
+                               .timeout_ms = ASK_MS };
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(4096);
     struct err err = { 0 };
-    return command_run(&command, &out, &err) == ERR_OK ? job_time_ms(strbuf_cstr(&out))
-                                                       : 0;
+    if (job == NULL || command_run(&command, &out, &err) != ERR_OK) {
+        return NULL;
+    }
+    struct str line = str_trim(strbuf_str(&out));
+    return mem_printf("%.*s", (int)str_chr(line, '\n'), line.ptr);
 }
 
 int64_t job_left_ms(void)
 {
-    const char *end = variable("SLURM_JOB_END_TIME"); /* since Slurm 22.05 */
-    const char *job = variable("SLURM_JOB_ID");
+    const char *end = variable("SLURM_JOB_END_TIME"); /* Slurm 22.05 does not set it */
     int64_t end_s = 0;
-    if (end != NULL && num_parse_i64(str_from(end), &end_s) == ERR_OK) {
-        int64_t left_ms = end_s * MS_PER_S - clock_wall().ms;
-        return left_ms > 0 ? left_ms : 1;
+    bool has_end = end != NULL && num_parse_i64(str_from(end), &end_s) == ERR_OK;
+    int64_t left_ms = has_end ? end_s * MS_PER_S - clock_wall().ms : 0;
+    if (left_ms > 0) {
+        return left_ms;
     }
-    return job != NULL ? ask_slurm(job) : 0;
+    /* An end in the past was inherited from the submitting job, or the limit was
+     * raised. */
+    AUTO_FREE char *left = squeue_field("--format", "%L");
+    if (left != NULL) {
+        return job_time_ms(left);
+    }
+    return has_end ? 1 : 0;
+}
+
+static bool job_is_preempted(void)
+{
+    /* A date and time, or "N/A". */
+    AUTO_FREE char *since = squeue_field("--Format", "PreemptTime");
+    return since != NULL && since[0] >= '1' && since[0] <= '9'
+           && strchr(since, 'T') != NULL;
+}
+
+job_check_fn job_preemption_check(void)
+{
+    return variable("SLURM_JOB_ID") != NULL ? job_is_preempted : NULL;
 }

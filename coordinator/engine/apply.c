@@ -648,6 +648,7 @@ apply_kind(struct engine *engine, const struct record *record, struct err *err)
     case REC_REQUEUED:
     case REC_ADOPTED:
     case REC_ENDED:
+    case REC_LATE_END:
     case REC_POINTS:
     case REC_NOTES:
     case REC_LOG:

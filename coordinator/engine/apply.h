@@ -58,6 +58,12 @@ enum retry_cause retry_cause_of(enum attempt_end end);
 void past_count(struct trial *trial, const struct agent *agent, enum retry_cause cause);
 /* What the agent's failures cost the trial is given back. */
 void past_forgive(struct trial *trial, const struct agent *agent);
+/* Takes back one past_count, if there was one. */
+void past_uncount(struct trial *trial,
+                  const struct agent *agent,
+                  enum retry_cause cause);
+/* No attempt counts against that limit any more. */
+void past_reset(struct trial *trial, enum retry_cause cause);
 /* Holds the trial, which is queued, back: the back-off began at `since`. */
 void past_hold(struct engine *engine, struct trial *trial, struct wall since);
 /* Before all others of its sweep's queue. */

@@ -240,6 +240,18 @@ void trial_set_more(struct trial *trial,
     results_from_record(gathers, results, results_nr, trial->more);
 }
 
+static void joined_take_end(const struct attempt *attempt, const struct record *record)
+{
+    const struct rec_ended *ended = &record->as.ended;
+    struct joined *joined = attempt->trial->joined;
+    joined_ended(joined, attempt->number, entries_in_time(attempt, record));
+    joined->steps_counted |= ended->steps_counted;
+    joined->from_scratch |= ended->from_scratch;
+    if (ended->end == END_LOST && !ended->from_scratch) {
+        joined_given_up(joined, attempt->number, ended->counts ? attempt->agent : NULL);
+    }
+}
+
 static enum err_code apply_ended(struct engine *engine,
                                  struct attempt *attempt,
                                  const struct record *record,
@@ -253,7 +265,10 @@ static enum err_code apply_ended(struct engine *engine,
     bool counts = ended->counts && cause != RETRY_CAUSE_NR;
     strikes_note(engine, attempt, ended, record->time);
     if (trial->joined != NULL) {
-        joined_ended(trial->joined, attempt->number, entries_in_time(attempt, record));
+        joined_take_end(attempt, record);
+    }
+    if (ended->advanced) {
+        past_reset(trial, RETRY_PREEMPTED);
     }
     unprepared_note(attempt, record);
     trial->last_end = (uint8_t)ended->end;
@@ -331,6 +346,7 @@ apply_to_live(struct engine *engine, const struct record *record, struct err *er
         return ERR_OK;
     case REC_NOTES:
         return ERR_OK;
+    case REC_LATE_END:
     case REC_SESSION:
     case REC_SWEEP_CREATED:
     case REC_SWEEP_STATE:
@@ -363,6 +379,28 @@ static void apply_aside(struct engine *engine, const struct record *record)
     }
 }
 
+/* The attempt's history is complete after all. If its job had only come to a planned
+ * end, the retry that its loss used is given back. */
+static enum err_code
+apply_late_end(struct engine *engine, const struct record *record, struct err *err)
+{
+    struct trial *trial = need_trial(engine, record, err);
+    if (trial == NULL) {
+        return ERR_CORRUPT;
+    }
+    if (trial->joined == NULL || !joined_awaits(trial->joined, record->key.attempt)) {
+        return err_set(err, ERR_CORRUPT, "attempt %u of trial %u was not given up",
+                       record->key.attempt, trial->number);
+    }
+    const struct agent *lost_at = joined_delivered(trial->joined, record->key.attempt);
+    trial->joined->steps_counted |= record->as.ended.steps_counted;
+    if (record->as.ended.advanced) {
+        past_reset(trial, RETRY_PREEMPTED);
+        past_uncount(trial, lost_at, RETRY_LOST);
+    }
+    return ERR_OK;
+}
+
 static bool record_is_aside(const struct engine *engine, const struct record *record)
 {
     const struct trial *trial = engine_trial(engine, record->key);
@@ -376,6 +414,9 @@ static bool record_is_aside(const struct engine *engine, const struct record *re
 enum err_code
 apply_to_attempt(struct engine *engine, const struct record *record, struct err *err)
 {
+    if (record->kind == REC_LATE_END) {
+        return apply_late_end(engine, record, err);
+    }
     if (record_is_aside(engine, record)) {
         apply_aside(engine, record);
         return ERR_OK;

@@ -116,6 +116,35 @@ void past_forgive(struct trial *trial, const struct agent *agent)
     }
 }
 
+void past_uncount(struct trial *trial,
+                  const struct agent *agent,
+                  enum retry_cause cause)
+{
+    struct past *past = trial->past;
+    for (size_t i = 0; past != NULL && i < past->tallies.len; i++) {
+        struct tally *tally = &past->tallies.ptr[i];
+        if (tally->agent == agent && tally->cause == cause
+            && trial->retries[cause] > 0) {
+            trial->retries[cause]--;
+            if (--tally->times == 0) {
+                vec_remove_at(&past->tallies, i);
+            }
+            return;
+        }
+    }
+}
+
+void past_reset(struct trial *trial, enum retry_cause cause)
+{
+    struct past *past = trial->past;
+    trial->retries[cause] = 0;
+    for (size_t i = past != NULL ? past->tallies.len : 0; i > 0; i--) {
+        if (past->tallies.ptr[i - 1].cause == cause) {
+            vec_remove_at(&past->tallies, i - 1);
+        }
+    }
+}
+
 /* "a ×8" behind what is there. */
 static void
 print_agent(const struct agent *agent, uint32_t times, bool first, struct strbuf *out)

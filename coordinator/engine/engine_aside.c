@@ -28,6 +28,7 @@
 #include "base/strbuf.h"
 #include "coordinator/engine/apply.h"
 #include "coordinator/engine/engine_notify.h"
+#include "coordinator/engine/engine_stop.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/engine_trial.h"
 #include "coordinator/engine/exclusion.h"

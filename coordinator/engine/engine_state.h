@@ -49,6 +49,8 @@ struct revision {
 #define CAUSE_FRESH                                                                    \
     "begins with an empty checkpoint folder: the agent that has its files was not "    \
     "free within a lease"
+#define CAUSE_FROM_SCRATCH                                                             \
+    "starts from scratch: reports that led up to its checkpoint were lost"
 
 /* A result's points as one attempt reported them. NaN points are counted but never
  * are min or max. */
@@ -81,6 +83,7 @@ struct attempt {
     /* not recorded: */
     uint64_t limits_told; /* digest of the limits pushed last */
     struct mono since;    /* it was given out then; 0: before the coordinator began */
+    bool steps_counted;   /* as its last report has it, while that is judged */
     uint32_t size;        /* slots that it leaves to nobody else, at least 1 */
 };
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* engine_stop.c – early stopping: the way of one number from a report to a stop.
  * Owns the curves of a sweep's trials and its rungs, and builds what a rule may look
- * at. Knows when a rule is asked. Does not know any rule, nor how an attempt is
- * stopped.
+ * at. Knows when a rule is asked. Sends the stops of attempts, whatever their
+ * reason. Does not know any rule.
  *
  *   REC_POINTS ─► curve ─► rule ─► REC_RUNG …, and REC_STOP_REQUESTED if it says stop
  *
@@ -346,6 +346,86 @@ size_t trial_limits(const struct trial *trial,
     view.newest = view.own->steps[view.own->len - 1];
     view.memo = memo;
     return pruner_limits(&view, out, max);
+}
+
+/* ---- stopping an attempt ---- */
+
+static struct record stop_record(const struct attempt *attempt)
+{
+    return (struct record){ .kind = REC_STOP_REQUESTED,
+                            .key = attempt_key_of(attempt),
+                            .run_key = attempt->trial->run_key };
+}
+
+/* A prefetched attempt that was called back may still be told a better reason. */
+static bool may_stop(const struct attempt *attempt, enum stop_reason reason)
+{
+    return attempt->stop == STOP_NONE
+           || (attempt->stop == STOP_RECALLED && reason != STOP_RECALLED);
+}
+
+static void send_stop(struct engine *engine,
+                      struct attempt *attempt,
+                      struct rec_stop_requested stop,
+                      const char *cause,
+                      struct effects *effects)
+{
+    struct record record = stop_record(attempt);
+    /* What a rule knew of the trial. */
+    record.seq = stop.reason == STOP_PRUNED ? attempt->seq : 0;
+    record.cause = cause;
+    record.as.stop_requested = stop;
+    engine_emit(engine, effects, &record);
+    if (attempt->agent->peer == 0) {
+        return; /* said when the agent is back: send_pending_stops */
+    }
+    struct message message = { .kind = TO_AGENT_STOP,
+                               .as.stop = { .key = attempt_key_of(attempt),
+                                            .reason = stop.reason,
+                                            .only_unstarted =
+                                                stop.reason == STOP_RECALLED,
+                                            .cause = mem_strdup(cause) } };
+    engine_send(effects, attempt->agent->peer, message);
+}
+
+void engine_stop_attempt(struct engine *engine,
+                         struct attempt *attempt,
+                         enum stop_reason reason,
+                         const char *cause,
+                         struct effects *effects)
+{
+    if (may_stop(attempt, reason)) {
+        send_stop(engine, attempt, (struct rec_stop_requested){ .reason = reason },
+                  cause, effects);
+    }
+}
+
+void engine_stop_pruned(struct engine *engine,
+                        struct attempt *attempt,
+                        const struct rec_stop_requested *stop,
+                        const char *cause,
+                        struct effects *effects)
+{
+    if (may_stop(attempt, stop->reason)) {
+        send_stop(engine, attempt, *stop, cause, effects);
+    }
+}
+
+void engine_stopped_by_agent(struct engine *engine,
+                             const struct attempt *attempt,
+                             const struct rec_verdict *verdict,
+                             const char *cause,
+                             struct effects *effects)
+{
+    struct record record = stop_record(attempt);
+    if (attempt->stop != STOP_PRUNED) { /* a fact, whatever else it was told since */
+        record.seq = attempt->seq;
+        record.cause = cause;
+        record.as.stop_requested = (struct rec_stop_requested){ .reason = STOP_PRUNED,
+                                                                .by_agent = true,
+                                                                .verdict = *verdict };
+        engine_emit(engine, effects, &record);
+    }
 }
 
 /* ---- the decision ---- */

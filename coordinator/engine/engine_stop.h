@@ -40,4 +40,23 @@ size_t trial_limits(const struct trial *trial,
                     struct limit *out,
                     size_t max);
 
+/* Asks a live attempt to stop because a rule says so. */
+void engine_stop_pruned(struct engine *engine,
+                        struct attempt *attempt,
+                        const struct rec_stop_requested *stop,
+                        const char *cause,
+                        struct effects *effects);
+/* A live attempt was stopped by its agent alone; unless it had been asked to stop. */
+void engine_stopped_by_agent(struct engine *engine,
+                             const struct attempt *attempt,
+                             const struct rec_verdict *verdict,
+                             const char *cause,
+                             struct effects *effects);
+/* Asks a live attempt to stop, once. */
+void engine_stop_attempt(struct engine *engine,
+                         struct attempt *attempt,
+                         enum stop_reason reason,
+                         const char *cause,
+                         struct effects *effects);
+
 #endif

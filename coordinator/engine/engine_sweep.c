@@ -30,6 +30,7 @@
 #include "coordinator/engine/engine_promote.h"
 #include "coordinator/engine/engine_reproduce.h"
 #include "coordinator/engine/engine_retry.h"
+#include "coordinator/engine/engine_stop.h"
 #include "coordinator/engine/engine_trial.h"
 #include "coordinator/engine/retention.h"
 #include "coordinator/engine/runs.h"

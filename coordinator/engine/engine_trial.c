@@ -75,6 +75,12 @@ record_for(const struct trial *trial, struct attempt_key key, enum record_kind k
     return (struct record){ .kind = kind, .key = key, .run_key = trial->run_key };
 }
 
+const char *trial_fresh_cause(const struct trial *trial)
+{
+    bool gap = trial->joined != NULL && trial->joined->from_scratch;
+    return gap ? CAUSE_FROM_SCRATCH : CAUSE_FRESH;
+}
+
 static void keep_started(struct engine *engine,
                          const struct trial *trial,
                          const struct report *report,
@@ -84,7 +90,7 @@ static void keep_started(struct engine *engine,
     struct record record = record_for(trial, report->key, REC_STARTED);
     record.seq = seq;
     record.as.started = report->started;
-    record.cause = trial->live->fresh ? CAUSE_FRESH : NULL;
+    record.cause = trial->live->fresh ? trial_fresh_cause(trial) : NULL;
     engine_emit(engine, effects, &record);
 }
 
@@ -194,7 +200,8 @@ static bool result_so_far(const struct attempt *attempt,
     const struct objective *of = results_at(trial->sweep->gathers->spec, i);
     const struct joined *joined = trial->joined;
     if (joined != NULL) {
-        return joined_value(i == 0 ? joined : &joined->more[i - 1], of, value_out,
+        return joined_value(i == 0 ? joined : &joined->more[i - 1], of,
+                            joined->steps_counted || attempt->steps_counted, value_out,
                             step_out);
     }
     return attempt_told(attempt, i, value_out, step_out);
@@ -270,6 +277,40 @@ static size_t list_results(const struct attempt *attempt, struct rec_result *lis
     return len;
 }
 
+/* An attempt that would give its trial a value counts as lost if reports that the value
+ * depends on are missing. */
+static void
+judge_gap(const struct attempt *attempt, struct rec_ended *ended, struct strbuf *cause)
+{
+    const struct trial *trial = attempt->trial;
+    const struct joined *joined = trial->joined;
+    struct joined_gap gap;
+    if (joined == NULL || (ended->end != END_EXITED && ended->end != END_PRUNED)
+        || !joined_gap(joined, trial->sweep->gathers->spec,
+                       joined->steps_counted || attempt->steps_counted, &gap)) {
+        return;
+    }
+    ended->end = END_LOST;
+    ended->from_scratch = true;
+    joined_gap_print(&gap, cause);
+}
+
+/* A program may have been ended between its last checkpoint and the report after it,
+ * which nobody can detect. */
+static void warn_of_old_value(const struct attempt *attempt,
+                              const struct rec_ended *ended,
+                              struct strbuf *cause)
+{
+    if (ended->state == TRIAL_FINISHED && !attempt->seen.any && cause->len == 0) {
+        strbuf_addf(
+            cause,
+            "attempt %u resumed and reported no '%s': the value is that of step %lld",
+            attempt->number,
+            results_at(attempt->trial->sweep->gathers->spec, 0)->metric,
+            (long long)ended->step);
+    }
+}
+
 static void judge_end(const struct engine *engine,
                       const struct attempt *attempt,
                       struct rec_ended *ended,
@@ -298,6 +339,7 @@ static void judge_end(const struct engine *engine,
     case END_EXITED:
         if (!was_stopped(attempt)) {
             judge_exit(engine, attempt, ended, cause);
+            warn_of_old_value(attempt, ended, cause);
             return;
         }
         ended->end = END_PRUNED;
@@ -314,7 +356,8 @@ static void judge_end(const struct engine *engine,
     case END_PREEMPTED:
     case END_OOM:
     case END_TIMEOUT:
-        ended->state = state_after_failure(engine, attempt, ended->end);
+        ended->state = state_after_failure(
+            engine, attempt, ended->advanced ? END_CANCELLED : ended->end);
         return;
     case END_NONE:
     case ATTEMPT_END_NR:
@@ -422,6 +465,12 @@ static void add_evidence(const struct attempt *attempt,
     }
     AUTO_STRBUF struct strbuf all = STRBUF_INIT(CAUSE_BYTES_MAX);
     past_print(attempt->trial, attempt->agent, counted, &all);
+    if (counted == RETRY_PREEMPTED && attempt->trial->joined != NULL) {
+        strbuf_addf(
+            &all,
+            "%sits checkpoint did not advance: save more often, or use longer jobs",
+            all.len > 0 ? "; " : "");
+    }
     if (all.len > 0) {
         strbuf_addf(&all, "%s%s", why->len > 0 ? "; " : "", strbuf_cstr(why));
         strbuf_reset(why);
@@ -440,11 +489,13 @@ static void end_attempt(struct engine *engine,
 {
     struct trial *trial = attempt->trial;
     struct sweep *sweep = trial->sweep;
+    AUTO_STRBUF struct strbuf why = STRBUF_INIT(CAUSE_BYTES_MAX);
+    attempt->steps_counted = ended.steps_counted;
+    judge_gap(attempt, &ended, &why);
     bool nan = false;
     const char *missing =
         ended.end == END_EXITED ? result_missing(attempt, &nan) : NULL;
     struct rec_result results[RESULTS_MAX];
-    AUTO_STRBUF struct strbuf why = STRBUF_INIT(CAUSE_BYTES_MAX);
     judge_end(engine, attempt, &ended, &why);
     bool no_retry = judge_log(&ended);
     if (why.len == 0 && cause != NULL) {
@@ -502,79 +553,6 @@ void engine_lose(struct engine *engine,
     end_attempt(engine, attempt, ended, attempt->seq, cause, effects);
 }
 
-/* A prefetched attempt that was called back may still be told a better reason. */
-static bool may_stop(const struct attempt *attempt, enum stop_reason reason)
-{
-    return attempt->stop == STOP_NONE
-           || (attempt->stop == STOP_RECALLED && reason != STOP_RECALLED);
-}
-
-static void send_stop(struct engine *engine,
-                      struct attempt *attempt,
-                      struct rec_stop_requested stop,
-                      const char *cause,
-                      struct effects *effects)
-{
-    struct record record =
-        record_for(attempt->trial, attempt_key_of(attempt), REC_STOP_REQUESTED);
-    /* What a rule knew of the trial. */
-    record.seq = stop.reason == STOP_PRUNED ? attempt->seq : 0;
-    record.cause = cause;
-    record.as.stop_requested = stop;
-    engine_emit(engine, effects, &record);
-    if (attempt->agent->peer == 0) {
-        return; /* said when the agent is back: send_pending_stops */
-    }
-    struct message message = { .kind = TO_AGENT_STOP,
-                               .as.stop = { .key = attempt_key_of(attempt),
-                                            .reason = stop.reason,
-                                            .only_unstarted =
-                                                stop.reason == STOP_RECALLED,
-                                            .cause = mem_strdup(cause) } };
-    engine_send(effects, attempt->agent->peer, message);
-}
-
-void engine_stop_attempt(struct engine *engine,
-                         struct attempt *attempt,
-                         enum stop_reason reason,
-                         const char *cause,
-                         struct effects *effects)
-{
-    if (may_stop(attempt, reason)) {
-        send_stop(engine, attempt, (struct rec_stop_requested){ .reason = reason },
-                  cause, effects);
-    }
-}
-
-void engine_stop_pruned(struct engine *engine,
-                        struct attempt *attempt,
-                        const struct rec_stop_requested *stop,
-                        const char *cause,
-                        struct effects *effects)
-{
-    if (may_stop(attempt, stop->reason)) {
-        send_stop(engine, attempt, *stop, cause, effects);
-    }
-}
-
-void engine_stopped_by_agent(struct engine *engine,
-                             const struct attempt *attempt,
-                             const struct rec_verdict *verdict,
-                             const char *cause,
-                             struct effects *effects)
-{
-    struct record record =
-        record_for(attempt->trial, attempt_key_of(attempt), REC_STOP_REQUESTED);
-    if (attempt->stop != STOP_PRUNED) { /* a fact, whatever else it was told since */
-        record.seq = attempt->seq;
-        record.cause = cause;
-        record.as.stop_requested = (struct rec_stop_requested){ .reason = STOP_PRUNED,
-                                                                .by_agent = true,
-                                                                .verdict = *verdict };
-        engine_emit(engine, effects, &record);
-    }
-}
-
 /* ---- reports ---- */
 
 /* What did not start costs no try, nor does what we ended by shutting down. */
@@ -601,6 +579,12 @@ static bool end_counts(const struct engine *engine,
     UNREACHABLE();
 }
 
+static bool has_advanced(const struct trial *trial, const struct report *report)
+{
+    return report->ended.end == END_PREEMPTED && trial->joined != NULL
+           && joined_advanced(trial->joined, report->key.attempt, &report->ended);
+}
+
 static struct rec_ended ended_from_report(const struct engine *engine,
                                           const struct attempt *attempt,
                                           const struct report *report)
@@ -611,7 +595,8 @@ static struct rec_ended ended_from_report(const struct engine *engine,
     ended.has_value = false;
     ended.value = 0;
     ended.step = 0;
-    ended.counts = end_counts(engine, attempt, report);
+    ended.advanced = !attempt->fresh && has_advanced(attempt->trial, report);
+    ended.counts = !ended.advanced && end_counts(engine, attempt, report);
     return ended;
 }
 
@@ -663,6 +648,17 @@ static void take_superseded(struct engine *engine,
                                 report->first_seq + (report->has_started ? 1u : 0u),
                                 report->key.attempt != trial->attempts),
                     effects);
+    }
+    /* A restarted agent makes up an end for an attempt whose exit it did not see. */
+    const struct rec_ended *ended = &report->ended;
+    bool seen = ended->end != END_LOST || ended->exit_status >= 0 || ended->signal != 0;
+    if (report->has_ended && seen && trial->joined != NULL
+        && joined_awaits(trial->joined, report->key.attempt)) {
+        struct record record = record_for(trial, report->key, REC_LATE_END);
+        record.as.ended = (struct rec_ended){ .end = ended->end,
+                                              .steps_counted = ended->steps_counted,
+                                              .advanced = has_advanced(trial, report) };
+        engine_emit(engine, effects, &record);
     }
 }
 

@@ -140,6 +140,9 @@ static const char *start_of(const struct trial *trial)
     if (trial->resumed) {
         return ", from its checkpoint";
     }
+    if (trial->joined != NULL && trial->joined->from_scratch) {
+        return ", from scratch: reports that led up to its checkpoint were lost";
+    }
     return trial->live->fresh ? ", anew: the agent that has its checkpoint was not free"
                               : "";
 }

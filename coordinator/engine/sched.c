@@ -29,6 +29,7 @@
 #include "coordinator/engine/engine_limits.h"
 #include "coordinator/engine/engine_pool.h"
 #include "coordinator/engine/engine_promote.h"
+#include "coordinator/engine/engine_stop.h"
 #include "coordinator/engine/engine_suggest.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/engine_trial.h"
@@ -237,8 +238,9 @@ static void assign(struct engine *engine,
     if (trial->state == TRIAL_PRUNED) {
         promotion = trial_promotion(trial, &why);
     }
+    fresh = fresh || (trial->joined != NULL && trial->joined->from_scratch);
     if (fresh) {
-        strbuf_addf(&why, "%s%s", why.len > 0 ? "; " : "", CAUSE_FRESH);
+        strbuf_addf(&why, "%s%s", why.len > 0 ? "; " : "", trial_fresh_cause(trial));
     }
     struct record record = {
         .kind = REC_ASSIGNED,

@@ -64,6 +64,9 @@ static void put_job(struct pool_call *call,
     put(call, "MEMORY_MB", (slots * size->memory_bytes + (1u << 20) - 1) >> 20);
     put(call, "NODES", nodes);
     put(call, "TIME_S", (uint64_t)(spec->time_ms + MS_PER_S - 1) / MS_PER_S);
+    if (spec->lead_ms > 0) {
+        put(call, "LEAD_TIME_S", (uint64_t)(spec->lead_ms + MS_PER_S - 1) / MS_PER_S);
+    }
     put(call, "IDLE_S", (uint64_t)(spec->idle_ms + MS_PER_S - 1) / MS_PER_S);
     vec_push(&call->jobs, job->number);
     for (size_t i = 0; i < spec->args_len; i++) {

@@ -223,6 +223,7 @@ static void read_map(struct spec_item item, struct pool_spec *spec)
     spec_u32(spec_key(&map, "max_waiting"), 1, MAX_JOBS_MAX, &spec->max_waiting);
     spec_u32(spec_key(&map, "slots"), 0, SLOTS_PER_AGENT_MAX, &spec->slots);
     spec_duration(spec_key(&map, "time"), &spec->time_ms);
+    spec_duration(spec_key(&map, "lead_time"), &spec->lead_ms);
     spec_duration(spec_key(&map, "idle"), &spec->idle_ms);
     if (spec_text(spec_key(&map, "before"), &before)) {
         spec->before = mem_strdup(before);
@@ -332,6 +333,9 @@ void pool_spec_print(const struct pool_spec *spec, struct strbuf *out)
     }
     if (spec->time_ms > 0) {
         strbuf_addf(out, ", time: %lldms", (long long)spec->time_ms);
+    }
+    if (spec->lead_ms > 0) {
+        strbuf_addf(out, ", lead_time: %lldms", (long long)spec->lead_ms);
     }
     strbuf_addf(out, ", idle: %lldms", (long long)spec->idle_ms);
     if (spec->before != NULL) {

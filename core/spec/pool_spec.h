@@ -33,6 +33,7 @@ struct pool_spec {
     uint32_t slots;  /* trials at once in a job; 0: as many as its machine has room for
                       */
     int64_t time_ms; /* of a job; 0: as long as the site gives by itself */
+    int64_t lead_ms; /* trials are signalled so long before its end; 0: the default */
     int64_t idle_ms; /* an agent without a trial ends after this */
     char *before;    /* shell lines that run first in each job; NULL: none */
     char **args;     /* for the site's own command */

@@ -228,6 +228,8 @@ static void ended_write(Winnow__Ended *to, const struct report *report)
     if (from->log_actions != 0) {
         WIRE_PUT(to, log_actions, from->log_actions);
     }
+    WIRE_FLAG(to, checkpoint_changed, from->checkpoint_changed);
+    WIRE_FLAG(to, steps_counted, from->steps_counted);
     if (from->unprepared) {
         WIRE_PUT(to, unprepared, 1);
     }
@@ -249,6 +251,8 @@ ended_read(const Winnow__Ended *from, struct rec_ended *out, struct err *err)
                                .points_thinned = from->points_thinned,
                                .names_refused = from->names_refused,
                                .unprepared = from->unprepared != 0,
+                               .checkpoint_changed = from->checkpoint_changed != 0,
+                               .steps_counted = from->steps_counted != 0,
                                .log_actions = from->log_actions & LOG_ACTIONS_OF_ENDS };
     return ERR_OK;
 }

@@ -48,6 +48,7 @@ static const char *state_set_by(const struct record *record)
     case REC_AGENT:
     case REC_AGENT_STATE:
     case REC_STARTED:
+    case REC_LATE_END:
     case REC_STOP_REQUESTED:
     case REC_PRIOR:
     case REC_RUNG:

@@ -107,6 +107,11 @@ static void compare_parts(struct compare *compare,
     expect(compare, "joined attempt", a->attempt, b->attempt);
     expect(compare, "went on", a->resumed, b->resumed);
     expect(compare, "joined points", a->any, b->any);
+    expect(compare, "delivery", a->delivery, b->delivery);
+    expect(compare, "second step", a->second_step, b->second_step);
+    expect(compare, "top step", a->top_step, b->top_step);
+    expect(compare, "step below the top", a->below_top, b->below_top);
+    expect(compare, "repeated step", a->repeats, b->repeats);
     expect(compare, "first step", a->first_step, b->first_step);
     expect(compare, "last step", a->last_step, b->last_step);
     expect(compare, "last entry", (int64_t)a->last_seq, (int64_t)b->last_seq);
@@ -130,6 +135,8 @@ compare_joined(struct compare *compare, const struct joined *a, const struct joi
     expect(compare, "agent with its checkpoint",
            a->holder != NULL ? (int64_t)a->holder->key : 0,
            b->holder != NULL ? (int64_t)b->holder->key : 0);
+    expect(compare, "from scratch", a->from_scratch, b->from_scratch);
+    expect(compare, "stray attempts", a->strays, b->strays);
     expect(compare, "joined attempts", (int64_t)a->parts.len, (int64_t)b->parts.len);
     expect(compare, "joined results", (int64_t)a->more_len, (int64_t)b->more_len);
     for (size_t i = 0; i < a->parts.len && compare->same; i++) {

@@ -195,6 +195,10 @@ mutant(late_points_not_joined coordinator/engine/apply_attempt.c
   [==[if (record->kind == REC_POINTS && trial != NULL && trial->joined != NULL) {]==]
   [==[if (record->kind == REC_POINTS && trial != NULL && trial->joined == NULL) {]==])
 
+mutant(checkpoint_gap_ignored coordinator/engine/joined.c
+  [==[    return distance(before->top_step, after->first_step) <= stride;]==]
+  [==[    return distance(before->top_step, after->first_step) <= stride + 100;]==])
+
 mutant(fresh_not_said coordinator/engine/sched.c
   [==[bool fresh = holder != NULL && holder != agent;]==]
   [==[bool fresh = holder != NULL && holder == agent;]==])

@@ -60,6 +60,7 @@ struct o_trial {
     double *x; /* in that revision's space */
     uint32_t attempts;
     uint32_t holder;           /* agent whose attempt started last; 0: none */
+    bool from_scratch;         /* its next attempt must not resume */
     bool awaits;               /* its own run has finished, further ones have not */
     double first[RESULTS_MAX]; /* results of its own run */
     bool was_over;             /* finished, pruned or cancelled once */
@@ -167,6 +168,10 @@ void oracle_rung(struct sim *sim,
 void oracle_judge_end(struct sim *sim,
                       const struct o_attempt *attempt,
                       const struct rec_ended *ended);
+/* oracle_checkpoint.c: what a resumed attempt's end makes of the reports before it. */
+void oracle_check_history(struct sim *sim,
+                          const struct o_attempt *attempt,
+                          const struct rec_ended *ended);
 /* oracle_jobs.c: REC_POOL and REC_JOB. */
 void oracle_pool(struct sim *sim, const struct record *record);
 void oracle_job(struct sim *sim, const struct record *record);

@@ -299,15 +299,16 @@ static void check_folder(struct sim *sim, const struct record *record)
     enum checkpoint_kind kind = oracle_checkpoint(sim, record->key);
     bool elsewhere = kind == CHECKPOINT_LOCAL && trial->holder != 0
                      && trial->holder != assigned->agent;
+    bool fresh = elsewhere || trial->from_scratch;
     SIM_CHECK(sim, assigned->checkpoint == (kind != CHECKPOINT_NONE),
               "checkpoint: %llx has a folder: %d", named(record->key),
               (int)assigned->checkpoint);
     SIM_CHECK(
-        sim, assigned->fresh == elsewhere,
+        sim, assigned->fresh == fresh,
         "checkpoint: %llx begins with an empty folder: %d, the files are at agent "
         "%u, it goes to agent %u",
         named(record->key), (int)assigned->fresh, trial->holder, assigned->agent);
-    SIM_CHECK(sim, !elsewhere || record->cause != NULL,
+    SIM_CHECK(sim, !fresh || record->cause != NULL,
               "checkpoint: %llx begins anew and does not say why", named(record->key));
 }
 
@@ -388,6 +389,7 @@ static void on_started(struct sim *sim, const struct record *record)
     attempt->started = true;
     attempt->resumed = record->as.started.resumed;
     oracle_trial(sim, record->key)->holder = attempt->agent;
+    oracle_trial(sim, record->key)->from_scratch &= attempt->resumed;
 }
 
 /* What was printed, from the newest attempt back. */
@@ -515,6 +517,7 @@ static void on_ended(struct sim *sim, const struct record *record)
     const struct rec_ended *ended = &record->as.ended;
     keep_results(sim, record);
     oracle_judge_end(sim, attempt, ended);
+    oracle_check_history(sim, attempt, ended);
     oracle_stands_by(sim, attempt, ended);
     if (ended->state == TRIAL_FINISHED || ended->state == TRIAL_RUNNING) {
         check_finished(sim, attempt, ended);
@@ -621,11 +624,16 @@ static void on_points(struct sim *sim, const struct record *record)
 
 /* ---- all ---- */
 
-void oracle_committed(struct sim *sim, const struct record *record)
+static void count_record(struct sim *sim, const struct record *record)
 {
     TRACE(sim, "committed: kind %llu of %llx, seq %llu", record->kind,
           key_pack(record->key), record->seq);
     sim->oracle->records++;
+}
+
+void oracle_committed(struct sim *sim, const struct record *record)
+{
+    count_record(sim, record);
     switch (record->kind) {
     case REC_SWEEP_CREATED:
         on_created(sim, record);
@@ -684,6 +692,7 @@ void oracle_committed(struct sim *sim, const struct record *record)
     case REC_JOB:
         oracle_job(sim, record);
         return;
+    case REC_LATE_END:
     case REC_SESSION:
     case REC_PROJECT:
     case REC_PRIOR:

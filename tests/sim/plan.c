@@ -101,3 +101,12 @@ void plan_make(struct sim *sim, uint32_t faults_mask)
     bool bad = plan_has(plan, FAULT_BAD_AGENT) && plan->agents_len > 1;
     plan->bad_agent = bad ? plan->agents_len - 1 : plan->agents_len;
 }
+
+bool plan_thins_points(const struct plan *plan)
+{
+    bool thinned = plan_has(plan, FAULT_AGENT_FULL);
+    for (size_t i = 0; i < plan->agents_len; i++) {
+        thinned = thinned || plan->agents[i].spool_bytes_max <= 4096;
+    }
+    return thinned;
+}

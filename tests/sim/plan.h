@@ -91,4 +91,7 @@ void plan_make(struct sim *sim, uint32_t faults_mask);
 bool plan_has(const struct plan *plan, enum fault fault);
 const char *fault_name(enum fault fault);
 
+/* An agent without room reports the least, the greatest and the last of many points. */
+bool plan_thins_points(const struct plan *plan);
+
 #endif

@@ -63,16 +63,6 @@ bool posted_is_asker(uint64_t token)
     return (token & ASKER) != 0;
 }
 
-/* An agent without room reports the least, the greatest and the last of many. */
-static bool is_thinned(const struct sim *sim)
-{
-    bool thinned = plan_has(&sim->plan, FAULT_AGENT_FULL);
-    for (size_t i = 0; i < sim->plan.agents_len; i++) {
-        thinned = thinned || sim->plan.agents[i].spool_bytes_max <= 4096;
-    }
-    return thinned;
-}
-
 void posted_reply(struct sim *sim, uint64_t token, enum err_code code)
 {
     const struct sim_posted *posted = &sim->posted.ptr[token & ~ASKER];
@@ -81,7 +71,7 @@ void posted_reply(struct sim *sim, uint64_t token, enum err_code code)
     SIM_CHECK(sim, code == ERR_OK || code == ERR_NOTFOUND || code == ERR_AGAIN,
               "posted: refused with %s", err_name(code));
     SIM_CHECK(sim,
-              code != ERR_OK || is_thinned(sim)
+              code != ERR_OK || plan_thins_points(&sim->plan)
                   || oracle_has_point(sim, posted->key, posted->step),
               "posted: step %lld of %llx is said to be on disk, and is not",
               (long long)posted->step, (unsigned long long)key_pack(posted->key));

@@ -146,6 +146,7 @@ static void proc_end(struct sim *sim, struct proc *proc, int32_t code, uint32_t 
                                            .kill_sent = proc->kill_sent,
                                            .signalled = proc->signalled,
                                            .ended.exit_status = signal != 0 ? -1 : code,
+                                           .ended.checkpoint_changed = proc->saved,
                                            .ended.signal = signal } });
 }
 
@@ -158,10 +159,11 @@ static void on_exit_due(struct sim *sim, uint64_t number, uint64_t unused)
              crashes ? SIGNAL_SEGV : 0);
 }
 
-static void checkpoint_write(struct sim *sim, const struct proc *proc)
+static void checkpoint_write(struct sim *sim, struct proc *proc)
 {
     struct folders *folders = node_folders(sim, proc->node, proc->key);
     if (folders != NULL && proc->printed > 0) {
+        proc->saved |= folder_steps(folders, proc->key) != proc->printed;
         folder_write(folders, proc->key, proc->printed);
     }
 }

@@ -41,6 +41,7 @@ struct proc {
     enum proc_state state;
     uint32_t printed; /* steps, those of the checkpoint it began with included */
     bool resumed;     /* it began with one */
+    bool saved;       /* it has written another */
     bool notes_printed;
     bool term_wanted, term_sent, kill_sent;
     bool signalled; /* with all processes of its agent's job */

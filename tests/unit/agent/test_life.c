@@ -26,6 +26,16 @@ static void test_end(void **state)
     assert_int_equal(judge(&life, 60, 80, 1), LIFE_LEAVE);
 }
 
+static void test_lead_time(void **state)
+{
+    UNUSED(state);
+    struct life life = { .begun_ms = 1, .ends_ms = 3600001, .lead_ms = 600000 };
+    assert_int_equal(judge(&life, 49, 0, 1), LIFE_GO_ON);
+    assert_int_equal(judge(&life, 50, 0, 1), LIFE_LEAVE);
+    life.lead_ms = 7200000; /* no trial would ever run */
+    assert_int_equal(life_lead_ms(&life), 1800000);
+}
+
 static void test_idle(void **state)
 {
     UNUSED(state);
@@ -40,6 +50,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_end),
+        cmocka_unit_test(test_lead_time),
         cmocka_unit_test(test_idle),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -70,8 +70,8 @@ static void heartbeat(struct rig *rig, uint64_t peer)
     rig_step(rig, (struct event){ .kind = EV_HEARTBEAT, .peer = peer });
 }
 
-/* Agent a runs trial 0, writes a checkpoint and says goodbye; b is there, idle. */
-static void lose_holder(struct rig *rig, const char *file)
+/* Agent a runs trial 0 and writes a checkpoint. */
+static void run_first(struct rig *rig, const char *file)
 {
     rig_init(rig);
     rig_hello(rig, 1, "a", 1, 1);
@@ -79,7 +79,23 @@ static void lose_holder(struct rig *rig, const char *file)
     begins(rig, 1, key(0, 1), false);
     point(rig, 1, key(0, 1), 2, 0, 0.9);
     point(rig, 1, key(0, 1), 3, 5, 0.95);
+}
+
+/* … and says goodbye; b is there, idle. */
+static void lose_holder(struct rig *rig, const char *file)
+{
+    run_first(rig, file);
     rig_step(rig, (struct event){ .kind = EV_BYE, .peer = 1 });
+    rig_hello(rig, 2, "b", 1, 1);
+}
+
+/* The same after all of its reports have arrived. */
+static void preempt_holder(struct rig *rig, const char *file)
+{
+    run_first(rig, file);
+    rig_step(rig,
+             (struct event){ .kind = EV_HEARTBEAT, .peer = 1, .as.leaving = true });
+    rig_ended(rig, 1, key(0, 1), 4, END_PREEMPTED);
     rig_hello(rig, 2, "b", 1, 1);
 }
 
@@ -226,7 +242,7 @@ static void test_the_first_attempt_alone_may_have_it(void **state)
 {
     UNUSED(state);
     struct rig rig;
-    lose_holder(&rig, SHARED);
+    preempt_holder(&rig, SHARED);
     begins(&rig, 2, key(0, 2), true);
     rig_ended(&rig, 2, key(0, 2), 2, END_EXITED);
     assert_true(last_of(&rig, REC_ENDED)->as.ended.value == 0.95);
@@ -244,7 +260,7 @@ static void test_what_is_over_is_thrown_away(void **state)
 {
     UNUSED(state);
     struct rig rig;
-    lose_holder(&rig, SHARED);
+    preempt_holder(&rig, SHARED);
     rig_clear(&rig);
     begins(&rig, 2, key(0, 2), true);
     assert_false(dropped(&rig));

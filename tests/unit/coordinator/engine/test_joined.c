@@ -31,7 +31,7 @@ static void expect(const struct joined *joined,
 {
     double found = 0;
     int64_t at = 0;
-    assert_true(joined_value(joined, objective, &found, &at));
+    assert_true(joined_value(joined, objective, false, &found, &at));
     assert_true(found == value);
     assert_int_equal(at, step);
 }
@@ -87,9 +87,9 @@ static void test_a_fresh_start_forgets(void **state)
     struct joined *joined = resumed(&BEST, false);
     double value = 0;
     int64_t step = 0;
-    assert_false(joined_value(joined, &BEST, &value, &step));
+    assert_false(joined_value(joined, &BEST, false, &value, &step));
     add(joined, &BEST, 1, 6, 0.99); /* late words of what is forgotten */
-    assert_false(joined_value(joined, &BEST, &value, &step));
+    assert_false(joined_value(joined, &BEST, false, &value, &step));
     add(joined, &BEST, 2, 0, 0.5);
     expect(joined, &BEST, 0.5, 0);
     joined_destroy(joined);
@@ -102,7 +102,7 @@ static void test_not_started_is_not_joined(void **state)
     joined_assigned(joined, 3);
     double value = 0;
     int64_t step = 0;
-    assert_false(joined_value(joined, &BEST, &value, &step));
+    assert_false(joined_value(joined, &BEST, false, &value, &step));
     joined_started(joined, 3, true); /* attempt 2 reported nothing */
     expect(joined, &BEST, 0.95, 4);
     joined_destroy(joined);
@@ -119,7 +119,7 @@ static void test_nan_is_last_and_never_best(void **state)
     add(joined, &LAST, 2, 2, (double)NAN);
     double value = 0;
     int64_t step = 0;
-    assert_true(joined_value(joined, &LAST, &value, &step));
+    assert_true(joined_value(joined, &LAST, false, &value, &step));
     assert_true(isnan(value));
     joined_destroy(joined);
 }
@@ -209,7 +209,7 @@ static void check_round(struct rng *rng)
     double found = 0;
     int64_t step = 0;
     bool any = rule(points, newest, from, objective.read, &expected);
-    assert_int_equal(joined_value(joined, &objective, &found, &step), any);
+    assert_int_equal(joined_value(joined, &objective, false, &found, &step), any);
     assert_true(!any || found == expected);
     joined_destroy(joined);
 }

@@ -45,7 +45,8 @@ static void test_a_job_is_asked_for(void **state)
     struct pool_rig rig;
     pool_rig_init(&rig);
     pool_rig_add(&rig,
-                 "{kind: slurm, partition: short, slots: 4, time: 90.5s, idle: 1ms, "
+                 "{kind: slurm, partition: short, slots: 4, time: 90.5s, lead_time: "
+                 "20s, idle: 1ms, "
                  "before: \"module load cuda\", args: [--qos=x, 'a b']}",
                  0);
     rig.needs[0] = (struct pool_need){ .sweep = 1,
@@ -71,6 +72,7 @@ static void test_a_job_is_asked_for(void **state)
     assert_true(has(call, "WINNOW_MEMORY_MB=4097"));
     assert_true(has(call, "WINNOW_TIME_S=91"));
     assert_true(has(call, "WINNOW_IDLE_S=1"));
+    assert_true(has(call, "WINNOW_LEAD_TIME_S=20"));
     assert_int_equal(call->jobs.len, 1);
     pool_call_destroy(call);
     pool_rig_fini(&rig);
