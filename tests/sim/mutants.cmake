@@ -62,8 +62,7 @@ mutant(old_boots_live_on coordinator/engine/engine_agent.c
   [==[if (attempt->boot < boot && attempt->boot == 0) {]==])
 
 mutant(double_assignment coordinator/engine/sched.c
-  [==[    engine_send_assign(trial->live, effects);
-}]==]
+  [==[    engine_send_assign(trial->live, effects);]==]
   [==[    engine_send_assign(trial->live, effects);
     struct attempt copy = *trial->live;
     size_t pos = 0;
@@ -73,8 +72,7 @@ mutant(double_assignment coordinator/engine/sched.c
             copy.agent = item;
             engine_send_assign(&copy, effects);
         }
-    }
-}]==])
+    }]==])
 
 mutant(double_start agent/engine/core_start.c
   [==[    if (map_u64_has(&core->by_key, packed) || map_u64_has(&core->done, packed)) {]==]
