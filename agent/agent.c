@@ -303,6 +303,7 @@ void agent_shutdown(struct agent *agent, enum agent_shutdown how)
     struct agent_event event = { .kind = AGENT_EV_SHUTDOWN };
     agent->leaving = how == AGENT_SHUTDOWN_NOW;
     event.as.shutdown_now = how == AGENT_SHUTDOWN_NOW;
+    event.linger = how == AGENT_SHUTDOWN_LINGER;
     agent_feed(agent, &event);
 }
 

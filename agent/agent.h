@@ -95,8 +95,9 @@ const struct transport_callbacks *agent_transport_callbacks(void);
 void agent_start(struct agent *agent, struct transport *transport);
 
 enum agent_shutdown {
-    AGENT_SHUTDOWN_DRAIN, /* what runs may end by itself, nothing new starts */
-    AGENT_SHUTDOWN_NOW    /* TERM, grace, KILL; they end `preempted` */
+    AGENT_SHUTDOWN_DRAIN,  /* what runs may end by itself, nothing new starts */
+    AGENT_SHUTDOWN_LINGER, /* the same, but it does not exit before the next call */
+    AGENT_SHUTDOWN_NOW     /* TERM, grace, KILL; they end `preempted` */
 };
 
 /* Begins an orderly end: attempts end, their reports are given config.shutdown_ms to be

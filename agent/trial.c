@@ -250,7 +250,9 @@ static void preemption_checked(uv_work_t *work, int status)
         agent->preempted = true;
         agent_tell(agent, AGENT_NOTICE_TRIALS,
                    "this job was preempted; starting no more trials");
-        agent_shutdown(agent, AGENT_SHUTDOWN_DRAIN);
+        /* Slurm does not requeue a job that exits by itself; a pool replaces it. */
+        agent_shutdown(agent, agent->job != NULL ? AGENT_SHUTDOWN_DRAIN
+                                                 : AGENT_SHUTDOWN_LINGER);
     }
     tell_exited(trial, &trial->end, trial->end_memory);
 }

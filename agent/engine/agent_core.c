@@ -423,7 +423,7 @@ static void on_timer(struct agent_core *core)
 static void exit_consider(struct agent_core *core)
 {
     if (core->shutdown == SHUTDOWN_NOT || core->shutdown == SHUTDOWN_DONE
-        || core->occupied > 0) {
+        || core->occupied > 0 || core->lingers) {
         return;
     }
     if (core->exit_at == NEVER) {
@@ -602,6 +602,7 @@ static void step_dispatch(struct agent_core *core, const struct agent_event *eve
         step_restore(core, event);
         return;
     case AGENT_EV_SHUTDOWN:
+        core->lingers = event->linger;
         on_shutdown(core, event->as.shutdown_now);
         return;
     case AGENT_EV_TIMER:

@@ -301,6 +301,7 @@ struct agent_event {
     struct mono now;
     struct wall wall;
     uint64_t serial; /* of the attempt, where the kind says so */
+    bool linger;     /* of a drain: the agent stays until the next shutdown */
     union {
         struct msg_welcome welcome;
         struct msg_refuse refuse;

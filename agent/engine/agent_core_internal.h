@@ -240,6 +240,7 @@ struct agent_core {
     int64_t beat_at;    /* Heartbeat is due */
     int64_t kept_at;    /* the next heartbeat from then on says what is kept too */
     enum shutdown_phase shutdown;
+    bool lingers;    /* as in the last shutdown event */
     int64_t exit_at; /* end of the wait for acknowledgements */
 
     struct cpu_pool cpus;     /* to bind attempts to; empty: they are not */

@@ -148,7 +148,9 @@ def grace_time(lab):
     wait_for("the step", lambda: exists(lab, "running"))
     lab.write("preempted", "2026-01-02T03:04:05\n")
     lab.write("signalled", "")
-    equal(agent.wait(), 0)
+    wait_for("the trial to be queued", lambda: lab.json("show", "last/0")["state"] == "queued")
+    assert agent.alive(), "Slurm requeues only jobs that it ends itself"
+    equal(agent.end(), 0)
     os.remove(lab.path("preempted"))
     slurm_job(lab, endpoint)
     trial = outcome(lab)
