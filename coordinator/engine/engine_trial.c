@@ -595,7 +595,9 @@ static struct rec_ended ended_from_report(const struct engine *engine,
     ended.has_value = false;
     ended.value = 0;
     ended.step = 0;
-    ended.advanced = !attempt->fresh && has_advanced(attempt->trial, report);
+    /* A local checkpoint that is left behind in each job gets the trial nowhere. */
+    bool moved = attempt->fresh && trial_holder(attempt->trial) != NULL;
+    ended.advanced = !moved && has_advanced(attempt->trial, report);
     ended.counts = !ended.advanced && end_counts(engine, attempt, report);
     return ended;
 }
