@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* many_agents.c – agents without processes, which connect at once with one key.
  *
- * Each gets one trial and keeps it until the end of the input; then all end theirs and
- * say goodbye. Prints a line when it is ready to begin, and waits for one on stdin;
- * then one when all work on a trial, with the seconds since.
+ * Prints a line when it is ready, and connects after a line on stdin. Each agent gets
+ * one trial and keeps it; when all have one, it prints the milliseconds since. After a
+ * second line all agents finish their trial, and each further one immediately. At the
+ * end of the input they disconnect.
  *
  * Owns: connections and agents. Knows: that a ZeroMQ context has 1,023 sockets, of
  * which a connection takes three. Does not know: what an agent says
@@ -19,6 +20,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/sys/clock.h"
+#include "core/record.h"
 #include "proto/transport_zmq.h"
 #include "tests/lib/fake_agent.h"
 
@@ -37,6 +39,7 @@ struct crowd {
     uv_loop_t loop;
     struct one *all;
     size_t count, working, open;
+    bool finishing; /* attempts end as soon as they are assigned */
     struct mono began;
     uv_timer_t beat;
     uv_pipe_t input;
@@ -61,7 +64,9 @@ static void on_assigned(void *ctx, const struct fake_attempt *attempt)
 {
     struct one *one = ctx;
     struct crowd *crowd = one->crowd;
-    UNUSED(attempt);
+    if (crowd->finishing) {
+        fake_agent_end(one->agent, attempt, END_EXITED, 1.0);
+    }
     if (one->works) {
         return;
     }
@@ -87,11 +92,25 @@ static void on_room(uv_handle_t *handle, size_t size, uv_buf_t *buf)
     *buf = uv_buf_init(crowd->byte, sizeof crowd->byte);
 }
 
-/* The input has ended: so does everything. */
+static void finish_held(struct crowd *crowd)
+{
+    crowd->finishing = true;
+    for (size_t i = 0; i < crowd->count; i++) {
+        struct fake_agent *agent = crowd->all[i].agent;
+        for (size_t k = 0; k < fake_agent_stats(agent)->held; k++) {
+            struct fake_attempt attempt = fake_agent_held(agent, k);
+            fake_agent_end(agent, &attempt, END_EXITED, 1.0);
+        }
+    }
+}
+
 static void on_input(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 {
     struct crowd *crowd = stream->data;
     UNUSED(buf);
+    if (n > 0) {
+        finish_held(crowd);
+    }
     if (n >= 0) {
         return;
     }
