@@ -61,6 +61,86 @@ size_t wall_format_iso(struct wall t, char text[NUM_TEXT_SIZE])
     return (size_t)n;
 }
 
+/* Days since 1970-01-01; the inverse of date_of_days. */
+static int64_t days_of_date(struct date date)
+{
+    int64_t year = date.year + 400 - (date.month <= 2 ? 1 : 0);
+    int64_t march_month = (date.month + 9) % 12;
+    return 365 * year + year / 4 - year / 100 + year / 400 + (153 * march_month + 2) / 5
+           + date.day - 1 - 719468 - DAYS_PER_400_YEARS;
+}
+
+static bool skip_char(struct str *rest, char c)
+{
+    bool found = rest->len > 0 && rest->ptr[0] == c;
+    *rest = str_sub(*rest, found ? 1 : 0, rest->len);
+    return found;
+}
+
+/* Takes exactly `len` digits whose value is at most `max`. */
+static bool take_digits(struct str *rest, size_t len, int64_t max, int64_t *out)
+{
+    int64_t value = 0;
+    for (size_t i = 0; i < len; i++) {
+        if (i >= rest->len || rest->ptr[i] < '0' || rest->ptr[i] > '9') {
+            return false;
+        }
+        value = value * 10 + (rest->ptr[i] - '0');
+    }
+    *rest = str_sub(*rest, len, rest->len);
+    *out = value;
+    return value <= max;
+}
+
+static bool parse_zone(struct str text, int64_t *minutes_out)
+{
+    int64_t hours = 0;
+    int64_t minutes = 0;
+    bool west = skip_char(&text, '-');
+    if (!west && !skip_char(&text, '+')) {
+        *minutes_out = 0;
+        return text.len == 0 || str_eq_c(text, "Z") || str_eq_c(text, "UTC");
+    }
+    bool valid = take_digits(&text, 2, 23, &hours);
+    if (skip_char(&text, ':') || text.len > 0) {
+        valid = valid && take_digits(&text, 2, 59, &minutes);
+    }
+    *minutes_out = (west ? -1 : 1) * (hours * 60 + minutes);
+    return valid && text.len == 0;
+}
+
+bool wall_parse_iso(struct str text, struct wall *out)
+{
+    static const struct {
+        size_t len;
+        int64_t min, max;
+        char before;
+    } fields[] = { { 4, 0, 9999, '\0' }, { 2, 1, 12, '-' }, { 2, 1, 31, '-' },
+                   { 2, 0, 23, 'T' },    { 2, 0, 59, ':' }, { 2, 0, 60, ':' } };
+    int64_t values[ARRAY_LEN(fields)] = { 0 };
+    int64_t digit = 0;
+    int64_t zone_minutes = 0;
+    for (size_t i = 0; i < ARRAY_LEN(fields); i++) {
+        bool separated = i == 0 || skip_char(&text, fields[i].before)
+                         || (fields[i].before == 'T' && skip_char(&text, ' '));
+        if (!separated || !take_digits(&text, fields[i].len, fields[i].max, &values[i])
+            || values[i] < fields[i].min) {
+            return false;
+        }
+    }
+    bool in_fraction = skip_char(&text, '.');
+    while (in_fraction) {
+        in_fraction = take_digits(&text, 1, 9, &digit);
+    }
+    if (!parse_zone(str_trim(text), &zone_minutes)) {
+        return false;
+    }
+    int64_t days = days_of_date((struct date){ values[0], values[1], values[2] });
+    int64_t minutes = (days * 24 + values[3]) * 60 + values[4] - zone_minutes;
+    out->ms = (minutes * 60 + values[5]) * MS_PER_S;
+    return true;
+}
+
 size_t times_format_span(int64_t ms, char text[NUM_TEXT_SIZE])
 {
     int64_t s = ms / MS_PER_S;

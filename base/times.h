@@ -64,6 +64,9 @@ static inline int64_t wall_diff_ms(struct wall later, struct wall earlier)
 /* "2026-01-31T23:59:59.123Z"; years 0 to 9999, others are clamped. Gives the length. */
 size_t wall_format_iso(struct wall t, char text[NUM_TEXT_SIZE]);
 
+/* Reads "2026-01-31T23:59:59", also with a space for the T, a fraction (which is
+ * dropped) and a zone: Z, UTC, +01, +0100 or +01:00; UTC without one. */
+bool wall_parse_iso(struct str text, struct wall *out) MUST_USE;
 /* For people: "850ms", "12.3s", "4m05s", "2h03m", "3d04h". Gives the length. */
 size_t times_format_span(int64_t ms, char text[NUM_TEXT_SIZE]);
 

@@ -1,26 +1,36 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* access.h – who asks a bucket, and where: from the variables and files that all
- * clients of S3 read. Nothing of it is ever stored, and no address is asked for it. */
+/* access.h – which server is contacted, and how: from the environment variables and the
+ * profile that the AWS tools read. */
 #ifndef BUCKET_ACCESS_H
 #define BUCKET_ACCESS_H
+
+#include <stdbool.h>
 
 #include "base/compiler.h"
 #include "base/err.h"
 
+struct aws_profile;
+
+/* All strings are owned. */
 struct bucket_access {
-    char *key, *secret;
-    char *token;       /* of a session; NULL: none */
-    char *region;      /* us-east-1 when nothing says it */
+    char *region;      /* us-east-1 unless one is set */
     char *endpoint;    /* NULL: Amazon's */
-    char *authorities; /* file with those that its certificate may be of; NULL */
+    char *authorities; /* CA bundle; NULL: the system's */
+    bool virtual_host; /* the bucket is part of the endpoint's host name */
+    unsigned attempts; /* for a request that fails with a transient error */
 };
 
-/* Read anew each time, as keys of sessions change. Variables count before files.
- * ERR_DENIED: there are no keys; the message says where they were looked for. */
-enum err_code bucket_access_read(struct bucket_access *out, struct err *err) MUST_USE;
-/* The same without keys, which may be missing. */
-void bucket_access_place(struct bucket_access *out);
+/* Fills in *out, also if it returns an error about a wrong setting. `server` is
+ * "REGION" or "REGION ENDPOINT" to override these two, or "". */
+enum err_code bucket_access_read(const struct aws_profile *profile,
+                                 const char *server,
+                                 struct bucket_access *out,
+                                 struct err *err) MUST_USE;
 void bucket_access_fini(struct bucket_access *access);
 #define AUTO_BUCKET_ACCESS CLEANUP(bucket_access_fini)
+
+/* The URL of the bucket, without a slash at its end (mem_free). */
+char *bucket_access_url(const struct bucket_access *access,
+                        const char *bucket) MUST_USE;
 
 #endif

@@ -14,6 +14,7 @@ enum err_code bucket_open(const char *address,
                           struct err *err)
 {
     struct bucket *bucket = mem_alloc(sizeof *bucket);
+    bucket->stop = stop;
     enum err_code code = bucket_address_parse(address, &bucket->address, err);
     if (code == ERR_OK) {
         code =
@@ -34,6 +35,11 @@ void bucket_close(struct bucket *bucket)
         bucket_address_fini(&bucket->address);
         mem_free(bucket);
     }
+}
+
+void bucket_on_stall(struct bucket *bucket, bucket_stall_fn fn, void *ctx)
+{
+    bucket_link_on_stall(bucket->link, fn, ctx);
 }
 
 char *bucket_key(const struct bucket *bucket, const char *folder, const char *name)
@@ -77,8 +83,14 @@ bucket_try(struct bucket *bucket, const char *folder, const char *home, struct e
 enum err_code
 bucket_put(struct bucket *bucket, const struct bucket_file *file, struct err *err)
 {
-    if (file->size > PART_BYTES) {
-        return bucket_put_parts(bucket, file, err);
+    struct bucket_parts parts = { .hashes = NULL };
+    enum err_code code = bucket_hash_parts(bucket, file, &parts, err);
+    if (code == ERR_OK && parts.len > 1) {
+        code = bucket_put_parts(bucket, file, &parts, err);
+    }
+    mem_free(parts.hashes);
+    if (code != ERR_OK || parts.len > 1) {
+        return code;
     }
     AUTO_FREE char *key = bucket_key(bucket, file->folder, file->hash);
     struct bucket_call call = { .method = "PUT",
@@ -108,6 +120,11 @@ enum err_code bucket_read(struct bucket *bucket,
     return code == ERR_OK && out->len - before != limit
                ? err_set(err, ERR_CORRUPT, "the file has another size in the bucket")
                : code;
+}
+
+bool bucket_is_refusal(enum err_code code)
+{
+    return code == ERR_DENIED || code == ERR_INVALID;
 }
 
 enum err_code bucket_remove(struct bucket *bucket,

@@ -19,9 +19,9 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/strbuf.h"
+#include "bucket/request.h"
 
 struct bucket;
-struct bucket_link;
 
 /* Nothing is asked yet. See bucket_link_open for `server` and `stop`. */
 enum err_code bucket_open(const char *address,
@@ -31,6 +31,8 @@ enum err_code bucket_open(const char *address,
                           struct err *err) MUST_USE;
 /* NULL is fine. */
 void bucket_close(struct bucket *bucket);
+/* See bucket_link_on_stall. */
+void bucket_on_stall(struct bucket *bucket, bucket_stall_fn fn, void *ctx);
 
 /* Says whose files lie beside it. */
 #define BUCKET_ABOUT "about.txt"
@@ -54,7 +56,8 @@ struct bucket_file {
      * on; removed at the end. */
     const char *notes;
 };
-/* It is whole there, and the server has compared its bytes with their hashes. */
+/* Checks the file against its hash (ERR_CORRUPT) and uploads it. Each request has the
+ * hash of its body, so that the server can check what arrives. */
 enum err_code bucket_put(struct bucket *bucket,
                          const struct bucket_file *file,
                          struct err *err) MUST_USE;
@@ -69,6 +72,8 @@ enum err_code bucket_read(struct bucket *bucket,
                           size_t limit,
                           struct strbuf *out,
                           struct err *err) MUST_USE;
+/* The server refused the request itself, so repeating it soon will not help. */
+bool bucket_is_refusal(enum err_code code);
 /* ERR_OK also when it is not there. */
 enum err_code bucket_remove(struct bucket *bucket,
                             const char *folder,

@@ -6,10 +6,12 @@
 #include "bucket/address.h"
 #include "bucket/bucket.h"
 #include "bucket/request.h"
+#include "package/blob.h"
 
 struct bucket {
     struct bucket_address address;
     struct bucket_link *link;
+    const atomic_bool *stop; /* may be NULL */
 };
 
 /* PREFIX/FOLDER/NAME as it stands in a URL (mem_free). */
@@ -21,8 +23,21 @@ bucket_key(const struct bucket *bucket, const char *folder, const char *name) MU
 /* Of one file, as servers allow it. */
 #define PARTS_MAX 10000
 
+/* A file's parts, and the SHA-256 of each. */
+struct bucket_parts {
+    uint64_t bytes; /* of each but the last */
+    size_t len;
+    struct blob_hash *hashes; /* mem_free, also after an error */
+};
+
+/* Reads the file once. ERR_CORRUPT: its bytes do not have the hash that names it. */
+enum err_code bucket_hash_parts(const struct bucket *bucket,
+                                const struct bucket_file *file,
+                                struct bucket_parts *out,
+                                struct err *err) MUST_USE;
 enum err_code bucket_put_parts(struct bucket *bucket,
                                const struct bucket_file *file,
+                               const struct bucket_parts *parts,
                                struct err *err) MUST_USE;
 
 #endif

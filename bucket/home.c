@@ -6,12 +6,14 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/vec.h"
 #include "bucket/access.h"
 #include "bucket/address.h"
 #include "bucket/bucket.h"
 #include "bucket/mover.h"
+#include "bucket/profile.h"
 #include "package/blob.h"
 #include "store/away.h"
 
@@ -37,13 +39,19 @@ enum err_code bucket_of_home(const char *home,
                            : bucket_open(address, server, stop, out, err);
 }
 
-/* What a home is to remember of who has its bucket (mem_free). */
-static char *server_now(void)
+/* What a home is to remember of the server that the settings name now (mem_free). */
+static enum err_code server_now(char **out, struct err *err)
 {
-    AUTO_BUCKET_ACCESS struct bucket_access access;
-    bucket_access_place(&access);
-    return access.endpoint != NULL ? mem_printf("%s %s", access.region, access.endpoint)
-                                   : mem_strdup(access.region);
+    AUTO_AWS_PROFILE struct aws_profile profile = { .name = NULL };
+    AUTO_BUCKET_ACCESS struct bucket_access access = { .region = NULL };
+    enum err_code code = aws_profile_read(&profile, err);
+    code = code == ERR_OK ? bucket_access_read(&profile, "", &access, err) : code;
+    if (code == ERR_OK) {
+        *out = access.endpoint != NULL
+                   ? mem_printf("%s %s", access.region, access.endpoint)
+                   : mem_strdup(access.region);
+    }
+    return code;
 }
 
 /* Whether both have the same address; one that names none means the one before. */
@@ -58,11 +66,11 @@ static bool is_same_server(const char *now, const char *before)
 static enum err_code try_new(const char *home,
                              const char *home_id,
                              const char *address,
+                             const char *server,
                              size_t files,
                              struct err *err)
 {
     struct bucket *bucket = NULL;
-    AUTO_FREE char *server = server_now();
     enum err_code code = bucket_open(address, server, NULL, &bucket, err);
     if (code == ERR_OK && files > 0) {
         code = bucket_find(bucket, home_id, err);
@@ -87,13 +95,14 @@ enum err_code bucket_choose(const char *home,
 {
     AUTO_BUCKET_ADDRESS struct bucket_address parsed = { .bucket = NULL };
     size_t files = 0;
+    AUTO_FREE char *server = NULL;
     enum err_code code = bucket_address_parse(address, &parsed, err);
+    code = code == ERR_OK ? server_now(&server, err) : code;
     if (code != ERR_OK) {
         return code;
     }
     AUTO_FREE char *text = bucket_address_print(&parsed);
     AUTO_FREE char *now = away_address(home);
-    AUTO_FREE char *server = server_now();
     AUTO_FREE char *before = away_server(home);
     bool same = now != NULL && strcmp(now, text) == 0;
     if (same && is_same_server(server, before)) {
@@ -106,7 +115,7 @@ enum err_code bucket_choose(const char *home,
                        "brings them back first",
                        files, now);
     }
-    return try_new(home, home_id, text, files, err);
+    return try_new(home, home_id, text, server, files, err);
 }
 
 static enum err_code need_bucket(struct bucket_source *source, struct err *err)
@@ -132,6 +141,40 @@ enum err_code bucket_fetch(struct bucket_source *source,
     return code == ERR_OK
                ? bucket_read(source->bucket, &file, piece->offset, len, out, err)
                : code;
+}
+
+static enum err_code
+check_object(struct bucket_source *source, const char *hash, struct err *err)
+{
+    AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(PIECE_BYTES);
+    struct away away = { .size = 0 };
+    struct blob_hash found;
+    bool large = away_find(source->home, hash, &away) && away.size > PIECE_BYTES;
+    const struct bucket_piece piece = { .hash = hash,
+                                        .offset = large ? away.size - 1 : 0,
+                                        .limit = PIECE_BYTES };
+    enum err_code code = bucket_fetch(source, &piece, &bytes, err);
+    if (code != ERR_OK || large) {
+        return code;
+    }
+    blob_of_bytes(strbuf_cstr(&bytes), bytes.len, &found);
+    return strcmp(found.hex, hash) == 0 ? ERR_OK : ERR_CORRUPT;
+}
+
+enum err_code bucket_check_file(void *checker, const char *hash)
+{
+    struct bucket_checker *self = checker;
+    struct mono began = clock_mono();
+    struct err err = { 0 };
+    if (self->left_ms <= 0 || self->failure.code != ERR_OK) {
+        return ERR_TIMEOUT;
+    }
+    enum err_code code = check_object(&self->source, hash, &err);
+    self->left_ms -= mono_until_ms(clock_mono(), began);
+    if (code != ERR_OK && code != ERR_NOTFOUND && code != ERR_CORRUPT) {
+        self->failure = err;
+    }
+    return code;
 }
 
 /* ---- back again ---- */
@@ -185,15 +228,32 @@ static enum err_code bring_back(struct bucket_source *source,
     return code == ERR_EXISTS ? ERR_OK : code;
 }
 
+/* A refusal is only noted: it must not keep the files from coming back. */
+static enum err_code try_remove(struct bucket *bucket,
+                                const char *folder,
+                                const char *name,
+                                struct err *refusal,
+                                struct err *err)
+{
+    struct err own = { 0 };
+    enum err_code code = bucket_remove(bucket, folder, name, &own);
+    if (bucket_is_refusal(code)) {
+        *refusal = own;
+        return ERR_OK;
+    }
+    return code == ERR_OK ? ERR_OK : err_set(err, code, "%s", own.msg);
+}
+
 enum err_code bucket_leave(const char *home,
                            const char *home_id,
                            void (*told)(void *ctx, uint64_t bytes),
                            void *ctx,
+                           struct err *refusal,
                            struct err *err)
 {
     struct back back = { .files = { 0 } };
     struct bucket_source source = { .home = home };
-    enum err_code code = mover_clear(home, home_id, err);
+    enum err_code code = mover_clear(home, home_id, refusal, err);
     code = code == ERR_OK ? need_bucket(&source, err) : code;
     away_each(home, note_file, &back);
     for (size_t i = 0; i < back.files.len && code == ERR_OK; i++) {
@@ -202,7 +262,7 @@ enum err_code bucket_leave(const char *home,
         IGNORE_ERR(!away_find(home, hash->hex, &away), "it was listed");
         code = bring_back(&source, hash, away.size, err);
         if (code == ERR_OK && strcmp(away.folder, home_id) == 0) {
-            code = bucket_remove(source.bucket, away.folder, hash->hex, err);
+            code = try_remove(source.bucket, away.folder, hash->hex, refusal, err);
         }
         if (code == ERR_OK) {
             away_drop(home, hash->hex);
@@ -212,7 +272,7 @@ enum err_code bucket_leave(const char *home,
         }
     }
     if (code == ERR_OK) {
-        code = bucket_remove(source.bucket, home_id, BUCKET_ABOUT, err);
+        code = try_remove(source.bucket, home_id, BUCKET_ABOUT, refusal, err);
     }
     bucket_close(source.bucket);
     vec_fini(&back.files);

@@ -47,12 +47,25 @@ enum err_code bucket_fetch(struct bucket_source *source,
                            struct strbuf *out,
                            struct err *err) MUST_USE;
 
+/* Checks files in a home's bucket until the time is up or the server fails. */
+struct bucket_checker {
+    struct bucket_source source;
+    int64_t left_ms;
+    struct err failure; /* why it stopped early; code ERR_OK: it did not */
+};
+/* ERR_NOTFOUND: the object is gone. ERR_CORRUPT: it has other bytes; of a large one
+ * only the length is checked. Any other error: it was not checked. `checker` is a
+ * struct bucket_checker. */
+enum err_code bucket_check_file(void *checker, const char *hash) MUST_USE;
+
 /* Brings all files back, then forgets the address. `told` is called after each file;
- * may be NULL. Can be repeated. The home must be locked. */
+ * may be NULL. Can be repeated. The home must be locked. If the server refuses to
+ * delete objects, they stay there and *refusal says why. */
 enum err_code bucket_leave(const char *home,
                            const char *home_id,
                            void (*told)(void *ctx, uint64_t bytes),
                            void *ctx,
+                           struct err *refusal,
                            struct err *err) MUST_USE;
 
 #endif

@@ -14,6 +14,9 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
+#include "base/map.h"
+#include "base/times.h"
+#include "bucket/request.h"
 
 struct bucket;
 
@@ -27,19 +30,31 @@ struct mover {
     const atomic_bool *stop;
     /* After each file. May be NULL. */
     void (*moved)(void *ctx, uint64_t bytes);
+    bucket_stall_fn stalled; /* may be NULL */
     void *ctx;
-    struct bucket *bucket; /* opened when first needed; bucket_close */
+    bool repeats; /* more passes follow, which may continue refused deletions */
     /* of the last pass: */
     uint64_t files, bytes; /* that were moved */
-    uint64_t removed;      /* files there */
+    bool blocked;          /* its error keeps all files from being uploaded */
+    /* private, see mover_fini: */
+    struct bucket *bucket;  /* opened when first needed */
+    struct map_str damaged; /* hash → struct timespec: that file's ctime then */
+    struct err refusal;     /* of the last deletion that was refused … */
+    struct mono delete_at;  /* … none is tried before then … */
+    size_t delete_from;     /* … and then the ones after it first */
 };
 
-/* Moves what is there now. After an error that concerns all files it ends at once. */
+/* Uploads the files that are there now, then deletes unused objects. An error that
+ * concerns one file or a deletion is returned, but does not hold up the other files. */
 enum err_code mover_pass(struct mover *mover, struct err *err) MUST_USE;
+void mover_fini(struct mover *mover);
 
-/* The home leaves its bucket: removes there what no run has, and parts of files. */
-enum err_code
-mover_clear(const char *home, const char *folder, struct err *err) MUST_USE;
+/* The home leaves its bucket: deletes unused objects and unfinished uploads there. If
+ * the server refuses that, the result is ERR_OK and *refusal says why. */
+enum err_code mover_clear(const char *home,
+                          const char *folder,
+                          struct err *refusal,
+                          struct err *err) MUST_USE;
 
 /* Files that wait, and their bytes, of one share; MOVER_SHARES: of all. */
 struct mover_waiting {

@@ -73,6 +73,68 @@ static enum err_code note(const char *path, const char *line, struct err *err)
                   : fsx_write_all(fd, line, strlen(line), err);
 }
 
+/* ---- hashing ---- */
+
+/* Adds the bytes [from, end) to both sums; the second may be NULL. */
+static enum err_code hash_range(const struct bucket *bucket,
+                                const struct bucket_file *file,
+                                uint64_t from,
+                                uint64_t end,
+                                struct blob_sum *const sums[2],
+                                struct err *err)
+{
+    AUTO_FREE char *bytes = mem_alloc(CHUNK_BYTES);
+    while (from < end) {
+        size_t want = end - from < CHUNK_BYTES ? (size_t)(end - from) : CHUNK_BYTES;
+        if (bucket->stop != NULL && atomic_load(bucket->stop)) {
+            return err_set(err, ERR_CLOSED, "it was stopped");
+        }
+        ssize_t n = pread(file->fd, bytes, want, (off_t)from);
+        if (n == 0 || (n < 0 && errno != EINTR)) {
+            return err_set_errno(err, n == 0 ? EIO : errno, "cannot read the file");
+        }
+        for (size_t i = 0; n > 0 && i < 2 && sums[i] != NULL; i++) {
+            blob_sum_add(sums[i], bytes, (size_t)n);
+        }
+        from += n > 0 ? (uint64_t)n : 0;
+    }
+    return ERR_OK;
+}
+
+/* The parts' hashes are of the same read that matched the file's own hash, so the
+ * server refuses a part that has changed since. */
+enum err_code bucket_hash_parts(const struct bucket *bucket,
+                                const struct bucket_file *file,
+                                struct bucket_parts *out,
+                                struct err *err)
+{
+    struct blob_sum *whole = blob_sum_create();
+    struct blob_hash hash;
+    enum err_code code = ERR_OK;
+    out->bytes = PART_BYTES;
+    while (file->size / out->bytes >= PARTS_MAX) {
+        out->bytes *= 2;
+    }
+    out->len = (size_t)((file->size + out->bytes - 1) / out->bytes);
+    out->hashes = mem_alloc_array(out->len, sizeof *out->hashes);
+    for (size_t i = 0; i < out->len && code == ERR_OK; i++) {
+        struct blob_sum *const sums[] = { whole,
+                                          out->len > 1 ? blob_sum_create() : NULL };
+        uint64_t end = i + 1 < out->len ? (i + 1) * out->bytes : file->size;
+        code = hash_range(bucket, file, i * out->bytes, end, sums, err);
+        if (sums[1] != NULL) {
+            blob_sum_end(sums[1], &out->hashes[i]);
+            blob_sum_destroy(sums[1]);
+        }
+    }
+    blob_sum_end(whole, &hash);
+    blob_sum_destroy(whole);
+    return code == ERR_OK && strcmp(hash.hex, file->hash) != 0
+               ? err_set(err, ERR_CORRUPT,
+                         "the file has been damaged: its bytes do not match its hash")
+               : code;
+}
+
 /* ---- steps ---- */
 
 static enum err_code begin(struct bucket *bucket,
@@ -103,49 +165,24 @@ static enum err_code begin(struct bucket *bucket,
     return code;
 }
 
-/* The hash of a part of the file. */
-static enum err_code
-hash_range(int fd, uint64_t from, uint64_t len, struct blob_hash *out, struct err *err)
-{
-    AUTO_FREE char *bytes = mem_alloc(CHUNK_BYTES);
-    struct blob_sum *sum = blob_sum_create();
-    enum err_code code = ERR_OK;
-    while (len > 0 && code == ERR_OK) {
-        size_t want = len < CHUNK_BYTES ? (size_t)len : CHUNK_BYTES;
-        ssize_t n = pread(fd, bytes, want, (off_t)from);
-        if (n > 0) {
-            blob_sum_add(sum, bytes, (size_t)n);
-            from += (uint64_t)n;
-            len -= (uint64_t)n;
-        } else if (n == 0 || errno != EINTR) {
-            code = err_set_errno(err, n == 0 ? EIO : errno, "cannot read the file");
-        }
-    }
-    blob_sum_end(sum, out);
-    blob_sum_destroy(sum);
-    return code;
-}
-
 static enum err_code send_part(struct bucket *bucket,
                                const struct bucket_file *file,
                                struct upload *upload,
-                               uint64_t part_bytes,
+                               const struct bucket_parts *parts,
                                struct err *err)
 {
-    struct blob_hash hash;
-    uint64_t from = part_bytes * upload->len;
+    uint64_t from = parts->bytes * upload->len;
     uint64_t left = file->size - from;
     AUTO_FREE char *query =
         mem_printf("partNumber=%zu&uploadId=%s", upload->len + 1, upload->id);
     struct bucket_call call = { .method = "PUT",
                                 .key = upload->key,
                                 .query = query,
-                                .hash = hash.hex,
+                                .hash = parts->hashes[upload->len].hex,
                                 .fd = file->fd,
                                 .offset = from,
-                                .len = left < part_bytes ? left : part_bytes };
-    enum err_code code = hash_range(file->fd, from, call.len, &hash, err);
-    code = code == ERR_OK ? bucket_ask(bucket->link, &call, err) : code;
+                                .len = left < parts->bytes ? left : parts->bytes };
+    enum err_code code = bucket_ask(bucket->link, &call, err);
     if (code == ERR_OK && call.etag[0] == '\0') {
         code = err_set(err, ERR_INVALID, "the server gives no tag for a part");
     }
@@ -157,7 +194,6 @@ static enum err_code send_part(struct bucket *bucket,
     return code;
 }
 
-/* An answer of status 200 may still be an error, as work goes on behind its head. */
 static enum err_code
 finish(struct bucket *bucket, const struct upload *upload, struct err *err)
 {
@@ -173,30 +209,22 @@ finish(struct bucket *bucket, const struct upload *upload, struct err *err)
                                 .query = query,
                                 .hash = hash.hex,
                                 .text = str_from(body),
+                                .slow = true,
                                 .answer = &answer };
-    enum err_code code = bucket_ask(bucket->link, &call, err);
-    struct str fault = bucket_element(strbuf_str(&answer), "Code");
-    return code == ERR_OK && fault.len > 0
-               ? err_set(err, ERR_AGAIN,
-                         "the server could not join a file's parts: %.*s",
-                         (int)(fault.len < 80 ? fault.len : 80), fault.ptr)
-               : code;
+    return bucket_ask(bucket->link, &call, err);
 }
 
-enum err_code
-bucket_put_parts(struct bucket *bucket, const struct bucket_file *file, struct err *err)
+enum err_code bucket_put_parts(struct bucket *bucket,
+                               const struct bucket_file *file,
+                               const struct bucket_parts *parts,
+                               struct err *err)
 {
     AUTO_UPLOAD struct upload upload = { .key = NULL };
-    uint64_t part_bytes = PART_BYTES;
-    while (file->size / part_bytes >= PARTS_MAX) {
-        part_bytes *= 2;
-    }
-    size_t parts = (size_t)((file->size + part_bytes - 1) / part_bytes);
     read_notes(file->notes, &upload);
     enum err_code code =
         upload.key == NULL ? begin(bucket, file, &upload, err) : ERR_OK;
-    while (code == ERR_OK && upload.len < parts) {
-        code = send_part(bucket, file, &upload, part_bytes, err);
+    while (code == ERR_OK && upload.len < parts->len) {
+        code = send_part(bucket, file, &upload, parts, err);
     }
     code = code == ERR_OK ? finish(bucket, &upload, err) : code;
     if (code == ERR_OK || code == ERR_NOTFOUND) {

@@ -46,6 +46,11 @@ static const struct meaning meanings[] = {
     { "XAmzContentSHA256Mismatch",
       "the file here has been damaged: its bytes are not what its name says",
       ERR_CORRUPT, WITH_NOTHING },
+    { "InvalidRange", "the file is truncated in bucket '%s'", ERR_CORRUPT,
+      WITH_BUCKET },
+    { "EntityTooLarge", "the file is too large for bucket '%s'", ERR_TOOBIG,
+      WITH_BUCKET },
+    { "RequestTimeout", "the upload to '%s' was too slow", ERR_AGAIN, WITH_ENDPOINT },
     { "SlowDown", "the server asks to slow down", ERR_AGAIN, WITH_NOTHING },
 };
 
@@ -79,10 +84,12 @@ other_region(const struct bucket_refusal *refusal, struct str code, struct err *
 
 static enum err_code by_status(long status)
 {
-    return status == 404                                     ? ERR_NOTFOUND
-           : status == 401 || status == 403                  ? ERR_DENIED
-           : status >= 500 || status == 408 || status == 429 ? ERR_AGAIN
-                                                             : ERR_INVALID;
+    bool transient = (status >= 500 && status != 501) || status == 408 || status == 429
+                     || status == 200; /* it failed after it had sent the status */
+    return status == 404                    ? ERR_NOTFOUND
+           : status == 401 || status == 403 ? ERR_DENIED
+           : transient                      ? ERR_AGAIN
+                                            : ERR_INVALID;
 }
 
 enum err_code bucket_refused(const struct bucket_refusal *refusal, struct err *err)
@@ -91,6 +98,12 @@ enum err_code bucket_refused(const struct bucket_refusal *refusal, struct err *e
     enum err_code region = other_region(refusal, code, err);
     if (region != ERR_OK) {
         return region;
+    }
+    if (refusal->key_is_fixed && str_eq_c(code, "ExpiredToken")) {
+        return err_set(
+            err, ERR_DENIED,
+            "AWS_SESSION_TOKEN has expired, and environment variables cannot "
+            "be renewed: use a profile instead (ExpiredToken)");
     }
     for (size_t i = 0; i < ARRAY_LEN(meanings); i++) {
         const struct meaning *meaning = &meanings[i];

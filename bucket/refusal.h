@@ -12,6 +12,7 @@ struct bucket_refusal {
     struct str body;    /* as the server sent it */
     const char *region; /* that it names in its head; "": none */
     const char *bucket, *endpoint, *key;
+    bool key_is_fixed; /* it is from the environment, so it cannot be renewed */
 };
 
 enum err_code bucket_refused(const struct bucket_refusal *refusal, struct err *err);

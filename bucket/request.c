@@ -17,18 +17,26 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "base/sys/clock.h"
 #include "base/sys/libcurl.h"
 #include "bucket/access.h"
-#include "bucket/address.h"
+#include "bucket/credentials.h"
+#include "bucket/profile.h"
 #include "bucket/refusal.h"
 
 /* The first version whose signatures S3 takes: 7.87. */
 #define VERSION_MIN 0x075700
-#define CONNECT_MS  10000L
-/* A server that is silent for so long is given up; finishing a large file takes time.
- */
-#define SILENCE_S     30L
-#define SILENCE_END_S 600L
+/* A request that makes no progress for so long is reported. A small one is then sent
+ * once more, with twice the time. */
+#define STALL_MS ((int64_t)5000)
+/* A larger body may still be in the buffers of a slow network, and joining the parts of
+ * a large file takes long: such requests are reported as early, but wait longer. */
+#define SMALL_BODY_BYTES ((uint64_t)256 * 1024)
+#define UPLOAD_STALL_MS  ((int64_t)30000)
+#define SLOW_STALL_MS    ((int64_t)600000)
+/* Before a retry; doubled each time. */
+#define RETRY_MS     ((int64_t)100)
+#define RETRY_MS_MAX ((int64_t)20000)
 /* What a server says of an error. */
 #define REFUSAL_BYTES_MAX ((size_t)16 * 1024)
 #define REGION_SIZE       64
@@ -40,6 +48,9 @@ struct bucket_link {
     CURL *curl;
     char *bucket, *server;
     const atomic_bool *stop;
+    struct aws_credentials credentials;
+    bucket_stall_fn stalled; /* NULL: none */
+    void *stalled_ctx;
 };
 
 /* One request under way. */
@@ -50,6 +61,11 @@ struct exchange {
     struct strbuf refusal; /* the body of an answer that is an error */
     char region[REGION_SIZE];
     int errnum; /* of reading the file */
+    const char *endpoint;
+    int64_t timeout_ms;   /* without progress */
+    curl_off_t moved;     /* bytes in both directions … */
+    struct mono moved_at; /* … since then */
+    bool reported, timed_out;
 };
 
 enum err_code bucket_link_open(const char *bucket,
@@ -88,10 +104,22 @@ void bucket_link_close(struct bucket_link *link)
 {
     if (link != NULL) {
         link->lib.cleanup(link->curl);
+        aws_credentials_fini(&link->credentials);
         mem_free(link->bucket);
         mem_free(link->server);
         mem_free(link);
     }
+}
+
+void bucket_link_on_stall(struct bucket_link *link, bucket_stall_fn fn, void *ctx)
+{
+    link->stalled = fn;
+    link->stalled_ctx = ctx;
+}
+
+static bool is_stopped(const struct bucket_link *link)
+{
+    return link->stop != NULL && atomic_load(link->stop);
 }
 
 /* ---- what libcurl calls ---- */
@@ -102,6 +130,9 @@ static size_t on_read(char *bytes, size_t size, size_t len, void *ctx)
     const struct bucket_call *call = exchange->call;
     uint64_t left = call->len - exchange->sent;
     size_t want = size * len < left ? size * len : (size_t)left;
+    if (want == 0) {
+        return 0;
+    }
     if (call->text.ptr != NULL) {
         memcpy(bytes, call->text.ptr + exchange->sent, want);
         exchange->sent += want;
@@ -111,7 +142,7 @@ static size_t on_read(char *bytes, size_t size, size_t len, void *ctx)
     do {
         n = pread(call->fd, bytes, want, (off_t)(call->offset + exchange->sent));
     } while (n < 0 && errno == EINTR);
-    if (n < 0 || (n == 0 && want > 0)) {
+    if (n <= 0) {
         exchange->errnum = n < 0 ? errno : EIO;
         return CURL_READFUNC_ABORT;
     }
@@ -173,15 +204,32 @@ static size_t on_header(char *bytes, size_t size, size_t len, void *ctx)
     return size * len;
 }
 
-static int
-on_progress(void *ctx, curl_off_t a, curl_off_t b, curl_off_t c, curl_off_t d)
+/* Called at least once a second, also while connecting. */
+static int on_progress(void *ctx,
+                       curl_off_t to_receive,
+                       curl_off_t received,
+                       curl_off_t to_send,
+                       curl_off_t sent)
 {
-    const struct exchange *exchange = ctx;
-    UNUSED(a);
-    UNUSED(b);
-    UNUSED(c);
-    UNUSED(d);
-    return exchange->link->stop != NULL && atomic_load(exchange->link->stop) ? 1 : 0;
+    struct exchange *exchange = ctx;
+    const struct bucket_link *link = exchange->link;
+    struct mono now = clock_mono();
+    UNUSED(to_receive);
+    UNUSED(to_send);
+    if (received + sent != exchange->moved) {
+        exchange->moved = received + sent;
+        exchange->moved_at = now;
+    }
+    int64_t silent_ms = mono_diff_ms(now, exchange->moved_at);
+    if (silent_ms >= STALL_MS && !exchange->reported && link->stalled != NULL) {
+        AUTO_FREE char *message =
+            mem_printf("'%s' has not responded for %d s", exchange->endpoint,
+                       (int)(STALL_MS / MS_PER_S));
+        exchange->reported = true;
+        link->stalled(link->stalled_ctx, message);
+    }
+    exchange->timed_out = silent_ms >= exchange->timeout_ms;
+    return exchange->timed_out || is_stopped(link) ? 1 : 0;
 }
 
 /* ---- asking ---- */
@@ -202,33 +250,28 @@ static void set_callbacks(struct exchange *exchange)
     link->lib.set(link->curl, CURLOPT_NOPROGRESS, 0L);
 }
 
-/* Who asks, and how long. */
 static void set_access(const struct bucket_link *link,
-                       const struct bucket_access *access,
-                       const struct bucket_call *call)
+                       const struct bucket_access *access)
 {
     AUTO_FREE char *sign = mem_printf("aws:amz:%s:s3", access->region);
-    bool ends = strcmp(call->method, "POST") == 0;
     const char *authorities = access->authorities != NULL
                                   ? access->authorities
                                   : libcurl_authorities(&link->lib);
     link->lib.set(link->curl, CURLOPT_AWS_SIGV4, sign);
-    link->lib.set(link->curl, CURLOPT_USERNAME, access->key);
-    link->lib.set(link->curl, CURLOPT_PASSWORD, access->secret);
+    link->lib.set(link->curl, CURLOPT_USERNAME, link->credentials.key);
+    link->lib.set(link->curl, CURLOPT_PASSWORD, link->credentials.secret);
     if (authorities != NULL) {
         link->lib.set(link->curl, CURLOPT_CAINFO, authorities);
     }
     link->lib.set(link->curl, OPT_SCHEMES, "http,https");
     link->lib.set(link->curl, CURLOPT_USERAGENT, "winnow");
     link->lib.set(link->curl, CURLOPT_NOSIGNAL, 1L);
-    link->lib.set(link->curl, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_MS);
-    link->lib.set(link->curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
-    link->lib.set(link->curl, CURLOPT_LOW_SPEED_TIME, ends ? SILENCE_END_S : SILENCE_S);
 }
 
 static void set_body(const struct bucket_link *link, const struct bucket_call *call)
 {
-    if (call->hash != NULL) {
+    /* Also without a body: some servers require Content-Length then. */
+    if (strcmp(call->method, "GET") != 0) {
         link->lib.set(link->curl, CURLOPT_UPLOAD, 1L);
         link->lib.set(link->curl, CURLOPT_INFILESIZE_LARGE, (curl_off_t)call->len);
     }
@@ -245,13 +288,17 @@ static void set_body(const struct bucket_link *link, const struct bucket_call *c
 static enum err_code explain(const struct exchange *exchange,
                              CURLcode done,
                              const char *words,
-                             const char *endpoint,
                              struct err *err)
 {
     const struct bucket_link *link = exchange->link;
+    const char *endpoint = exchange->endpoint;
     const char *text = words[0] != '\0' ? words : link->lib.words(done);
     if (done == CURLE_ABORTED_BY_CALLBACK && exchange->errnum != 0) {
         return err_set_errno(err, exchange->errnum, "cannot read the file");
+    }
+    if (exchange->timed_out) {
+        return err_set(err, ERR_TIMEOUT, "'%s' does not answer: timed out after %d s",
+                       endpoint, (int)(exchange->timeout_ms / MS_PER_S));
     }
     if (done == CURLE_ABORTED_BY_CALLBACK) {
         return err_set(err, ERR_CLOSED, "it was stopped");
@@ -271,15 +318,15 @@ static enum err_code explain(const struct exchange *exchange,
 }
 
 static struct curl_slist *headers_of(const struct bucket_link *link,
-                                     const struct bucket_access *access,
                                      const struct bucket_call *call)
 {
     AUTO_FREE char *hash =
         mem_printf("x-amz-content-sha256: %s",
                    call->hash != NULL ? call->hash : BUCKET_HASH_EMPTY);
     struct curl_slist *headers = link->lib.append(NULL, hash);
-    if (access->token != NULL) {
-        AUTO_FREE char *token = mem_printf("x-amz-security-token: %s", access->token);
+    if (link->credentials.token != NULL) {
+        AUTO_FREE char *token =
+            mem_printf("x-amz-security-token: %s", link->credentials.token);
         headers = link->lib.append(headers, token);
     }
     return headers;
@@ -306,6 +353,28 @@ static CURLcode perform_quietly(const struct bucket_link *link)
     return done;
 }
 
+/* The response to a POST may be an error despite status 200, as the server continues to
+ * work after it has sent the status. */
+static enum err_code
+check_response(const struct exchange *exchange, long status, struct err *err)
+{
+    const struct bucket_call *call = exchange->call;
+    const struct aws_credentials *credentials = &exchange->link->credentials;
+    struct bucket_refusal refusal = { .status = status,
+                                      .body = strbuf_str(&exchange->refusal),
+                                      .region = exchange->region,
+                                      .bucket = exchange->link->bucket,
+                                      .endpoint = exchange->endpoint,
+                                      .key = credentials->key,
+                                      .key_is_fixed = credentials->from_environment };
+    if (status < 300 && call->answer != NULL && strcmp(call->method, "POST") == 0) {
+        refusal.body = strbuf_str(call->answer);
+    }
+    return status < 300 && bucket_element(refusal.body, "Code").len == 0
+               ? ERR_OK
+               : bucket_refused(&refusal, err);
+}
+
 static enum err_code
 perform(struct exchange *exchange, const struct bucket_access *access, struct err *err)
 {
@@ -313,81 +382,132 @@ perform(struct exchange *exchange, const struct bucket_access *access, struct er
     const struct bucket_call *call = exchange->call;
     char words[CURL_ERROR_SIZE] = "";
     long status = 0;
-    AUTO_FREE char *base = bucket_url(access->endpoint, access->region, link->bucket);
+    AUTO_FREE char *base = bucket_access_url(access, link->bucket);
     AUTO_FREE char *url = mem_printf(
         "%s%s%s%s%s", base, call->key[0] != '\0' ? "/" : "", call->key,
         call->query != NULL ? "?" : "", call->query != NULL ? call->query : "");
-    const char *endpoint = access->endpoint != NULL ? access->endpoint : base;
-    struct curl_slist *headers = headers_of(link, access, call);
+    struct curl_slist *headers = headers_of(link, call);
+    exchange->endpoint = access->endpoint != NULL ? access->endpoint : base;
+    exchange->moved_at = clock_mono();
     link->lib.reset(link->curl);
     link->lib.set(link->curl, CURLOPT_URL, url);
     link->lib.set(link->curl, CURLOPT_HTTPHEADER, headers);
     link->lib.set(link->curl, CURLOPT_ERRORBUFFER, words);
     set_callbacks(exchange);
-    set_access(link, access, call);
+    set_access(link, access);
     set_body(link, call);
     CURLcode done = perform_quietly(link);
     link->lib.get(link->curl, CURLINFO_RESPONSE_CODE, &status);
     link->lib.free_list(headers);
     /* It may refuse a body and close before it has it all. */
-    if (done != CURLE_OK && (status < 300 || exchange->refusal.len == 0)) {
-        return explain(exchange, done, words, endpoint, err);
-    }
-    const struct bucket_refusal refusal = { .status = status,
-                                            .body = strbuf_str(&exchange->refusal),
-                                            .region = exchange->region,
-                                            .bucket = link->bucket,
-                                            .endpoint = endpoint,
-                                            .key = access->key };
-    return status < 300 ? ERR_OK : bucket_refused(&refusal, err);
+    return done != CURLE_OK && (status < 300 || exchange->refusal.len == 0)
+               ? explain(exchange, done, words, err)
+               : check_response(exchange, status, err);
 }
 
-/* A home keeps to the server that has its files, whatever the variables say now. */
-static void keep_server(const struct bucket_link *link, struct bucket_access *access)
+/* ---- retrying ---- */
+
+/* All attempts of one request. */
+struct attempts {
+    unsigned made, max;
+    int64_t timeout_ms; /* of the next one */
+    int64_t pause_ms;   /* before the next one */
+    bool sent;          /* the last one got as far as the network */
+    bool renewed;       /* credentials were read again after a refusal */
+};
+
+/* Settings and credentials are read for each attempt, as they may change any time. */
+static enum err_code attempt(struct bucket_link *link,
+                             struct bucket_call *call,
+                             struct attempts *attempts,
+                             struct err *err)
 {
-    struct str server = str_from(link->server);
-    size_t blank = str_chr(server, ' ');
-    if (server.len > 0) {
-        mem_free(access->region);
-        mem_free(access->endpoint);
-        access->region = mem_strndup(server.ptr, blank);
-        access->endpoint =
-            blank < server.len ? mem_strdup(server.ptr + blank + 1) : NULL;
+    AUTO_AWS_PROFILE struct aws_profile profile = { .name = NULL };
+    AUTO_BUCKET_ACCESS struct bucket_access access = { .region = NULL };
+    struct exchange exchange = { .link = link,
+                                 .call = call,
+                                 .refusal = STRBUF_INIT(REFUSAL_BYTES_MAX),
+                                 .timeout_ms = attempts->timeout_ms };
+    enum err_code code = aws_profile_read(&profile, err);
+    if (code == ERR_OK) {
+        code = bucket_access_read(&profile, link->server, &access, err);
+    }
+    if (code == ERR_OK) {
+        code = aws_credentials_update(&link->credentials, &profile, err);
+    }
+    attempts->made++;
+    attempts->max = access.attempts;
+    attempts->sent = code == ERR_OK;
+    call->etag[0] = '\0';
+    code = code == ERR_OK ? perform(&exchange, &access, err) : code;
+    strbuf_fini(&exchange.refusal);
+    return code;
+}
+
+/* Adds up to a quarter at random, so that threads do not retry in step. */
+static void pause_before_retry(const struct bucket_link *link, int64_t ms)
+{
+    const struct timespec slice = { .tv_nsec = 20 * NS_PER_MS };
+    uint8_t random = 0;
+    clock_entropy(&random, sizeof random);
+    struct mono end = mono_add_ms(clock_mono(), ms + ms * random / 1024);
+    while (!is_stopped(link) && mono_before(clock_mono(), end)) {
+        IGNORE_ERR(nanosleep(&slice, NULL), "the clock is read again");
     }
 }
 
-/* libcurl would guess what is missing. */
-static enum err_code check_endpoint(const char *endpoint, struct err *err)
+/* Decides whether another attempt follows that error, and prepares it. */
+static bool prepare_retry(struct bucket_link *link,
+                          const struct bucket_call *call,
+                          struct attempts *attempts,
+                          enum err_code code)
 {
-    struct str text = str_from(endpoint);
-    return endpoint == NULL || str_starts(text, STR_LIT("http://"))
-                   || str_starts(text, STR_LIT("https://"))
-               ? ERR_OK
-               : err_set(
-                   err, ERR_INVALID,
-                   "'%.100s' is no address of a server: expected http://HOST:PORT "
-                   "or https://HOST (AWS_ENDPOINT_URL)",
-                   endpoint);
+    if (!attempts->sent || is_stopped(link)) {
+        return false;
+    }
+    /* Servers report expired credentials with various codes. A refused DELETE is
+     * usually policy, and would run the credential_process for each object. */
+    if (code == ERR_DENIED && !attempts->renewed && !link->credentials.from_environment
+        && strcmp(call->method, "DELETE") != 0) {
+        aws_credentials_fini(&link->credentials);
+        attempts->renewed = true;
+        return true;
+    }
+    if (attempts->made >= attempts->max) {
+        return false;
+    }
+    if (code == ERR_TIMEOUT && attempts->timeout_ms == STALL_MS) {
+        attempts->timeout_ms *= 2;
+        return true;
+    }
+    if (code != ERR_AGAIN && code != ERR_CLOSED) {
+        return false;
+    }
+    pause_before_retry(link, attempts->pause_ms);
+    attempts->pause_ms =
+        2 * attempts->pause_ms < RETRY_MS_MAX ? 2 * attempts->pause_ms : RETRY_MS_MAX;
+    return true;
 }
 
 enum err_code
 bucket_ask(struct bucket_link *link, struct bucket_call *call, struct err *err)
 {
-    AUTO_BUCKET_ACCESS struct bucket_access access = { .key = NULL };
-    struct exchange exchange = { .link = link,
-                                 .call = call,
-                                 .refusal = STRBUF_INIT(REFUSAL_BYTES_MAX) };
-    enum err_code code = bucket_access_read(&access, err);
-    call->etag[0] = '\0';
     if (call->text.ptr != NULL) {
         call->len = call->text.len;
     }
-    if (code == ERR_OK) {
-        keep_server(link, &access);
+    struct attempts attempts = { .timeout_ms = call->slow ? SLOW_STALL_MS
+                                               : call->len > SMALL_BODY_BYTES
+                                                   ? UPLOAD_STALL_MS
+                                                   : STALL_MS,
+                                 .pause_ms = RETRY_MS };
+    size_t before = call->answer != NULL ? call->answer->len : 0;
+    enum err_code code = attempt(link, call, &attempts, err);
+    while (code != ERR_OK && prepare_retry(link, call, &attempts, code)) {
+        if (call->answer != NULL) {
+            strbuf_truncate(call->answer, before);
+        }
+        code = attempt(link, call, &attempts, err);
     }
-    code = code == ERR_OK ? check_endpoint(access.endpoint, err) : code;
-    code = code == ERR_OK ? perform(&exchange, &access, err) : code;
-    strbuf_fini(&exchange.refusal);
     return code;
 }
 

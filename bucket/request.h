@@ -32,6 +32,7 @@ struct bucket_call {
     /* GET: so many bytes from `from` on; 0: all. */
     uint64_t from;
     size_t limit;
+    bool slow;             /* the server may work for minutes before it responds */
     struct strbuf *answer; /* gets the body; NULL: nobody */
     /* of the answer: */
     char etag[BUCKET_ETAG_SIZE]; /* with its quotes; "": it has none */
@@ -48,8 +49,15 @@ enum err_code bucket_link_open(const char *bucket,
 /* NULL is fine. */
 void bucket_link_close(struct bucket_link *link);
 
-/* Asks. In words for people, with the server's own code:
+/* Called on the requesting thread when a request has made no progress for some seconds,
+ * before it is retried or given up. */
+typedef void (*bucket_stall_fn)(void *ctx, const char *message);
+void bucket_link_on_stall(struct bucket_link *link, bucket_stall_fn fn, void *ctx);
+
+/* Sends the request, and again after a transient error or with renewed credentials. The
+ * message is for people and has the server's own code:
  *   ERR_CLOSED    nobody answers there, or not to the end
+ *   ERR_TIMEOUT   the server has stalled
  *   ERR_AGAIN     it is too busy, or broken
  *   ERR_DENIED    it refuses this key, signature or clock
  *   ERR_NOTFOUND  no such object

@@ -41,8 +41,14 @@ static enum err_code bring_back(const struct store *store,
     if (address == NULL) {
         return err_set(err, ERR_STATE, "the files of this home are in no bucket");
     }
-    enum err_code code = bucket_leave(home, store_home_id(store), on_back, &sums, err);
+    struct err refusal = { 0 };
+    enum err_code code =
+        bucket_leave(home, store_home_id(store), on_back, &sums, &refusal, err);
     say_sums("brought back", &sums, "to this home");
+    if (refusal.code != ERR_OK) {
+        output_say("warning: objects remain in %s/%s and could not be deleted: %s",
+                   address, store_home_id(store), refusal.msg);
+    }
     return code;
 }
 
@@ -83,7 +89,7 @@ static enum err_code tell_held(const char *home, const char *address, struct err
     AUTO_FREE char *trouble = bucket_trouble(home);
     struct offload_sums sums = { .files = all.files, .bytes = all.bytes };
     AUTO_FREE char *place =
-        mem_printf("to %s%s%s", address, trouble != NULL ? ", which takes none: " : "",
+        mem_printf("to %s%s%s", address, trouble != NULL ? "; last error: " : "",
                    trouble != NULL ? trouble : "");
     say_sums("who holds this home is moving", &sums, place);
     return ERR_OK;

@@ -12,7 +12,6 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/sys/clock.h"
-#include "bucket/bucket.h"
 #include "bucket/mover.h"
 #include "cli/io/output.h"
 #include "store/away.h"
@@ -24,6 +23,7 @@
 struct offload {
     atomic_ullong files, bytes;
     atomic_uint running;
+    atomic_bool stall_reported;
 };
 
 struct share {
@@ -41,11 +41,19 @@ static void on_moved(void *ctx, uint64_t bytes)
     atomic_fetch_add(&offload->bytes, bytes);
 }
 
+static void on_stalled(void *ctx, const char *message)
+{
+    struct offload *offload = ctx;
+    if (!atomic_exchange(&offload->stall_reported, true)) {
+        output_say("warning: %s", message);
+    }
+}
+
 static void move_share(void *arg)
 {
     struct share *share = arg;
     share->code = mover_pass(&share->mover, &share->err);
-    bucket_close(share->mover.bucket);
+    mover_fini(&share->mover);
     atomic_fetch_sub(&share->owner->running, 1);
 }
 
@@ -72,6 +80,7 @@ enum err_code offload_files(const char *home,
     enum err_code code = ERR_OK;
     atomic_init(&offload.files, 0);
     atomic_init(&offload.bytes, 0);
+    atomic_init(&offload.stall_reported, false);
     atomic_init(&offload.running, MOVER_SHARES);
     for (unsigned i = 0; i < MOVER_SHARES; i++) {
         shares[i] = (struct share){ .owner = &offload,
@@ -79,6 +88,7 @@ enum err_code offload_files(const char *home,
                                                .folder = home_id,
                                                .share = i,
                                                .moved = on_moved,
+                                               .stalled = on_stalled,
                                                .ctx = &offload } };
         int rc = uv_thread_create(&shares[i].thread, move_share, &shares[i]);
         ASSERT(rc == 0);
@@ -122,9 +132,13 @@ void offload_rest(const char *home, bool quiet)
                    (unsigned long long)all.files, size, address);
     }
     if (offload_files(home, store_home_id(store), quiet, &sums, &err) != ERR_OK) {
-        output_say("%llu files wait for the bucket: %s; winnow offload moves them",
-                   (unsigned long long)mover_waiting(home, MOVER_SHARES).files,
-                   err.msg);
+        uint64_t waiting = mover_waiting(home, MOVER_SHARES).files;
+        if (waiting == 0) {
+            output_say("warning: %s", err.msg);
+        } else {
+            output_say("%llu files wait for the bucket: %s; winnow offload moves them",
+                       (unsigned long long)waiting, err.msg);
+        }
     }
     store_close(store);
 }

@@ -45,6 +45,9 @@ class Server:
         self.fault = None  # given (method, key), may give what it refuses with
         self.hold = None  # given (method, key), true: the answer never comes
         self.held = threading.Event()
+        self.cut = None  # given (method, key), true: half of the response's body comes
+        self.keys = {KEY: SECRET}  # a secret of None: that key has expired
+        self.signed = []  # (key, session token, region) of each request
         self.port = 0
         self.daemon = None
         self.connections = set()
@@ -96,7 +99,7 @@ class Server:
     def env(self):
         return {"AWS_ENDPOINT_URL": f"http://127.0.0.1:{self.port}", "AWS_ACCESS_KEY_ID": KEY,
                 "AWS_SECRET_ACCESS_KEY": SECRET, "AWS_SHARED_CREDENTIALS_FILE": "/nonexistent",
-                "AWS_CONFIG_FILE": "/nonexistent"}
+                "AWS_CONFIG_FILE": "/nonexistent", "AWS_MAX_ATTEMPTS": "3"}
 
     def files(self):
         """Hash -> bytes of the files there, each checked against its name."""
@@ -124,8 +127,11 @@ class Server:
         then = then.replace(tzinfo=datetime.timezone.utc).timestamp()
         if abs(time.time() + self.clock_s - then) > 900:
             raise Refused(403, "RequestTimeTooSkewed")
-        if key != KEY:
+        self.signed.append((key, head["x-amz-security-token"], region))
+        if key not in self.keys:
             raise Refused(403, "InvalidAccessKeyId")
+        if self.keys[key] is None:
+            raise Refused(400, "ExpiredToken")
         if region != self.region:
             raise Refused(400, "AuthorizationHeaderMalformed", f"<Region>{self.region}</Region>")
         for needed in ("host", "x-amz-content-sha256", "x-amz-date"):
@@ -138,7 +144,7 @@ class Server:
                           head["x-amz-content-sha256"]])
         text = "\n".join(["AWS4-HMAC-SHA256", stamp, f"{date}/{region}/s3/aws4_request",
                           sha(form.encode())])
-        if sign(SECRET, date, region, text) != signature:
+        if sign(self.keys[key], date, region, text) != signature:
             raise Refused(403, "SignatureDoesNotMatch")
         if head["x-amz-content-sha256"] != sha(body):
             raise Refused(400, "XAmzContentSHA256Mismatch")
@@ -150,6 +156,8 @@ class Server:
         status, headers, data = 200, {}, b""
         self.received += len(body)
         try:
+            if request.command != "GET" and "Content-Length" not in request.headers:
+                raise Refused(411, "MissingContentLength")
             self.check(request, path, query, body)
             bucket, _, key = path[1:].partition("/")
             if bucket != BUCKET:
@@ -174,6 +182,9 @@ class Server:
         if status != 204:
             request.send_header("Content-Length", str(len(data)))
         request.end_headers()
+        if self.cut and self.cut(request.command, path):
+            data = data[:len(data) // 2]
+            request.close_connection = True
         request.wfile.write(data)
 
     def carry_out(self, request, key, query, body):

@@ -67,12 +67,31 @@ static void fake_clock_moves_both(void **state)
     assert_int_equal(wall_diff_ms(clock.wall, start.wall), 1500);
 }
 
+static void test_parse_iso(void **state)
+{
+    UNUSED(state);
+    static const char *const same[] = {
+        "2024-02-29T23:30:05Z",      "2024-02-29T23:30:05.987654+00:00",
+        "2024-03-01T01:00:05+01:30", "2024-02-29T15:30:05-0800",
+        "2024-02-29 23:30:05 UTC",   "2024-02-29T23:30:05",
+    };
+    static const char *const wrong[] = { "", "2024-02-29", "2024-13-01T00:00:00Z",
+                                         "2024-02-29T23:30:05+1", "1709249405" };
+    struct wall time = { 0 };
+    for (size_t i = 0; i < ARRAY_LEN(same); i++) {
+        assert_true(wall_parse_iso(str_from(same[i]), &time));
+        assert_int_equal(time.ms, 1709249405000);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(wrong); i++) {
+        assert_false(wall_parse_iso(str_from(wrong[i]), &time));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(formats_wall_time),
-        TEST(formats_spans),
-        TEST(arithmetic_saturates_and_rounds_timers_up),
+        TEST(test_parse_iso),        TEST(formats_wall_time),
+        TEST(formats_spans),         TEST(arithmetic_saturates_and_rounds_timers_up),
         TEST(fake_clock_moves_both),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
