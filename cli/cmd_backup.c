@@ -7,11 +7,13 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/num.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "cli/io/where.h"
 #include "store/away.h"
 #include "store/copy.h"
+#include "store/verify/verify.h"
 
 /* Which files are in the home's bucket, not their bytes: both homes read them there. */
 static enum err_code
@@ -44,8 +46,40 @@ static enum err_code copy_home(const char *home, const char *to, struct err *err
                                              : code;
 }
 
-/* Under its name there is a whole copy or none. */
-static enum err_code back_up(const char *home, const char *to, struct err *err)
+static void print_findings(const char *prefix, const struct strbuf *findings)
+{
+    struct str rest = str_trim(strbuf_str(findings));
+    struct str line;
+    while (findings->len > 0 && str_split_next(&rest, '\n', &line)) {
+        output_say("%s%.*s", prefix, STR_ARG(line));
+    }
+}
+
+static enum err_code
+verify_copy(const char *home, const char *copy, bool keep_going, struct err *err)
+{
+    AUTO_VERIFICATION struct verification result;
+    char size[NUM_TEXT_SIZE];
+    verification_init(&result);
+    enum err_code code = verify_backup(copy, home, &result, err);
+    print_findings("warning: ", &result.warnings);
+    print_findings(keep_going ? "warning: " : "", &result.damage);
+    if (code == ERR_OK && result.damage.len == 0) {
+        (void)num_format_size_about(result.bytes, size);
+        output_say("verified the database and %llu files (%s)",
+                   (unsigned long long)result.files, size);
+    } else if (code == ERR_OK && !keep_going) {
+        code = err_set(err, ERR_CORRUPT,
+                       "the copy of '%.100s' is damaged and was not saved: check the "
+                       "home with winnow doctor, or save it anyway with --keep-going",
+                       home);
+    }
+    return code;
+}
+
+/* Under its name there is a whole, verified copy or none. */
+static enum err_code
+back_up(const char *home, const char *to, bool keep_going, struct err *err)
 {
     AUTO_FREE char *part = mem_printf("%s.part", to);
     if (fsx_exists(to)) {
@@ -53,6 +87,7 @@ static enum err_code back_up(const char *home, const char *to, struct err *err)
     }
     enum err_code code = fsx_remove_tree(part, err); /* of one that was interrupted */
     code = code == ERR_OK ? copy_home(home, part, err) : code;
+    code = code == ERR_OK ? verify_copy(home, part, keep_going, err) : code;
     code = code == ERR_OK ? fsx_publish_tree(part, to, err) : code;
     if (code != ERR_OK) {
         IGNORE_ERR(fsx_remove_tree(part, NULL), "the next one removes it");
@@ -70,12 +105,14 @@ int cmd_backup(const struct opts *opts)
     }
     where_resolve_home(opts, &where);
     if (where_check_home(&where, &err) != ERR_OK
-        || back_up(where.home, to, &err) != ERR_OK) {
+        || back_up(where.home, to, opt_given(opts, OPT_KEEP_GOING), &err) != ERR_OK) {
         return output_fail(&err);
     }
     AUTO_FREE char *address = away_address(to);
     if (address != NULL) {
-        output_say("files of runs stay in %s, where the copy reads them, too", address);
+        output_say(
+            "artifacts in %s were not copied or verified; the copy reads them there",
+            address);
     }
     output_say("saved; --home %s looks at it, and goes on from there", to);
     return 0;

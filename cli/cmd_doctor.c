@@ -22,6 +22,8 @@
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
+#include "bucket/bucket.h"
+#include "bucket/home.h"
 #include "bucket/mover.h"
 #include "bucket/trouble.h"
 #include "cli/helper_path.h"
@@ -32,6 +34,7 @@
 #include "proto/keys.h"
 #include "store/away.h"
 #include "store/store.h"
+#include "store/verify/verify.h"
 
 /* Below: the store still works for a while; at all: it does not. */
 #define FREE_BYTES_WARN ((uint64_t)1024 * 1024 * 1024)
@@ -43,6 +46,8 @@
 #define CLOCK_MS_MIN ((int64_t)1704067200000)
 #define PORT_DEFAULT 5570
 #define FINDINGS_MAX ((size_t)64 * 1024)
+/* For checking artifacts in a bucket, which takes a request for each. */
+#define BUCKET_CHECK_MS 10000
 
 enum verdict_level {
     LEVEL_OK,
@@ -275,6 +280,37 @@ check_events(struct store_reader *reader, struct strbuf *findings, struct err *e
     return code;
 }
 
+static void check_files(struct doctor *doctor, struct store_reader *reader)
+{
+    struct bucket_checker checker = { .source.home = doctor->home,
+                                      .left_ms = BUCKET_CHECK_MS };
+    AUTO_VERIFICATION struct verification result;
+    struct err err = { 0 };
+    char size[NUM_TEXT_SIZE];
+    verification_init(&result);
+    enum err_code code =
+        verify_files(reader, bucket_check_file, &checker, &result, &err);
+    bucket_close(checker.source.bucket);
+    if (code != ERR_OK) {
+        report(doctor, "artifacts", LEVEL_FAIL, "%s", err.msg);
+        return;
+    }
+    bool warns = result.warnings.len > 0 || checker.failure.code != ERR_OK;
+    if (result.unchecked > 0) {
+        strbuf_addf(&result.warnings, "%llu files in the bucket were not checked: %s\n",
+                    (unsigned long long)result.unchecked,
+                    checker.failure.code != ERR_OK ? checker.failure.msg
+                                                   : "each run checks a random sample");
+    }
+    num_format_size_about(result.bytes, size);
+    report(doctor, "artifacts",
+           result.damage.len > 0 ? LEVEL_FAIL
+           : warns               ? LEVEL_WARN
+                                 : LEVEL_OK,
+           "%s%s%llu files are intact (%s)", strbuf_cstr(&result.damage),
+           strbuf_cstr(&result.warnings), (unsigned long long)result.files, size);
+}
+
 static void check_store(struct doctor *doctor)
 {
     AUTO_STRBUF struct strbuf findings = STRBUF_INIT(FINDINGS_MAX);
@@ -291,7 +327,6 @@ static void check_store(struct doctor *doctor)
     if (code == ERR_OK && findings.len == 0) {
         code = store_agents_aside(reader, &aside, &err);
     }
-    store_reader_close(reader);
     if (code != ERR_OK) {
         report(doctor, "store", LEVEL_FAIL, "%s", err.msg);
     } else if (findings.len > 0) {
@@ -300,7 +335,9 @@ static void check_store(struct doctor *doctor)
         report(doctor, "store", LEVEL_OK, "sound");
         report(doctor, "agents", aside.len > 0 ? LEVEL_WARN : LEVEL_OK, "%s",
                aside.len > 0 ? strbuf_cstr(&aside) : "none is set aside");
+        check_files(doctor, reader);
     }
+    store_reader_close(reader);
 }
 
 static void check_keys(struct doctor *doctor)
@@ -318,7 +355,6 @@ static void check_keys(struct doctor *doctor)
     }
 }
 
-/* Asks nobody: that needs keys, which others may have. */
 static void check_bucket(struct doctor *doctor)
 {
     AUTO_FREE char *address = away_address(doctor->home);

@@ -551,11 +551,15 @@ static const struct verb verbs[] = {
               "files and names.\n",
       .example = "  winnow gc --dry-run\n  winnow gc --deleted 30d\n" },
     { .name = "backup", .fn = cmd_backup, .args = "FOLDER", .args_min = 1, .args_max = 1,
-      .options = OPTS(OPT_HOME),
+      .options = OPTS(OPT_HOME, OPT_KEEP_GOING),
+      .says = { OPT_KEEP_GOING, "save the copy even if it is damaged" },
       .summary = "copy a home, also while sweeps run in it",
       .text = "FOLDER is made; it is a home as this one was at that moment. A coordinator or\n"
               "winnow run goes on there; trials that were running begin again, or go on from\n"
-              "their checkpoints. Packages and files that others remove meanwhile may be missing.\n",
+              "their checkpoints.\n"
+              "The copy's database, artifacts and packages are verified. If any of them is damaged\n"
+              "or missing, FOLDER is not made and the exit status is 1. Artifacts that are still\n"
+              "being uploaded, or are removed meanwhile, only cause a warning.\n",
       .example = "  winnow backup /mnt/backup/lab-monday\n" },
     { .name = "offload", .fn = cmd_offload, .args = "[s3://BUCKET/PREFIX]", .args_max = 1,
       .options = OPTS(OPT_HOME, OPT_UNDO, OPT_QUIET),
@@ -576,7 +580,9 @@ static const struct verb verbs[] = {
       .example = "  winnow keygen node7 --home lab\n" },
     { .name = "doctor", .fn = cmd_doctor, .options = OPTS(OPT_HOME, OPT_OUTPUT),
       .summary = "check the home, its store, this machine and its limits",
-      .text = "Exit status: 0 nothing failed, 1 something did.\n",
+      .text = "Reads all artifacts and packages of the home to compare them with their hashes, and\n"
+              "checks artifacts in a bucket for up to 10 seconds.\n"
+              "Exit status: 0 nothing failed, 1 something did.\n",
       .example = "  winnow doctor --home lab\n" },
     { .name = "chaos", .fn = cmd_chaos, .args = "FILE", .args_min = 1, .args_max = 1,
       .options = OPTS(OPT_SEED, OPT_AGENTS, OPT_SLOTS, OPT_KILLS, OPT_PARTITIONS,

@@ -12,6 +12,9 @@ set(migrations
 embed_files(
   OUTPUT "${CMAKE_CURRENT_BINARY_DIR}/migrations.c" PREFIX migration FILES ${migrations})
 
+add_library(store_verify STATIC verify/verify.c)
+target_link_libraries(store_verify PUBLIC store packages)
+
 add_library(store STATIC
   agents.c
   apply.c

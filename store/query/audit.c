@@ -141,19 +141,25 @@ static enum err_code check_integrity(struct db *db, struct strbuf *out, struct e
 }
 
 enum err_code
-store_audit(struct store_reader *reader, struct strbuf *findings, struct err *err)
+audit_db(struct db *db, bool invariants, struct strbuf *findings, struct err *err)
 {
     size_t before = findings->len;
-    enum err_code code = stmt_run(stmt_use(&reader->db, SQL_READ_BEGIN), err);
+    enum err_code code = stmt_run(stmt_use(db, SQL_READ_BEGIN), err);
     if (code != ERR_OK) {
         return code;
     }
-    code = check_integrity(&reader->db, findings, err);
+    code = check_integrity(db, findings, err);
     /* On a damaged file the other checks would only repeat it. */
-    bool sound = findings->len == before;
+    bool sound = invariants && findings->len == before;
     for (size_t i = 0; i < ARRAY_LEN(checks) && code == ERR_OK && sound; i++) {
-        code = check(&reader->db, checks[i].text, checks[i].sql, findings, err);
+        code = check(db, checks[i].text, checks[i].sql, findings, err);
     }
-    IGNORE_ERR(stmt_run(stmt_use(&reader->db, SQL_READ_END), NULL), "only read");
+    IGNORE_ERR(stmt_run(stmt_use(db, SQL_READ_END), NULL), "only read");
     return code;
+}
+
+enum err_code
+store_audit(struct store_reader *reader, struct strbuf *findings, struct err *err)
+{
+    return audit_db(&reader->db, true, findings, err);
 }

@@ -29,6 +29,12 @@ struct store_reader {
 enum err_code reader_begin(struct store_reader *reader, struct err *err) MUST_USE;
 enum err_code reader_end(struct store_reader *reader, struct err *err) MUST_USE;
 
+/* As store_audit; the invariants hold for the current schema only. */
+enum err_code audit_db(struct db *db,
+                       bool invariants,
+                       struct strbuf *findings,
+                       struct err *err) MUST_USE;
+
 /* What a reference turned out to name. */
 struct ref {
     uint64_t run; /* key */

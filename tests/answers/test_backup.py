@@ -1,9 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """A home is copied while a sweep runs in it, and the sweep goes on from the copy."""
 
+import contextlib
+import glob
+import json
 import os
+import shutil
+import sqlite3
 
-from lab import equal, main, wait_for
+from lab import equal, main, repo, wait_for
 
 SWEEP = """sweep: 1
 name: s
@@ -55,4 +60,87 @@ def held_by_nobody(lab):
     assert not os.path.exists(lab.path("other.part"))
 
 
-main(goes_on, held_by_nobody)
+def blobs(home, directory):
+    return sorted(glob.glob(os.path.join(home, directory, "??", "?" * 64)))
+
+
+def overwrite(path, offset, data):
+    os.chmod(path, 0o600)
+    with open(path, "r+b") as file:
+        file.seek(offset)
+        file.write(data)
+
+
+def finished_home(lab):
+    lab.winnow("run", lab.write("s.yaml", SWEEP.replace("12", "2").replace("0.4", "0")),
+               "--http", "none", "--slots", "1")
+
+
+def artifacts_check(lab):
+    rows = json.loads(lab.winnow("doctor", "-o", "json", status=None).out)
+    return next(row for row in rows if row["check"] == "artifacts")
+
+
+def refused(lab, *says):
+    result = lab.winnow("backup", "copy", status=1)
+    assert all(text in result.err for text in says), result
+    assert not os.path.exists(lab.path("copy")) and not os.path.exists(lab.path("copy.part"))
+
+
+def damaged_database(lab):
+    finished_home(lab)
+    lab.spoiled = True
+    path = os.path.join(lab.home, "store.db")
+    with contextlib.closing(sqlite3.connect(path)) as db:
+        (size,), = db.execute("PRAGMA page_size")
+        (page,), = db.execute("SELECT rootpage FROM sqlite_master WHERE name = 'events'")
+    overwrite(path, (page - 1) * size, bytes(size))
+    refused(lab, "database: ", "is damaged and was not saved")
+
+
+def damaged_files(lab):
+    finished_home(lab)
+    equal(artifacts_check(lab)["status"], "ok")
+    assert "verified the database and 3 files" in lab.winnow("backup", "good").err
+    equal([name for name in os.listdir(lab.path("good")) if "lock" in name or ".db-" in name], [])
+    one = next(path for path in blobs(lab.home, "artifacts") if lab.read(path) == "1\n")
+    package, = blobs(lab.home, "blobs")
+    for path, name in (one, "s/0 made.txt"), (package, "project of s"):
+        for spoil, word in (lambda: overwrite(path, 0, b"?"), "damaged"), \
+                           (lambda: os.remove(path), "missing"):
+            spoil()
+            refused(lab, f"1 file is {word}", name)
+            check = artifacts_check(lab)
+            equal(check["status"], "fail")
+            assert word in check["detail"] and name in check["detail"], check
+        shutil.copy(path.replace(lab.home, lab.path("good")), path)
+    os.remove(one)
+    assert "warning: 1 file is missing" in lab.winnow("backup", "copy", "--keep-going").err
+    equal(lab.winnow("artifacts", "s/1", "made.txt", "--to", "-", "--home", "copy").out, "2\n")
+
+
+def upload_under_way(lab):
+    """The store names a file before its bytes arrive; that is no damage."""
+    finished_home(lab)
+    path = blobs(lab.home, "artifacts")[0]
+    os.rename(path, path + ".part")
+    assert "may still deliver" in lab.winnow("backup", "copy").err
+    equal(artifacts_check(lab)["status"], "warn")
+
+
+def older_schema(lab):
+    """A backup before an upgrade can still be read by the release that wrote the home."""
+    lab.spoiled = True
+    os.makedirs(lab.home)
+    for fixture in sorted(glob.glob(repo("tests/fixtures/stores/valid/*.db"))):
+        shutil.copyfile(fixture, os.path.join(lab.home, "store.db"))
+        copy = lab.path(os.path.basename(fixture))
+        assert "database:" not in lab.winnow("backup", copy, "--keep-going").err
+        versions = set()
+        for path in os.path.join(copy, "store.db"), fixture:
+            with open(path, "rb") as file:
+                versions.add(file.read(64)[60:])
+        equal(len(versions), 1, fixture)
+
+
+main(goes_on, held_by_nobody, damaged_database, damaged_files, upload_under_way, older_schema)

@@ -4,6 +4,7 @@ killed or away meanwhile."""
 
 import json
 import os
+import re
 import urllib.parse
 import urllib.request
 
@@ -287,5 +288,105 @@ def wrong(lab):
     assert "1 files of this home are in s3://lab/my prefix" in result.err, result
 
 
-main(run_and_look, over_http, bucket_away, killed, large_file, removed, copies,
+def sequence(*results):
+    """A fault or cut for the server that gives these for the next GETs, then nothing."""
+    left = list(results)
+    return lambda method, key: method == "GET" and left and left.pop(0)
+
+
+def transient_errors(lab):
+    server = serve(lab)
+    lab.write("s.yaml", sweep("t", "seq 1000 >$WINNOW_ARTIFACTS/m; echo v=1"))
+    lab.winnow("run", "s.yaml", "--artifacts", ADDRESS)
+    content = "".join(f"{n}\n" for n in range(1, 1001))
+    server.fault = sequence(Refused(503, "SlowDown"), Refused(500, "InternalError"))
+    equal(lab.winnow("artifacts", "last/0", "--to", "-").out, content)
+    server.cut = sequence(True, True)
+    equal(lab.winnow("artifacts", "last/0", "--to", "-").out, content)
+    server.fault = sequence(*[Refused(503, "SlowDown")] * 3)
+    lab.fails("artifacts", "last/0", "--to", "-", status=1, says="SlowDown")
+    server.signed.clear()
+    server.fault = sequence(*[Refused(403, "AccessDenied")] * 3)
+    lab.fails("artifacts", "last/0", "--to", "-", status=1, says="AccessDenied")
+    equal(len(server.signed), 1)
+
+
+def stalled_server(lab):
+    """An upload is reported while it still waits, and a read is sent again."""
+    server = serve(lab)
+    lab.write("s.yaml", sweep("old", "printf x >$WINNOW_ARTIFACTS/m; echo v=1"))
+    lab.winnow("run", "s.yaml", "--artifacts", ADDRESS)
+    lab.write("t.yaml", sweep("new", "seq 200000 >$WINNOW_ARTIFACTS/m; echo v=1"))
+    coordinator, endpoint = lab.coordinator()
+    lab.agent(endpoint, "a")
+    first_read = sequence(True)
+    server.hold = lambda method, key: method == "PUT" or first_read(method, key)
+    lab.winnow("submit", "t.yaml")
+    equal(lab.winnow("artifacts", "old/0", "--to", "-").out, "x")
+    coordinator.wait_err("bucket_away.*has not responded for 5 s.*waiting_files=1")
+    server.hold = None
+    coordinator.wait_err("bucket_ok")
+    wait_moved(lab, "new")
+
+
+def damaged_file(lab):
+    """It stays here, whatever its size, and holds up no other."""
+    server = serve(lab)
+    lab.write("s.yaml", sweep("d", f"cd $WINNOW_ARTIFACTS; head -c {17 * MIB} /dev/zero >large;"
+                                   "printf small >small; printf good >good; echo v=1"))
+    lab.winnow("run", "s.yaml")
+    damaged = sorted([sha(bytes(17 * MIB)), sha(b"small")])
+    for name in damaged:
+        path = os.path.join(lab.home, "artifacts", name[:2], name)
+        os.chmod(path, 0o600)
+        with open(path, "r+b") as file:
+            file.write(b"?")
+    assert "has been damaged" in lab.winnow("offload", ADDRESS, status=1).err
+    equal((list(server.files().values()), server.begun, waiting(lab)), ([b"good"], 0, damaged))
+
+
+def refused_delete(lab):
+    server = serve(lab)
+    many = "for i in $(seq 20); do echo NAME$i >$WINNOW_ARTIFACTS/$i; done; echo v=1"
+    for name in "old", "new":
+        lab.write(name + ".yaml", sweep(name, many.replace("NAME", name)))
+    lab.winnow("run", "old.yaml", "--artifacts", ADDRESS)
+    deletable = sha(b"old1\n")
+    server.fault = lambda method, key: (method == "DELETE" and not key.endswith(deletable)
+                                        and Refused(403, "AccessDenied"))
+    lab.winnow("rm", "old")
+    assert re.search("cannot delete.*AccessDenied", lab.winnow("offload", status=1).err)
+    equal(len(server.files()), 19)
+    coordinator, endpoint = lab.coordinator()
+    coordinator.wait_err("uploads continue.*AccessDenied")
+    lab.agent(endpoint, "a")
+    lab.winnow("submit", "new.yaml", "--follow")
+    wait_moved(lab, "new", files=20)
+    equal(coordinator.end(), 0)
+    assert "objects remain" in lab.winnow("offload", "--undo").err
+    equal(len(waiting(lab)), 20)
+
+
+def doctor_checks_objects(lab):
+    server = serve(lab)
+    lab.write("s.yaml", sweep("d", "cd $WINNOW_ARTIFACTS; for i in a b c; do printf $i >$i; done;"
+                                   "echo v=1"))
+    lab.winnow("run", "s.yaml", "--artifacts", ADDRESS)
+
+    def check(status):
+        rows = json.loads(lab.winnow("doctor", "-o", "json", status=status).out)
+        return next((row["status"], row["detail"]) for row in rows if row["check"] == "artifacts")
+    equal(check(0)[0], "ok")
+    keys = {data: key for key, data in server.objects.items()}
+    server.objects[keys[b"a"]] = b"?"
+    del server.objects[keys[b"b"]]
+    detail = check(1)[1]
+    assert re.search("missing.*d/0 b", detail) and re.search("damaged.*d/0 a", detail), detail
+    server.stop()
+    status, detail = check(0)
+    assert status == "warn" and "3 files in the bucket were not checked" in detail, detail
+
+
+main(transient_errors, stalled_server, damaged_file, refused_delete, doctor_checks_objects,
+     run_and_look, over_http, bucket_away, killed, large_file, removed, copies,
      other_server, wrong)

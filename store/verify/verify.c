@@ -1,0 +1,336 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* verify.c – see verify.h. Knows where a home keeps files, and when a missing one is no
+ * damage: the store names a file before its bytes arrive, and does not record their
+ * arrival. Does not know how a bucket is read. */
+#include "store/verify/verify.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "base/sys/clock.h"
+#include "base/sys/fsx.h"
+#include "base/vec.h"
+#include "package/blob.h"
+#include "store/away.h"
+#include "store/query/reader.h"
+
+#define TEXT_BYTES_MAX ((size_t)64 * 1024)
+/* Files named in each finding; the rest are counted. */
+#define NAMED_MAX 5u
+/* An agent may still be sending the files of a run that ended less long ago. */
+#define UPLOAD_MS ((int64_t)10 * 60 * MS_PER_S)
+/* The first schema with artifacts and packages. */
+#define SCHEMA_WITH_FILES 4
+
+/* Columns: hash, is a package, a name for people, end of its oldest run (NULL: none has
+ * ended). In random order, so that a check of the bucket that runs out of time covers
+ * other files each time. */
+static const char files_sql[] =
+    "SELECT * FROM (SELECT lower(hex(a.hash)), 0, coalesce(p.name || '/' || r.number,"
+    " lower(hex(r.uuid)), '?') || ' ' || a.path, min(r.end_ms) FROM artifacts a"
+    " LEFT JOIN runs r ON r.id = a.run LEFT JOIN runs p ON p.id = r.parent"
+    " GROUP BY a.hash"
+    " UNION ALL SELECT v.project, 1, 'project of ' || r.name, 0 FROM sweep_revisions v"
+    " JOIN sweeps s ON s.id = v.sweep JOIN runs r ON r.id = s.run"
+    " WHERE v.project IS NOT NULL GROUP BY v.project"
+    " UNION ALL SELECT t.value, 1, 'source diff of ' || r.name, 0 FROM sweeps s"
+    " JOIN runs r ON r.id = s.run JOIN tags t ON t.run = s.run"
+    " JOIN names n ON n.id = t.key WHERE n.name = 'winnow.source.diff' GROUP BY "
+    "t.value)"
+    " ORDER BY random()";
+
+struct file {
+    struct blob_hash hash;
+    bool is_package;
+    char *name;
+    int64_t ended_ms; /* INT64_MAX: its run has not ended */
+};
+
+enum file_state {
+    FILE_MISSING,
+    FILE_CHANGED,
+    FILE_UNREADABLE,
+    FILE_PENDING,
+    FILE_REMOVED,
+    FILE_INTACT,
+    FILE_UNCHECKED,
+    FILE_STATE_NR
+};
+
+/* The states that are reported. */
+static const struct {
+    const char *text, *hint;
+    bool is_damage;
+} findings[] = {
+    [FILE_MISSING] = { "missing", "; lost, or never delivered by an agent", true },
+    [FILE_CHANGED] = { "damaged", "; the bytes do not match the hash", true },
+    [FILE_UNREADABLE] = { "unreadable", "", true },
+    [FILE_PENDING] = { "missing so far", "; an agent may still deliver the bytes",
+                       false },
+    [FILE_REMOVED] = { "gone", "; removed from the home in the meantime", false },
+};
+
+struct verifier {
+    const char *home;
+    const char *origin;          /* that `home` is a copy of; NULL: none */
+    struct store_reader *reader; /* of the origin if there is one; NULL: not yet open */
+    verify_offloaded_fn offloaded;
+    void *ctx;
+    VEC(struct file) files;
+    uint64_t counts[FILE_STATE_NR];
+    struct strbuf names[ARRAY_LEN(findings)];
+    uint64_t bytes;
+};
+
+void verification_init(struct verification *result)
+{
+    *result = (struct verification){ .damage = STRBUF_INIT(TEXT_BYTES_MAX),
+                                     .warnings = STRBUF_INIT(TEXT_BYTES_MAX) };
+}
+
+void verification_fini(struct verification *result)
+{
+    strbuf_fini(&result->damage);
+    strbuf_fini(&result->warnings);
+}
+
+/* ---- one file ---- */
+
+static char *file_dir(const char *home, const struct file *file)
+{
+    return fsx_path_join(home, file->is_package ? BLOB_FOLDER : "artifacts");
+}
+
+static char *file_path(const char *home, const struct file *file, const char *suffix)
+{
+    AUTO_FREE char *dir = file_dir(home, file);
+    AUTO_FREE char *path = blob_path(dir, &file->hash);
+    return mem_printf("%s%s", path, suffix);
+}
+
+static bool file_exists(const char *home, const struct file *file, const char *suffix)
+{
+    AUTO_FREE char *path = file_path(home, file, suffix);
+    return fsx_exists(path);
+}
+
+static enum file_state check_bytes(struct verifier *verifier, const struct file *file)
+{
+    AUTO_FREE char *path = file_path(verifier->home, file, "");
+    AUTO_FD int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    struct blob_hash hash;
+    uint64_t size = 0;
+    if (fd < 0) {
+        return errno == ENOENT ? FILE_MISSING : FILE_UNREADABLE;
+    }
+    if (blob_of_fd(fd, &hash, &size, NULL) != ERR_OK) {
+        return FILE_UNREADABLE;
+    }
+    if (!blob_hash_eq(&hash, &file->hash)) {
+        return FILE_CHANGED;
+    }
+    verifier->bytes += size;
+    return FILE_INTACT;
+}
+
+/* A file moves from the home to the bucket, so that is the order to look in. */
+static enum file_state check_places(struct verifier *verifier, const struct file *file)
+{
+    enum file_state state = check_bytes(verifier, file);
+    struct away away;
+    if (state != FILE_MISSING || file->is_package
+        || !away_find(verifier->home, file->hash.hex, &away)) {
+        return state;
+    }
+    enum err_code code = verifier->offloaded != NULL
+                             ? verifier->offloaded(verifier->ctx, file->hash.hex)
+                             : ERR_AGAIN;
+    verifier->bytes += code == ERR_OK ? away.size : 0;
+    return code == ERR_OK         ? FILE_INTACT
+           : code == ERR_NOTFOUND ? FILE_MISSING
+           : code == ERR_CORRUPT  ? FILE_CHANGED
+                                  : FILE_UNCHECKED;
+}
+
+static void copy_again(const struct verifier *verifier, const struct file *file)
+{
+    AUTO_FREE char *from = file_path(verifier->origin, file, "");
+    AUTO_FREE char *to = file_path(verifier->home, file, "");
+    AUTO_FREE char *dir = mem_strndup(to, (size_t)(strrchr(to, '/') - to));
+    AUTO_FD int fd = open(from, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    struct blob_hash hash;
+    uint64_t size = 0;
+    if (fd >= 0 && fsx_mkdirs(dir, 0700, NULL) == ERR_OK) {
+        unlink(to);
+        IGNORE_ERR(blob_copy_fd(fd, to, &hash, &size, NULL), "it is checked again");
+    }
+}
+
+/* The store of the home in use, as it is now; NULL: it cannot be read. */
+static struct store_reader *live_reader(struct verifier *verifier)
+{
+    if (verifier->reader == NULL) {
+        IGNORE_ERR(store_reader_open(verifier->origin, &verifier->reader, NULL),
+                   "then it excuses no missing file");
+    }
+    return verifier->reader;
+}
+
+static enum file_state explain_missing(struct verifier *verifier,
+                                       const struct file *file)
+{
+    const char *live = verifier->origin != NULL ? verifier->origin : verifier->home;
+    struct store_reader *reader = file->is_package ? NULL : live_reader(verifier);
+    bool wanted = true;
+    if (reader == NULL) {
+        return FILE_MISSING;
+    }
+    IGNORE_ERR(store_artifact_wanted(reader, file->hash.hex, &wanted, NULL),
+               "then it counts as wanted");
+    if (!wanted) {
+        return FILE_REMOVED;
+    }
+    if (away_find(verifier->home, file->hash.hex, NULL)) {
+        return FILE_MISSING; /* it did arrive, but the bucket has lost it */
+    }
+    bool recent = file->ended_ms > clock_wall().ms - UPLOAD_MS;
+    return file_exists(live, file, ".part") || file_exists(live, file, ".refused")
+                   || file_exists(live, file, "")
+                   || away_find(live, file->hash.hex, NULL)
+                   || file->ended_ms == INT64_MAX
+                   || (recent && store_reader_is_held(reader))
+               ? FILE_PENDING
+               : FILE_MISSING;
+}
+
+static enum file_state check_file(struct verifier *verifier, const struct file *file)
+{
+    enum file_state state = check_places(verifier, file);
+    if (verifier->origin != NULL && state != FILE_INTACT && state != FILE_UNCHECKED) {
+        copy_again(verifier, file);
+        state = check_places(verifier, file);
+    }
+    return state == FILE_MISSING ? explain_missing(verifier, file) : state;
+}
+
+/* ---- all files ---- */
+
+/* They are listed first: a transaction that lasts as long as the hashing would keep a
+ * writer's WAL from being reset. */
+static enum err_code
+list_files(struct verifier *verifier, struct db *db, struct err *err)
+{
+    AUTO_STMT struct stmt row = { .raw = NULL };
+    enum err_code code = stmt_open(&row, db, files_sql, err);
+    while (code == ERR_OK && stmt_next(&row)) {
+        struct file file = { .is_package = col_i64(&row, 1) != 0,
+                             .ended_ms =
+                                 col_is_null(&row, 3) ? INT64_MAX : col_i64(&row, 3) };
+        if (blob_hash_parse(str_from(col_text(&row, 0)), &file.hash)) {
+            file.name =
+                mem_printf("%s", col_is_null(&row, 2) ? "?" : col_text(&row, 2));
+            vec_push(&verifier->files, file);
+        }
+    }
+    return code == ERR_OK ? db_end(db, err) : code;
+}
+
+static void
+report_state(const struct verifier *verifier, size_t state, struct verification *result)
+{
+    struct strbuf *out =
+        findings[state].is_damage ? &result->damage : &result->warnings;
+    uint64_t count = verifier->counts[state];
+    if (count == 0) {
+        return;
+    }
+    strbuf_addf(out, "%llu file%s %s: %s", (unsigned long long)count,
+                count == 1 ? " is" : "s are", findings[state].text,
+                strbuf_cstr(&verifier->names[state]));
+    if (count > NAMED_MAX) {
+        strbuf_addf(out, " and %llu more", (unsigned long long)(count - NAMED_MAX));
+    }
+    strbuf_addf(out, "%s\n", findings[state].hint);
+}
+
+static enum err_code check_files(struct verifier *verifier,
+                                 struct db *db,
+                                 struct verification *result,
+                                 struct err *err)
+{
+    enum err_code code = list_files(verifier, db, err);
+    for (size_t i = 0; i < ARRAY_LEN(findings); i++) {
+        verifier->names[i] = STRBUF_INIT(TEXT_BYTES_MAX);
+    }
+    for (size_t i = 0; i < verifier->files.len; i++) {
+        const struct file *file = &verifier->files.ptr[i];
+        size_t state = code == ERR_OK ? check_file(verifier, file) : FILE_UNCHECKED;
+        if (++verifier->counts[state] <= NAMED_MAX && state < ARRAY_LEN(findings)) {
+            strbuf_addf(&verifier->names[state], "%s%s (%.12s)",
+                        verifier->counts[state] > 1 ? ", " : "", file->name,
+                        file->hash.hex);
+        }
+        mem_free(file->name);
+    }
+    vec_fini(&verifier->files);
+    for (size_t i = 0; i < ARRAY_LEN(findings); i++) {
+        report_state(verifier, i, result);
+        strbuf_fini(&verifier->names[i]);
+    }
+    result->files = verifier->counts[FILE_INTACT];
+    result->bytes = verifier->bytes;
+    result->unchecked = verifier->counts[FILE_UNCHECKED];
+    return code;
+}
+
+enum err_code verify_files(struct store_reader *reader,
+                           verify_offloaded_fn offloaded,
+                           void *ctx,
+                           struct verification *result,
+                           struct err *err)
+{
+    struct verifier verifier = {
+        .home = reader->home, .reader = reader, .offloaded = offloaded, .ctx = ctx
+    };
+    return check_files(&verifier, &reader->db, result, err);
+}
+
+/* ---- a backup ---- */
+
+/* Not by store_reader_open, which would migrate it and needs shared memory, which the
+ * copy's file system may not have. */
+static enum err_code open_copy(const char *copy, struct db *db, struct err *err)
+{
+    AUTO_FREE char *path = fsx_path_join(copy, "store.db");
+    enum err_code code = db_open(db, path, false, err);
+    return code == ERR_OK
+               ? db_exec(db,
+                         "PRAGMA locking_mode = EXCLUSIVE;"
+                         "PRAGMA query_only = 1; PRAGMA trusted_schema = OFF;",
+                         err)
+               : code;
+}
+
+enum err_code verify_backup(const char *copy,
+                            const char *origin,
+                            struct verification *result,
+                            struct err *err)
+{
+    struct verifier verifier = { .home = copy, .origin = origin };
+    struct db db = { .raw = NULL };
+    int64_t schema = 0;
+    enum err_code code = open_copy(copy, &db, err);
+    code = code == ERR_OK ? db_number(&db, "PRAGMA user_version", &schema, err) : code;
+    if (code == ERR_OK) {
+        code = audit_db(&db, schema == migrate_version(), &result->damage, err);
+    }
+    if (code == ERR_OK && result->damage.len == 0 && schema >= SCHEMA_WITH_FILES) {
+        code = check_files(&verifier, &db, result, err);
+    }
+    db_close(&db);
+    store_reader_close(verifier.reader);
+    return code;
+}
