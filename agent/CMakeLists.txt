@@ -63,6 +63,8 @@ add_library(agent STATIC
   narrow.c
   output.c
   prepare_link.c
+  publisher.c
+  restore.c
   run_files.c
   spool.c
   tracking.c

@@ -9,7 +9,6 @@
 #include "agent/process/line_flush.h"
 #include "agent/process/predecessor.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,7 +32,7 @@
 
 #define SPOOL_BYTES_DEFAULT ((uint64_t)1024 * 1024 * 1024)
 #define CACHE_BYTES_DEFAULT ((uint64_t)20 * 1024 * 1024 * 1024)
-#define DEPOT_BYTES_DEFAULT ((uint64_t)64 * 1024 * 1024 * 1024)
+#define UPKEEP_MS           500
 #define SHUTDOWN_MS_DEFAULT 5000
 #define NO_TIMER            INT64_MAX
 
@@ -76,7 +75,7 @@ static void timer_arm(struct agent *agent, struct mono now)
     }
 }
 
-static void feed_one(struct agent *agent, struct agent_event *event)
+void agent_feed_one(struct agent *agent, struct agent_event *event)
 {
     ASSERT(!agent->stepping);
     agent->stepping = true;
@@ -111,19 +110,30 @@ static void feed_failure(struct agent *agent)
                                        .full = failure.code == ERR_FULL,
                                        .taken = failure.code == ERR_AGAIN,
                                        .gone = failure.gone };
-    feed_one(agent, &failed);
+    agent_feed_one(agent, &failed);
     mem_free(failure.cause);
+}
+
+static void on_upkeep(uv_timer_t *timer)
+{
+    struct agent *agent = timer->data;
+    work_dir_upkeep(agent);
+    publisher_poll(agent->publisher);
 }
 
 void agent_feed(struct agent *agent, struct agent_event *event)
 {
     struct agent_event news;
-    feed_one(agent, event);
+    if (event->kind == AGENT_EV_POINTS) {
+        trial_note_points(map_u64_get(&agent->trials, event->serial),
+                          &event->as.points);
+    }
+    agent_feed_one(agent, event);
     for (;;) {
         if (agent->failures.len > 0) {
             feed_failure(agent);
         } else if (preparations_next(&agent->preparer, &news)) {
-            feed_one(agent, &news);
+            agent_feed_one(agent, &news);
         } else {
             break;
         }
@@ -133,9 +143,12 @@ void agent_feed(struct agent *agent, struct agent_event *event)
         struct agent_event lost = { .kind = AGENT_EV_BLOB_HAVE };
         lost.as.blob_have =
             (struct msg_blob_have){ .hash = hash.hex, .refused = ERR_NOTFOUND };
-        feed_one(agent, &lost);
+        agent_feed_one(agent, &lost);
     }
     timer_arm(agent, event->now);
+    if (agent->peer == 0 && event->kind == AGENT_EV_EXITED) {
+        publisher_poll(agent->publisher);
+    }
     if (agent->exited && !agent->exit_told) {
         agent->exit_told = true;
         uv_idle_start(&agent->later, on_later);
@@ -257,17 +270,22 @@ static void logs_spill(struct agent *agent)
     }
 }
 
+static void peer_forget(struct agent *agent)
+{
+    agent->peer = 0;
+    logs_spill(agent);
+    tracking_on_peer_down(agent->tracking);
+    struct agent_event event = { .kind = AGENT_EV_PEER_DOWN };
+    agent_feed(agent, &event);
+}
+
 static void on_peer_down(void *ctx, uint64_t peer)
 {
     struct agent *agent = ctx;
     if (peer != agent->peer) {
         return;
     }
-    agent->peer = 0;
-    logs_spill(agent);
-    tracking_on_peer_down(agent->tracking);
-    struct agent_event event = { .kind = AGENT_EV_PEER_DOWN };
-    agent_feed(agent, &event);
+    peer_forget(agent);
     if (agent->notice != NULL) {
         agent->notice(agent->notice_ctx, AGENT_NOTICE_DISCONNECTED,
                       "connection to the coordinator lost");
@@ -296,6 +314,16 @@ void agent_start(struct agent *agent, struct transport *transport)
 {
     ASSERT(agent->transport == NULL);
     agent->transport = transport;
+    uv_timer_start(&agent->upkeep, on_upkeep, UPKEEP_MS, UPKEEP_MS);
+}
+
+void agent_reconnect(struct agent *agent, struct transport *transport)
+{
+    transport_close(agent->transport, NULL, NULL);
+    agent->transport = transport;
+    if (agent->peer != 0) {
+        peer_forget(agent);
+    }
 }
 
 void agent_shutdown(struct agent *agent, enum agent_shutdown how)
@@ -323,8 +351,18 @@ void agent_status(const struct agent *agent, struct agent_status *status_out)
         .held = counts.held,
         .files = counts.blobs,
         .trial_ms = agent->trial_ms,
+        .lease_ms = counts.lease_ms,
         .ready = counts.ready
     };
+}
+
+enum agent_results agent_results(const struct agent *agent)
+{
+    if (agent->publisher == NULL || !publisher_has_results(agent->publisher)) {
+        return AGENT_RESULTS_DELIVERED;
+    }
+    return publisher_is_behind(agent->publisher) ? AGENT_RESULTS_HELD
+                                                 : AGENT_RESULTS_PUBLISHED;
 }
 
 /* ---- end --------------------------------------------------------------------------
@@ -334,6 +372,10 @@ static void agent_free(struct agent *agent)
 {
     void (*closed)(void *) = agent->closed;
     void *ctx = agent->closed_ctx;
+    if (agent->results_out != NULL) {
+        *agent->results_out = agent_results(agent);
+    }
+    publisher_destroy(agent->publisher);
     size_t pos = 0;
     void *value = NULL;
     while (map_u64_next(&agent->sweeps, &pos, NULL, &value)) {
@@ -357,8 +399,8 @@ static void agent_free(struct agent *agent)
     nodes_fini(&agent->nodes);
     cpu_claim_release(&agent->cpus);
     groups_close(agent->groups);
-    if (agent->lock_fd >= 0) {
-        close(agent->lock_fd);
+    if (agent->lock_fd >= 0 && agent->work_dir != NULL) {
+        identity_unlock(agent->work_dir, agent->lock_fd);
     }
     mem_free(agent->io_buf);
     mem_free(agent->packed);
@@ -392,7 +434,10 @@ void agent_close(struct agent *agent, void (*closed)(void *), void *closed_ctx)
     agent->closing = true;
     agent->closed = closed;
     agent->closed_ctx = closed_ctx;
-    agent->closing_parts = 3;
+    agent->closing_parts = 4;
+    if (agent->publisher != NULL) {
+        publisher_finish(agent->publisher);
+    }
     atomic_store(&agent->hurry, true);
     size_t pos = 0;
     void *value = NULL;
@@ -425,131 +470,12 @@ void agent_close(struct agent *agent, void (*closed)(void *), void *closed_ctx)
         gpu_watch_close(agent->gpu_watch, agent_part_closed, agent);
     }
     uv_close((uv_handle_t *)&agent->timer, on_handle_closed);
+    uv_close((uv_handle_t *)&agent->upkeep, on_handle_closed);
     uv_close((uv_handle_t *)&agent->later, on_handle_closed);
 }
 
 /* ---- start ------------------------------------------------------------------------
  */
-
-struct restored {
-    uint64_t id;
-    size_t bytes;
-    struct spool_meta meta;
-};
-
-struct restored_list {
-    VEC(struct restored) items;
-};
-
-static void
-on_found(void *ctx, uint64_t id, const struct spool_meta *meta, size_t bytes)
-{
-    struct restored_list *list = ctx;
-    struct restored restored = { .id = id, .bytes = bytes, .meta = *meta };
-    vec_push(&list->items, restored);
-}
-
-static uint64_t file_size(const char *path)
-{
-    struct stat status;
-    return stat(path, &status) == 0 ? (uint64_t)status.st_size : 0;
-}
-
-/* Removes what no restored attempt needs from a folder of the work-dir. */
-static void
-leftovers_remove(struct agent *agent, const char *folder, const struct map_str *keep)
-{
-    AUTO_FREE char *path = fsx_path_join(agent->work_dir, folder);
-    DIR *dir = opendir(path);
-    if (dir == NULL) {
-        return;
-    }
-    const struct dirent *entry = NULL;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while ((entry = readdir(dir)) != NULL) {
-        const char *name = entry->d_name;
-        if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0
-            || map_str_has(keep, str_from(name))) {
-            continue;
-        }
-        AUTO_FREE char *one = fsx_path_join(path, name);
-        IGNORE_ERR(fsx_remove_tree(one, NULL), "it only takes room");
-    }
-    closedir(dir);
-}
-
-static void
-restore_one(struct agent *agent, const struct restored *restored, struct map_str *names)
-{
-    if (!run_id_is_valid(restored->meta.run_id.hex)) {
-        spool_trim(agent->spool, restored->id);
-        return;
-    }
-    AUTO_FREE char *name =
-        attempt_name(&restored->meta.run_id, restored->meta.key.attempt);
-    AUTO_FREE char *log = agent_path(agent, "logs", name);
-    map_str_set(names, str_from(name), NULL);
-    struct agent_event event = { .kind = AGENT_EV_RESTORED };
-    event.as.restored =
-        (struct agent_ev_restored){ .key = restored->meta.key,
-                                    .run_id = restored->meta.run_id,
-                                    .boot = restored->meta.boot,
-                                    .id = restored->id,
-                                    .first_seq = restored->meta.first_seq,
-                                    .last_seq = restored->meta.last_seq,
-                                    .bytes = restored->bytes,
-                                    .has_started = restored->meta.has_started,
-                                    .has_ended = restored->meta.has_ended,
-                                    .log_size = file_size(log) };
-    feed_one(agent, &event);
-}
-
-/* Reads the spool of earlier starts and gives it to the core. */
-static enum err_code spool_restore(struct agent *agent, struct err *err)
-{
-    AUTO_FREE char *path = fsx_path_join(agent->work_dir, "spool");
-    struct restored_list list = { 0 };
-    uint64_t torn = 0;
-    enum err_code code = spool_open(path, on_found, &list, &agent->spool, &torn, err);
-    if (code != ERR_OK) {
-        vec_fini(&list.items);
-        return code;
-    }
-    if (torn > 0) {
-        log_warn("spool.torn", "path=%s bytes=%llu action=cut", path,
-                 (unsigned long long)torn);
-    }
-    struct map_str names = { 0 };
-    for (size_t i = 0; i < list.items.len; i++) {
-        restore_one(agent, &list.items.ptr[i], &names);
-    }
-    struct agent_event done = { .kind = AGENT_EV_RESTORE_DONE };
-    feed_one(agent, &done);
-    leftovers_remove(agent, "logs", &names);
-    map_str_fini(&names);
-    checkpoint_clean(agent);
-    leftovers_remove(agent, "attempts", &names); /* none of them is needed */
-    AUTO_FREE char *attempts = fsx_path_join(agent->work_dir, "attempts");
-    agent->scratch = scratch_pool_create(agent->loop, attempts);
-    vec_fini(&list.items);
-    return ERR_OK;
-}
-
-static void on_blob_found(void *ctx, const struct blob_hash *hash, uint64_t size)
-{
-    struct agent *agent = ctx;
-    struct agent_event event = { .kind = AGENT_EV_BLOB };
-    event.as.blob = (struct agent_blob){ .hash = hash->hex, .size = size };
-    feed_one(agent, &event);
-}
-
-static enum err_code
-depot_restore(struct agent *agent, uint64_t bytes_max, struct err *err)
-{
-    AUTO_FREE char *path = fsx_path_join(agent->work_dir, "depot");
-    return depot_open(path, bytes_max > 0 ? bytes_max : DEPOT_BYTES_DEFAULT,
-                      on_blob_found, agent, &agent->depot, err);
-}
 
 /* What the config leaves open. */
 struct programs {
@@ -613,6 +539,9 @@ static enum err_code core_make(struct agent *agent,
                                struct err *err)
 {
     struct identity identity;
+    if (config->access_dir != NULL) {
+        identity_resume(agent->work_dir, config->access_dir);
+    }
     enum err_code code = identity_open(agent->work_dir, config->key_name, host,
                                        config->in_place, &identity, err);
     if (code != ERR_OK) {
@@ -638,13 +567,17 @@ static enum err_code core_make(struct agent *agent,
         .places_len = agent->cpus.len,
         .spool_bytes_max =
             config->spool_bytes_max > 0 ? config->spool_bytes_max : SPOOL_BYTES_DEFAULT,
+        .publishes = config->access_dir != NULL,
         .shutdown_ms =
             config->shutdown_ms > 0 ? config->shutdown_ms : SHUTDOWN_MS_DEFAULT
     };
     agent->core = agent_core_create(&core);
     identity_fini(&identity);
-    code = spool_restore(agent, err);
-    return code == ERR_OK ? depot_restore(agent, config->depot_bytes_max, err) : code;
+    code = agent_restore(agent, config->depot_bytes_max, err);
+    if (code == ERR_OK) {
+        agent->publisher = publisher_create(agent, config->access_dir);
+    }
+    return code;
 }
 
 static void on_predecessor_gone(struct poll_source *source)
@@ -722,7 +655,8 @@ agent_open(struct agent *agent, const struct agent_config *config, struct err *e
     }
     enum err_code code = programs_find(config, &programs, err);
     if (code == ERR_OK && config->lock_fd == 0) {
-        code = identity_lock(config->work_dir, &agent->work_dir, &agent->lock_fd, err);
+        code = (config->in_place ? identity_lock_in_home : identity_lock)(
+            config->work_dir, &agent->work_dir, &agent->lock_fd, err);
     }
     if (code == ERR_OK) {
         code = cache_root_choose(config->cache_dir, agent->work_dir,
@@ -753,6 +687,7 @@ enum err_code agent_create(const struct agent_config *config,
     agent->pruners = config->pruners;
     agent->job = config->job;
     agent->is_preempted = config->is_preempted;
+    agent->results_out = config->results_out;
     agent->notice = config->notice;
     agent->notice_ctx = config->notice_ctx;
     agent->lock_fd = -1;
@@ -768,6 +703,8 @@ enum err_code agent_create(const struct agent_config *config,
     list_init(&agent->clients);
     uv_timer_init(agent->loop, &agent->timer);
     uv_idle_init(agent->loop, &agent->later);
+    uv_timer_init(agent->loop, &agent->upkeep);
+    agent->upkeep.data = agent;
     agent->timer.data = agent;
     agent->later.data = agent;
     agent->follower = follower_create(agent->loop);

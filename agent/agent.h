@@ -45,6 +45,13 @@ enum agent_notice {
 
 typedef void (*agent_notice_fn)(void *ctx, enum agent_notice notice, const char *text);
 
+/* Where the results are that the agent has produced. */
+enum agent_results {
+    AGENT_RESULTS_DELIVERED, /* the coordinator has all of them */
+    AGENT_RESULTS_PUBLISHED, /* the rest is in the shared directory */
+    AGENT_RESULTS_HELD       /* some are only in the work-dir */
+};
+
 /* All pointers are borrowed for the call of agent_create unless it says otherwise. */
 struct agent_config {
     struct uv_loop_s *loop;                  /* outlives the agent */
@@ -58,9 +65,12 @@ struct agent_config {
      * before the agent. Blocking, called on the thread pool. NULL: there is no job. */
     bool (*is_preempted)(void);
     int lock_fd; /* of identity_lock, which gave work_dir; taken. 0: not locked yet */
-    const char *key_name;    /* of the key that it connects with; NULL: none */
-    const char *host;        /* NULL: the machine's name */
-    const char *program;     /* "winnow 0.1.0", for people; NULL: "winnow" */
+    const char *access_dir; /* shared with the coordinator: results that cannot be
+                               delivered are left there; NULL: there is none */
+    enum agent_results *results_out; /* set when the agent has closed; may be NULL */
+    const char *key_name;            /* of the key that it connects with; NULL: none */
+    const char *host;                /* NULL: the machine's name */
+    const char *program;             /* "winnow 0.1.0", for people; NULL: "winnow" */
     const char *exe_path;    /* the program itself (WINNOW_EXE); NULL: /proc/self/exe */
     const char *helper_path; /* NULL: `winnow-trial` beside exe_path */
     uint32_t slots;          /* attempts at once; 0: the number of CPUs */
@@ -94,6 +104,9 @@ const struct transport_callbacks *agent_transport_callbacks(void);
 /* Takes the transport (a client) and lets it begin. Call once. */
 void agent_start(struct agent *agent, struct transport *transport);
 
+/* Closes that transport and takes another one: the coordinator has moved. */
+void agent_reconnect(struct agent *agent, struct transport *transport);
+
 enum agent_shutdown {
     AGENT_SHUTDOWN_DRAIN,  /* what runs may end by itself, nothing new starts */
     AGENT_SHUTDOWN_LINGER, /* the same, but it does not exit before the next call */
@@ -126,8 +139,10 @@ struct agent_status {
     size_t files;        /* that the coordinator does not have yet */
     int64_t trial_ms; /* how long the longest trial took that ended by itself and could
                          not have continued at another agent */
+    int64_t lease_ms; /* silence after which the coordinator gives it up */
     bool ready;       /* the coordinator said welcome */
 };
 void agent_status(const struct agent *agent, struct agent_status *status_out);
+enum agent_results agent_results(const struct agent *agent);
 
 #endif

@@ -87,6 +87,7 @@ static void fx_spool_append(struct agent *agent, const struct agent_effect *effe
         return;
     }
     agent->packed_id = effect->id;
+    agent->ended_report = said->has_ended ? effect->id : agent->ended_report;
     struct spool_meta meta = { .key = said->key,
                                .run_id = report->run_id,
                                .boot = report->boot,

@@ -26,6 +26,7 @@
 #include "agent/process/scratch.h"
 #include "agent/process/trial_log.h"
 #include "agent/process/work_copy.h"
+#include "agent/publisher.h"
 #include "agent/run_files.h"
 #include "agent/spool.h"
 #include "agent/tracking.h"
@@ -94,6 +95,10 @@ struct trial {
     unsigned takings; /* of its files, see artifacts.c */
     size_t files_taken;
     struct timespec since; /* files of its working directory count from then on */
+    bool saw_mend;         /* parts of the work-dir were removed while it ran … */
+    bool lost_files;       /* … and its own among them */
+    bool spoiled;          /* see work_dir_spoils_end */
+    bool has_objective;    /* it has reported that metric */
     bool gone;             /* nothing of its program runs any more */
     uint64_t gpu_mask;
     struct mono started_at;
@@ -143,6 +148,8 @@ struct agent {
     char *socket_path;
     char *socket_dir; /* folder made for the socket outside work_dir, or NULL */
     int lock_fd;
+    struct mono dir_checked_at, claims_refreshed_at;
+    bool dir_broken; /* it cannot be made again, and that was logged */
     uint32_t slots;
     int64_t trial_ms; /* the longest trial that ended by itself */
     uint64_t boot;
@@ -165,6 +172,9 @@ struct agent {
     uint8_t *packed; /* the report appended last, in case it is sent at once */
     size_t packed_len;
     uint64_t packed_id;
+    uint64_t ended_report; /* spool id of the newest report with an end */
+    struct publisher *publisher;
+    enum agent_results *results_out; /* as in its config */
 
     struct depot *depot;
     uint64_t takings;       /* so far */
@@ -194,6 +204,7 @@ struct agent {
     struct list clients;
     struct tracking *tracking;
 
+    uv_timer_t upkeep; /* checks the work-dir, publishes results */
     uv_timer_t timer;
     int64_t timer_at; /* ns; INT64_MAX: not running */
     bool stepping;
@@ -211,6 +222,8 @@ struct agent {
 
 /* Gives the event (times filled in here) to the core and carries out the effects. */
 void agent_feed(struct agent *agent, struct agent_event *event);
+/* The same without the events that follow from it, and without setting the timer. */
+void agent_feed_one(struct agent *agent, struct agent_event *event);
 /* For the user, if somebody listens. */
 void agent_tell(struct agent *agent, enum agent_notice notice, const char *text);
 /* Folder or file of an attempt under the work-dir (mem_free). */
@@ -219,13 +232,26 @@ agent_path(const struct agent *agent, const char *folder, const char *name) MUST
 /* "<run id>-<attempt>" (mem_free). */
 char *attempt_name(const struct run_id *run_id, uint32_t attempt) MUST_USE;
 
+/* ---- restore.c ---- */
+
+/* Opens spool and depot, and gives the core what they hold. */
+enum err_code
+agent_restore(struct agent *agent, uint64_t depot_bytes_max, struct err *err) MUST_USE;
+
 /* ---- work_dir.c ---- */
 
 /* bin/winnow → the helper, for `winnow log` inside trials; gives the folder. */
 enum err_code
 work_dir_link(const struct agent *agent, char **bin_out, struct err *err) MUST_USE;
-/* Makes the work-dir again if somebody removed it. */
+/* Makes the work-dir again if somebody removed it or a part of it. */
 void work_dir_mend(struct agent *agent);
+/* Call twice a second or so: mends under running trials, refreshes claims. */
+void work_dir_upkeep(struct agent *agent);
+/* The start has failed: true if removed files explain that, and it may be repeated. */
+bool work_dir_spoils_start(struct trial *trial);
+/* The program has exited: true if files were removed under it, and it either failed or
+ * was to leave results in files. */
+bool work_dir_spoils_end(struct trial *trial);
 
 /* ---- agent_effects.c ---- */
 
@@ -260,6 +286,10 @@ void oom_look(struct oom_kills *kills);
 void trial_memory_limit(struct trial *trial, struct helper_request *request);
 /* Nothing of it runs any more. */
 enum agent_memory trial_memory_end(struct trial *trial, const struct helper_news *news);
+/* Sets has_objective. NULL allowed. */
+void trial_note_points(struct trial *trial, const struct agent_ev_points *points);
+/* Writes its scratch directory and parameters again. */
+void trial_scratch_renew(struct trial *trial);
 /* The program asks for something, so it runs, though the helper's word may still be on
  * its way: what it is told to be kept must not wait for that. */
 void trial_speaks(struct trial *trial);
@@ -273,6 +303,8 @@ void trial_abandoned(struct trial *trial);
 /* The working directory is as the program finds it, and nothing was written there in
  * the last tick of the clock that dates files. Blocks for one; any thread. */
 void artifacts_settle(const struct trial *trial);
+/* Adds lines about files that are missing to the attempt's log. */
+void artifacts_warn(struct trial *trial, struct str lines);
 /* The program is about to be started. */
 void artifacts_from_now(struct trial *trial);
 /* The program is gone: takes what it left, then calls trial_over, perhaps at once. */
@@ -328,6 +360,8 @@ void prepare_link(struct agent *agent);
 
 /* Listens; chooses the path. */
 enum err_code trial_socket_open(struct agent *agent, struct err *err) MUST_USE;
+/* Listens again under the same path if somebody removed the socket. */
+enum err_code trial_socket_renew(struct agent *agent, struct err *err) MUST_USE;
 void trial_socket_close(struct agent *agent);
 /* Answers a client that waited for a taking, and lets it go. */
 void trial_socket_answer(struct socket_client *client, const char *reply);

@@ -78,7 +78,7 @@ static void taking_run(uv_work_t *work)
 
 /* What was said of files goes where people look for it: into the attempt's log. A
  * client that waits prints the first line itself. */
-static void tell_log(struct trial *trial, struct str lines)
+void artifacts_warn(struct trial *trial, struct str lines)
 {
     struct str rest = lines;
     struct str line;
@@ -141,7 +141,8 @@ static void hand_over(struct taking *taking)
     }
     struct str said = strbuf_str(&capture->said);
     bool told = taking->waiter.taken != NULL && capture->left_out > 0;
-    tell_log(trial, told ? str_sub(said, str_chr(said, '\n') + 1, said.len) : said);
+    artifacts_warn(trial,
+                   told ? str_sub(said, str_chr(said, '\n') + 1, said.len) : said);
 }
 
 static void answer(const struct taking *taking)

@@ -15,6 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/map.h"
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/sys/fsx.h"
@@ -26,7 +27,21 @@
 struct depot {
     char *dir, *new_dir;
     uint64_t bytes, bytes_max;
+    struct map_str files; /* hash → struct depot_file */
+    uint64_t last_number;
 };
+
+struct depot_file {
+    struct blob_hash hash;
+    uint64_t number;
+};
+
+static void file_note(struct depot *depot, const struct blob_hash *hash)
+{
+    struct depot_file file = { .hash = *hash, .number = ++depot->last_number };
+    mem_free(
+        map_str_set(&depot->files, str_from(hash->hex), mem_dup(&file, sizeof file)));
+}
 
 static uint64_t size_of(const char *path)
 {
@@ -49,6 +64,7 @@ scan_folder(struct depot *depot, const char *folder, depot_found_fn found, void 
             AUTO_FREE char *file = fsx_path_join(path, entry->d_name);
             uint64_t size = size_of(file);
             depot->bytes += size;
+            file_note(depot, &hash);
             found(ctx, &hash, size);
         }
     }
@@ -104,6 +120,12 @@ enum err_code depot_renew(struct depot *depot, struct err *err)
 void depot_close(struct depot *depot)
 {
     if (depot != NULL) {
+        size_t pos = 0;
+        void *file = NULL;
+        while (map_str_next(&depot->files, &pos, NULL, &file)) {
+            mem_free(file);
+        }
+        map_str_fini(&depot->files);
         mem_free(depot->dir);
         mem_free(depot->new_dir);
         mem_free(depot);
@@ -153,6 +175,7 @@ enum err_code depot_add(struct depot *depot,
     enum err_code code = move(path, to, err);
     if (code == ERR_OK) {
         depot->bytes += size_of(to) - before;
+        file_note(depot, hash);
     }
     return code;
 }
@@ -182,7 +205,33 @@ void depot_drop(struct depot *depot, const struct blob_hash *hash)
 {
     AUTO_FREE char *path = blob_path(depot->dir, hash);
     uint64_t size = size_of(path);
+    mem_free(map_str_del(&depot->files, str_from(hash->hex)));
     if (unlink(path) == 0) {
         depot->bytes -= size < depot->bytes ? size : depot->bytes;
     }
+}
+
+void depot_each(const struct depot *depot, uint64_t after, depot_file_fn fn, void *ctx)
+{
+    size_t pos = 0;
+    void *value = NULL;
+    while (map_str_next(&depot->files, &pos, NULL, &value)) {
+        const struct depot_file *file = value;
+        if (file->number > after) {
+            AUTO_FREE char *path = blob_path(depot->dir, &file->hash);
+            fn(ctx, &file->hash, path);
+        }
+    }
+}
+
+uint64_t depot_newest(const struct depot *depot)
+{
+    uint64_t newest = 0;
+    size_t pos = 0;
+    void *value = NULL;
+    while (map_str_next(&depot->files, &pos, NULL, &value)) {
+        const struct depot_file *file = value;
+        newest = file->number > newest ? file->number : newest;
+    }
+    return newest;
 }

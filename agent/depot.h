@@ -46,6 +46,15 @@ ssize_t depot_read(const struct depot *depot,
 int depot_file(const struct depot *depot, const struct blob_hash *hash) MUST_USE;
 void depot_drop(struct depot *depot, const struct blob_hash *hash);
 
+/* Files are numbered from 1 as they are found or added. Calls fn for those above
+ * `after` that are still here. */
+typedef void (*depot_file_fn)(void *ctx,
+                              const struct blob_hash *hash,
+                              const char *path);
+void depot_each(const struct depot *depot, uint64_t after, depot_file_fn fn, void *ctx);
+/* The highest number of a file that is here; 0: there is none. */
+uint64_t depot_newest(const struct depot *depot);
+
 /* Makes its folders again, after somebody removed them with the files. */
 enum err_code depot_renew(struct depot *depot, struct err *err) MUST_USE;
 

@@ -2,11 +2,15 @@
 /* identity.c – agent id, boot counter and lock of a work-dir.
  *
  * Owns: the files `identity` ("<id> <boot>"), `place` (the folder's inode, which a copy
- * does not have), `home` and `lock`.
+ * does not have), `home`, `lock` and, where flock cannot be relied on, `owner`.
  * Knows: nothing of what else lies in the work-dir but its folders.
  * Does not know: sessions. */
 #include "agent/identity.h"
 
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -17,9 +21,11 @@
 #include "base/num.h"
 #include "base/str.h"
 #include "base/strbuf.h"
+#include "base/sys/claim.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
+#include "base/sys/network_fs.h"
 
 /* Agents that start in one folder; far more than a machine or a job array has. */
 #define PLACES_MAX 10000u
@@ -111,6 +117,19 @@ identity_read(const char *path, struct identity *identity, struct err *err)
     return ERR_OK;
 }
 
+/* FUSE and SMB clients may make inode numbers up, anew for each mount. */
+static bool has_stable_inodes(const char *path)
+{
+    static const char *const unstable[] = { "FUSE", "SMB", "SMB2", "CIFS", "9p" };
+    const char *type = network_fs_of(path);
+    for (size_t i = 0; type != NULL && i < ARRAY_LEN(unstable); i++) {
+        if (strcmp(type, unstable[i]) == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* The folder is a copy of one that an agent uses or used. Renamed and mounted elsewhere
  * it still has its inode. */
 static bool is_copied(const char *work_dir, const char *place, char now[NUM_TEXT_SIZE])
@@ -159,7 +178,7 @@ static enum err_code identity_renew(const char *work_dir,
     if (code != ERR_OK) {
         return code;
     }
-    if (is_copied(work_dir, place, inode) && !in_home) {
+    if (is_copied(work_dir, place, inode) && !in_home && has_stable_inodes(work_dir)) {
         identity_forget(work_dir, identity);
     }
     if (key_name != NULL && identity->agent_id != NULL
@@ -203,40 +222,133 @@ static enum err_code folders_make(const char *work_dir, struct err *err)
     return ERR_OK;
 }
 
-static enum err_code
-lock_one(const char *dir, char **dir_out, int *lock_fd_out, struct err *err)
+enum err_code
+identity_lock_one(const char *dir, bool in_home, int *lock_fd_out, struct err *err)
 {
-    pid_t holder = 0;
     AUTO_FREE char *lock = fsx_path_join(dir, "lock");
+    AUTO_FREE char *owner = fsx_path_join(dir, "owner");
+    AUTO_FD int fd = -1;
     enum err_code code = fsx_mkdirs(dir, 0700, err);
     if (code == ERR_OK) {
-        code = fsx_lock(lock, lock_fd_out, &holder, err);
+        code = fsx_lock(lock, &fd, NULL, err);
     }
-    if (code == ERR_LOCKED) {
-        return err_set(err, ERR_LOCKED,
-                       "work-dir '%s' is used by another agent, process %d", dir,
-                       (int)holder);
+    bool has_locks = code != ERR_UNSUPPORTED;
+    if (!has_locks) {
+        fd = open(lock, O_RDONLY | O_CLOEXEC);
+        code = fd >= 0 ? ERR_OK : err_set_errno(err, errno, "cannot open '%s'", lock);
     }
-    if (code == ERR_UNSUPPORTED) {
-        err_wrap(err, "--work-dir must name a folder elsewhere");
+    if (code == ERR_OK && !in_home && (!has_locks || network_fs_of(dir) != NULL)) {
+        code = claim_take(owner, err);
     }
-    return code == ERR_OK ? fsx_real_path(dir, dir_out, err) : code;
+    if (code == ERR_LOCKED || (code == ERR_OK && !fsx_exists(lock))) { /* retired */
+        return err_set(err, ERR_LOCKED, "work-dir '%s' is used by another agent", dir);
+    }
+    if (code == ERR_OK) {
+        *lock_fd_out = fsx_fd_take(&fd);
+    }
+    return code;
 }
 
-enum err_code
-identity_lock(const char *wanted, char **dir_out, int *lock_fd_out, struct err *err)
+static enum err_code lock_free_dir(
+    const char *wanted, bool in_home, char **dir_out, int *lock_fd_out, struct err *err)
 {
     size_t len = strlen(wanted);
     while (len > 1 && wanted[len - 1] == '/') {
         len--;
     }
-    enum err_code code = lock_one(wanted, dir_out, lock_fd_out, err);
-    for (unsigned i = 2; code == ERR_LOCKED && i <= PLACES_MAX; i++) {
-        AUTO_FREE char *next = mem_printf("%.*s-%u", (int)len, wanted, i);
-        code = lock_one(next, dir_out, lock_fd_out, err);
+    enum err_code code = ERR_LOCKED;
+    for (unsigned i = 1; code == ERR_LOCKED && i <= PLACES_MAX; i++) {
+        AUTO_FREE char *dir =
+            i == 1 ? mem_strdup(wanted) : mem_printf("%.*s-%u", (int)len, wanted, i);
+        code = identity_lock_one(dir, in_home, lock_fd_out, err);
+        code = code == ERR_OK ? fsx_real_path(dir, dir_out, err) : code;
     }
     return code;
 }
+
+enum err_code
+identity_lock(const char *wanted, char **dir_out, int *lock_fd_out, struct err *err)
+{
+    return lock_free_dir(wanted, false, dir_out, lock_fd_out, err);
+}
+
+enum err_code identity_lock_in_home(const char *wanted,
+                                    char **dir_out,
+                                    int *lock_fd_out,
+                                    struct err *err)
+{
+    return lock_free_dir(wanted, true, dir_out, lock_fd_out, err);
+}
+
+void identity_refresh_lock(const char *work_dir)
+{
+    AUTO_FREE char *owner = fsx_path_join(work_dir, "owner");
+    claim_refresh(owner);
+}
+
+void identity_unlock(const char *work_dir, int lock_fd)
+{
+    AUTO_FREE char *owner = fsx_path_join(work_dir, "owner");
+    claim_release(owner);
+    close(lock_fd);
+}
+
+/* ---- work-dirs that last for one job ---- */
+
+static char *saved_path(const char *work_dir, const char *access_dir)
+{
+    return mem_printf("%s/identities/%s", access_dir, strrchr(work_dir, '/') + 1);
+}
+
+void identity_resume(const char *work_dir, const char *access_dir)
+{
+    AUTO_FREE char *saved = saved_path(work_dir, access_dir);
+    AUTO_FREE char *path = fsx_path_join(work_dir, "identity");
+    if (!fsx_exists(path)) {
+        IGNORE_ERR(rename(saved, path), "then it is a new agent");
+    }
+}
+
+static bool has_checkpoints(const char *work_dir)
+{
+    AUTO_FREE char *path = fsx_path_join(work_dir, "checkpoints");
+    DIR *dir = opendir(path);
+    const struct dirent *entry = NULL;
+    bool found = false;
+    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
+    while (dir != NULL && !found && (entry = readdir(dir)) != NULL) {
+        found = entry->d_name[0] != '.';
+    }
+    if (dir != NULL) {
+        closedir(dir);
+    }
+    return found;
+}
+
+void identity_retire(const char *work_dir, const char *access_dir)
+{
+    AUTO_FREE char *gone = mem_printf("%s.removed", work_dir);
+    int fd = -1;
+    if (has_checkpoints(work_dir)
+        || identity_lock_one(work_dir, false, &fd, NULL) != ERR_OK) {
+        return;
+    }
+    if (access_dir != NULL) {
+        AUTO_FREE char *path = fsx_path_join(work_dir, "identity");
+        AUTO_FREE char *saved = saved_path(work_dir, access_dir);
+        AUTO_FREE char *parent = fsx_path_join(access_dir, "identities");
+        IGNORE_ERR(fsx_mkdirs(parent, 0700, NULL), "then the next is a new agent");
+        IGNORE_ERR(rename(path, saved), "likewise");
+    }
+    /* Renamed under the lock, so that nobody starts in what is half removed; removed
+     * after it, because NFS keeps a directory that has an open file. */
+    IGNORE_ERR(fsx_remove_tree(gone, NULL), "what a killed agent left");
+    IGNORE_ERR(rename(work_dir, gone), "then the next agent uses it");
+    identity_unlock(work_dir, fd);
+    IGNORE_ERR(fsx_remove_tree(gone, NULL), "the next agent tries again");
+}
+
+/* ---- opening ---- */
 
 static enum err_code open_now(const char *work_dir,
                               const char *key_name,

@@ -23,6 +23,29 @@ enum err_code identity_lock(const char *wanted,
                             int *lock_fd_out,
                             struct err *err) MUST_USE;
 
+/* The same for the work-dir of a coordinator's own agent. Holding the home is what
+ * keeps other hosts out, so what an agent of another host left is taken over
+ * immediately. */
+enum err_code identity_lock_in_home(const char *wanted,
+                                    char **dir_out,
+                                    int *lock_fd_out,
+                                    struct err *err) MUST_USE;
+/* Locks exactly that directory. */
+enum err_code identity_lock_one(const char *dir,
+                                bool in_home,
+                                int *lock_fd_out,
+                                struct err *err) MUST_USE;
+/* Call every CLAIM_REFRESH_MS: see base/sys/claim.h. */
+void identity_refresh_lock(const char *work_dir);
+void identity_unlock(const char *work_dir, int lock_fd);
+
+/* Removes the work-dir (absolute) of an agent that has exited, unless it holds
+ * checkpoints or is in use again. With an access_dir the identity is saved there, and
+ * identity_resume gives it to the next work-dir of that name: what the coordinator has
+ * learned about a node, or a user has said, lasts from job to job. */
+void identity_retire(const char *work_dir, const char *access_dir);
+void identity_resume(const char *work_dir, const char *access_dir);
+
 /* Makes the folders of the work-dir and counts the boot. The id is the kept one if it
  * fits the key (NULL: none), else a new one: the key's name, or `host`, and random
  * digits. A work-dir that was copied gets a new one too, and forgets what the other has

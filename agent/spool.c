@@ -438,6 +438,32 @@ void spool_trim(struct spool *spool, uint64_t id)
     }
 }
 
+void spool_each(const struct spool *spool,
+                uint64_t after,
+                void (*fn)(void *ctx, uint64_t id),
+                void *ctx)
+{
+    size_t pos = 0;
+    uint64_t id = 0;
+    while (map_u64_next(&spool->records, &pos, &id, NULL)) {
+        if (id > after) {
+            fn(ctx, id);
+        }
+    }
+}
+
+static void keep_id(void *ctx, uint64_t id)
+{
+    *(uint64_t *)ctx = id;
+}
+
+uint64_t spool_newest(const struct spool *spool)
+{
+    uint64_t newest = 0;
+    spool_each(spool, 0, keep_id, &newest);
+    return newest;
+}
+
 uint64_t spool_file_bytes(const struct spool *spool)
 {
     return spool->size;

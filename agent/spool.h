@@ -64,6 +64,14 @@ enum err_code spool_read(struct spool *spool,
 /* The report is acknowledged. Unknown ids are ignored. */
 void spool_trim(struct spool *spool, uint64_t id);
 
+/* Calls fn for each live record with an id above `after`, oldest first. */
+void spool_each(const struct spool *spool,
+                uint64_t after,
+                void (*fn)(void *ctx, uint64_t id),
+                void *ctx);
+/* The id of the newest live record; 0: there is none. */
+uint64_t spool_newest(const struct spool *spool);
+
 /* Bytes of the file, and how many of them are of live records. */
 uint64_t spool_file_bytes(const struct spool *spool);
 uint64_t spool_live_bytes(const struct spool *spool);

@@ -91,6 +91,9 @@ static void start_failed(struct trial *trial, enum err_code code, const char *ca
         trial->sweep->takes_turns = true;
         agent_tell(agent, AGENT_NOTICE_TRIALS, cause);
     }
+    if (code != ERR_CLOSED && code != ERR_AGAIN && work_dir_spoils_start(trial)) {
+        code = ERR_AGAIN;
+    }
     process_close(trial);
     name_release(trial);
     struct start_failure failure = { .serial = trial->serial,
@@ -184,6 +187,7 @@ static void tell_exited(struct trial *trial,
         .preempted = trial->preempted,
         .wall_ms = news->wall_ms,
         .memory = memory,
+        .spoiled = trial->spoiled,
         .ended = { .exit_status = news->exit_code,
                    .signal = news->signal,
                    .checkpoint_changed = saved,
@@ -196,6 +200,15 @@ static void tell_exited(struct trial *trial,
                    .names_refused = metric_names_refused(trial->names) },
     };
     agent_feed(trial->agent, &event);
+}
+
+void trial_note_points(struct trial *trial, const struct agent_ev_points *points)
+{
+    for (size_t i = 0; trial != NULL && !trial->has_objective && i < points->len; i++) {
+        const char *objective = trial->sweep->spec->objective.metric;
+        trial->has_objective =
+            objective == NULL || strcmp(points->points[i].name, objective) == 0;
+    }
 }
 
 static void on_found(void *ctx)
@@ -227,6 +240,11 @@ static void on_over(void *ctx)
     struct trial *trial = ctx;
     name_release(trial);
     trial->gone = true;
+    trial->spoiled = work_dir_spoils_end(trial);
+    if (trial->lost_files) {
+        artifacts_warn(trial, STR_LIT("the agent's work-dir was removed while this "
+                                      "attempt ran; files written there are lost\n"));
+    }
     artifacts_end(trial);
 }
 
@@ -361,6 +379,7 @@ static void on_news(struct helper_attempt *process, const struct helper_news *ne
     if (news->outcome == HELPER_OUTCOME_EXEC_FAILED) {
         struct err err = { 0 };
         exec_cause(trial, news, &err);
+        event.as.exec_failed.taken = work_dir_spoils_start(trial);
         process_close(trial);
         name_release(trial);
         event.kind = AGENT_EV_EXEC_FAILED;
@@ -426,6 +445,20 @@ static void warn_idle_gpus(struct agent *agent, uint32_t trial_gpus)
     }
 }
 
+static void params_print(const struct trial *trial, struct strbuf *out)
+{
+    space_print_json(trial->sweep->spec->space, trial->start.x, out);
+    strbuf_addc(out, '\n');
+}
+
+void trial_scratch_renew(struct trial *trial)
+{
+    AUTO_STRBUF struct strbuf params = STRBUF_INIT(JSON_BYTES_MAX);
+    params_print(trial, &params);
+    IGNORE_ERR(scratch_renew(trial->scratch, strbuf_str(&params), NULL),
+               "if the program needs it, the attempt is lost");
+}
+
 static enum err_code
 launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct err *err)
 {
@@ -439,8 +472,7 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
         return code;
     }
     AUTO_STRBUF struct strbuf params = STRBUF_INIT(JSON_BYTES_MAX);
-    space_print_json(spec->space, start->x, &params);
-    strbuf_addc(&params, '\n');
+    params_print(trial, &params);
     code =
         scratch_take(trial->agent->scratch, strbuf_str(&params), &trial->scratch, err);
     if (code != ERR_OK) {

@@ -59,7 +59,7 @@ static bool env_is_replaced(const char *entry, const struct gpus *gpus)
                                          "OLDPWD",         "WINNOW_CHECKPOINT_DIR",
                                          "WINNOW_NODES",   "WINNOW_NODELIST",
                                          "WINNOW_SEED",    "WINNOW_REPEAT",
-                                         OUTPUTS_NAME };
+                                         "WINNOW_ACCESS",  OUTPUTS_NAME };
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         if (env_is(entry, names[i])) {
             return true;

@@ -24,6 +24,7 @@
 #include "base/num.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
+#include "base/sys/network_fs.h"
 #include "core/entry.h"
 
 #define CLIENTS_MAX 256
@@ -268,16 +269,8 @@ static void on_listener(struct poll_source *source)
 /* ---- life -------------------------------------------------------------------------
  */
 
-/* A socket's path has little room: a deep work-dir needs another folder. */
-static enum err_code path_choose(struct agent *agent, struct err *err)
+static enum err_code path_in_temp_dir(struct agent *agent, struct err *err)
 {
-    struct sockaddr_un address;
-    char *path = fsx_path_join(agent->work_dir, SOCKET_NAME);
-    if (strlen(path) < sizeof address.sun_path) {
-        agent->socket_path = path;
-        return ERR_OK;
-    }
-    mem_free(path);
     const char *runtime = getenv("XDG_RUNTIME_DIR"); // NOLINT(concurrency-mt-unsafe)
     bool usable = runtime != NULL && runtime[0] == '/' && strlen(runtime) < 60
                   && fsx_is_dir(runtime);
@@ -292,13 +285,9 @@ static enum err_code path_choose(struct agent *agent, struct err *err)
     return ERR_OK;
 }
 
-enum err_code trial_socket_open(struct agent *agent, struct err *err)
+static enum err_code listener_open(struct agent *agent, struct err *err)
 {
-    list_init(&agent->clients);
-    enum err_code code = path_choose(agent, err);
-    if (code != ERR_OK) {
-        return code;
-    }
+    enum err_code code = ERR_OK;
     struct sockaddr_un address = { .sun_family = AF_UNIX };
     memcpy(address.sun_path, agent->socket_path, strlen(agent->socket_path));
     /* The work-dir is locked, so a socket of that name is a dead one's. */
@@ -319,6 +308,39 @@ enum err_code trial_socket_open(struct agent *agent, struct err *err)
         agent->listener.fd = -1;
     }
     return code;
+}
+
+/* A socket's path has little room, and many shared file systems have no sockets. */
+enum err_code trial_socket_open(struct agent *agent, struct err *err)
+{
+    struct sockaddr_un address;
+    list_init(&agent->clients);
+    agent->socket_path = fsx_path_join(agent->work_dir, SOCKET_NAME);
+    if (strlen(agent->socket_path) < sizeof address.sun_path
+        && network_fs_of(agent->work_dir) == NULL
+        && listener_open(agent, NULL) == ERR_OK) {
+        return ERR_OK;
+    }
+    mem_free(mem_take(&agent->socket_path));
+    enum err_code code = path_in_temp_dir(agent, err);
+    return code == ERR_OK ? listener_open(agent, err) : code;
+}
+
+enum err_code trial_socket_renew(struct agent *agent, struct err *err)
+{
+    const char *dir = agent->socket_dir;
+    struct stat status;
+    if (agent->listener.fd >= 0 && fsx_exists(agent->socket_path)) {
+        return ERR_OK;
+    }
+    if (dir != NULL && mkdir(dir, 0700) != 0
+        && (lstat(dir, &status) != 0 || status.st_uid != geteuid())) {
+        return err_set(err, ERR_DENIED, "cannot make directory '%s' again", dir);
+    }
+    if (agent->listener.fd >= 0) {
+        poller_remove(agent->poller, &agent->listener);
+    }
+    return listener_open(agent, err);
 }
 
 void trial_socket_close(struct agent *agent)

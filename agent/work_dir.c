@@ -8,13 +8,21 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "agent/identity.h"
+#include "agent/prepare/environment.h"
 #include "agent/prepare/programs.h"
 #include "agent/process/line_flush.h"
+#include "base/sys/claim.h"
+#include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
+
+/* Trials may start thousands of times a second. */
+#define CHECK_MS 100
 
 enum err_code work_dir_link(const struct agent *agent, char **bin_out, struct err *err)
 {
@@ -28,15 +36,25 @@ enum err_code work_dir_link(const struct agent *agent, char **bin_out, struct er
     return ERR_OK;
 }
 
-/* The lock went with its file, so another agent may have taken the folder since. */
+/* Not merely out of reach: a shared file system may fail for a moment. */
+static bool is_missing(const char *path)
+{
+    struct stat status;
+    return lstat(path, &status) != 0 && (errno == ENOENT || errno == ESTALE);
+}
+
+/* If the lock went with its file, another agent may have taken the folder since. */
 static enum err_code lock_again(struct agent *agent, struct err *err)
 {
     AUTO_FREE char *path = fsx_path_join(agent->work_dir, "lock");
+    AUTO_FREE char *owner = fsx_path_join(agent->work_dir, "owner");
     int fd = -1;
-    enum err_code code = fsx_mkdirs(agent->work_dir, 0700, err);
-    if (code == ERR_OK) {
-        code = fsx_lock(path, &fd, NULL, err);
+    if (!is_missing(path)) {
+        return ERR_OK;
     }
+    claim_release(owner);
+    enum err_code code =
+        identity_lock_one(agent->work_dir, agent->preparer.in_place, &fd, err);
     if (code == ERR_OK) {
         close(agent->lock_fd);
         agent->lock_fd = fd;
@@ -68,34 +86,115 @@ static enum err_code tools_again(struct agent *agent, struct err *err)
         code = python_alias(getenv("PATH"), // NOLINT(concurrency-mt-unsafe)
                             python, &aliased, err);
     }
-    if (code == ERR_OK && agent->socket_dir == NULL) {
-        trial_socket_close(agent);
-        code = trial_socket_open(agent, err);
-    }
-    return code;
+    return code == ERR_OK ? trial_socket_renew(agent, err) : code;
 }
 
-void work_dir_mend(struct agent *agent)
+/* Cleaners go by age, and may take any part alone. */
+static bool is_intact(const struct agent *agent)
+{
+    static const char *const names[] = { "bin/winnow", "attempts", "logs", "depot/new",
+                                         "identity",   "spool",    "lock" };
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        AUTO_FREE char *path = fsx_path_join(agent->work_dir, names[i]);
+        if (is_missing(path)) {
+            return false;
+        }
+    }
+    return !is_missing(agent->socket_path);
+}
+
+static void trials_again(struct agent *agent)
+{
+    size_t pos = 0;
+    void *value = NULL;
+    while (map_u64_next(&agent->trials, &pos, NULL, &value)) {
+        struct trial *trial = value;
+        trial->saw_mend = trial->scratch != NULL;
+        if (trial->scratch != NULL && is_missing(trial->scratch->params_path)) {
+            trial->lost_files = true;
+            trial_scratch_renew(trial);
+        }
+    }
+}
+
+/* True if something was missing and has been made again. */
+static bool mend(struct agent *agent)
 {
     struct err err = { 0 };
-    AUTO_FREE char *link = agent_path(agent, "bin", "winnow");
-    if (fsx_exists(link)) {
-        return;
+    agent->dir_checked_at = clock_mono();
+    if (is_intact(agent)) {
+        return false;
     }
-    log_warn("work_dir.gone", "path=%s action=made_again", agent->work_dir);
     enum err_code code = lock_again(agent, &err);
     if (code == ERR_OK) {
         code = identity_again(agent, &err);
     }
     if (code == ERR_OK) {
         scratch_pool_renew(agent->scratch);
+        preparations_drop_copies(&agent->preparer);
         spool_compact(agent->spool); /* writes all that it has into a new file */
+        trials_again(agent);
         code = depot_renew(agent->depot, &err);
     }
     if (code == ERR_OK) {
         code = tools_again(agent, &err);
     }
-    if (code != ERR_OK) {
+    if (code == ERR_OK) {
+        log_warn("work_dir.gone", "path=%s action=made_again", agent->work_dir);
+    } else if (!agent->dir_broken) {
         log_error("work_dir.lost", "reason=\"%s\"", err.msg);
     }
+    agent->dir_broken = code != ERR_OK;
+    return code == ERR_OK;
+}
+
+void work_dir_mend(struct agent *agent)
+{
+    if (mono_diff_ms(clock_mono(), agent->dir_checked_at) >= CHECK_MS) {
+        mend(agent);
+    }
+}
+
+void work_dir_upkeep(struct agent *agent)
+{
+    struct mono now = clock_mono();
+    if (map_u64_len(&agent->trials) > 0) {
+        work_dir_mend(agent);
+    }
+    if (mono_diff_ms(now, agent->claims_refreshed_at) >= CLAIM_REFRESH_MS) {
+        agent->claims_refreshed_at = now;
+        identity_refresh_lock(agent->work_dir);
+        preparations_refresh(&agent->preparer);
+    }
+}
+
+/* What it uses of the cache. */
+static bool cache_was_lost(const struct prepared *prepared)
+{
+    const struct environment *env = prepared != NULL ? prepared->env : NULL;
+    return (prepared != NULL && prepared->project.fd >= 0
+            && is_missing(prepared->directory))
+           || (env != NULL && env->kind != ENV_DOCKER && is_missing(env->prefix));
+}
+
+bool work_dir_spoils_start(struct trial *trial)
+{
+    bool lost =
+        mend(trial->agent) || trial->saw_mend || cache_was_lost(trial->prepared);
+    trial->saw_mend = false;
+    trial->lost_files = false;
+    return lost;
+}
+
+bool work_dir_spoils_end(struct trial *trial)
+{
+    bool exited_well = trial->end.exit_code == 0 && trial->has_objective;
+    if (!exited_well || is_missing(trial->scratch->params_path)) {
+        mend(trial->agent);
+    }
+    if (!exited_well) {
+        return trial->saw_mend || cache_was_lost(trial->prepared);
+    }
+    return trial->lost_files
+           && (trial->follow != NULL || trial->sweep->spec->artifacts_len > 0);
 }

@@ -6,7 +6,7 @@ target_link_libraries(base PUBLIC PkgConfig::jansson m
   PRIVATE PkgConfig::yaml PkgConfig::pcre2)
 
 add_library(base_sys STATIC
-  sys/beneath.c sys/clock.c sys/command.c sys/fsx.c sys/fsx_tree.c sys/libcurl.c sys/log.c sys/memory_file.c
+  sys/beneath.c sys/claim.c sys/clock.c sys/command.c sys/fsx.c sys/fsx_tree.c sys/libcurl.c sys/log.c sys/memory_file.c
   sys/mpsc.c sys/network_fs.c sys/process.c
   sys/secret_file.c sys/socket_owner.c sys/user.c)
 target_link_libraries(base_sys PUBLIC base Threads::Threads PRIVATE ${CMAKE_DL_LIBS})

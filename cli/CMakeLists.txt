@@ -75,6 +75,7 @@ add_library(cli STATIC
   mlflow/import_runs.c
   io/json_rows.c
   io/access.c
+  io/access_watch.c
   io/folder_home.c
   jobs/job.c
   jobs/task.c

@@ -12,6 +12,7 @@
 
 #include "agent/agent.h"
 #include "agent/engine/life.h"
+#include "agent/identity.h"
 #include "base/assert.h"
 #include "base/json.h"
 #include "base/mem.h"
@@ -19,6 +20,7 @@
 #include "base/sys/fsx.h"
 #include "cli/end_signals.h"
 #include "cli/io/access.h"
+#include "cli/io/access_watch.h"
 #include "cli/io/folder_home.h"
 #include "cli/io/output.h"
 #include "cli/io/where.h"
@@ -37,13 +39,25 @@
 #define TELL_MS_MAX   ((int64_t)600000)
 /* Between two looks at how long it may go on. */
 #define LIFE_MS 500
+/* The access file is read this often without a coordinator. With one, which may hang,
+ * a few times a lease: thousands of agents may share the file server. */
+#define ACCESS_MS              ((int64_t)500)
+#define ACCESS_READS_PER_LEASE 6
+#define ACCESS_ENV             "WINNOW_ACCESS"
 
 struct work {
     uv_loop_t loop;
     struct end_signals signals;
     struct agent *agent;
     struct zmq_hub *hub;
-    const char *endpoint;
+    char *endpoint;
+    char *access_path; /* of the shared access file; NULL: there is none, … */
+    char *access_dir;  /* … as here */
+    struct access_watch *watch;
+    bool other_keys_told;
+    bool holding_told;
+    char *used_dir; /* the work-dir that it got */
+    enum agent_results results;
     bool has_keys;
     struct keys_agent keys;
     char *work_dir;       /* wanted */
@@ -69,6 +83,7 @@ static void close_once(struct work *work)
 {
     if (!work->closing) {
         work->closing = true;
+        access_watch_close(work->watch);
         agent_close(work->agent, on_closed, work);
     }
 }
@@ -91,6 +106,20 @@ static void on_signal(void *ctx, enum end_level level)
 
 /* ---- the job's end, and idleness ---- */
 
+/* Results that are only in the work-dir would be computed again elsewhere. */
+static bool must_stay(struct work *work, const struct agent_status *status)
+{
+    bool holds = agent_results(work->agent) == AGENT_RESULTS_HELD;
+    if (!holds || (status->ready && status->held == 0)) {
+        return false; /* when connected, shutting down waits for files */
+    }
+    if (!work->holding_told && work->access_dir == NULL) {
+        work->holding_told = true;
+        output_say("idle, but staying until a coordinator has received all results");
+    }
+    return true;
+}
+
 static void on_life(uv_timer_t *timer)
 {
     static const char *const said[LIFE_NR] = {
@@ -108,7 +137,8 @@ static void on_life(uv_timer_t *timer)
                                     status.trial_ms > 0 ? status.trial_ms + LIFE_MS : 0,
                                 .running = status.running };
     enum life_verdict verdict = life_judge(&work->life, &facts);
-    if (verdict <= work->judged || work->closing) {
+    if (verdict <= work->judged || work->closing
+        || (verdict == LIFE_IDLE && must_stay(work, &status))) {
         return;
     }
     work->judged = verdict;
@@ -243,6 +273,8 @@ make_agent(struct work *work, const struct opts *opts, struct err *err)
         .key_name = work->has_keys ? work->keys.name : NULL,
         .job = getenv(JOB_ENV),
         .is_preempted = job_preemption_check(),
+        .access_dir = work->access_dir,
+        .results_out = &work->results,
         .notice = on_notice,
         .notice_ctx = work,
     };
@@ -273,30 +305,93 @@ make_agent(struct work *work, const struct opts *opts, struct err *err)
         say_offer(work);
         struct agent_status status;
         agent_status(work->agent, &status);
+        work->used_dir = mem_strdup(status.work_dir);
         offer_say_shortage(&offer, &status, NULL);
     }
     return code;
 }
 
-static enum err_code connect_agent(struct work *work, struct err *err)
+static enum err_code transport_open(const struct work *work,
+                                    const char *endpoint,
+                                    struct transport **transport_out,
+                                    struct err *err)
 {
-    struct transport *transport = NULL;
     struct transport_zmq_config config = {
-        .endpoint = work->endpoint,
+        .hub = work->hub,
+        .endpoint = endpoint,
         .cb = *agent_transport_callbacks(),
         .ctx = work->agent,
         .client_keys = work->has_keys ? &work->keys : NULL,
         .linger_ms = LINGER_MS,
     };
+    return transport_zmq_connect(&config, transport_out, err);
+}
+
+static void on_access_read(void *ctx, const char *endpoint)
+{
+    struct work *work = ctx;
+    struct transport *transport = NULL;
+    struct err err = { 0 };
+    if (endpoint == NULL && !work->other_keys_told) {
+        output_say("'%s' now has the keys of another coordinator; staying with %s",
+                   work->access_path, work->endpoint);
+    }
+    work->other_keys_told = endpoint == NULL;
+    if (endpoint == NULL || strcmp(endpoint, work->endpoint) == 0) {
+        return;
+    }
+    if (transport_open(work, endpoint, &transport, &err) != ERR_OK) {
+        say_trouble(work, err.msg);
+        return;
+    }
+    output_say("the coordinator has moved from %s to %s", work->endpoint, endpoint);
+    mem_free(work->endpoint);
+    work->endpoint = mem_strdup(endpoint);
+    work->told = false;
+    agent_reconnect(work->agent, transport);
+}
+
+static int64_t access_interval_ms(void *ctx)
+{
+    const struct work *work = ctx;
+    struct agent_status status;
+    agent_status(work->agent, &status);
+    return status.ready ? status.lease_ms / ACCESS_READS_PER_LEASE : ACCESS_MS;
+}
+
+static enum err_code connect_agent(struct work *work, struct err *err)
+{
+    struct transport *transport = NULL;
     enum err_code code = zmq_hub_create(&work->loop, &work->hub, err);
     if (code == ERR_OK) {
-        config.hub = work->hub;
-        code = transport_zmq_connect(&config, &transport, err);
+        code = transport_open(work, work->endpoint, &transport, err);
     }
     if (code == ERR_OK) {
         agent_start(work->agent, transport);
     }
+    if (code == ERR_OK && work->access_path != NULL) {
+        struct access_watch_config config = { .loop = &work->loop,
+                                              .path = work->access_path,
+                                              .keys = &work->keys,
+                                              .read = on_access_read,
+                                              .interval_ms = access_interval_ms,
+                                              .ctx = work };
+        work->watch = access_watch_create(&config);
+    }
     return code;
+}
+
+static void say_results(const struct work *work)
+{
+    if (work->results == AGENT_RESULTS_PUBLISHED) {
+        output_say("undelivered results are in '%s/undelivered'; the next coordinator "
+                   "collects them",
+                   work->access_dir);
+    } else if (work->results == AGENT_RESULTS_HELD && work->used_dir != NULL) {
+        output_say("undelivered results are in '%s'; to deliver them, start this agent "
+                   "again with that --work-dir before their trials are given to others",
+                   work->used_dir);
+    }
 }
 
 static void work_init(struct work *work)
@@ -327,6 +422,7 @@ static int work_run(struct work *work, const struct opts *opts)
     ASSERT(open == 0);
     int closed = uv_loop_close(&work->loop);
     ASSERT(closed == 0);
+    say_results(work);
     return status;
 }
 
@@ -363,24 +459,79 @@ join(struct work *work, const struct opts *opts, const char *token, struct err *
     enum err_code code =
         r.code == ERR_OK ? joining_run(&joining, &work->joined, err) : r.code;
     if (code == ERR_OK) {
-        work->endpoint = work->joined.endpoint;
+        work->endpoint = mem_strdup(work->joined.endpoint);
         work->keys = work->joined.keys;
         work->has_keys = true;
     }
     return code;
 }
 
-/* Without options: the coordinator that this work-dir's agent has joined, or the one
- * that shares this folder. */
+/* Nothing in this program changes the environment after start. */
+static const char *variable(const char *name)
+{
+    const char *text = getenv(name); // NOLINT(concurrency-mt-unsafe)
+    return text != NULL && text[0] != '\0' ? text : NULL;
+}
+
+static void use_shared(struct work *work, const char *path)
+{
+    work->access_path = mem_strdup(path);
+    work->access_dir = mem_strndup(path, (size_t)(strrchr(path, '/') - path));
+}
+
+/* Pools pass an address and a key even where there is an access file for the same. */
+static void find_shared(struct work *work)
+{
+    struct access access;
+    struct keys_agent keys = { .name = "" };
+    if (access_find(&access) && strcmp(access.endpoint, work->endpoint) == 0
+        && keys_load_agent(access.key_path, &keys, NULL) == ERR_OK
+        && strcmp(keys.public_key, work->keys.public_key) == 0) {
+        use_shared(work, access.key_path);
+    }
+    keys_wipe_agent(&keys);
+    access_fini(&access);
+}
+
+/* Without --connect: the access file that the environment names, else its address, else
+ * the coordinator that this work-dir's agent has joined, else the one that shares this
+ * directory. access->endpoint stays NULL unless a file is to be used. */
+static enum err_code
+find_access(struct work *work, struct access *access, struct err *err)
+{
+    AUTO_FREE char *kept = fsx_path_join(work->work_dir, JOINED_FILE);
+    const char *named = variable(ACCESS_ENV);
+    if (named != NULL && named[0] == '/' && access_read(named, access)) {
+        use_shared(work, named);
+        return ERR_OK;
+    }
+    if (variable("WINNOW_CONNECT") != NULL) {
+        return ERR_OK;
+    }
+    if (named != NULL) {
+        return err_set(err, ERR_USAGE,
+                       ACCESS_ENV
+                       ": cannot use '%s': expected the absolute path of "
+                       "an access file that this host sees and only you can read",
+                       named);
+    }
+    if (!access_read(kept, access) && access_find(access)) {
+        use_shared(work, access->key_path);
+    }
+    return ERR_OK;
+}
+
 static enum err_code find_coordinator(struct work *work,
                                       const struct opts *opts,
                                       struct access *access,
                                       struct err *err)
 {
     struct where where;
-    AUTO_FREE char *kept = fsx_path_join(work->work_dir, JOINED_FILE);
     where_resolve(opts, &where);
-    if (where.connect == NULL && (access_read(kept, access) || access_find(access))) {
+    if (!opt_given(opts, OPT_CONNECT) && find_access(work, access, err) != ERR_OK) {
+        return err->code;
+    }
+    if (access->endpoint != NULL) {
         where.connect = access->endpoint;
         where.key = access->key_path;
     }
@@ -391,9 +542,28 @@ static enum err_code find_coordinator(struct work *work,
             "the coordinator prints a token; nor does a coordinator share "
             "this folder (winnow coordinator --share)");
     }
-    work->endpoint = where.connect;
+    work->endpoint = mem_strdup(where.connect);
     work->has_keys = where.key != NULL;
-    return work->has_keys ? keys_load_agent(where.key, &work->keys, err) : ERR_OK;
+    enum err_code code =
+        work->has_keys ? keys_load_agent(where.key, &work->keys, err) : ERR_OK;
+    if (code == ERR_OK && work->has_keys && access->endpoint == NULL) {
+        find_shared(work);
+    }
+    return code;
+}
+
+/* Days of short jobs would leave a work-dir for every node in the project directory.
+ * With results that are not collected yet the identity goes too: a new process under
+ * it would make the coordinator give up their attempts. */
+static void retire_work_dir(const struct work *work)
+{
+    AUTO_FREE char *task = task_find();
+    bool in_job = task != NULL || variable(JOB_ENV) != NULL;
+    if (in_job && work->access_dir != NULL && work->used_dir != NULL
+        && work->results != AGENT_RESULTS_HELD) {
+        bool delivered = work->results == AGENT_RESULTS_DELIVERED;
+        identity_retire(work->used_dir, delivered ? work->access_dir : NULL);
+    }
 }
 
 int cmd_agent(const struct opts *opts)
@@ -411,9 +581,16 @@ int cmd_agent(const struct opts *opts)
     if (code == ERR_OK) {
         joined_keep(&work.joined);
     }
+    if (folder == NULL) {
+        retire_work_dir(&work);
+    }
     keys_wipe_agent(&work.keys);
     joined_fini(&work.joined);
     access_fini(&access);
     mem_free(work.work_dir);
+    mem_free(work.used_dir);
+    mem_free(work.endpoint);
+    mem_free(work.access_path);
+    mem_free(work.access_dir);
     return status;
 }

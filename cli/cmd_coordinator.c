@@ -216,6 +216,8 @@ static enum err_code serve_open(struct serve *serve,
     config.pools.winnow = exe;
     config.pools.folder = serve->share;
     config.pools.key = serve->key;
+    AUTO_FREE char *access = serve->share != NULL ? access_file_in(serve->share) : NULL;
+    config.pools.access = access;
     struct opt_reader r = { .opts = opts, .err = err };
     opt_duration_ms(&r, OPT_LEASE, &config.lease_ms);
     if (r.code == ERR_OK) {

@@ -9,6 +9,7 @@ target_link_libraries(client PUBLIC base base_sys PRIVATE proto)
 add_library(coordinator STATIC
   artifact_files.c
   calls.c
+  collector.c
   coordinator.c
   crew.c
   dispatch.c

@@ -20,6 +20,7 @@
 #include "base/sys/fsx.h"
 #include "bucket/home.h"
 #include "coordinator/calls.h"
+#include "coordinator/collector.h"
 #include "coordinator/engine/engine.h"
 #include "coordinator/far_reads.h"
 #include "coordinator/guests.h"
@@ -140,6 +141,10 @@ static void item_run(struct coordinator *c, const struct item *item)
         return;
     case ITEM_REGISTERED:
         registering_step(c, item->as.registered);
+        return;
+    case ITEM_COLLECTING:
+    case ITEM_COLLECTED:
+        collector_step(c->collector, item);
         return;
     case ITEM_SHUTDOWN:
         step_shutdown(c, item->flag);
@@ -512,7 +517,7 @@ static void close_step(struct coordinator *c)
     if (c->phase == PHASE_FLUSH && c->front != NULL) {
         c->front_ops->stop(c->front); /* what it has asked for is still written */
     }
-    if (c->phase == PHASE_FLUSH && is_flushed(c)) {
+    if (c->phase == PHASE_FLUSH && collector_finish(c->collector) && is_flushed(c)) {
         c->phase = PHASE_WORKERS;
         effects_drop_pending(c);
         queries_cancel(&c->queries);
@@ -534,6 +539,10 @@ static void close_step(struct coordinator *c)
         c->handles_open = 6;
         site_close(c->site, on_part_closed, c);
         notifier_close(c->notifier, on_part_closed, c);
+        if (c->collector != NULL) {
+            c->handles_open++;
+            collector_close(c->collector, on_part_closed, c);
+        }
         if (c->movers != NULL) {
             c->handles_open += 2;
             movers_close(c->movers, on_part_closed, c);
@@ -711,6 +720,7 @@ enum err_code coordinator_create(const struct coordinator_config *config,
     notices_open(c);
     jobs_open(c, config);
     inbox_add(&c->inbox, (struct item){ .kind = ITEM_START });
+    c->collector = collector_open(c, config->pools.access);
     coordinator_wake(c);
     if (c->front != NULL) {
         c->front_ops->run(c->front);

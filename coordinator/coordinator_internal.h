@@ -34,6 +34,7 @@
 #include "coordinator/wire.h"
 #include "proto/codec.h"
 
+struct collector;
 struct far_reads;
 struct movers;
 struct notifier;
@@ -146,9 +147,10 @@ struct coordinator {
     struct queries packages; /* that clients send */
     struct downloads *downloads;
     struct uploads *uploads;
+    struct collector *collector; /* NULL: no directory was ever shared */
     struct movers *movers;       /* NULL: the home has no bucket, … */
     struct far_reads *far_reads; /* … as here */
-    unsigned works;              /* suggestions being computed on the pool */
+    unsigned works;              /* suggestions and the collector on the pool */
     bool drained;                /* on_drained was called */
 
     enum coordinator_phase phase;

@@ -27,6 +27,8 @@ enum item_kind {
     ITEM_JOBS,       /* owned struct pool_answer of jobs.c */
     ITEM_POSTING,    /* struct posting of posted.c, taken */
     ITEM_REGISTERED, /* owned struct registered of registering.c */
+    ITEM_COLLECTING, /* flag: the collector, which is peer, has bundles */
+    ITEM_COLLECTED,  /* it has read frames */
     ITEM_SHUTDOWN,   /* flag: drain */
     ITEM_DISK        /* flag: full */
 };

@@ -268,7 +268,8 @@ static enum err_code open_locked(const char *path, int *fd_out, struct err *err)
     if (fd < 0) {
         return err_set_errno(err, errno, "cannot open '%s'", path);
     }
-    if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
+    /* Without locks a second writer is found out by the hash. */
+    if (flock(fd, LOCK_EX | LOCK_NB) != 0 && !fsx_lacks_locks(errno)) {
         return errno == EWOULDBLOCK
                    ? err_set(err, ERR_LOCKED, "'%s' is being written", path)
                    : err_set_errno(err, errno, "cannot lock '%s'", path);

@@ -3,7 +3,7 @@ include(Protobuf)
 add_proto_library(proto_gen proto/winnow)
 
 add_library(proto STATIC
-  backlog.c codec.c codec_wire.c connections.c host.c invites.c join_token.c keys.c
+  backlog.c bundle.c codec.c codec_wire.c connections.c host.c invites.c join_token.c keys.c
   keys_allow.c keys_file.c places.c transport.c
   transport_loop.c transport_near.c transport_zmq.c zmq_curve.c zmq_dealer.c zmq_hub.c zmq_monitor.c
   zmq_router.c zmq_watcher.c zmq_zap.c)

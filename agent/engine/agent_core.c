@@ -435,7 +435,9 @@ static void exit_consider(struct agent_core *core)
     if (!all_sent && !alone && core->exit_at > core->now.ns) {
         return;
     }
-    if (core->session == SESSION_READY) {
+    /* A goodbye makes the coordinator give up attempts whose ends it has not got. */
+    if (core->session == SESSION_READY
+        && !(core->config.publishes && core->spool_bytes > 0)) {
         core_effect(core, AGENT_FX_BYE)->as.text = mem_strdup("the agent shut down");
     }
     core->shutdown = SHUTDOWN_DONE;
@@ -747,6 +749,7 @@ void agent_core_counts(const struct agent_core *core, struct agent_core_counts *
         .blobs = map_str_len(&core->blobs),
         .blob_inflight_bytes = core->blob_inflight_bytes,
         .ready = core->session == SESSION_READY,
+        .lease_ms = core->lease_ms,
     };
 }
 

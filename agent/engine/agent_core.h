@@ -114,7 +114,8 @@ struct agent_core_config {
     const struct cpu_place *places; /* CPUs that attempts are bound to … */
     size_t places_len;              /* … as many as cpus, or 0: they are not bound */
     uint64_t spool_bytes_max;       /* above it points are thinned */
-    int64_t shutdown_ms;            /* longest wait for acknowledgements at the end */
+    bool publishes;      /* what is unacknowledged at the end is collected later */
+    int64_t shutdown_ms; /* longest wait for acknowledgements at the end */
 };
 
 /* ---- reports ----------------------------------------------------------------------
@@ -231,6 +232,7 @@ struct agent_ev_exited {
     bool kill_sent;   /* KILL did */
     bool signalled;   /* somebody else signalled all processes around it */
     bool preempted;   /* … or may have: the batch system has preempted its job */
+    bool spoiled;     /* its directories were removed under it */
     uint64_t wall_ms; /* that the program ran */
     enum agent_memory memory;
     /* As it is reported: the shell says exit_status (-1 when a signal ended it),
@@ -462,8 +464,20 @@ struct agent_core_counts {
     size_t blobs;         /* files whose bytes the coordinator does not have */
     uint64_t blob_inflight_bytes;
     bool ready;
+    int64_t lease_ms; /* of the last welcome */
 };
 void agent_core_counts(const struct agent_core *core, struct agent_core_counts *out);
+
+/* The log of an attempt, of which the coordinator has the first `acked` bytes. */
+struct agent_log {
+    uint64_t serial;
+    struct attempt_key key;
+    struct run_id run_id;
+    uint64_t acked, size;
+};
+void agent_core_each_log(const struct agent_core *core,
+                         void (*fn)(void *ctx, const struct agent_log *log),
+                         void *ctx);
 
 /* The number of the last entry in the attempt's reports; 0: none, or no such attempt.
  */

@@ -492,6 +492,10 @@ void on_exited(struct agent_core *core,
         ended->end = end_of_stop(attempt->stop);
         ending.cause = mem_strdup(attempt->stop_cause);
         limits_ended(&attempt->limits, &ending);
+    } else if (ev->spoiled) {
+        ended->end = END_LOST;
+        ending.cause =
+            mem_strdup("the agent's work-dir or cache was removed while it ran");
     } else if (ev->unknown) {
         ended->end = END_FAILED;
         ended->exit_status = -1;

@@ -621,3 +621,20 @@ void report_pump(struct agent_core *core)
         pump_logs(core);
     }
 }
+
+void agent_core_each_log(const struct agent_core *core,
+                         void (*fn)(void *ctx, const struct agent_log *log),
+                         void *ctx)
+{
+    size_t pos = 0;
+    void *value = NULL;
+    while (map_u64_next(&core->by_key, &pos, NULL, &value)) {
+        const struct attempt *attempt = value;
+        struct agent_log log = { .serial = attempt->serial,
+                                 .key = attempt->key,
+                                 .run_id = attempt->run_id,
+                                 .acked = attempt->log_acked,
+                                 .size = attempt->log_size };
+        fn(ctx, &log);
+    }
+}

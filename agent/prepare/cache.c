@@ -28,13 +28,17 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/str.h"
+#include "base/sys/claim.h"
+#include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
+#include "base/sys/network_fs.h"
 #include "base/vec.h"
 
 #define DONE_BYTES_MAX ((size_t)64)
 /* Of folders that are being removed. */
-#define GONE_PREFIX ".gone-"
+#define GONE_PREFIX  ".gone-"
+#define OWNER_SUFFIX ".owner"
 
 char *cache_root_default(const char *work_dir)
 {
@@ -52,6 +56,27 @@ char *cache_root_default(const char *work_dir)
 /* ---- locks ------------------------------------------------------------------------
  */
 
+static enum err_code claim(struct cache_entry *entry, struct err *err)
+{
+    AUTO_FREE char *owner = mem_printf("%s" OWNER_SUFFIX, entry->dir);
+    struct err why = { 0 };
+    enum err_code code = claim_take(owner, &why);
+    if (code == ERR_OK) {
+        entry->owner = mem_take(&owner);
+        return ERR_OK;
+    }
+    flock(entry->fd, LOCK_UN);
+    return code == ERR_LOCKED ? code : err_set(err, code, "%s", why.msg);
+}
+
+static void unclaim(struct cache_entry *entry)
+{
+    if (entry->owner != NULL) {
+        claim_release(entry->owner);
+        mem_free(mem_take(&entry->owner));
+    }
+}
+
 /* Opens the lock's file and takes it; ERR_LOCKED leaves it open and not taken.
  * ERR_AGAIN: it was removed meanwhile. */
 static enum err_code lock(struct cache_entry *entry, int how, struct err *err)
@@ -64,7 +89,8 @@ static enum err_code lock(struct cache_entry *entry, int how, struct err *err)
     if (entry->fd < 0) {
         return err_set_errno(err, errno, "cannot open '%s'", entry->log);
     }
-    if (flock(entry->fd, how | LOCK_NB) != 0) {
+    bool locked = flock(entry->fd, how | LOCK_NB) == 0;
+    if (!locked && !fsx_lacks_locks(errno)) {
         return errno == EWOULDBLOCK
                    ? ERR_LOCKED
                    : err_set_errno(err, errno, "cannot lock '%s'", entry->log);
@@ -75,13 +101,21 @@ static enum err_code lock(struct cache_entry *entry, int how, struct err *err)
         entry->fd = -1;
         return ERR_AGAIN;
     }
-    return ERR_OK;
+    entry->shared = !locked || network_fs_of(entry->log) != NULL;
+    return entry->shared && how == LOCK_EX ? claim(entry, err) : ERR_OK;
+}
+
+/* Opened, because the response to a stat may come from a cache of this host. */
+static bool is_done(const struct cache_entry *entry)
+{
+    AUTO_FD int fd = open(entry->done, O_RDONLY | O_CLOEXEC);
+    return fd >= 0;
 }
 
 /* One look; ERR_AGAIN: look again. */
 static enum err_code look(struct cache_entry *entry, struct err *err)
 {
-    bool done = fsx_exists(entry->done);
+    bool done = is_done(entry);
     enum err_code code = lock(entry, done ? LOCK_SH : LOCK_EX, err);
     if (code == ERR_LOCKED) {
         entry->state = CACHE_BUSY;
@@ -90,8 +124,9 @@ static enum err_code look(struct cache_entry *entry, struct err *err)
     if (code != ERR_OK) {
         return code;
     }
-    if (fsx_exists(entry->done) != done) { /* made, or removed, before the lock */
+    if (is_done(entry) != done) { /* made, or removed, before the lock */
         flock(entry->fd, LOCK_UN);
+        unclaim(entry);
         return ERR_AGAIN;
     }
     entry->state = done ? CACHE_READY : CACHE_MINE;
@@ -146,6 +181,7 @@ enum err_code cache_keep(struct cache_entry *entry, uint64_t bytes, struct err *
          * reason to wait for it but to share it. If it is lost all the same, programs
          * that start say what they miss. */
         flock(entry->fd, LOCK_SH | LOCK_NB);
+        unclaim(entry);
         entry->state = CACHE_READY;
     }
     return code;
@@ -166,8 +202,50 @@ cache_log_read(const struct cache_entry *entry, uint64_t offset, void *buf, size
     return entry->fd < 0 ? -1 : pread(entry->fd, buf, n, (off_t)offset);
 }
 
+void cache_refresh_use(const struct cache_entry *entry)
+{
+    if (entry->shared) {
+        utimensat(AT_FDCWD, entry->done, NULL, 0);
+    }
+}
+
+/* Calls fn with the path of each entry of the directory but the hidden ones. */
+static void each_path(const char *path, void (*fn)(const char *path))
+{
+    DIR *dir = opendir(path);
+    const struct dirent *entry = NULL;
+    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
+    while (dir != NULL && (entry = readdir(dir)) != NULL) {
+        AUTO_FREE char *one = fsx_path_join(path, entry->d_name);
+        if (entry->d_name[0] != '.') {
+            fn(one);
+        }
+    }
+    if (dir != NULL) {
+        closedir(dir);
+    }
+}
+
+static void refresh_if_claim(const char *path)
+{
+    if (str_ends(str_from(path), STR_LIT(OWNER_SUFFIX))) {
+        claim_refresh(path);
+    }
+}
+
+static void refresh_kind(const char *path)
+{
+    each_path(path, refresh_if_claim);
+}
+
+void cache_refresh_claims(const char *root)
+{
+    each_path(root, refresh_kind);
+}
+
 void cache_close(struct cache_entry *entry)
 {
+    unclaim(entry);
     if (entry->fd >= 0) {
         close(entry->fd);
     }
@@ -244,6 +322,16 @@ static int compare_used(const void *a, const void *b)
     return (x->tv_nsec > y->tv_nsec) - (x->tv_nsec < y->tv_nsec);
 }
 
+/* An agent of another host may be using it. */
+static bool was_used_lately(const struct cache_entry *entry)
+{
+    AUTO_FD int fd = open(entry->done, O_RDONLY | O_CLOEXEC);
+    struct stat status;
+    return fd >= 0 && fstat(fd, &status) == 0
+           && clock_wall().ms - (int64_t)status.st_mtim.tv_sec * MS_PER_S
+                  < CLAIM_STALE_MS;
+}
+
 /* False: somebody uses it. */
 static bool
 remove_kept(struct uv_loop_s *loop, const char *root, const struct kept *kept)
@@ -253,7 +341,8 @@ remove_kept(struct uv_loop_s *loop, const char *root, const struct kept *kept)
                                  .log = mem_printf("%s/%s.log", folder, kept->name),
                                  .done = mem_printf("%s/%s.done", folder, kept->name),
                                  .fd = -1 };
-    bool ours = lock(&entry, LOCK_EX, NULL) == ERR_OK;
+    bool ours = lock(&entry, LOCK_EX, NULL) == ERR_OK
+                && !(entry.shared && was_used_lately(&entry));
     if (ours) {
         char *gone =
             mem_printf("%s/" GONE_PREFIX "%s-%d", folder, kept->name, (int)getpid());

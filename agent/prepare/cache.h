@@ -6,10 +6,14 @@
  * and NAME.done, which says that the folder is whole, how large it is and, by its time,
  * when it was used last. The lock is held by the descriptor: a maker that passes it to
  * the programs it runs keeps others out until the last of them has ended, whatever
- * becomes of itself. */
+ * becomes of itself.
+ *
+ * On a shared file system flock may fail, or exclude only this host. There a maker also
+ * holds the claim NAME.owner (base/sys/claim.h), and users keep NAME.done recent. */
 #ifndef AGENT_PREPARE_CACHE_H
 #define AGENT_PREPARE_CACHE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -30,7 +34,9 @@ struct cache_entry {
     char *dir; /* of the folder; it may not be there, or be half made, unless READY */
     char *log; /* paths of the files beside it */
     char *done;
-    int fd; /* of the log: O_APPEND; an earlier maker's text may be in it */
+    char *owner; /* the claim, while this entry holds it */
+    bool shared; /* flock is not to be relied on */
+    int fd;      /* of the log: O_APPEND; an earlier maker's text may be in it */
 };
 
 /* $XDG_CACHE_HOME/winnow, else ~/.cache/winnow, else `work_dir`/cache (mem_free). */
@@ -56,6 +62,10 @@ cache_log_read(const struct cache_entry *entry, uint64_t offset, void *buf, size
 /* Lets go; what is not whole is for the next one to remove. Zeroed structs with fd -1
  * and NULL paths are allowed. */
 void cache_close(struct cache_entry *entry);
+
+/* Call both every CLAIM_REFRESH_MS: for a READY entry, and while any is MINE. */
+void cache_refresh_use(const struct cache_entry *entry);
+void cache_refresh_claims(const char *root);
 
 /* Removes what was left half made, then folders that nobody uses, the least recently
  * used first, until those below ROOT have at most bytes_max. The bytes themselves go on

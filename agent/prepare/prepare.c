@@ -437,6 +437,36 @@ struct prepared *prepare_take(struct preparer *preparer, const struct sweep_file
 /* ---- for the agent ----------------------------------------------------------------
  */
 
+void preparations_refresh(const struct preparer *preparer)
+{
+    size_t pos = 0;
+    void *value = NULL;
+    while (map_u64_next(&preparer->table, &pos, NULL, &value)) {
+        const struct preparation *prep = value;
+        if (prep->busy) {
+            cache_refresh_claims(preparer->cache_dir);
+        }
+        if (prep->made != NULL) {
+            cache_refresh_use(&prep->made->project);
+        }
+        if (prep->made != NULL && prep->made->env != NULL) {
+            cache_refresh_use(&prep->made->env->entry);
+        }
+    }
+}
+
+void preparations_drop_copies(const struct preparer *preparer)
+{
+    size_t pos = 0;
+    void *value = NULL;
+    while (map_u64_next(&preparer->table, &pos, NULL, &value)) {
+        const struct preparation *prep = value;
+        if (prep->made != NULL) {
+            work_copies_close(mem_take(&prep->made->copies));
+        }
+    }
+}
+
 void preparer_init(struct preparer *preparer)
 {
     map_u64_init(&preparer->table);

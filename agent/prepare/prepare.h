@@ -160,6 +160,10 @@ struct prepared *prepare_take(struct preparer *preparer,
 /* The next thing that the core must hear; false: nothing. What it borrows is valid
  * until the next call. */
 bool preparations_next(struct preparer *preparer, struct agent_event *event);
+/* Call every CLAIM_REFRESH_MS: shows other hosts what it uses of a shared cache. */
+void preparations_refresh(const struct preparer *preparer);
+/* Copies of projects that were made so far are not used again. */
+void preparations_drop_copies(const struct preparer *preparer);
 /* The agent works for another home now. */
 void preparations_drop(struct preparer *preparer);
 /* Lets go of everything; `closed` comes from the loop. */

@@ -88,6 +88,14 @@ static void fail(struct package_work *work, enum err_code code, const struct err
 {
     struct preparer *preparer = work->prep->preparer;
     struct mono now = clock_mono();
+    if (prepare_is_wanted(work->prep) && !fsx_exists(work->entry.log)) {
+        struct preparation *prep = work->prep;
+        prepare_say(prep, "the cache was removed; starting again");
+        cache_close(&work->entry);
+        mem_free(work);
+        package_begin(prep);
+        return;
+    }
     if (code != ERR_FULL || !prepare_is_wanted(work->prep)
         || (work->full_ns != 0
             && mono_diff_ms(now, (struct mono){ work->full_ns }) >= FULL_WAIT_MS)) {

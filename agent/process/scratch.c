@@ -13,6 +13,7 @@
 #include <uv.h>
 
 #include "base/mem.h"
+#include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/vec.h"
 
@@ -77,13 +78,15 @@ scratch_make(struct scratch_pool *pool, struct scratch **scratch_out, struct err
     AUTO_FREE char *dir =
         mem_printf("%s/%llu", pool->parent, (unsigned long long)++pool->last);
     AUTO_FREE char *artifacts = fsx_path_join(dir, ARTIFACTS_NAME);
-    if (mkdir(dir, 0700) != 0 || mkdir(artifacts, 0700) != 0) {
+    if ((mkdir(dir, 0700) != 0 || mkdir(artifacts, 0700) != 0)
+        && (errno != ENOENT || fsx_mkdirs(artifacts, 0700, NULL) != ERR_OK)) {
         return err_set_errno(err, errno, "cannot make folder '%s'", dir);
     }
     struct scratch *scratch = mem_alloc(sizeof *scratch);
     scratch->artifacts_dir = mem_take(&artifacts);
     scratch->params_path = fsx_path_join(dir, PARAMS_NAME);
     scratch->dir = mem_take(&dir);
+    scratch->kept_at = clock_mono();
     *scratch_out = scratch;
     return ERR_OK;
 }
@@ -109,6 +112,12 @@ params_write(struct scratch *scratch, struct str params, struct err *err)
     return code;
 }
 
+enum err_code scratch_renew(struct scratch *scratch, struct str params, struct err *err)
+{
+    enum err_code code = fsx_mkdirs(scratch->artifacts_dir, 0700, err);
+    return code == ERR_OK ? params_write(scratch, params, err) : code;
+}
+
 enum err_code scratch_take(struct scratch_pool *pool,
                            struct str params,
                            struct scratch **scratch_out,
@@ -124,7 +133,10 @@ enum err_code scratch_take(struct scratch_pool *pool,
         }
     }
     ASSERT(scratch != NULL);
-    enum err_code code = params_write(scratch, params, err);
+    /* A cleaner may have removed an empty directory that was kept for long. */
+    bool is_old = mono_diff_ms(clock_mono(), scratch->kept_at) >= SCRATCH_TRUST_MS;
+    enum err_code code = is_old ? scratch_renew(scratch, params, err)
+                                : params_write(scratch, params, err);
     if (code != ERR_OK) {
         scratch_release(pool, scratch);
         return code;
@@ -230,6 +242,7 @@ void tree_remove_later(struct uv_loop_s *loop, char *dir_taken)
 void scratch_release(struct scratch_pool *pool, struct scratch *scratch)
 {
     if (pool->kept.len < KEPT_MAX && scratch_is_clean(scratch)) {
+        scratch->kept_at = clock_mono();
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
         vec_push(&pool->kept, scratch);
         return;

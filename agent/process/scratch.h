@@ -12,6 +12,7 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/str.h"
+#include "base/times.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -19,6 +20,9 @@
 
 struct uv_loop_s;
 struct scratch_pool;
+
+/* What has been kept for longer is checked again before it is used. */
+#define SCRATCH_TRUST_MS 100
 
 /* A folder with a file and a folder. Paths are owned by it. */
 struct scratch {
@@ -28,6 +32,7 @@ struct scratch {
     size_t params_len;      /* bytes of the file as we left it */
     struct stamp dir_stamp; /* while both hold, no name came or went */
     struct stamp artifacts_stamp;
+    struct mono kept_at;
 };
 
 /* `parent` exists and is empty of folders with a number as name. */
@@ -41,6 +46,9 @@ enum err_code scratch_take(struct scratch_pool *pool,
                            struct str params,
                            struct scratch **scratch_out,
                            struct err *err) MUST_USE;
+/* Makes again what somebody removed of it. */
+enum err_code
+scratch_renew(struct scratch *scratch, struct str params, struct err *err) MUST_USE;
 /* The trial put something into the folder for artifacts. */
 bool scratch_has_artifacts(const struct scratch *scratch);
 /* The attempt is over: keeps the folder or has it removed on the thread pool. */

@@ -69,6 +69,12 @@ void trial_log_spill(struct trial_log *log)
     }
 }
 
+int trial_log_dup(struct trial_log *log)
+{
+    trial_log_spill(log);
+    return log->fd >= 0 ? fcntl(log->fd, F_DUPFD_CLOEXEC, 0) : -1;
+}
+
 void trial_log_append(struct trial_log *log, const char *bytes, size_t n, bool keep)
 {
     if (n == 0) {

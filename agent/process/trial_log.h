@@ -30,6 +30,9 @@ void trial_log_append(struct trial_log *log, const char *bytes, size_t n, bool k
 /* Everything so far goes to the file; the log goes on there. */
 void trial_log_spill(struct trial_log *log);
 
+/* A new descriptor of its file, after trial_log_spill; -1: there is none. */
+int trial_log_dup(struct trial_log *log);
+
 /* Reads up to n bytes at offset; what was read, or -1. */
 ssize_t
 trial_log_read(const struct trial_log *log, uint64_t offset, void *bytes, size_t n);

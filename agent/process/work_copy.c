@@ -20,6 +20,7 @@
 #include "agent/process/scratch.h"
 #include "agent/process/stamp.h"
 #include "base/mem.h"
+#include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/vec.h"
 
@@ -43,6 +44,7 @@ struct work_copy {
     bool is_made;
     bool can_be_kept; /* `entries` has all of them */
     bool is_unchanged;
+    struct mono kept_at;
     VEC(struct entry) entries;
     uv_work_t look;
 };
@@ -127,11 +129,34 @@ static bool is_unchanged(const struct work_copy *copy)
 
 /* ---- one copy ---- */
 
+static void work_copy_free(struct work_copy *copy)
+{
+    for (size_t i = 0; i < copy->entries.len; i++) {
+        mem_free(copy->entries.ptr[i].path);
+    }
+    vec_fini(&copy->entries);
+    mem_free(copy->dir);
+    mem_free(copy);
+}
+
+/* A cleaner may have been at work since it was kept. */
+static bool is_still_usable(const struct work_copy *copy)
+{
+    return mono_diff_ms(clock_mono(), copy->kept_at) < SCRATCH_TRUST_MS
+               ? fsx_is_dir(copy->dir)
+               : is_unchanged(copy);
+}
+
 struct work_copy *work_copy_take(struct work_copies *copies)
 {
     copies->taken++;
-    if (copies->kept.len > 0) {
-        return vec_pop(&copies->kept);
+    while (copies->kept.len > 0) {
+        struct work_copy *kept = vec_pop(&copies->kept);
+        if (is_still_usable(kept)) {
+            return kept;
+        }
+        tree_remove_later(copies->loop, mem_take(&kept->dir));
+        work_copy_free(kept);
     }
     struct work_copy *copy = mem_alloc(sizeof *copy);
     copy->copies = copies;
@@ -151,21 +176,13 @@ bool work_copy_is_made(const struct work_copy *copy)
 
 enum err_code work_copy_make(struct work_copy *copy, struct err *err)
 {
-    enum err_code code =
-        fsx_copy_tree(copy->copies->from, copy->dir, skip, ARRAY_LEN(skip), err);
+    enum err_code code = fsx_mkdirs(copy->copies->dir, 0700, err); /* if removed */
+    if (code == ERR_OK) {
+        code = fsx_copy_tree(copy->copies->from, copy->dir, skip, ARRAY_LEN(skip), err);
+    }
     copy->is_made = code == ERR_OK;
     copy->can_be_kept = copy->is_made && entries_add(copy);
     return code;
-}
-
-static void work_copy_free(struct work_copy *copy)
-{
-    for (size_t i = 0; i < copy->entries.len; i++) {
-        mem_free(copy->entries.ptr[i].path);
-    }
-    vec_fini(&copy->entries);
-    mem_free(copy->dir);
-    mem_free(copy);
 }
 
 /* All copies are back and nobody wants another one. */
@@ -193,6 +210,7 @@ static void look_done(uv_work_t *work, int status)
     struct work_copies *copies = copy->copies;
     copies->taken--;
     if (copy->is_unchanged && !copies->is_closed) {
+        copy->kept_at = clock_mono();
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
         vec_push(&copies->kept, copy);
         return;

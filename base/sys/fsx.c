@@ -309,6 +309,11 @@ static bool lock_alone(int fd)
     return false;
 }
 
+bool fsx_lacks_locks(int error)
+{
+    return error == ENOSYS || error == EOPNOTSUPP || error == ENOLCK;
+}
+
 bool fsx_is_locked(const char *path)
 {
     AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -323,7 +328,7 @@ fsx_lock(const char *path, int *fd_out, pid_t *holder_pid_out, struct err *err)
         return err_set_errno(err, errno, "cannot open lock '%s'", path);
     }
     if (!lock_alone(fd)) {
-        if (errno == ENOSYS || errno == EOPNOTSUPP || errno == ENOLCK) {
+        if (fsx_lacks_locks(errno)) {
             return err_set(err, ERR_UNSUPPORTED,
                            "cannot lock '%s': its file system has no locks", path);
         }

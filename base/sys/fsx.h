@@ -79,6 +79,9 @@ enum err_code fsx_copy_tree(const char *from,
 enum err_code
 fsx_publish_tree(const char *from, const char *to, struct err *err) MUST_USE;
 
+/* The errno of flock on a file system without locks. */
+bool fsx_lacks_locks(int error);
+
 /* Length of a note in a lock. */
 #define FSX_NOTE_BYTES_MAX ((size_t)64)
 

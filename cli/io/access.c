@@ -36,6 +36,17 @@ enum err_code access_key(const char *home, char **path_out, struct err *err)
     return code;
 }
 
+char *access_file_in(const char *dir)
+{
+    AUTO_FREE char *here = NULL;
+    AUTO_FREE char *real = NULL;
+    if (fsx_real_path(dir, &real, NULL) != ERR_OK) { /* access_write makes it */
+        bool known = fsx_real_path(".", &here, NULL) == ERR_OK;
+        real = known ? fsx_path_join(here, dir) : mem_strdup(dir);
+    }
+    return fsx_path_join(real, ACCESS_FILE);
+}
+
 /* tcp://0.0.0.0:5570 says where it listens, not where others find it. Owned. */
 static char *reachable(const char *endpoint)
 {

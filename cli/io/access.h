@@ -18,6 +18,8 @@ enum err_code access_write(const char *dir,
                            const char *endpoint,
                            const char *key_path,
                            struct err *err) MUST_USE;
+/* The absolute path of ACCESS_FILE in `dir`. Owned. */
+char *access_file_in(const char *dir) MUST_USE;
 /* The file of a key that all who find it there use; made when there is none. Owned. */
 enum err_code access_key(const char *home, char **path_out, struct err *err) MUST_USE;
 /* Where a coordinator that shares `dir` listens: at the port it had before, so that

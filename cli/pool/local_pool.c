@@ -29,6 +29,8 @@ enum err_code local_pool_prepare(struct local_pool *pool,
     config->pools.programs = pool->programs;
     config->pools.winnow = pool->winnow;
     config->pools.key = pool->key;
+    pool->access = access_file_in(".");
+    config->pools.access = pool->access;
     return code;
 }
 
@@ -68,6 +70,7 @@ void local_pool_fini(struct local_pool *pool)
 {
     mem_free(pool->listen);
     mem_free(pool->key);
+    mem_free(pool->access);
     mem_free(pool->programs);
     mem_free(pool->winnow);
 }

@@ -13,7 +13,7 @@ struct coordinator_config;
 
 /* What the coordinator's configuration borrows. Zeroed: none. */
 struct local_pool {
-    char *listen, *key, *programs, *winnow;
+    char *listen, *key, *access, *programs, *winnow;
     bool removing;
     int64_t since_ms; /* removing */
 };

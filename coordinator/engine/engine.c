@@ -403,6 +403,18 @@ static void on_shutdown(struct engine *engine, struct effects *effects)
     engine_recall_prefetched(engine, "shutting down", effects);
 }
 
+/* Nothing is assigned while the disk is full or results are being collected. */
+static void on_hold(struct engine *engine, const struct event *event)
+{
+    if (event->kind == EV_DISK) {
+        engine->disk_full = event->as.disk_full;
+    } else {
+        engine->collector = event->peer;
+        engine->collecting = event->as.collecting;
+    }
+    engine_stir_all(engine);
+}
+
 static void
 take_event(struct engine *engine, const struct event *event, struct effects *effects)
 {
@@ -417,6 +429,7 @@ take_event(struct engine *engine, const struct event *event, struct effects *eff
         return;
     case EV_REPORT:
         engine_on_report(engine, event, effects);
+        engine_after_report(engine, event);
         return;
     case EV_LOG:
         engine_on_log(engine, event, effects);
@@ -463,9 +476,9 @@ take_event(struct engine *engine, const struct event *event, struct effects *eff
     case EV_SHUTDOWN:
         on_shutdown(engine, effects);
         return;
+    case EV_COLLECTING:
     case EV_DISK:
-        engine->disk_full = event->as.disk_full;
-        engine_stir_all(engine);
+        on_hold(engine, event);
         return;
     case EV_KIND_NR:
         break;

@@ -20,6 +20,7 @@
 #include "coordinator/engine/apply.h"
 #include "coordinator/engine/engine_limits.h"
 #include "coordinator/engine/engine_pool.h"
+#include "coordinator/engine/engine_promote.h"
 #include "coordinator/engine/engine_trial.h"
 #include "coordinator/engine/placement.h"
 #include "coordinator/engine/sched.h"
@@ -70,6 +71,20 @@ static void agent_stop_expecting(struct engine *engine, struct agent *agent)
     }
 }
 
+static void adopt(struct engine *engine,
+                  struct attempt *attempt,
+                  bool began,
+                  const char *cause,
+                  struct effects *effects)
+{
+    struct record record = { .kind = REC_ADOPTED,
+                             .key = attempt_key_of(attempt),
+                             .run_key = attempt->trial->run_key,
+                             .cause = cause,
+                             .as.adopted.began = began };
+    engine_emit(engine, effects, &record);
+}
+
 struct agent *
 engine_heard(struct engine *engine, const struct event *event, struct effects *effects)
 {
@@ -81,6 +96,72 @@ engine_heard(struct engine *engine, const struct event *event, struct effects *e
     }
     agent_touch(engine, agent);
     return agent;
+}
+
+/* ---- results from a shared directory ---- */
+
+/* An earlier report is missing. Or the agent was restarted and is sending what it still
+ * has, which after a power loss may be numbered differently. */
+static bool must_wait(const struct attempt *attempt, const struct report *report)
+{
+    const struct agent *agent = attempt->agent;
+    return report->first_seq > attempt->seq + 1
+           || (attempt->boot < agent->boot && agent->peer != 0);
+}
+
+/* False: the report is recorded already or must wait, and has been responded to. */
+static bool admit_collected(struct engine *engine,
+                            struct attempt *attempt,
+                            const struct report *report,
+                            struct effects *effects)
+{
+    bool is_new = report->first_seq + report_entries(report) > attempt->seq + 1;
+    if (!is_new || must_wait(attempt, report)) {
+        struct message message = {
+            .kind = TO_AGENT_ACK,
+            .as.ack = { .key = report->key, .seq = attempt->seq, .resend = is_new }
+        };
+        engine_send(effects, engine->collector, message);
+        return false;
+    }
+    if (attempt->suspect) {
+        adopt(engine, attempt, false, "its results were collected", effects);
+    }
+    agent_touch(engine, attempt->agent);
+    return true;
+}
+
+/* Only the agent that an attempt was assigned to can have written its reports, so the
+ * collector needs no identity, and takes nothing away from an agent that is alive. New
+ * entries count as a sign of life from that agent. */
+bool engine_reporter(struct engine *engine,
+                     const struct event *event,
+                     struct agent **agent_out,
+                     struct effects *effects)
+{
+    if (engine->collector == 0 || event->peer != engine->collector) {
+        *agent_out = engine_heard(engine, event, effects);
+        return *agent_out != NULL;
+    }
+    bool is_report = event->kind == EV_REPORT;
+    struct attempt_key key = is_report ? event->as.report.key : event->as.log.key;
+    const struct trial *trial = engine_trial(engine, key);
+    struct attempt *live = trial != NULL ? trial->live : NULL;
+    *agent_out = live != NULL && live->number == key.attempt ? live->agent : NULL;
+    return *agent_out == NULL || !is_report
+           || admit_collected(engine, live, &event->as.report, effects);
+}
+
+void engine_after_report(struct engine *engine, const struct event *event)
+{
+    if (engine->collector == 0 || event->peer != engine->collector) {
+        return;
+    }
+    struct trial *trial = engine_trial(engine, event->as.report.key);
+    if (trial != NULL && trial->sweep->spec->run.checkpoint == CHECKPOINT_PATH
+        && checkpoint_is_over(trial, NULL)) {
+        trial_leave_files(trial);
+    }
 }
 
 void engine_on_heartbeat(struct engine *engine,
@@ -228,17 +309,31 @@ static char *hello_objection(const struct engine *engine,
     return NULL;
 }
 
-/* Attempts of an earlier process of this agent died with it. The newest first, so that
- * the oldest comes to the head of the queue. */
+/* The new process found more of the attempt in its spool than is recorded. The last
+ * entry is its end: the real one, or `lost`. */
+static bool has_spooled(const struct msg_hello *hello, const struct attempt *attempt)
+{
+    for (size_t i = 0; i < hello->held_len; i++) {
+        const struct held_attempt *held = &hello->held[i];
+        if (attempt_key_eq(held->key, attempt_key_of(attempt))) {
+            return held->boot == attempt->boot && held->next_seq > attempt->seq + 1;
+        }
+    }
+    return false;
+}
+
+/* Attempts of an earlier process of this agent died with it, unless their results are
+ * still to come. The newest first, so that the oldest comes to the head of the queue.
+ */
 static void lose_old_boots(struct engine *engine,
                            struct agent *agent,
-                           uint64_t boot,
+                           const struct msg_hello *hello,
                            struct effects *effects)
 {
     AUTO_VEC VEC(struct attempt *) old = { 0 };
     LIST_FOREACH (node, &agent->attempts) {
         struct attempt *attempt = container_of(node, struct attempt, agent_node);
-        if (attempt->boot < boot) {
+        if (attempt->boot < hello->boot && !has_spooled(hello, attempt)) {
             /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
             vec_push(&old, attempt);
         }
@@ -253,11 +348,11 @@ static struct agent *
 admit(struct engine *engine, const struct msg_hello *hello, struct effects *effects)
 {
     struct agent *agent = map_str_get(&engine->agents_by_id, str_from(hello->agent_id));
+    if (agent != NULL) {
+        lose_old_boots(engine, agent, hello, effects);
+    }
     if (agent != NULL && agent->boot == hello->boot) {
         return agent;
-    }
-    if (agent != NULL) {
-        lose_old_boots(engine, agent, hello->boot, effects);
     }
     struct record record = {
         .kind = REC_AGENT,
@@ -310,22 +405,6 @@ static bool began(const struct engine *engine,
     return false;
 }
 
-static void adopt(struct engine *engine,
-                  const struct msg_hello *hello,
-                  struct attempt *attempt,
-                  struct effects *effects)
-{
-    struct record record = {
-        .kind = REC_ADOPTED,
-        .key = attempt_key_of(attempt),
-        .run_key = attempt->trial->run_key,
-        .cause = "its agent came back",
-        .as.adopted.began =
-            attempt->prefetch && began(engine, attempt->agent, hello, attempt),
-    };
-    engine_emit(engine, effects, &record);
-}
-
 static struct verdict judge(struct engine *engine,
                             const struct agent *agent,
                             const struct msg_hello *hello,
@@ -344,7 +423,8 @@ static struct verdict judge(struct engine *engine,
         return verdict;
     }
     if (live->suspect) {
-        adopt(engine, hello, live, effects);
+        adopt(engine, live, live->prefetch && began(engine, agent, hello, live),
+              "its agent came back", effects);
     }
     verdict.verdict = VERDICT_KEEP;
     verdict.acked_seq = live->seq;

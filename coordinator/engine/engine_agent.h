@@ -22,6 +22,15 @@ void engine_on_peer_lost(struct engine *engine, uint64_t peer);
  */
 struct agent *
 engine_heard(struct engine *engine, const struct event *event, struct effects *effects);
+/* The same for EV_REPORT and EV_LOG, which the collector may send too: then *agent_out
+ * is the agent of the attempt, or NULL if that is over. False: ignore the event. */
+bool engine_reporter(struct engine *engine,
+                     const struct event *event,
+                     struct agent **agent_out,
+                     struct effects *effects);
+/* No agent gets the acknowledgement of a collected end, so another one is asked to
+ * remove the trial's shared checkpoint. */
+void engine_after_report(struct engine *engine, const struct event *event);
 void engine_expire_leases(struct engine *engine, struct effects *effects);
 /* Starts the lease. */
 void engine_expect(struct engine *engine, struct agent *agent);

@@ -327,7 +327,9 @@ void engine_let_go(struct engine *engine, struct sweep *sweep, struct effects *e
             stopping->let_go.len--;
         }
     }
-    vec_reset(&stopping->let_go);
+    if (map_u64_len(&engine->peers) > 0) { /* else the next agent is asked */
+        vec_reset(&stopping->let_go);
+    }
 }
 
 void engine_on_kept(struct engine *engine,

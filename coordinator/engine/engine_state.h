@@ -451,6 +451,8 @@ struct engine {
     bool started;            /* EV_START was taken … */
     struct mono began;       /* … then */
     bool disk_full;
+    bool collecting;    /* see EV_COLLECTING */
+    uint64_t collector; /* its peer; 0: none */
     bool draining, drained_told;
     struct mono patience; /* sched.c: the first wait for a checkpoint's agent to end */
     bool waits;           /* … there is one */

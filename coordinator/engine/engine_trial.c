@@ -669,7 +669,7 @@ static bool attempt_is_agents(const struct attempt *attempt,
                               struct attempt_key key)
 {
     return attempt != NULL && !attempt->suspect && attempt->number == key.attempt
-           && attempt->agent == agent && attempt->boot == agent->boot;
+           && attempt->agent == agent;
 }
 
 bool checkpoint_is_over(const struct trial *trial, const struct agent *agent)
@@ -689,10 +689,10 @@ void engine_on_report(struct engine *engine,
                       struct effects *effects)
 {
     const struct report *report = &event->as.report;
-    struct agent *agent = engine_heard(engine, event, effects);
+    struct agent *agent = NULL;
     uint64_t len = report_entries(report);
-    if (agent == NULL || len == 0 || report->first_seq == 0
-        || report->first_seq > UINT64_MAX - len) {
+    if (!engine_reporter(engine, event, &agent, effects) || len == 0
+        || report->first_seq == 0 || report->first_seq > UINT64_MAX - len) {
         return;
     }
     uint64_t last = report->first_seq + len - 1;
@@ -746,8 +746,9 @@ void engine_on_log(struct engine *engine,
                    struct effects *effects)
 {
     const struct msg_log *log = &event->as.log;
-    struct agent *agent = engine_heard(engine, event, effects);
-    if (agent == NULL || log->offset > UINT64_MAX - log->len) {
+    struct agent *agent = NULL;
+    if (!engine_reporter(engine, event, &agent, effects)
+        || log->offset > UINT64_MAX - log->len) {
         return;
     }
     uint64_t end = log->offset + log->len;

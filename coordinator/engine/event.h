@@ -39,6 +39,8 @@ enum event_kind {
     EV_POOL_SAID,  /* what FX_POOL came to */
     EV_REGISTERED, /* what FX_REGISTER came to */
     EV_SHUTDOWN,   /* nothing new starts; FX_DRAINED when nothing runs any more */
+    EV_COLLECTING, /* peer passes on reports and logs that agents left in a shared
+ directory, and nothing may be assigned; or it has finished */
     EV_DISK,       /* the store is full (nothing may be assigned) or has space again */
     EV_KIND_NR
 };
@@ -197,6 +199,7 @@ struct event {
         struct ev_registered registered;
         struct pool_answer pool_said;
         bool disk_full;
+        bool collecting;
         bool leaving;  /* EV_HEARTBEAT: the agent is shutting down */
         uint32_t want; /* EV_WANT: attempts it takes now, in place of what it wanted */
         const char *bye_cause;

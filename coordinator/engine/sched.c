@@ -664,7 +664,8 @@ each_wanting(struct engine *engine, bool asking, sweep_fn fn, struct effects *ef
 void engine_dispatch(struct engine *engine, struct effects *effects)
 {
     engine->waits = false;
-    if (engine->disk_full || engine->draining || map_u64_len(&engine->peers) == 0) {
+    if (engine->disk_full || engine->draining || engine->collecting
+        || map_u64_len(&engine->peers) == 0) {
         return;
     }
     engine_look_at_stirred(engine);

@@ -17,6 +17,7 @@
 #include "coordinator/engine/outbox.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
+#include "tests/sim/bundles.h"
 #include "tests/sim/derive.h"
 #include "tests/sim/digest.h"
 #include "tests/sim/frames.h"
@@ -291,6 +292,10 @@ static void effect_run(struct sim *sim, struct effect *effect)
                       effect->as.message.kind);
             return;
         }
+        if (effect->peer == SIM_COLLECTOR_PEER) {
+            bundles_ack(sim, &effect->as.message);
+            return;
+        }
         oracle_sent(sim, &effect->as.message);
         net_to_agent(sim, effect->peer, &effect->as.message);
         return;
@@ -529,6 +534,7 @@ void coord_start(struct sim *sim)
     struct event event = event_now(sim, EV_START);
     step(sim, &event);
     settle(sim);
+    bundles_collect(sim);
 }
 
 /* ---- messages ---- */

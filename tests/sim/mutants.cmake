@@ -58,8 +58,8 @@ mutant(skipped_requeue coordinator/engine/engine_agent.c
     }]==])
 
 mutant(old_boots_live_on coordinator/engine/engine_agent.c
-  [==[if (attempt->boot < boot) {]==]
-  [==[if (attempt->boot < boot && attempt->boot == 0) {]==])
+  [==[if (attempt->boot < hello->boot &&]==]
+  [==[if (attempt->boot < hello->boot && attempt->boot == 0 &&]==])
 
 mutant(double_assignment coordinator/engine/sched.c
   [==[    engine_send_assign(trial->live, effects);]==]
@@ -348,3 +348,13 @@ mutant(runs_judged_early coordinator/engine/runs.c
 mutant(runs_judged_by_first coordinator/engine/runs.c
   [==[            values[len++] = run->value;]==]
   [==[            values[len++] = values[0];]==])
+
+mutant(assigned_while_collecting coordinator/engine/engine.c
+  [==[engine->collecting = event->as.collecting;]==]
+  [==[engine->collecting = false;]==])
+
+mutant(collected_not_adopted coordinator/engine/engine_agent.c
+  [==[    if (attempt->suspect) {
+        adopt(engine, attempt, false,]==]
+  [==[    if (false) {
+        adopt(engine, attempt, false,]==])

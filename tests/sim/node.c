@@ -14,6 +14,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "tests/sim/bundles.h"
 #include "tests/sim/coord.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/oracle.h"
@@ -481,6 +482,9 @@ void node_step(struct sim *sim, size_t index, struct agent_event event)
         }
     }
     agent_effects_fini(&effects);
+    if (!node->dying && (node->left || node->link == 0)) {
+        bundles_publish(sim, index, node->spool, node->left);
+    }
     if (!node->dying && !node->left) {
         arm(sim, node);
     }
@@ -562,6 +566,7 @@ struct agent_core_config node_identity(const struct sim *sim, size_t index)
                                        .gpus = gpus,
                                        .gpus_len = plan->gpus,
                                        .spool_bytes_max = plan->spool_bytes_max,
+                                       .publishes = sim->bundles != NULL,
                                        .shutdown_ms = 5000 };
 }
 

@@ -346,6 +346,25 @@ void oracle_spooled(struct sim *sim, size_t node, const struct report *report)
     }
 }
 
+void oracle_left(struct sim *sim, const struct report *report)
+{
+    struct o_attempt *attempt = oracle_attempt(sim->oracle, report->key);
+    attempt->left |=
+        report->has_ended && report->ended.end == END_EXITED && !attempt->ended;
+}
+
+/* An agent that returns with less than it had published makes the coordinator give the
+ * attempt up. So does the end of its sweep, which a user may take back. */
+void oracle_check_not_stranded(struct sim *sim, const struct o_attempt *attempt)
+{
+    if (attempt == NULL || !attempt->left || attempt->complete || attempt->cancelled) {
+        return;
+    }
+    SIM_CHECK(sim, attempt->entries.ptr[attempt->entries.len - 1].lost,
+              "bundles: %llx had finished, left its results, and is run again",
+              (unsigned long long)key_pack(attempt->key));
+}
+
 bool oracle_excludes(struct sim *sim, uint32_t sweep)
 {
     return oracle_sweep(sim, (struct attempt_key){ .sweep = sweep })->excluded.len > 0;

@@ -24,6 +24,8 @@ void oracle_started(struct sim *sim, const struct proc *proc);
 /* Its program ended well, and no signal had gone to it. */
 void oracle_done(struct sim *sim, const struct proc *proc);
 void oracle_spooled(struct sim *sim, size_t node, const struct report *report);
+/* The report is in the shared directory, where the coordinator can see it. */
+void oracle_left(struct sim *sim, const struct report *report);
 void oracle_trimmed(struct sim *sim, const struct report *report);
 /* Its agent has it no more, acknowledged or not: there was no space and it died, or the
  * power failed. */

@@ -355,6 +355,7 @@ static void on_assigned(struct sim *sim, const struct record *record)
                   || record->time.ms >= trial->not_before_ms,
               "back-off: %llx is given out too early", named(record->key));
     oracle_check_taker(sim, record);
+    oracle_check_not_stranded(sim, old);
     struct o_attempt *attempt = oracle_attempt(sim->oracle, record->key);
     check_folder(sim, record);
     attempt->fresh = record->as.assigned.fresh;
@@ -528,6 +529,7 @@ static void on_ended(struct sim *sim, const struct record *record)
     obey_rules(sim, attempt, ended);
     attempt->ended = true;
     attempt->complete = ended->end != END_LOST;
+    attempt->cancelled = ended->state == TRIAL_CANCELLED;
     oracle_learn(sim, attempt, ended);
     trial_becomes(sim, record->key, ended->state);
     SIM_CHECK(sim, !ended->unprepared || attempt->starts == 0,

@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "tests/sim/bundles.h"
 #include "tests/sim/coord.h"
 #include "tests/sim/frames.h"
 #include "tests/sim/net.h"
@@ -164,6 +165,7 @@ static void sim_fini(struct sim *sim)
     coord_destroy(sim->coord);
     nodes_destroy(sim);
     preps_destroy(sim);
+    bundles_destroy(sim->bundles);
     net_destroy(sim->net);
     frames_destroy(sim->frames);
     sim_site_destroy(sim->site);
@@ -181,6 +183,7 @@ static void sim_start(struct sim *sim)
     sim->net = net_create(sim);
     sim->frames = sim->plan.wire ? frames_create(sim) : NULL;
     sim->coord = coord_create(sim);
+    sim->bundles = bundles_create(sim);
     preps_create(sim);
     nodes_create(sim);
     coord_start(sim);
@@ -192,7 +195,7 @@ static void sim_start(struct sim *sim)
 static bool at_rest(struct sim *sim)
 {
     return sim_site_at_rest(sim) && workload_at_rest(sim) && nodes_at_rest(sim)
-           && nodes_tidy(sim) && coord_at_rest(sim->coord);
+           && nodes_tidy(sim) && bundles_at_rest(sim) && coord_at_rest(sim->coord);
 }
 
 static void on_rest_look(struct sim *sim, uint64_t a, uint64_t b)

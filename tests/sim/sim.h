@@ -27,6 +27,7 @@
 #include "tests/sim/folder.h"
 #include "tests/sim/plan.h"
 
+struct bundles;
 struct coord;
 struct frames;
 struct net;
@@ -102,6 +103,7 @@ struct sim {
     struct preps *preps;      /* of all nodes */
     struct folders shared;    /* checkpoints that every node sees */
     struct sim_site *site;    /* NULL: there are no jobs */
+    struct bundles *bundles;  /* NULL: there is no shared directory */
     struct workload *workload;
     VEC(struct sim_posted) posted;
     struct oracle *oracle;

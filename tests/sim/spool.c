@@ -131,6 +131,16 @@ bool sim_spool_trim(struct sim_spool *spool, uint64_t id)
     return true;
 }
 
+uint64_t sim_spool_newest(const struct sim_spool *spool)
+{
+    for (size_t i = spool->records.len; i-- > 0;) {
+        if (spool->records.ptr[i].live) {
+            return spool->records.ptr[i].id;
+        }
+    }
+    return 0;
+}
+
 size_t sim_spool_live(const struct sim_spool *spool)
 {
     return spool->live;

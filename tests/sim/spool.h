@@ -29,6 +29,8 @@ bool sim_spool_append(struct sim_spool *spool,
 struct shared_report *sim_spool_get(const struct sim_spool *spool, uint64_t id);
 /* Acknowledged. False: not there. */
 bool sim_spool_trim(struct sim_spool *spool, uint64_t id);
+/* The highest id that waits to be acknowledged; 0: none. */
+uint64_t sim_spool_newest(const struct sim_spool *spool);
 /* Records that wait to be acknowledged. */
 size_t sim_spool_live(const struct sim_spool *spool);
 

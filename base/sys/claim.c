@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* claim.c – see claim.h. Owns the format, "MACHINE PID START_TIME", where MACHINE is
+ * the kernel's boot id and the pid namespace. Does not know what is claimed. */
+#include "base/sys/claim.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "base/num.h"
+#include "base/str.h"
+#include "base/strbuf.h"
+#include "base/sys/clock.h"
+#include "base/sys/fsx.h"
+#include "base/sys/process.h"
+
+#define TEXT_BYTES_MAX ((size_t)256)
+
+/* Owned; empty if /proc does not say. */
+static char *machine_name(void)
+{
+    AUTO_STRBUF struct strbuf boot = STRBUF_INIT(TEXT_BYTES_MAX);
+    struct stat pids;
+    if (fsx_read_file("/proc/sys/kernel/random/boot_id", &boot, NULL) != ERR_OK
+        || stat("/proc/self/ns/pid", &pids) != 0) {
+        return mem_strdup("");
+    }
+    struct str id = str_trim(strbuf_str(&boot));
+    return mem_printf("%.*s/%" PRIu64, STR_ARG(id), (uint64_t)pids.st_ino);
+}
+
+/* What a claim of that process of this machine says. Owned. */
+static char *text_of(pid_t pid)
+{
+    AUTO_FREE char *machine = machine_name();
+    uint64_t ticks = 0;
+    IGNORE_ERR(!process_start_time(pid, &ticks), "then no claim of it matches");
+    return mem_printf("%s %d %" PRIu64 "\n", machine, (int)pid, ticks);
+}
+
+static bool is_alive(struct str text, const struct stat *status)
+{
+    AUTO_FREE char *machine = machine_name();
+    struct str rest = text;
+    struct str where;
+    struct str number;
+    int64_t pid = 0;
+    if (str_split_next(&rest, ' ', &where) && where.len > 0 && str_eq_c(where, machine)
+        && str_split_next(&rest, ' ', &number) && num_parse_i64(number, &pid) == ERR_OK
+        && pid > 0 && pid <= INT32_MAX) {
+        AUTO_FREE char *live = text_of((pid_t)pid);
+        return str_eq_c(text, live);
+    }
+    return clock_wall().ms - (int64_t)status->st_mtim.tv_sec * MS_PER_S
+           < CLAIM_STALE_MS;
+}
+
+/* Reads from an open file, for which NFS and sshfs revalidate what they have cached. */
+static bool read_claim(const char *path, struct strbuf *text, struct stat *status)
+{
+    AUTO_FD int fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    return fd >= 0 && fstat(fd, status) == 0
+           && fsx_read_fd(fd, path, text, NULL) == ERR_OK;
+}
+
+static enum err_code create(const char *path, struct err *err)
+{
+    AUTO_FREE char *text = text_of(getpid());
+    AUTO_FD int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (fd < 0) {
+        int why = errno; /* sshfs has no EEXIST */
+        return why == EEXIST || why == EPERM
+                   ? err_set(err, ERR_LOCKED, "'%s' is held by another process", path)
+                   : err_set_errno(err, why, "cannot create '%s'", path);
+    }
+    enum err_code code = fsx_write_all(fd, text, strlen(text), err);
+    if (code != ERR_OK) {
+        unlink(path);
+    }
+    return code;
+}
+
+static bool is_stale(const char *path)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_BYTES_MAX);
+    struct stat status;
+    return read_claim(path, &text, &status) && !is_alive(strbuf_str(&text), &status);
+}
+
+/* Of several who find it stale only one may remove it, or the second would remove the
+ * new claim of the first. That right is a claim too, held for a moment. */
+static void remove_stale(const char *path)
+{
+    AUTO_FREE char *guard = mem_printf("%s.takeover", path);
+    if (is_stale(guard)) {
+        unlink(guard);
+    }
+    if (create(guard, NULL) == ERR_OK) {
+        if (is_stale(path)) {
+            unlink(path);
+        }
+        unlink(guard);
+    }
+}
+
+enum err_code claim_take(const char *path, struct err *err)
+{
+    if (is_stale(path)) {
+        remove_stale(path);
+    }
+    return create(path, err);
+}
+
+static bool is_ours(const char *path)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_BYTES_MAX);
+    struct stat status;
+    if (!read_claim(path, &text, &status)) {
+        return false;
+    }
+    AUTO_FREE char *ours = text_of(getpid());
+    return str_eq_c(strbuf_str(&text), ours);
+}
+
+void claim_refresh(const char *path)
+{
+    if (is_ours(path)) {
+        utimensat(AT_FDCWD, path, NULL, 0);
+    }
+}
+
+void claim_release(const char *path)
+{
+    if (is_ours(path)) {
+        unlink(path);
+    }
+}

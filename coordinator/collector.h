@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* collector.h – collects the results that agents left in a shared directory
+ * (proto/bundle.h), at the start, every second, and once more before closing. */
+#ifndef COORDINATOR_COLLECTOR_H
+#define COORDINATOR_COLLECTOR_H
+
+#include <stdbool.h>
+
+#include "base/compiler.h"
+
+struct collector;
+struct coordinator;
+struct item;
+
+/* Call after ITEM_START is in the inbox. `access` is the absolute path of this
+ * coordinator's access file, whose directory is remembered in the home; NULL: it has
+ * none. Returns NULL if no coordinator of this home has ever had one. */
+struct collector *collector_open(struct coordinator *c, const char *access) MUST_USE;
+
+/* Passes ITEM_COLLECTING or ITEM_COLLECTED to the engine. */
+void collector_step(struct collector *collector, const struct item *item);
+
+/* Starts the last collection; true once it is over. NULL allowed. */
+bool collector_finish(struct collector *collector);
+
+/* Call when no work is left on the thread pool; `closed` comes from the loop. */
+void collector_close(struct collector *collector, void (*closed)(void *), void *ctx);
+
+#endif
