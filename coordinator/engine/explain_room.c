@@ -28,6 +28,13 @@ static void tell_drained(const struct asking *ask, const struct resources *need)
 
 /* ---- agents at all ---- */
 
+static bool
+job_is_awaited(const struct pool *pool, const struct pool_job *job, struct mono now)
+{
+    bool refused = job->state == JOB_ASKED && (pool->fails > 0 || pool->limit != NULL);
+    return !job->connected && !job->leaving && !refused && !pool_job_is_lost(job, now);
+}
+
 /* One reason for each pool that might bring agents. */
 static void tell_pool(const struct asking *ask, const struct pool *pool)
 {
@@ -36,10 +43,7 @@ static void tell_pool(const struct asking *ask, const struct pool *pool)
     size_t waiting = 0;
     for (size_t i = 0; i < pool->jobs.len; i++) {
         const struct pool_job *job = pool->jobs.ptr[i];
-        bool refused =
-            job->state == JOB_ASKED && (pool->fails > 0 || pool->limit != NULL);
-        if (!job->connected && !job->leaving && !refused
-            && !pool_job_is_lost(job, ask->engine->now)) {
+        if (job_is_awaited(pool, job, ask->engine->now)) {
             waiting++;
             words = job->words != NULL ? job->words : words;
             id = job->id != NULL ? job->id : id;

@@ -14,7 +14,8 @@ ask)
     [ ! -e full ] || { echo QOSMaxSubmitJobPerUserLimit >&2; exit 75; }
     (
         while [ ! -e start ]; do sleep 0.05; done
-        SLURMD_NODENAME=n7 CUDA_VISIBLE_DEVICES=0 exec "$WINNOW_PROGRAM" agent --slots 1 --idle-exit 5s
+        export SLURMD_NODENAME=n7 CUDA_VISIBLE_DEVICES=0
+        exec "$WINNOW_PROGRAM" agent --slots 1 --idle-exit 5s
     ) >>agent.log 2>&1 &
     echo $! >"$WINNOW_JOB.pid"
     echo '41;other' ;;
