@@ -263,6 +263,8 @@ static void add_event(const json_t *event, const json_t *now, struct strbuf *out
     } else if (text_is(event, "kind", "ADOPTED")) {
         strbuf_adds(out, "goes on");
         add_cause(event, out);
+    } else if (text_is(event, "kind", "LATE_END")) {
+        strbuf_adds(out, "delivered its remaining reports");
     } else {
         const char *state = text_at(event, "state");
         strbuf_adds(out, state[0] != '\0' ? state : text_at(event, "kind"));
