@@ -399,4 +399,5 @@ main(batch("slurm", ["1", "6", "4001M", "gpu:2", "61", None],
          ("qsub: Maximum number of jobs for user a already in complex", 75),
          ("qsub: Job violates queue and/or server resource limits", 1)]),
      batch_details("lsf", "-J", "LSB_JOBID", [("User <a>: Pending job threshold reached.", 75)]),
-     slurm_finds_jobs, slurm_resources, slurm_details, pbs_forgets, a_trial_on_slurm, kubernetes, ssh)
+     slurm_finds_jobs, slurm_resources, slurm_details, pbs_forgets, a_trial_on_slurm,
+     kubernetes, ssh)
