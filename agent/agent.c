@@ -616,15 +616,16 @@ processes_make(struct agent *agent, const struct programs *programs, struct err 
         agent->helper_path = mem_strdup(programs->helper);
         code = work_dir_link(agent, &bin, err);
     }
-    AUTO_FREE char *python = fsx_path_join(agent->work_dir, "python");
+    AUTO_FREE char *python = NULL;
     bool aliased = false;
     if (code == ERR_OK) {
+        python = fsx_path_join(agent->tools_dir, "python");
         code = python_alias(getenv("PATH"), python, &aliased, err);
     }
     if (code != ERR_OK) {
         return code;
     }
-    const char *const places[] = { agent->work_dir, agent->preparer.cache_dir };
+    const char *const places[] = { agent->tools_dir, agent->preparer.cache_dir };
     AUTO_FREE char *flush = line_flush_open(places, ARRAY_LEN(places));
     struct trial_env_config env = { .environ = (const char *const *)environ,
                                     .bin_dir = bin,

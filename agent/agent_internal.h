@@ -146,7 +146,8 @@ struct agent {
     char *helper_path; /* of winnow-trial */
     char *agent_id;
     char *socket_path;
-    char *socket_dir; /* folder made for the socket outside work_dir, or NULL */
+    char *socket_dir;      /* folder made for the socket outside work_dir, or NULL */
+    const char *tools_dir; /* of links for trials: work_dir or socket_dir */
     int lock_fd;
     struct mono dir_checked_at, claims_refreshed_at;
     bool dir_broken; /* it cannot be made again, and that was logged */
@@ -240,9 +241,10 @@ agent_restore(struct agent *agent, uint64_t depot_bytes_max, struct err *err) MU
 
 /* ---- work_dir.c ---- */
 
-/* bin/winnow → the helper, for `winnow log` inside trials; gives the folder. */
+/* bin/winnow → the helper, for `winnow log` inside trials; gives the folder.
+ * Chooses tools_dir. */
 enum err_code
-work_dir_link(const struct agent *agent, char **bin_out, struct err *err) MUST_USE;
+work_dir_link(struct agent *agent, char **bin_out, struct err *err) MUST_USE;
 /* Makes the work-dir again if somebody removed it or a part of it. */
 void work_dir_mend(struct agent *agent);
 /* Call twice a second or so: mends under running trials, refreshes claims. */

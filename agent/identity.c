@@ -229,9 +229,10 @@ identity_lock_one(const char *dir, bool in_home, int *lock_fd_out, struct err *e
     AUTO_FREE char *owner = fsx_path_join(dir, "owner");
     AUTO_FD int fd = -1;
     enum err_code code = fsx_mkdirs(dir, 0700, err);
-    if (code == ERR_OK) {
-        code = fsx_lock(lock, &fd, NULL, err);
+    if (code != ERR_OK) {
+        return code;
     }
+    code = fsx_lock(lock, &fd, NULL, err);
     bool has_locks = code != ERR_UNSUPPORTED;
     if (!has_locks) {
         fd = open(lock, O_RDONLY | O_CLOEXEC);
@@ -240,7 +241,10 @@ identity_lock_one(const char *dir, bool in_home, int *lock_fd_out, struct err *e
     if (code == ERR_OK && !in_home && (!has_locks || network_fs_of(dir) != NULL)) {
         code = claim_take(owner, err);
     }
-    if (code == ERR_LOCKED || (code == ERR_OK && !fsx_exists(lock))) { /* retired */
+    /* Its last agent is removing it, or has, and this host's cache does not know yet.
+     */
+    bool retired = code == ERR_NOTFOUND || (code == ERR_OK && !fsx_exists(lock));
+    if (code == ERR_LOCKED || retired) {
         return err_set(err, ERR_LOCKED, "work-dir '%s' is used by another agent", dir);
     }
     if (code == ERR_OK) {
@@ -297,7 +301,8 @@ void identity_unlock(const char *work_dir, int lock_fd)
 
 static char *saved_path(const char *work_dir, const char *access_dir)
 {
-    return mem_printf("%s/identities/%s", access_dir, strrchr(work_dir, '/') + 1);
+    const char *name = strrchr(work_dir, '/') + 1;
+    return mem_printf("%s/identities/%s", access_dir, name + strspn(name, "."));
 }
 
 void identity_resume(const char *work_dir, const char *access_dir)

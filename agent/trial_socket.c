@@ -354,7 +354,7 @@ void trial_socket_close(struct agent *agent)
         unlink(agent->socket_path);
     }
     if (agent->socket_dir != NULL) {
-        rmdir(agent->socket_dir);
+        IGNORE_ERR(fsx_remove_tree(agent->socket_dir, NULL), "it is temporary");
     }
     mem_free(agent->socket_path);
     mem_free(agent->socket_dir);

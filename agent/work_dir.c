@@ -24,16 +24,37 @@
 /* Trials may start thousands of times a second. */
 #define CHECK_MS 100
 
-enum err_code work_dir_link(const struct agent *agent, char **bin_out, struct err *err)
+static enum err_code helper_link(const struct agent *agent, struct err *err)
 {
-    AUTO_FREE char *bin = fsx_path_join(agent->work_dir, "bin");
+    AUTO_FREE char *bin = fsx_path_join(agent->tools_dir, "bin");
     AUTO_FREE char *link = fsx_path_join(bin, "winnow");
+    enum err_code code = fsx_mkdirs(bin, 0700, err);
     unlink(link);
-    if (symlink(agent->helper_path, link) != 0) {
+    if (code == ERR_OK
+        && (symlink(agent->helper_path, link) != 0 || access(link, X_OK) != 0)) {
         return err_set_errno(err, errno, "cannot make link '%s'", link);
     }
-    *bin_out = mem_take(&bin);
-    return ERR_OK;
+    return code;
+}
+
+/* Some mounts have no symbolic links, and sshfs by default follows none that is
+ * absolute. On such a mount the socket has a local directory already. */
+enum err_code work_dir_link(struct agent *agent, char **bin_out, struct err *err)
+{
+    struct err why = { 0 };
+    agent->tools_dir = agent->work_dir;
+    enum err_code code = helper_link(agent, &why);
+    if (code != ERR_OK && agent->socket_dir == NULL) {
+        return err_set(err, code, "%s", why.msg);
+    }
+    if (code != ERR_OK) {
+        agent->tools_dir = agent->socket_dir;
+        code = helper_link(agent, err);
+    }
+    if (code == ERR_OK) {
+        *bin_out = fsx_path_join(agent->tools_dir, "bin");
+    }
+    return code;
 }
 
 /* Not merely out of reach: a shared file system may fail for a moment. */
@@ -76,31 +97,35 @@ static enum err_code identity_again(const struct agent *agent, struct err *err)
 /* What programs of trials use by name. */
 static enum err_code tools_again(struct agent *agent, struct err *err)
 {
-    AUTO_FREE char *bin = NULL;
-    AUTO_FREE char *python = fsx_path_join(agent->work_dir, "python");
-    const char *const places[] = { agent->work_dir, agent->preparer.cache_dir };
+    enum err_code code = trial_socket_renew(agent, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    AUTO_FREE char *python = fsx_path_join(agent->tools_dir, "python");
+    const char *const places[] = { agent->tools_dir, agent->preparer.cache_dir };
     AUTO_FREE char *flush = line_flush_open(places, ARRAY_LEN(places));
     bool aliased = false;
-    enum err_code code = work_dir_link(agent, &bin, err);
+    code = helper_link(agent, err);
     if (code == ERR_OK) {                   /* one thread */
         code = python_alias(getenv("PATH"), // NOLINT(concurrency-mt-unsafe)
                             python, &aliased, err);
     }
-    return code == ERR_OK ? trial_socket_renew(agent, err) : code;
+    return code;
 }
 
 /* Cleaners go by age, and may take any part alone. */
 static bool is_intact(const struct agent *agent)
 {
-    static const char *const names[] = { "bin/winnow", "attempts", "logs", "depot/new",
-                                         "identity",   "spool",    "lock" };
+    static const char *const names[] = { "attempts", "logs",  "depot/new",
+                                         "identity", "spool", "lock" };
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         AUTO_FREE char *path = fsx_path_join(agent->work_dir, names[i]);
         if (is_missing(path)) {
             return false;
         }
     }
-    return !is_missing(agent->socket_path);
+    AUTO_FREE char *link = fsx_path_join(agent->tools_dir, "bin/winnow");
+    return !is_missing(link) && !is_missing(agent->socket_path);
 }
 
 static void trials_again(struct agent *agent)

@@ -18,10 +18,10 @@
 #include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
+#include "base/sys/network_fs.h"
 #include "cli/end_signals.h"
 #include "cli/io/access.h"
 #include "cli/io/access_watch.h"
-#include "cli/io/folder_home.h"
 #include "cli/io/output.h"
 #include "cli/io/where.h"
 #include "cli/jobs/job.h"
@@ -573,8 +573,8 @@ int cmd_agent(const struct opts *opts)
     struct access access = { .endpoint = NULL };
     const char *folder = opts->values[OPT_WORK_DIR];
     const char *token = token_given(opts);
-    work.work_dir = folder != NULL ? mem_strdup(folder)
-                                   : task_work_dir(folder_home_network() != NULL);
+    work.work_dir =
+        folder != NULL ? mem_strdup(folder) : task_work_dir(network_fs_of(".") != NULL);
     enum err_code code = token != NULL ? join(&work, opts, token, &err)
                                        : find_coordinator(&work, opts, &access, &err);
     int status = code == ERR_OK ? work_run(&work, opts) : output_fail(&err);

@@ -29,6 +29,7 @@
 #include "proto/transport.h"
 #include "proto/wire/attempt.h"
 #include "proto/wire/files.h"
+#include "proto/wire/sweep.h"
 
 /* In the home: the directories of its access files, one a line, the newest first. */
 #define SHARED_NAME     "shared"
@@ -87,9 +88,10 @@ struct collector {
     VEC(struct frame) frames;
     uint64_t offset; /* in a file */
     bool at_end;
+    VEC(char *) checkpoints; /* of trials that the bundle has finished */
     struct err err;
 
-    size_t acks_due;
+    size_t responses_due;
     bool uploading;
     struct mono upload_until;
 };
@@ -241,6 +243,10 @@ static void run_dispose(struct collector *collector)
 {
     const char *path = current(collector)->path;
     file_close(collector);
+    while (collector->checkpoints.len > 0) {
+        AUTO_FREE char *dir = vec_pop(&collector->checkpoints);
+        IGNORE_ERR(fsx_remove_tree(dir, NULL), "it only takes space");
+    }
     if (collector->err.code == ERR_CORRUPT) {
         AUTO_FREE char *damaged = mem_printf("%s." DAMAGED_SUFFIX, path);
         IGNORE_ERR(rename(path, damaged), "then it is reported again");
@@ -354,7 +360,8 @@ static enum err_code step_frame(struct collector *collector, const struct frame 
     coordinator_step(c, &event);
     for (size_t i = from; i < c->effects.list.len; i++) {
         const struct effect *effect = &c->effects.list.ptr[i];
-        collector->acks_due += effect->kind == FX_SEND && effect->peer == event.peer;
+        collector->responses_due +=
+            effect->kind == FX_SEND && effect->peer == event.peer;
     }
     return ERR_OK;
 }
@@ -372,19 +379,26 @@ void collector_step(struct collector *collector, const struct item *item)
         code = step_frame(collector, &collector->frames.ptr[i]);
     }
     frames_clear(collector);
-    if (collector->acks_due == 0) {
+    if (collector->responses_due == 0) {
         bundle_continue(collector);
     }
 }
 
-static void on_ack(struct collector *collector, const struct codec_message *msg)
+static void on_engine_response(struct collector *collector,
+                               const struct codec_message *msg)
 {
     struct msg_ack ack;
+    struct msg_drop drop;
+    if (msg->type == MSG_DROP
+        && wire_read_drop(msg->env->drop, &drop, NULL) == ERR_OK) {
+        vec_push(&collector->checkpoints, /* as agent/checkpoint.h names it */
+                 mem_printf("%s/%s/%u", drop.path, drop.sweep_id.hex, drop.trials[0]));
+    }
     if (msg->type == MSG_ACK && wire_read_ack(msg->env->ack, &ack, NULL) == ERR_OK
         && ack.resend && collector->err.code == ERR_OK) {
         err_set(&collector->err, ERR_AGAIN, "an earlier bundle is missing");
     }
-    if (--collector->acks_due == 0) {
+    if (--collector->responses_due == 0) {
         bundle_continue(collector);
     }
 }
@@ -460,7 +474,7 @@ on_response(struct transport *t, uint64_t peer, uint8_t *data, size_t len)
     ASSERT(code == ERR_OK); /* this process packed it */
     mem_free(data);
     if (msg.type != MSG_BLOB_HAVE) {
-        on_ack(collector, &msg);
+        on_engine_response(collector, &msg);
     } else if (collector->uploading
                && wire_read_blob_have(msg.env->blob_have, &have, NULL) == ERR_OK) {
         on_blob_have(collector, &have);
@@ -608,6 +622,10 @@ static void on_timer_closed(uv_handle_t *handle)
     while (collector->dirs.len > 0) {
         mem_free(vec_pop(&collector->dirs));
     }
+    while (collector->checkpoints.len > 0) {
+        mem_free(vec_pop(&collector->checkpoints));
+    }
+    vec_fini(&collector->checkpoints);
     vec_fini(&collector->frames);
     vec_fini(&collector->entries);
     vec_fini(&collector->dirs);

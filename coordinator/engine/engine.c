@@ -429,7 +429,7 @@ take_event(struct engine *engine, const struct event *event, struct effects *eff
         return;
     case EV_REPORT:
         engine_on_report(engine, event, effects);
-        engine_after_report(engine, event);
+        engine_after_report(engine, event, effects);
         return;
     case EV_LOG:
         engine_on_log(engine, event, effects);

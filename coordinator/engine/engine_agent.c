@@ -20,7 +20,6 @@
 #include "coordinator/engine/apply.h"
 #include "coordinator/engine/engine_limits.h"
 #include "coordinator/engine/engine_pool.h"
-#include "coordinator/engine/engine_promote.h"
 #include "coordinator/engine/engine_trial.h"
 #include "coordinator/engine/placement.h"
 #include "coordinator/engine/sched.h"
@@ -152,15 +151,28 @@ bool engine_reporter(struct engine *engine,
            || admit_collected(engine, live, &event->as.report, effects);
 }
 
-void engine_after_report(struct engine *engine, const struct event *event)
+void engine_after_report(const struct engine *engine,
+                         const struct event *event,
+                         struct effects *effects)
 {
-    if (engine->collector == 0 || event->peer != engine->collector) {
+    if (engine->collector == 0 || event->peer != engine->collector
+        || !event->as.report.has_ended) {
         return;
     }
     struct trial *trial = engine_trial(engine, event->as.report.key);
     if (trial != NULL && trial->sweep->spec->run.checkpoint == CHECKPOINT_PATH
         && checkpoint_is_over(trial, NULL)) {
-        trial_leave_files(trial);
+        const struct sweep *sweep = trial->sweep;
+        struct message message = {
+            .kind = TO_AGENT_DROP,
+            .as.drop = { .sweep = sweep->key,
+                         .sweep_id = sweep->run_id,
+                         .directory = sweep->directory,
+                         .path = sweep->spec->run.checkpoint_path,
+                         .trials = mem_dup(&trial->number, sizeof trial->number),
+                         .len = 1 },
+        };
+        engine_send(effects, engine->collector, message);
     }
 }
 

@@ -28,9 +28,11 @@ bool engine_reporter(struct engine *engine,
                      const struct event *event,
                      struct agent **agent_out,
                      struct effects *effects);
-/* No agent gets the acknowledgement of a collected end, so another one is asked to
+/* No agent gets the acknowledgement of a collected end, so the collector is asked to
  * remove the trial's shared checkpoint. */
-void engine_after_report(struct engine *engine, const struct event *event);
+void engine_after_report(const struct engine *engine,
+                         const struct event *event,
+                         struct effects *effects);
 void engine_expire_leases(struct engine *engine, struct effects *effects);
 /* Starts the lease. */
 void engine_expect(struct engine *engine, struct agent *agent);

@@ -327,9 +327,7 @@ void engine_let_go(struct engine *engine, struct sweep *sweep, struct effects *e
             stopping->let_go.len--;
         }
     }
-    if (map_u64_len(&engine->peers) > 0) { /* else the next agent is asked */
-        vec_reset(&stopping->let_go);
-    }
+    vec_reset(&stopping->let_go);
 }
 
 void engine_on_kept(struct engine *engine,

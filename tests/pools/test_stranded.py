@@ -29,7 +29,13 @@ project: {package: false}
 objective: {metric: loss}
 space: {x: {float: [0, 1]}}
 budget: {trials: 1}
+run: {checkpoint: {path: saved}}
 """
+
+
+def write_project(lab):
+    lab.write("train.sh", TRAIN.format(here=lab.folder))
+    os.mkdir(lab.path("saved"))
 
 
 def coordinator(lab, *args):
@@ -40,7 +46,7 @@ def coordinator(lab, *args):
 
 def begin(lab, *args, env=None, lease="30s"):
     """A coordinator, and an agent that runs the only trial."""
-    lab.write("train.sh", TRAIN.format(here=lab.folder))
+    write_project(lab)
     first, _ = coordinator(lab, "--lease", lease)
     lab.winnow("submit", lab.write("s.yaml", SWEEP))
     agent = lab.start("agent", "--slots", "1", *args, env=env)
@@ -82,6 +88,7 @@ def idle_agent_leaves_results_to_run(lab):
     lab.winnow("run", "s.yaml", "--http", "none")
     check_whole(lab)
     equal(left(lab), [])
+    equal(glob.glob(lab.path("saved/*/*")), [])
 
 
 def collecting_twice_changes_nothing(lab):
@@ -135,7 +142,7 @@ def damaged_and_foreign_files(lab):
 
 def agent_without_a_shared_directory(lab):
     """It stays though it is idle; after TERM the next process delivers."""
-    lab.write("train.sh", TRAIN.format(here=lab.folder))
+    write_project(lab)
     first, endpoint = lab.coordinator()
     lab.winnow("submit", lab.write("s.yaml", SWEEP))
     agent = lab.agent(endpoint, "a", "--slots", "1", "--idle-exit", "1s")

@@ -181,6 +181,13 @@ static void on_committed(struct sim *sim, uint64_t life, uint64_t unused)
 void bundles_ack(struct sim *sim, const struct message *message)
 {
     struct bundles *bundles = sim->bundles;
+    if (message->kind == TO_AGENT_DROP) {
+        struct attempt_key key = { .sweep = message->as.drop.sweep,
+                                   .trial = message->as.drop.trials[0] };
+        oracle_dropped(sim, 0, key);
+        folder_remove(&sim->shared, key);
+        return;
+    }
     SIM_CHECK(sim, message->kind == TO_AGENT_ACK && bundles->acks_due > 0,
               "bundles: the collector gets message %u", message->kind);
     oracle_sent(sim, message);

@@ -354,10 +354,10 @@ void oracle_left(struct sim *sim, const struct report *report)
 }
 
 /* An agent that returns with less than it had published makes the coordinator give the
- * attempt up. So does the end of its sweep, which a user may take back. */
+ * attempt up. */
 void oracle_check_not_stranded(struct sim *sim, const struct o_attempt *attempt)
 {
-    if (attempt == NULL || !attempt->left || attempt->complete || attempt->cancelled) {
+    if (attempt == NULL || !attempt->left) {
         return;
     }
     SIM_CHECK(sim, attempt->entries.ptr[attempt->entries.len - 1].lost,

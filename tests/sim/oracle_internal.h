@@ -35,14 +35,14 @@ struct o_attempt {
     size_t revision;
     uint32_t agent; /* the committed records': */
     bool started, suspect, ended;
-    bool fresh;     /* its checkpoint folder is to be emptied */
-    bool resumed;   /* with `started`: it went on from a checkpoint */
-    bool resumes;   /* its program really did */
-    bool done;      /* its program ended well, and no signal had gone to it */
-    bool complete;  /* its end came from its agent, so all before it did too */
-    bool left;      /* its program's exit was in the shared directory before its end */
-    bool cancelled; /* its end cancelled its trial */
-    bool untidy;    /* its reports may be lost or repeated within a connection */
+    bool fresh;    /* its checkpoint folder is to be emptied */
+    bool resumed;  /* with `started`: it went on from a checkpoint */
+    bool resumes;  /* its program really did */
+    bool done;     /* its program ended well, and no signal had gone to it */
+    bool complete; /* its end came from its agent, so all before it did too */
+    bool left;     /* its program's exit is in the shared directory, not recorded, and
+                      wanted */
+    bool untidy;   /* its reports may be lost or repeated within a connection */
     enum stop_reason stop;
     int32_t stop_rung;   /* of the rule that stopped it; -1: none */
     uint32_t generation; /* … */

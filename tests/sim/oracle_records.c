@@ -529,7 +529,8 @@ static void on_ended(struct sim *sim, const struct record *record)
     obey_rules(sim, attempt, ended);
     attempt->ended = true;
     attempt->complete = ended->end != END_LOST;
-    attempt->cancelled = ended->state == TRIAL_CANCELLED;
+    attempt->left &=
+        record->seq < attempt->entries.len && ended->state != TRIAL_CANCELLED;
     oracle_learn(sim, attempt, ended);
     trial_becomes(sim, record->key, ended->state);
     SIM_CHECK(sim, !ended->unprepared || attempt->starts == 0,
