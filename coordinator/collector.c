@@ -33,7 +33,7 @@
 
 /* In the home: the directories of its access files, one a line, the newest first. */
 #define SHARED_NAME     "shared"
-#define SHARED_DIRS_MAX 4u
+#define SHARED_DIRS_MAX ((size_t)4)
 #define DAMAGED_SUFFIX  "damaged"
 #define SCAN_MS         1000
 /* An entry that could not be collected is tried again after so many scans. */

@@ -14,6 +14,7 @@ from lab import equal, main, wait_for
 TRAIN = """echo begun >> {here}/begun
 echo loss=3
 until [ -e {here}/go ]; do sleep 0.02; done
+sleep 0.15 # long enough for its usage to be reported with its end
 echo loss=2
 echo loss=1
 echo last words
@@ -58,13 +59,21 @@ def left(lab, pattern="*"):
     return sorted(glob.glob(lab.path(".winnow/undelivered/*", pattern)))
 
 
-def finish_alone(lab, first, agent):
-    """The trial ends without a coordinator, and its agent's work-dir goes with the job."""
-    first.kill()
+def finish_alone(lab, agent):
+    """The trial ends without a coordinator, and its agent publishes that."""
     agent.wait_err("connection lost")
     lab.write("go", "")
-    agent.wait_err("undelivered results are in .*next coordinator")
-    equal(agent.wait(), 0)
+    wait_for("the report with its end", lambda: any(
+        b"wall_seconds" in pathlib.Path(p).read_bytes() for p in left(lab, "*.bundle")))
+
+
+def leave_results(lab, idle=None):
+    """The agent exits, as idle or on TERM, and its work-dir goes with its job."""
+    first, agent = begin(lab, "--work-dir", "node", *(["--idle-exit", idle] if idle else []))
+    first.kill()
+    finish_alone(lab, agent)
+    equal(agent.wait() if idle else agent.end(), 0)
+    assert "the next coordinator collects them" in agent.err(), agent.err()
     shutil.rmtree(lab.path("node"))
 
 
@@ -84,7 +93,7 @@ def check_whole(lab):
 
 def idle_agent_leaves_results_to_run(lab):
     """`run` has a free agent of its own from the start, and closes with the sweep."""
-    finish_alone(lab, *begin(lab, "--work-dir", "node", "--idle-exit", "1s"))
+    leave_results(lab, idle="3s")
     lab.winnow("run", "s.yaml", "--http", "none")
     check_whole(lab)
     equal(left(lab), [])
@@ -93,7 +102,7 @@ def idle_agent_leaves_results_to_run(lab):
 
 def collecting_twice_changes_nothing(lab):
     """As after a coordinator that was killed before it removed what it had stored."""
-    finish_alone(lab, *begin(lab, "--work-dir", "node", "--idle-exit", "1s"))
+    leave_results(lab)
     shutil.copytree(lab.path(".winnow/undelivered"), lab.path("again"))
     for _ in range(2):
         process, _ = coordinator(lab)
@@ -110,10 +119,7 @@ def killed_agent_of_a_requeued_trial(lab):
     wait_for("the lease's end", lambda: lab.counts().get("queued") == 1)
     first.kill()
     agent.signal(signal.SIGCONT)
-    agent.wait_err("connection lost")
-    lab.write("go", "")
-    wait_for("the report with its end", lambda: any(
-        b"wall_seconds" in pathlib.Path(p).read_bytes() for p in left(lab, "*.bundle")))
+    finish_alone(lab, agent)
     wait_for("its file", lambda: left(lab, "*." + "?" * 64))
     agent.kill()
     lab.winnow("resume", "s")
@@ -121,7 +127,7 @@ def killed_agent_of_a_requeued_trial(lab):
 
 
 def damaged_and_foreign_files(lab):
-    finish_alone(lab, *begin(lab, "--work-dir", "node", "--idle-exit", "1s"))
+    leave_results(lab)
     good = left(lab, "*.bundle")[-1]
     there = os.path.dirname(good)
     with open(good, "rb") as f:
@@ -145,7 +151,7 @@ def agent_without_a_shared_directory(lab):
     write_project(lab)
     first, endpoint = lab.coordinator()
     lab.winnow("submit", lab.write("s.yaml", SWEEP))
-    agent = lab.agent(endpoint, "a", "--slots", "1", "--idle-exit", "1s")
+    agent = lab.agent(endpoint, "a", "--slots", "1", "--idle-exit", "3s")
     wait_for("the trial", lambda: lab.lines("begun"))
     first.kill()
     lab.write("go", "")
