@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* many_agents.c – agents without processes, which connect at once with one key.
+/* many_agents.c – agents without processes, which all connect with one key.
  *
  * Prints a line when it is ready, and connects after a line on stdin. Each agent gets
  * one trial and keeps it; when all have one, it prints the milliseconds since. After a
@@ -25,6 +25,9 @@
 #include "tests/lib/fake_agent.h"
 
 #define PER_HUB 300u
+/* Agents that wait for their first trial concurrently. Without a limit, handshakes time
+ * out and are repeated on a machine that also plays the agents. */
+#define CONNECTING_MAX 10u
 /* Within a lease, 30 s. */
 #define BEAT_MS 10000
 
@@ -38,8 +41,9 @@ struct one {
 struct crowd {
     uv_loop_t loop;
     struct one *all;
-    size_t count, working, open;
-    bool finishing; /* attempts end as soon as they are assigned */
+    size_t count, connected, working;
+    struct transport_zmq_config config; /* its hub is the newest one */
+    bool finishing;                     /* attempts end as soon as they are assigned */
     struct mono began;
     uv_timer_t beat;
     uv_pipe_t input;
@@ -60,6 +64,27 @@ static void say(int64_t ms)
     }
 }
 
+static void connect_more(struct crowd *crowd)
+{
+    struct transport_zmq_config *config = &crowd->config;
+    struct err err = { 0 };
+    while (crowd->connected < crowd->count
+           && crowd->connected - crowd->working < CONNECTING_MAX) {
+        struct one *one = &crowd->all[crowd->connected];
+        if (crowd->connected++ % PER_HUB == 0) {
+            zmq_hub_unref(config->hub);
+            if (zmq_hub_create(&crowd->loop, &config->hub, &err) != ERR_OK) {
+                fail("cannot begin", &err);
+            }
+        }
+        config->ctx = one->agent;
+        if (transport_zmq_connect(config, &one->transport, &err) != ERR_OK) {
+            fail("cannot connect", &err);
+        }
+        fake_agent_attach(one->agent, one->transport);
+    }
+}
+
 static void on_assigned(void *ctx, const struct fake_attempt *attempt)
 {
     struct one *one = ctx;
@@ -72,6 +97,7 @@ static void on_assigned(void *ctx, const struct fake_attempt *attempt)
     }
     one->works = true;
     crowd->working++;
+    connect_more(crowd);
     if (crowd->working == crowd->count) {
         say(mono_diff_ms(clock_mono(), crowd->began));
     }
@@ -80,7 +106,7 @@ static void on_assigned(void *ctx, const struct fake_attempt *attempt)
 static void on_beat(uv_timer_t *timer)
 {
     struct crowd *crowd = timer->data;
-    for (size_t i = 0; i < crowd->count; i++) {
+    for (size_t i = 0; i < crowd->connected; i++) {
         fake_agent_heartbeat(crowd->all[i].agent);
     }
 }
@@ -116,32 +142,11 @@ static void on_input(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
     }
     uv_close((uv_handle_t *)stream, NULL);
     uv_close((uv_handle_t *)&crowd->beat, NULL);
-    for (size_t i = 0; i < crowd->count; i++) {
+    zmq_hub_unref(crowd->config.hub);
+    for (size_t i = 0; i < crowd->connected; i++) {
         fake_agent_bye(crowd->all[i].agent);
         transport_close(crowd->all[i].transport, NULL, NULL);
     }
-}
-
-static void connect_all(struct crowd *crowd, struct transport_zmq_config *config)
-{
-    struct zmq_hub *hub = NULL;
-    struct err err = { 0 };
-    for (size_t i = 0; i < crowd->count; i++) {
-        struct one *one = &crowd->all[i];
-        if (i % PER_HUB == 0) {
-            zmq_hub_unref(hub);
-            if (zmq_hub_create(&crowd->loop, &hub, &err) != ERR_OK) {
-                fail("cannot begin", &err);
-            }
-        }
-        config->hub = hub;
-        config->ctx = one->agent;
-        if (transport_zmq_connect(config, &one->transport, &err) != ERR_OK) {
-            fail("cannot connect", &err);
-        }
-        fake_agent_attach(one->agent, one->transport);
-    }
-    zmq_hub_unref(hub);
 }
 
 static void make_all(struct crowd *crowd, const char *key_name, uint64_t first)
@@ -201,11 +206,11 @@ int main(int argc, char **argv)
         return 1;
     }
     crowd.began = clock_mono();
-    struct transport_zmq_config config = { .endpoint = argv[1],
-                                           .cb = *fake_agent_callbacks(),
-                                           .client_keys = &keys,
-                                           .linger_ms = 1000 };
-    connect_all(&crowd, &config);
+    crowd.config = (struct transport_zmq_config){ .endpoint = argv[1],
+                                                  .cb = *fake_agent_callbacks(),
+                                                  .client_keys = &keys,
+                                                  .linger_ms = 1000 };
+    connect_more(&crowd);
     uv_pipe_open(&crowd.input, 0);
     uv_read_start((uv_stream_t *)&crowd.input, on_room, on_input);
     uv_run(&crowd.loop, UV_RUN_DEFAULT);
