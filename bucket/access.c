@@ -135,7 +135,7 @@ char *bucket_access_url(const struct bucket_access *access, const char *bucket)
     if (!access->virtual_host || !is_name) {
         return bucket_url(access->endpoint, access->region, bucket);
     }
-    while (host[len - 1] == '/') {
+    while (len > 0 && host[len - 1] == '/') {
         len--;
     }
     return mem_printf("%.*s%s.%.*s", (int)(host - access->endpoint), access->endpoint,

@@ -66,8 +66,9 @@ verify_copy(const char *home, const char *copy, bool keep_going, struct err *err
     print_findings(keep_going ? "warning: " : "", &result.damage);
     if (code == ERR_OK && result.damage.len == 0) {
         (void)num_format_size_about(result.bytes, size);
-        output_say("verified the database and %llu files (%s)",
-                   (unsigned long long)result.files, size);
+        output_say("verified the database and %llu file%s (%s)",
+                   (unsigned long long)result.files, result.files == 1 ? "" : "s",
+                   size);
     } else if (code == ERR_OK && !keep_going) {
         code = err_set(err, ERR_CORRUPT,
                        "the copy of '%.100s' is damaged and was not saved: check the "

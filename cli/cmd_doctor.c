@@ -307,7 +307,7 @@ static void check_files(struct doctor *doctor, struct store_reader *reader)
            result.damage.len > 0 ? LEVEL_FAIL
            : warns               ? LEVEL_WARN
                                  : LEVEL_OK,
-           "%s%s%llu files are intact (%s)", strbuf_cstr(&result.damage),
+           "%s%sintact files: %llu (%s)", strbuf_cstr(&result.damage),
            strbuf_cstr(&result.warnings), (unsigned long long)result.files, size);
 }
 

@@ -250,6 +250,8 @@ void engine_expire_leases(struct engine *engine, struct effects *effects)
 /* ---- hello ---- */
 
 #define ID_DIGITS 8
+/* The pools learn of a hello 1 ms later for every so many jobs. */
+#define JOBS_PER_MS 100u
 
 /* The key's name, or that with random digits: no other key's agent has such an id. */
 static bool key_speaks_for(const char *user, const char *agent_id)
@@ -513,7 +515,11 @@ static void note_job(struct engine *engine, struct agent *agent, const char *nam
     agent->job = job; /* its last one may have been queued again and run elsewhere */
     if (job != 0) {
         map_u64_set(&engine->job_agents, job, agent);
-        engine->pools_looked = false;
+        /* Running the pools visits every job, so with many it covers several hellos. */
+        struct mono soon = mono_add_ms(
+            engine->now, (int64_t)(map_u64_len(&engine->job_agents) / JOBS_PER_MS));
+        engine->pools_at =
+            mono_before(soon, engine->pools_at) ? soon : engine->pools_at;
     }
 }
 
