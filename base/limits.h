@@ -204,6 +204,20 @@
 /* A .winnowignore; lines of a usual length, and comments. */
 #define IGNORE_BYTES_MAX ((size_t)256 * 1024)
 
+/* ---- shared homes ---- */
+
+/* Without a renewal for this long, another process may take over a shared home. It is
+ * shorter than an agent's lease, so that the new coordinator finds the agents at work.
+ */
+#define HOME_LEASE_MS 15000
+/* A journal is compacted when its segments are larger than its snapshot and than this,
+ * or when there are more of them than this: each one costs every reader a few round
+ * trips. */
+#define JOURNAL_COMPACT_BYTES_LEAST ((uint64_t)8 * 1024 * 1024)
+#define JOURNAL_SEGMENTS_MAX        16
+/* Starts of a coordinator's batch job without progress in between: a crash loop. */
+#define COORDINATOR_JOB_STARTS_MAX 10
+
 /* ---- artifacts ---- */
 
 /* A file's path below its run's artifacts. */

@@ -16,6 +16,7 @@
 #include "base/str.h"
 #include "base/sys/fsx.h"
 #include "store/away.h"
+#include "store/shared_home.h"
 #include "store/store.h"
 
 /* Left free for the store: so much, or on a small disk one part in SPARE_PART. */
@@ -36,8 +37,10 @@ static bool is_wanted(struct store_reader *reader, const struct blob_hash *hash)
 }
 
 /* Bytes that the entry of a folder takes up; it may be removed. */
-static uint64_t
-tidy_entry(const char *folder, const char *name, struct store_reader *reader)
+static uint64_t tidy_entry(const char *home,
+                           const char *folder,
+                           const char *name,
+                           struct store_reader *reader)
 {
     struct blob_hash hash;
     struct stat status;
@@ -46,21 +49,22 @@ tidy_entry(const char *folder, const char *name, struct store_reader *reader)
         return 0;
     }
     if (reader != NULL && !is_wanted(reader, &hash)) {
-        unlink(path);
+        home_remove_file(home, path);
         return 0;
     }
     bool whole = strlen(name) == BLOB_HEX_LEN;
     return whole && lstat(path, &status) == 0 ? (uint64_t)status.st_size : 0;
 }
 
-static uint64_t tidy_folder(const char *path, struct store_reader *reader)
+static uint64_t
+tidy_folder(const char *home, const char *path, struct store_reader *reader)
 {
     uint64_t bytes = 0;
     DIR *dir = opendir(path);
     const struct dirent *entry = NULL;
     /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
     while (dir != NULL && (entry = readdir(dir)) != NULL) {
-        bytes += tidy_entry(path, entry->d_name, reader);
+        bytes += tidy_entry(home, path, entry->d_name, reader);
     }
     if (dir != NULL) {
         closedir(dir);
@@ -88,7 +92,7 @@ void artifact_files_release(const char *home, const struct blob_hash *hash)
     AUTO_FREE char *dir = artifact_files_dir(home);
     AUTO_FREE char *path = blob_path(dir, hash);
     AUTO_FD int lock = away_lock(home);
-    unlink(path);
+    home_remove_file(home, path);
     if (lock >= 0) {
         away_release(home, hash->hex);
     }
@@ -116,7 +120,7 @@ uint64_t artifact_files_tidy(const char *home, struct store_reader *reader)
     while (dir != NULL && (entry = readdir(dir)) != NULL) {
         if (strlen(entry->d_name) == 2 && entry->d_name[0] != '.') {
             AUTO_FREE char *folder = fsx_path_join(path, entry->d_name);
-            bytes += tidy_folder(folder, reader);
+            bytes += tidy_folder(home, folder, reader);
         }
     }
     if (dir != NULL) {

@@ -140,9 +140,10 @@ static bool has(int folder, const char *name)
  * pack one, and it changes while it is read. */
 static bool is_winnows_own(int folder)
 {
-    return has(folder, "lock")
-           && (has(folder, "store.db") || has(folder, "identity")
-               || has(folder, "winnow.key"));
+    return (has(folder, "lock")
+            && (has(folder, "store.db") || has(folder, "identity")
+                || has(folder, "winnow.key")))
+           || (has(folder, "journal/lease") && has(folder, "store.db"));
 }
 
 /* The next name; NULL at the end, or with errno. */

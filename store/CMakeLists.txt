@@ -31,6 +31,15 @@ add_library(store STATIC
   events_site.c
   events_stop.c
   joined.c
+  journal/directory.c
+  journal/holder.c
+  journal/lease.c
+  journal/local_copy.c
+  journal/page_file.c
+  journal/segments.c
+  journal/shared_store.c
+  journal/wal_capture.c
+  journal/writer.c
   track/judged.c
   query/marks.c
   query/query_results.c
@@ -44,6 +53,7 @@ add_library(store STATIC
   logs.c
   metrics.c
   migrate.c
+  move_home.c
   names.c
   point_table.c
   query/query.c
@@ -85,6 +95,8 @@ add_library(store STATIC
   track/search_rows.c
   track/search_sql.c
   track/search_ways.c
+  shared_home.c
+  source.c
   stmt.c
   store.c
   sweeps.c
@@ -104,4 +116,4 @@ add_library(store STATIC
   track/track_search.c
   wal_room.c
   "${CMAKE_CURRENT_BINARY_DIR}/migrations.c")
-target_link_libraries(store PUBLIC analysis samplers core base base_sys PRIVATE PkgConfig::sqlite)
+target_link_libraries(store PUBLIC analysis samplers core base base_sys PRIVATE PkgConfig::sqlite PkgConfig::zlib)

@@ -10,6 +10,8 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "store/journal/shared_store.h"
+#include "store/journal/wal_capture.h"
 #include "store/store_internal.h"
 
 /* Data of one event; a sweep file of YAML_BYTES_MAX with its MLproject fits. */
@@ -228,8 +230,14 @@ apply_all(struct store *store, const struct store_batch *batch, struct err *err)
     track_write(store, batch->ops, batch->ops_len);
     logs_clean(store);
     removal_write(store, batch->removal);
+    logs_sync(&store->logs);
+    int commits = store->wal.commits;
     stmt_do(stmt_use(db, SQL_COMMIT));
-    return db_end(db, err);
+    enum err_code code = db_end(db, err);
+    int frames = store->wal.commits != commits ? store->wal.pages : -1;
+    return store->shared != NULL
+               ? wal_capture_conclude(store->shared->capture, code, frames, err)
+               : code;
 }
 
 /* Readers learn from the lock that nothing can be written. */
@@ -237,7 +245,8 @@ static void note_space(struct store *store, bool full)
 {
     if (full != store->full) {
         store->full = full;
-        IGNORE_ERR(fsx_lock_note(store->lock_fd, full ? STORE_NOTE_FULL : "", NULL),
+        int fd = store->shared != NULL ? store->shared->work.lock_fd : store->lock_fd;
+        IGNORE_ERR(fsx_lock_note(fd, full ? STORE_NOTE_FULL : "", NULL),
                    "then they are not told");
     }
 }

@@ -18,6 +18,7 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "store/away.h"
+#include "store/shared_home.h"
 
 char *artifact_file(const char *home, const struct artifact_hash *hash)
 {
@@ -162,7 +163,7 @@ static void remove_bytes(const struct store *store, const struct artifact_hash *
     char hex[2 * ARTIFACT_HASH_BYTES + 1];
     AUTO_FREE char *path = artifact_file(store->home, hash);
     AUTO_FREE char *refused = mem_printf("%s.refused", path);
-    unlink(path);
+    home_remove_file(store->home, path);
     unlink(refused);
     artifact_hash_print(hash, hex);
     away_release(store->home, hex);

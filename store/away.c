@@ -17,6 +17,7 @@
 #include "base/str.h"
 #include "base/strbuf.h"
 #include "base/sys/fsx.h"
+#include "store/shared_home.h"
 
 #define ADDRESS_BYTES_MAX ((size_t)4096)
 
@@ -122,10 +123,26 @@ bool away_find(const char *home, const char *hex, struct away *out)
     return read_link(path, out);
 }
 
+/* Only threads of the home's writer take the lock, and a shared file system may have
+ * none. Owned; NULL: there is no bucket. */
+static char *lock_path(const char *home)
+{
+    AUTO_HOLDER struct holder holder = { .state = HOLDER_NONE };
+    AUTO_FREE char *dir = away_dir(home);
+    if (!fsx_exists(dir)) {
+        return NULL;
+    }
+    bool is_local = home_is_shared(home) && home_holder(home, &holder, NULL) == ERR_OK
+                    && holder.work_dir != NULL;
+    return is_local ? fsx_path_join(holder.work_dir, "bucket-lock")
+                    : fsx_path_join(dir, "lock");
+}
+
 int away_lock(const char *home)
 {
-    AUTO_FREE char *path = mem_printf("%s/bucket/lock", home);
-    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    AUTO_FREE char *path = lock_path(home);
+    int fd =
+        path == NULL ? -1 : open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     while (fd >= 0 && flock(fd, LOCK_EX) != 0) {
         if (errno != EINTR) {
             fsx_fd_cleanup(&fd);
@@ -151,7 +168,7 @@ void away_release(const char *home, const char *hex)
 {
     AUTO_FREE char *path = link_path(home, hex);
     AUTO_FREE char *gone = gone_path(home, hex);
-    IGNORE_ERR(rename(path, gone) != 0, "it is not away");
+    IGNORE_ERR(home_rename_file(home, path, gone, NULL), "it is not away");
 }
 
 void away_drop(const char *home, const char *hex)

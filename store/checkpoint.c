@@ -13,6 +13,8 @@
 
 #include <sqlite3.h>
 
+#include "store/journal/shared_store.h"
+#include "store/journal/writer.h"
 #include "store/store_internal.h"
 
 /* New pages in the WAL that are worth a round of syncs when nobody waits. If there is
@@ -70,9 +72,12 @@ enum err_code store_checkpoint(struct store *store, struct err *err)
     store->wal.seen = store->wal.pages;
     store->wal.commits = 0;
     store->wal.copied = all;
-    return rc == SQLITE_OK || (rc & 0xff) == SQLITE_BUSY
-               ? ERR_OK
-               : db_error(&store->db, rc, "checkpoint", err);
+    if (rc != SQLITE_OK && (rc & 0xff) != SQLITE_BUSY) {
+        return db_error(&store->db, rc, "checkpoint", err);
+    }
+    return store->shared != NULL
+               ? journal_writer_compaction_error(store->shared->writer, err)
+               : ERR_OK;
 }
 
 void store_checkpoint_cut(struct store *store)

@@ -8,6 +8,7 @@
 
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "store/source.h"
 #include "store/stmt.h"
 
 /* Agents stop what they have of another home. Of a home that went back in time they
@@ -33,13 +34,14 @@ enum err_code store_copy(const char *home, const char *path, struct err *err)
 {
     struct db from = { .raw = NULL };
     struct db to = { .raw = NULL };
-    AUTO_FREE char *source = fsx_path_join(home, "store.db");
+    struct source source = { .lock_path = NULL };
     enum err_code code = fsx_write_atomic(path, "", 0, 0600, err);
-    code = code == ERR_OK ? db_open(&from, source, true, err) : code;
+    code = code == ERR_OK ? source_open(home, &source, &from, err) : code;
     code = code == ERR_OK ? db_open(&to, path, false, err) : code;
     code = code == ERR_OK ? copy_pages(&from, &to, err) : code;
     code = code == ERR_OK ? db_exec(&to, renewed, err) : code;
     db_close(&from);
     db_close(&to);
+    source_close(&source);
     return code;
 }

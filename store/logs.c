@@ -37,7 +37,12 @@ uint64_t logs_size(const struct log_ref *log)
     if (size >= LOG_HEAD_BYTES) {
         AUTO_FREE char *path = log_file_path(log);
         struct stat info;
-        size += stat(path, &info) == 0 && info.st_size > 0 ? (uint64_t)info.st_size : 0;
+        /* NFS revalidates its cached size when a file is opened, but not for stat. */
+        AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
+        size +=
+            (fd >= 0 ? fstat(fd, &info) : stat(path, &info)) == 0 && info.st_size > 0
+                ? (uint64_t)info.st_size
+                : 0;
     }
     return size;
 }
@@ -76,6 +81,34 @@ void logs_fini(struct logs *logs)
     logs->dir = NULL;
 }
 
+static void sync_end(struct logs *logs, struct log_end *end)
+{
+    if (logs->sync && end->unsynced && db_ok(logs->db) && fsync(end->fd) != 0) {
+        db_note(logs->db, err_set_errno(&logs->db->failure, errno,
+                                        "cannot sync the log of attempt %u",
+                                        (unsigned)end->attempt));
+    }
+    end->unsynced = false;
+}
+
+void logs_sync(struct logs *logs)
+{
+    for (size_t i = 0; i < LOG_ENDS_KNOWN && logs->sync; i++) {
+        sync_end(logs, &logs->ends[i]);
+    }
+}
+
+/* Makes the names of a new file and its directory durable. */
+static void sync_names(const struct log_ref *log)
+{
+    AUTO_FREE char *dir = fsx_path_join(log->dir, log->run_id->hex);
+    AUTO_FREE char *file = log_file_path(log);
+    const char *const names[] = { file, dir, log->dir };
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        DB_TRY(log->db, fsx_sync_parent(names[i], &log->db->failure));
+    }
+}
+
 static void open_file(const struct log_ref *log, struct log_end *end)
 {
     struct err *err = &log->db->failure;
@@ -110,6 +143,7 @@ void logs_forget_end(struct logs *logs, const struct log_ref *log)
 {
     struct log_end *end = find_slot(logs, log->run, log->attempt);
     if (end->run == log->run && end->attempt == log->attempt) {
+        sync_end(logs, end);
         fsx_fd_cleanup(&end->fd);
         *end = (struct log_end){ .fd = -1 };
     }
@@ -119,6 +153,7 @@ static struct log_end *find_end(struct logs *logs, const struct log_ref *log)
 {
     struct log_end *end = find_slot(logs, log->run, log->attempt);
     if (end->run != log->run || end->attempt != log->attempt) {
+        sync_end(logs, end);
         fsx_fd_cleanup(&end->fd);
         *end = (struct log_end){ .run = log->run, .attempt = log->attempt, .fd = -1 };
         end->size = logs_size(log);
@@ -157,6 +192,7 @@ static void write_file(const struct log_ref *log, struct log_end *end, struct st
                                            (unsigned)log->attempt));
             return;
         }
+        end->unsynced = true;
         end->size += (uint64_t)n;
         bytes = str_sub(bytes, (size_t)n, bytes.len);
     }
@@ -186,7 +222,11 @@ void logs_write(struct logs *logs,
         bytes = str_sub(bytes, head.len, bytes.len);
     }
     if (bytes.len > 0) {
+        bool is_new = end->size == LOG_HEAD_BYTES;
         write_file(&log, end, bytes);
+        if (is_new && logs->sync) {
+            sync_names(&log);
+        }
     }
     log_cut_make(logs, &log, end);
 }

@@ -112,18 +112,30 @@ void db_setup(void)
     IGNORE_ERR(sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0), "SQLite is in use already");
 }
 
-enum err_code db_open(struct db *db, const char *path, bool readonly, struct err *err)
+static enum err_code open_file(
+    struct db *db, const char *path, bool readonly, const char *vfs, struct err *err)
 {
     memset(db, 0, sizeof *db);
     db->path = mem_strdup(path);
     int flags = SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE;
     flags |= readonly ? SQLITE_OPEN_READONLY : SQLITE_OPEN_READWRITE;
-    int rc = sqlite3_open_v2(path, &db->raw, flags, NULL);
+    int rc = sqlite3_open_v2(path, &db->raw, flags, vfs);
     if (rc != SQLITE_OK) {
         return db_error(db, rc, "open", err);
     }
     rc = sqlite3_busy_timeout(db->raw, DB_BUSY_TIMEOUT_MS);
     return rc == SQLITE_OK ? ERR_OK : db_error(db, rc, "open", err);
+}
+
+enum err_code db_open(struct db *db, const char *path, bool readonly, struct err *err)
+{
+    return open_file(db, path, readonly, NULL, err);
+}
+
+enum err_code
+db_open_vfs(struct db *db, const char *path, const char *vfs, struct err *err)
+{
+    return open_file(db, path, false, vfs, err);
 }
 
 void db_close(struct db *db)

@@ -63,6 +63,9 @@ void db_setup(void);
 /* Opens the file; it must exist. `readonly` connections cannot write. */
 enum err_code
 db_open(struct db *db, const char *path, bool readonly, struct err *err) MUST_USE;
+/* The same for writing, through the VFS of that name. */
+enum err_code
+db_open_vfs(struct db *db, const char *path, const char *vfs, struct err *err) MUST_USE;
 /* Zeroed and half-opened connections are fine. */
 void db_close(struct db *db);
 

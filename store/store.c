@@ -14,7 +14,10 @@
 
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "base/sys/network_fs.h"
+#include "store/journal/lease.h"
+#include "store/journal/shared_store.h"
+#include "store/journal/wal_capture.h"
+#include "store/shared_home.h"
 #include "store/store_internal.h"
 
 static const char writer_pragmas[] = "PRAGMA journal_mode = WAL;"
@@ -60,17 +63,6 @@ bool col_uuid(struct stmt *row, int column, char hex[33])
     return good;
 }
 
-static enum err_code check_local(const char *home, struct err *err)
-{
-    const char *network = network_fs_of(home);
-    return network == NULL
-               ? ERR_OK
-               : err_set(err, ERR_UNSUPPORTED,
-                         "'%s' is on a network file system (%s), where a store is not "
-                         "safe: choose a home on a local disk",
-                         home, network);
-}
-
 /* SQLite gives -wal and -shm the mode of the main file, so that is made first. */
 static enum err_code make_file(const char *path, struct err *err)
 {
@@ -87,17 +79,29 @@ static enum err_code make_file(const char *path, struct err *err)
 static const char events_index[] =
     "CREATE INDEX IF NOT EXISTS events_seldom ON events (kind) WHERE " SQL_EVENTS_RARE;
 
-static enum err_code open_db(struct store *store, struct err *err)
+static enum err_code open_local(struct store *store, struct err *err)
 {
-    struct db *db = &store->db;
+    AUTO_FREE char *lock = fsx_path_join(store->home, "lock");
     AUTO_FREE char *path = fsx_path_join(store->home, "store.db");
-    enum err_code code = make_file(path, err);
-    if (code == ERR_OK) {
-        code = db_open(db, path, false, err);
-    }
+    enum err_code code = fsx_lock(lock, &store->lock_fd, NULL, err);
+    code = code == ERR_OK ? make_file(path, err) : code;
+    return code == ERR_OK ? db_open(&store->db, path, false, err) : code;
+}
+
+static enum err_code open_shared(struct store *store, struct err *err)
+{
+    enum err_code code = shared_store_open(store->home, &store->shared, err);
     if (code != ERR_OK) {
         return code;
     }
+    store->logs.sync = true;
+    return db_open_vfs(&store->db, store->shared->db_path,
+                       wal_capture_vfs(store->shared->capture), err);
+}
+
+static enum err_code prepare_db(struct store *store, struct err *err)
+{
+    struct db *db = &store->db;
     DB_TRY(db, db_exec(db, writer_pragmas, &db->failure));
     DB_TRY(db, point_table_open(db, &store->points, &db->failure));
     DB_TRY(db, migrate_up(db, &db->failure));
@@ -106,9 +110,12 @@ static enum err_code open_db(struct store *store, struct err *err)
         removal_open(db);
     }
     if (db_ok(db)) {
-        wal_room_open(&store->wal, db->raw, path);
+        wal_room_open(&store->wal, db->raw, db->path);
     }
-    return db_end(db, err);
+    enum err_code code = db_end(db, err);
+    return store->shared != NULL
+               ? wal_capture_conclude(store->shared->capture, code, -1, err)
+               : code;
 }
 
 static enum err_code read_home_id(struct store *store, struct err *err)
@@ -128,14 +135,14 @@ static enum err_code open_home(struct store *store, struct err *err)
 {
     enum err_code code = fsx_mkdirs(store->home, 0700, err);
     if (code == ERR_OK) {
-        code = check_local(store->home, err);
+        code = home_prepare(store->home, err);
     }
     if (code == ERR_OK) {
-        AUTO_FREE char *lock = fsx_path_join(store->home, "lock");
-        code = fsx_lock(lock, &store->lock_fd, NULL, err);
+        code = home_is_shared(store->home) ? open_shared(store, err)
+                                           : open_local(store, err);
     }
     if (code == ERR_OK) {
-        code = open_db(store, err);
+        code = prepare_db(store, err);
     }
     return code == ERR_OK ? read_home_id(store, err) : code;
 }
@@ -174,6 +181,7 @@ void store_close(struct store *store)
     db_close(&store->db);
     wal_room_close(&store->wal);
     logs_fini(&store->logs);
+    shared_store_close(store->shared);
     log_clean_end(&store->log_clean);
     batch_fini(&store->batch);
     vec_fini(&store->released);
@@ -182,6 +190,25 @@ void store_close(struct store *store)
     fsx_fd_cleanup(&store->lock_fd);
     mem_free(store->home);
     mem_free(store);
+}
+
+enum err_code store_check_held(const struct store *store, struct err *err)
+{
+    if (store->shared == NULL) {
+        return ERR_OK;
+    }
+    enum err_code code = lease_check(store->shared->lease, err);
+    return code == ERR_OK ? work_dir_touch(&store->shared->work, err) : code;
+}
+
+const char *store_local_dir(const struct store *store)
+{
+    return store->shared != NULL ? store->shared->work.path : NULL;
+}
+
+const char *store_holder_dir(const struct store *store)
+{
+    return store->shared != NULL ? store->shared->holder_dir : NULL;
 }
 
 void store_clean_logs(struct store *store, int64_t age_ms)

@@ -38,11 +38,21 @@ struct store_reader;
  * - ERR_LOCKED: another process holds it; the message gives its pid
  * - ERR_VERSION: the store was written by a newer winnow; the message gives both
  * versions
- * - ERR_UNSUPPORTED: the home is on a network file system
+ * - ERR_UNSUPPORTED: see home_prepare in store/shared_home.h
  * - ERR_CORRUPT, ERR_IO, ERR_DENIED
  */
 enum err_code
 store_open(const char *home, struct store **store_out, struct err *err) MUST_USE;
+
+/* An error once a shared home was taken over, or its working copy deleted. Writes fail
+ * then anyway; this is for a writer that is idle. Call it every few seconds; any
+ * thread. */
+enum err_code store_check_held(const struct store *store, struct err *err) MUST_USE;
+/* Of a shared home, else NULL; borrowed. The first is on this machine and the second in
+ * the home; other processes find both by home_holder. They last as long as the lease.
+ */
+const char *store_local_dir(const struct store *store);
+const char *store_holder_dir(const struct store *store);
 
 /* Of attempts that ended so long ago only the beginning of the log stays, and where it
  * did not end well the last LOG_END_BYTES; 0: all stay. */
@@ -175,6 +185,9 @@ enum err_code store_reader_open(const char *home,
  * sweep that was asked about last, up to KEPT_BYTES_MAX. */
 void store_reader_keep(struct store_reader *reader);
 void store_reader_close(struct store_reader *reader);
+/* Whether the reader will miss changes because it reads a copy of a shared home that
+ * has changed since. Then open another one. */
+bool store_reader_is_outdated(const struct store_reader *reader);
 /* Whether some process writes the home. */
 bool store_reader_is_held(const struct store_reader *reader);
 /* As store_home_id; owned. */

@@ -71,6 +71,7 @@ struct log_end {
     uint32_t attempt;
     int fd;        /* -1: not open */
     uint64_t size; /* bytes of head and file together */
+    bool unsynced;
     struct log_cut cut;
     uint64_t used; /* tick of last use */
 };
@@ -85,6 +86,7 @@ struct logs {
     struct db *db;
     uint64_t limit; /* bytes of one log */
     VEC(struct log_hole) holes;
+    bool sync;     /* files are synced before the commit that acknowledges them */
     bool no_holes; /* the file system has none: long logs are not continued */
     char *dir;     /* HOME/logs */
     uint64_t tick;
@@ -99,6 +101,9 @@ void logs_forget(struct logs *logs);
 void logs_write(struct logs *logs,
                 const struct run_id *run_id,
                 const struct record *record);
+
+/* With `sync`: makes what was written durable. Before the commit. */
+void logs_sync(struct logs *logs);
 
 /* One attempt's log, for reading it. */
 struct log_ref {
@@ -406,8 +411,9 @@ enum err_code track_read(struct db *db,
 struct store {
     struct db db;
     char *home;
-    int lock_fd; /* -1: not locked */
-    bool full;   /* the last batch found no space; the lock says so */
+    struct shared_store *shared; /* NULL: a local home */
+    int lock_fd;                 /* -1: not locked */
+    bool full;                   /* the last batch found no space; the lock says so */
     char home_id[33];
     struct map_str names;  /* name → key, as a pointer-sized integer */
     struct map_u64 sweeps; /* sweep key → struct sweep_ref, owned */

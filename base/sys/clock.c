@@ -35,6 +35,13 @@ struct wall clock_wall(void)
     return (struct wall){ (int64_t)t.tv_sec * 1000 + t.tv_nsec / NS_PER_MS };
 }
 
+void clock_sleep_ms(int64_t ms)
+{
+    struct timespec time = { .tv_sec = ms / MS_PER_S,
+                             .tv_nsec = ms % MS_PER_S * NS_PER_MS };
+    IGNORE_ERR(nanosleep(&time, NULL), "callers check their condition again");
+}
+
 /* Before Linux 3.17. */
 static void entropy_from_file(unsigned char *at, size_t n)
 {

@@ -7,6 +7,8 @@
 
 struct mono clock_mono(void);
 struct wall clock_wall(void);
+/* Returns early when a signal is handled. */
+void clock_sleep_ms(int64_t ms);
 /* Randomness from the kernel for ids and seeds: fills n bytes or aborts. */
 void clock_entropy(void *bytes, size_t n);
 

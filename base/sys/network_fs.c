@@ -17,7 +17,8 @@ static const struct {
     { 0x6969, "NFS" },      { 0x517b, "SMB" },        { 0xff534d42, "CIFS" },
     { 0xfe534d42, "SMB2" }, { 0x01021997, "9p" },     { 0x65735546, "FUSE" },
     { 0x5346414f, "AFS" },  { 0x00c36400, "Ceph" },   { 0x0bd00bd0, "Lustre" },
-    { 0x47504653, "GPFS" }, { 0x19830326, "BeeGFS" },
+    { 0x47504653, "GPFS" }, { 0x19830326, "BeeGFS" }, { 0xaad7aaea, "PanFS" },
+    { 0x01161970, "GFS2" }, { 0x7461636f, "OCFS2" },  { 0x6b414653, "kAFS" },
 };
 
 /* What cannot be looked at fails with its own message as soon as it is used. */

@@ -3,6 +3,8 @@
 #include "base/sys/process.h"
 
 #include <string.h>
+#include <sys/utsname.h>
+#include <unistd.h>
 
 #include "base/mem.h"
 #include "base/num.h"
@@ -30,4 +32,11 @@ bool process_start_time(pid_t pid, uint64_t *ticks_out)
         }
     }
     return num_parse_u64(word, ticks_out) == ERR_OK;
+}
+
+char *process_describe_self(void)
+{
+    struct utsname system = { .nodename = "" };
+    IGNORE_ERR(uname(&system), "fails only for a bad pointer");
+    return mem_printf("process %ld on %s", (long)getpid(), system.nodename);
 }

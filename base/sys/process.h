@@ -12,4 +12,7 @@
  * process. */
 bool process_start_time(pid_t pid, uint64_t *ticks_out);
 
+/* "process 812 on node7", for messages; owned. */
+char *process_describe_self(void);
+
 #endif

@@ -221,7 +221,7 @@ static void put_standing(struct store_reader *reader, json_t *sweep, struct stmt
     uint32_t state = col_u32(row, COL_STATE);
     if (state == SWEEP_PAUSED) {
         json_put_bool(sweep, "by_user", col_i64(row, COL_BY_USER) != 0);
-    } else if (state == SWEEP_RUNNING && !fsx_is_locked(reader->lock_path)) {
+    } else if (state == SWEEP_RUNNING && !source_is_held(&reader->source)) {
         json_put_bool(sweep, "interrupted", true);
     }
 }
@@ -236,8 +236,8 @@ static json_t *sweep_json(struct store_reader *reader, struct stmt *row)
     json_put_str(sweep, "state",
                  state < SWEEP_STATE_NR ? sweep_state_name((enum sweep_state)state)
                                         : "unknown");
-    if (state == SWEEP_RUNNING
-        && fsx_lock_is_noted(reader->lock_path, STORE_NOTE_FULL)) {
+    if (state == SWEEP_RUNNING && reader->source.lock_path != NULL
+        && fsx_lock_is_noted(reader->source.lock_path, STORE_NOTE_FULL)) {
         json_put_str(sweep, "cause", STORE_NOTE_FULL);
     } else {
         put_col_text(sweep, "cause", row, COL_CAUSE);

@@ -6,9 +6,7 @@
  */
 #include "store/query/reader.h"
 
-#include <errno.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/mem.h"
@@ -62,14 +60,8 @@ static enum err_code open_reader(struct store_reader *reader,
                                  bool *old_out,
                                  struct err *err)
 {
-    AUTO_FREE char *path = fsx_path_join(home, "store.db");
-    if (access(path, F_OK) != 0) {
-        return errno == ENOENT || errno == ENOTDIR
-                   ? err_set(err, ERR_NOTFOUND, "no store in '%s'", home)
-                   : err_set_errno(err, errno, "cannot open '%s'", path);
-    }
     struct db *db = &reader->db;
-    enum err_code code = db_open(db, path, true, err);
+    enum err_code code = source_open(home, &reader->source, db, err);
     if (code != ERR_OK) {
         return code;
     }
@@ -99,11 +91,11 @@ store_reader_open(const char *home, struct store_reader **out, struct err *err)
     struct store_reader *reader = mem_alloc(sizeof *reader);
     reader->home = mem_strdup(home);
     reader->logs_dir = fsx_path_join(home, "logs");
-    reader->lock_path = fsx_path_join(home, "lock");
     bool old = false;
     enum err_code code = open_reader(reader, home, &old, err);
     if (code == ERR_OK && old) {
         db_close(&reader->db);
+        source_close(&reader->source);
         code = bring_up_to_date(home, err);
         code = code == ERR_OK ? open_reader(reader, home, &old, err) : code;
     }
@@ -142,14 +134,19 @@ void store_reader_close(struct store_reader *reader)
         db_close(&reader->db);
         mem_free(reader->home);
         mem_free(reader->logs_dir);
-        mem_free(reader->lock_path);
+        source_close(&reader->source);
         mem_free(reader);
     }
 }
 
 bool store_reader_is_held(const struct store_reader *reader)
 {
-    return fsx_is_locked(reader->lock_path);
+    return source_is_held(&reader->source);
+}
+
+bool store_reader_is_outdated(const struct store_reader *reader)
+{
+    return source_is_outdated(&reader->source);
 }
 
 enum err_code reader_begin(struct store_reader *reader, struct err *err)

@@ -9,6 +9,7 @@
 #include "base/err.h"
 #include "base/json_reader.h"
 #include "core/spec/sweep_spec.h"
+#include "store/source.h"
 #include "store/stmt.h"
 #include "store/store.h"
 #include "store/store_internal.h"
@@ -16,8 +17,8 @@
 struct store_reader {
     struct db db;
     char *home;
-    char *logs_dir;              /* HOME/logs */
-    char *lock_path;             /* HOME/lock */
+    char *logs_dir; /* HOME/logs */
+    struct source source;
     const struct store_text *to; /* gets long answers row by row; NULL: nobody wants
                                     text */
     bool spilled;                /* some rows are there already */

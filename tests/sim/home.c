@@ -10,16 +10,19 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include <sqlite3.h>
-
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "store/shared_home.h"
+#include "store/source.h"
+#include "store/stmt.h"
+#include "tests/sim/takeover.h"
 #include "tests/sim/vfs.h"
 
 /* A commit of a small batch writes about so much. */
 #define COMMIT_BYTES ((uint64_t)64 * 1024)
 /* Of so many commits one is followed by a checkpoint. */
 #define CHECKPOINT_ONE_IN 20
+#define SHARED_ONE_IN     3
 #define SPACE_BYTES_MAX   ((uint64_t)32 * 1024)
 
 /* Grows or changes with whatever a batch stores in the database. */
@@ -36,7 +39,9 @@ struct home {
     struct rng rng;
     struct vfs *vfs;
     struct store *store;
-    int64_t contents; /* before the batch of which nothing is known */
+    bool shared;
+    struct frozen frozen; /* a coordinator that was replaced, and has yet to wake up */
+    int64_t contents;     /* before the batch of which nothing is known */
     bool unknown;
     bool has_last;
     uint64_t hits; /* of the vfs when the last call began */
@@ -58,7 +63,10 @@ enum err_code home_create(struct rng rng, struct home **home_out, struct err *er
     home->rng = rng;
     home->vfs = vfs_create();
     *home_out = home;
-    return fsx_mkdirs(home->path, 0700, err);
+    home->shared = rng_below(&home->rng, SHARED_ONE_IN) == 0;
+    enum err_code code = fsx_mkdirs(home->path, 0700, err);
+    return code == ERR_OK && home->shared ? home_make_shared(home->path, NULL, err)
+                                          : code;
 }
 
 /* Lets go of the files. */
@@ -75,6 +83,7 @@ void home_destroy(struct home *home)
     }
     vfs_mend(home->vfs);
     home_close(home);
+    frozen_fini(&home->frozen);
     vfs_destroy(home->vfs);
     IGNORE_ERR(fsx_remove_tree(home->root, NULL), "a temporary folder");
     mem_free(home->root);
@@ -86,23 +95,15 @@ void home_destroy(struct home *home)
 static enum err_code
 look(const struct home *home, const char *sql, int64_t *value_out, struct err *err)
 {
-    AUTO_FREE char *path = mem_printf("%s/store.db", home->path);
-    sqlite3 *db = NULL;
-    sqlite3_stmt *row = NULL;
+    struct db db = { .raw = NULL };
+    struct source source = { .lock_path = NULL };
     vfs_pause(home->vfs, true);
-    int rc = sqlite3_open_v2(path, &db, SQLITE_OPEN_READONLY, NULL);
-    if (rc == SQLITE_OK) {
-        rc = sqlite3_prepare_v2(db, sql, -1, &row, NULL);
-    }
-    if (rc == SQLITE_OK && sqlite3_step(row) == SQLITE_ROW) {
-        *value_out = sqlite3_column_int64(row, 0);
-    } else {
-        rc = SQLITE_ERROR;
-    }
-    sqlite3_finalize(row);
-    sqlite3_close(db);
+    enum err_code code = source_open(home->path, &source, &db, err);
+    code = code == ERR_OK ? db_number(&db, sql, value_out, err) : code;
+    db_close(&db);
+    source_close(&source);
     vfs_pause(home->vfs, false);
-    return rc == SQLITE_OK ? ERR_OK : err_set(err, ERR_IO, "cannot look");
+    return code == ERR_OK ? ERR_OK : err_set(err, ERR_IO, "cannot look");
 }
 
 /* Notes what is there now, before a batch that may get there or not. */
@@ -139,6 +140,15 @@ bool home_has_last(const struct home *home)
     return home->has_last;
 }
 
+/* Its own disk has no faults, so that only the lease can refuse its commit. */
+static enum err_code wake_frozen(struct home *home, struct err *err)
+{
+    vfs_pause(home->vfs, true);
+    enum err_code code = frozen_wake(&home->frozen, err);
+    vfs_pause(home->vfs, false);
+    return code;
+}
+
 /* A checkpoint that fails is tried again later, as store_thread.c does. */
 static enum err_code checkpoint(struct home *home, struct err *err)
 {
@@ -155,6 +165,10 @@ enum err_code home_apply(struct home *home,
                          struct err *err)
 {
     home->hits = vfs_hits(home->vfs);
+    if (home->shared && rng_below(&home->rng, 2) == 0
+        && wake_frozen(home, err) != ERR_OK) {
+        return err->code;
+    }
     enum err_code code = store_apply(home->store, records, len, err);
     if (code == ERR_OK) {
         return checkpoint(home, err);
@@ -192,8 +206,13 @@ enum err_code home_die(struct home *home,
                        bool power,
                        struct err *err)
 {
-    enum err_code code = ERR_OK;
-    if (len > 0 && home->store != NULL) {
+    enum err_code code = wake_frozen(home, err);
+    if (code == ERR_OK && home->shared && home->store != NULL
+        && rng_below(&home->rng, 2) == 0) {
+        return frozen_replace(&home->frozen, home->path, mem_take(&home->store),
+                              records, len, err);
+    }
+    if (code == ERR_OK && len > 0 && home->store != NULL) {
         code = note_contents(home, err);
         vfs_die_after(home->vfs, 1 + (int64_t)rng_below(&home->rng, COMMIT_BYTES));
         IGNORE_ERR(store_apply(home->store, records, len, NULL), "nobody hears of it");
@@ -201,7 +220,10 @@ enum err_code home_die(struct home *home,
     vfs_die_after(home->vfs, 0);
     home_close(home);
     vfs_revive(home->vfs);
-    return code == ERR_OK && power ? vfs_lose_power(home->vfs, &home->rng, err) : code;
+    /* No local file of a shared home is ever read again. */
+    return code == ERR_OK && power && !home->shared
+               ? vfs_lose_power(home->vfs, &home->rng, err)
+               : code;
 }
 
 /* ---- faults ---- */

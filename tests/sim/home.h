@@ -2,6 +2,7 @@
 /* home.h – a real home with a real SQLite store, for runs that want one.
  *
  * Beside disk.h it takes every commit, and it is what a restarted coordinator replays.
+ * Some are shared homes, whose coordinator may be frozen and replaced instead of dying.
  * Its disk has faults (vfs.h), and a death leaves what was on disk at that moment.
  */
 #ifndef TESTS_SIM_HOME_H

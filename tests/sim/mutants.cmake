@@ -26,6 +26,10 @@ mutant(tell_before_commit coordinator/engine/outbox.c
   [==[if (effect->after_commit) {]==]
   [==[if (effect->after_commit && effect->kind != FX_SEND) {]==])
 
+mutant(commit_after_takeover store/journal/lease.c
+  [==[    if (fsx_exists(new_path)) {]==]
+  [==[    if (true) {]==] --store)
+
 mutant(no_dedupe coordinator/engine/engine_trial.c
   [==[    if (last > live->seq) {]==]
   [==[    if (last <= live->seq) {

@@ -1,0 +1,267 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* shared_home.c – see shared_home.h. Owns the creation of a journal. */
+#include "store/shared_home.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "base/sys/fsx.h"
+#include "base/sys/network_fs.h"
+#include "store/journal/directory.h"
+#include "store/journal/local_copy.h"
+#include "store/journal/page_file.h"
+#include "store/journal/segments.h"
+#include "store/stmt.h"
+
+#define SQLITE_MAGIC "SQLite format 3"
+#define COPY_BYTES   ((size_t)1024 * 1024)
+
+/* Takes the place of the database, so that earlier releases and SQL shells fail instead
+ * of creating an empty one. */
+static const char placeholder[] =
+    "This home is shared between machines. Its database is in the directory journal.\n"
+    "For a SQLite file of it, run: winnow backup DIRECTORY\n";
+
+bool home_is_shared(const char *home)
+{
+    AUTO_FREE char *lease = mem_printf("%s/" HOME_JOURNAL "/lease", home);
+    return fsx_exists(lease);
+}
+
+/* ---- creating ---- */
+
+/* A file that does not exist is an error only if `required`. */
+static enum err_code
+copy_file(const char *from, const char *to, bool required, struct err *err)
+{
+    AUTO_FREE char *chunk = mem_alloc(COPY_BYTES);
+    AUTO_FD int source = open(from, O_RDONLY | O_CLOEXEC);
+    if (source < 0) {
+        return errno == ENOENT && !required
+                   ? ERR_OK
+                   : err_set_errno(err, errno, "cannot open '%s'", from);
+    }
+    AUTO_FD int target = open(to, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    enum err_code code =
+        target >= 0 ? ERR_OK : err_set_errno(err, errno, "cannot create '%s'", to);
+    for (ssize_t n = 1; code == ERR_OK && n > 0;) {
+        n = read(source, chunk, COPY_BYTES);
+        code = n >= 0 ? fsx_write_all(target, chunk, (size_t)n, err)
+                      : err_set_errno(err, errno, "cannot read '%s'", from);
+    }
+    return code;
+}
+
+/* Closing the only connection moves the write-ahead log into the database. */
+static enum err_code flatten(const char *copy, const char *original, struct err *err)
+{
+    struct db db = { .raw = NULL };
+    int64_t page_bytes = 0;
+    enum err_code code = db_open(&db, copy, false, err);
+    code = code == ERR_OK ? db_exec(&db, "PRAGMA wal_checkpoint(TRUNCATE)", err) : code;
+    code = code == ERR_OK ? db_number(&db, "PRAGMA page_size", &page_bytes, err) : code;
+    db_close(&db);
+    if (code == ERR_CORRUPT) {
+        return err_set(err, code, "'%s' is damaged or not a winnow store", original);
+    }
+    return code == ERR_OK && page_bytes != DB_PAGE_BYTES
+               ? err_set(err, ERR_UNSUPPORTED,
+                         "'%s' has pages of %lld bytes, not of %u", original,
+                         (long long)page_bytes, DB_PAGE_BYTES)
+               : code;
+}
+
+/* SQLite only ever opens the local copy. */
+static enum err_code write_first_snapshot(const char *journal,
+                                          const char *db_path,
+                                          const struct work_dir *work,
+                                          struct err *err)
+{
+    AUTO_FREE char *copy = fsx_path_join(work->path, "first.db");
+    AUTO_FREE char *snapshot = snapshot_path(journal, (struct segment_id){ 0, 0 });
+    enum err_code code = ERR_OK;
+    if (db_path != NULL) {
+        AUTO_FREE char *wal = mem_printf("%s-wal", db_path);
+        AUTO_FREE char *wal_copy = mem_printf("%s-wal", copy);
+        code = copy_file(db_path, copy, true, err);
+        code = code == ERR_OK ? copy_file(wal, wal_copy, false, err) : code;
+        code = code == ERR_OK ? flatten(copy, db_path, err) : code;
+    }
+    if (code != ERR_OK) {
+        return code;
+    }
+    AUTO_FD int fd = open(copy, O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
+    code = fd >= 0 ? page_file_snapshot(fd, snapshot, err)
+                   : err_set_errno(err, errno, "cannot open '%s'", copy);
+    return code == ERR_OK ? fsx_sync_parent(snapshot, err) : code;
+}
+
+static enum err_code write_placeholder(const char *home, struct err *err)
+{
+    static const char *const leftovers[] = { "store.db-wal", "store.db-shm" };
+    AUTO_FREE char *path = fsx_path_join(home, "store.db");
+    enum err_code code =
+        fsx_write_atomic(path, placeholder, sizeof placeholder - 1, 0600, err);
+    for (size_t i = 0; i < ARRAY_LEN(leftovers) && code == ERR_OK; i++) {
+        AUTO_FREE char *leftover = fsx_path_join(home, leftovers[i]);
+        unlink(leftover);
+    }
+    return code;
+}
+
+/* Renaming a directory fails if the target has entries, so one of several processes
+ * wins. */
+static enum err_code publish(const char *part, const char *home, struct err *err)
+{
+    AUTO_FREE char *journal = fsx_path_join(home, HOME_JOURNAL);
+    if (rename(part, journal) == 0) {
+        return fsx_sync_parent(journal, err);
+    }
+    int error = errno;
+    directory_refresh(home);
+    return home_is_shared(home)
+               ? err_set(err, ERR_EXISTS, "'%s' is a shared home already", home)
+               : err_set_errno(err, error == EEXIST ? ENOTEMPTY : error,
+                               "cannot create '%s'", journal);
+}
+
+enum err_code home_make_shared(const char *home, const char *db_path, struct err *err)
+{
+    struct work_dir work = { .path = NULL };
+    db_setup();
+    enum err_code code = work_dir_create(&work, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    AUTO_FREE char *part = mem_printf("%s/" HOME_JOURNAL ".%" PRIu64, home, work.token);
+    code = lease_create(part, err);
+    code = code == ERR_OK ? write_first_snapshot(part, db_path, &work, err) : code;
+    code = code == ERR_OK ? publish(part, home, err) : code;
+    work_dir_destroy(&work);
+    if (code != ERR_OK) {
+        IGNORE_ERR(fsx_remove_tree(part, NULL), "nothing reads it");
+        return code;
+    }
+    return write_placeholder(home, err);
+}
+
+static bool is_sqlite_file(const char *path)
+{
+    char magic[sizeof SQLITE_MAGIC] = "";
+    AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
+    return fd >= 0 && read(fd, magic, sizeof magic) == (ssize_t)sizeof magic
+           && memcmp(magic, SQLITE_MAGIC, sizeof magic) == 0;
+}
+
+/* The creation of the journal may have been interrupted. */
+static enum err_code
+check_placeholder(const char *home, const char *db, struct err *err)
+{
+    if (is_sqlite_file(db)) {
+        return err_set(
+            err, ERR_STATE,
+            "'%s' has two databases, store.db and journal: move away the one "
+            "that you do not want",
+            home);
+    }
+    return fsx_exists(db) ? ERR_OK : write_placeholder(home, err);
+}
+
+enum err_code home_prepare(const char *home, struct err *err)
+{
+    AUTO_FREE char *db = fsx_path_join(home, "store.db");
+    AUTO_FREE char *lock = fsx_path_join(home, "lock");
+    const char *network = network_fs_of(home);
+    if (network != NULL) {
+        directory_refresh(home);
+    }
+    if (home_is_shared(home)) {
+        return check_placeholder(home, db, err);
+    }
+    if (network == NULL) {
+        return ERR_OK;
+    }
+    /* A home has a lock file from the first time that it is written; a backup has none.
+     */
+    bool has_db = fsx_exists(db);
+    if (has_db && fsx_exists(lock)) {
+        return err_set(
+            err, ERR_UNSUPPORTED,
+            "'%s' is a home for one machine, but is on a network file system "
+            "(%s): stop its coordinator, then run winnow move-home",
+            home, network);
+    }
+    enum err_code code = home_make_shared(home, has_db ? db : NULL, err);
+    return code == ERR_EXISTS && home_is_shared(home) ? ERR_OK : code;
+}
+
+/* ---- using ---- */
+
+enum err_code home_holder(const char *home, struct holder *out, struct err *err)
+{
+    AUTO_FREE char *journal = fsx_path_join(home, HOME_JOURNAL);
+    struct lease_state lease;
+    *out = (struct holder){ .state = HOLDER_NONE };
+    enum err_code code = lease_read(journal, &lease, err);
+    if (code == ERR_OK) {
+        holder_read(journal, &lease, out);
+    }
+    return code;
+}
+
+/* Checking the lease first would not do, because the process can be frozen right after
+ * the check. So the file passes through the holder's trash, which the next holder
+ * removes. *path_out (owned) is where the file is afterwards. */
+static enum err_code
+pass_fence(const char *home, const char *path, char **path_out, struct err *err)
+{
+    AUTO_HOLDER struct holder holder = { .state = HOLDER_NONE };
+    struct stat status;
+    if (lstat(path, &status) != 0) {
+        return err_set_errno(err, errno, "cannot find '%s'", path);
+    }
+    if (!home_is_shared(home)) {
+        *path_out = mem_strdup(path);
+        return ERR_OK;
+    }
+    enum err_code code = home_holder(home, &holder, err);
+    if (code != ERR_OK || !holder.is_this_process) {
+        return code != ERR_OK
+                   ? code
+                   : err_set(err, ERR_LOCKED, "another process took over '%s'", home);
+    }
+    *path_out = mem_printf("%s/trash%s", holder.dir, strrchr(path, '/'));
+    if (rename(path, *path_out) == 0) {
+        return ERR_OK;
+    }
+    if (errno != EXDEV) {
+        return err_set_errno(err, errno, "cannot rename '%s'", path);
+    }
+    mem_free(*path_out); /* on another file system the check is all there is */
+    *path_out = mem_strdup(path);
+    return ERR_OK;
+}
+
+enum err_code
+home_rename_file(const char *home, const char *from, const char *to, struct err *err)
+{
+    AUTO_FREE char *path = NULL;
+    enum err_code code = pass_fence(home, from, &path, err);
+    return code == ERR_OK && rename(path, to) != 0
+               ? err_set_errno(err, errno, "cannot rename '%s' to '%s'", from, to)
+               : code;
+}
+
+void home_remove_file(const char *home, const char *path)
+{
+    AUTO_FREE char *fenced = NULL;
+    if (pass_fence(home, path, &fenced, NULL) == ERR_OK) {
+        unlink(fenced);
+    }
+}

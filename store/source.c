@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* source.c – see source.h. */
+#include "store/source.h"
+
+#include <errno.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "base/sys/fsx.h"
+#include "store/journal/local_copy.h"
+#include "store/shared_home.h"
+#include "store/stmt.h"
+
+/* A try fails if the writer exits or compacts the journal at that moment. */
+#define OPEN_TRIES 10
+
+static enum err_code
+open_local(const char *home, struct source *source, struct db *db, struct err *err)
+{
+    AUTO_FREE char *path = fsx_path_join(home, "store.db");
+    source->lock_path = fsx_path_join(home, "lock");
+    if (access(path, F_OK) != 0) {
+        return errno == ENOENT || errno == ENOTDIR
+                   ? err_set(err, ERR_NOTFOUND, "no store in '%s'", home)
+                   : err_set_errno(err, errno, "cannot open '%s'", path);
+    }
+    return db_open(db, path, true, err);
+}
+
+/* The first read opens the write-ahead log. The writer unlocks before it deletes its
+ * files, so if the lock is still held after that read, we have all of them. */
+static bool open_working_copy(const char *dir, struct source *source, struct db *db)
+{
+    AUTO_FREE char *path = fsx_path_join(dir, "store.db");
+    AUTO_FREE char *lock = fsx_path_join(dir, "lock");
+    int64_t version = 0;
+    if (db_open(db, path, true, NULL) == ERR_OK
+        && db_number(db, "PRAGMA user_version", &version, NULL) == ERR_OK
+        && fsx_is_locked(lock)) {
+        source->lock_path = mem_take(&lock);
+        return true;
+    }
+    db_close(db);
+    return false;
+}
+
+static enum err_code
+open_shared(const char *home, struct source *source, struct db *db, struct err *err)
+{
+    AUTO_HOLDER struct holder holder;
+    AUTO_FREE char *path = NULL;
+    enum err_code code = home_holder(home, &holder, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    source->lease = holder.lease;
+    source->held = holder.state == HOLDER_CURRENT;
+    if (holder.work_dir != NULL && open_working_copy(holder.work_dir, source, db)) {
+        return ERR_OK;
+    }
+    if (holder.is_this_process) { /* a replica would miss its next commits */
+        return err_set(err, ERR_IO, "cannot open the working copy of the store in '%s'",
+                       holder.work_dir);
+    }
+    code = replica_get(source->journal, &holder.lease, &path, err);
+    code = code == ERR_OK ? db_open(db, path, true, err) : code;
+    if (code != ERR_OK && path != NULL && !fsx_exists(path)) {
+        db_close(db); /* another reader replaced it by a newer one */
+        return ERR_AGAIN;
+    }
+    return code;
+}
+
+enum err_code
+source_open(const char *home, struct source *source, struct db *db, struct err *err)
+{
+    *source = (struct source){ .lock_path = NULL };
+    if (!home_is_shared(home)) {
+        return open_local(home, source, db, err);
+    }
+    source->journal = fsx_path_join(home, HOME_JOURNAL);
+    enum err_code code = ERR_AGAIN;
+    for (unsigned i = 0; i < OPEN_TRIES && code == ERR_AGAIN; i++) {
+        code = open_shared(home, source, db, err);
+    }
+    return code;
+}
+
+void source_close(struct source *source)
+{
+    mem_free(mem_take(&source->lock_path));
+    mem_free(mem_take(&source->journal));
+}
+
+bool source_is_held(const struct source *source)
+{
+    return source->lock_path != NULL ? fsx_is_locked(source->lock_path) : source->held;
+}
+
+bool source_is_outdated(const struct source *source)
+{
+    struct lease_state now;
+    if (source->journal == NULL || lease_read(source->journal, &now, NULL) != ERR_OK) {
+        return false;
+    }
+    if (now.epoch != source->lease.epoch) {
+        return true;
+    }
+    return source->lock_path == NULL
+           && (!journal_position_eq(now.end, source->lease.end)
+               || (source->held && !lease_is_current(&now)));
+}
