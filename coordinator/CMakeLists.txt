@@ -2,9 +2,10 @@
 add_subdirectory(pool)
 add_subdirectory(engine)
 
-# The blocking client of the command line: nothing of the engine or the store.
-add_library(client STATIC client.c)
-target_link_libraries(client PUBLIC base base_sys PRIVATE proto)
+# The blocking client of the command line: nothing of the engine, and of the store only
+# who holds a shared home.
+add_library(client STATIC client.c control.c)
+target_link_libraries(client PUBLIC base base_sys PRIVATE proto store)
 
 add_library(coordinator STATIC
   artifact_files.c
@@ -68,4 +69,4 @@ target_link_libraries(coordinator PUBLIC base base_sys core engine store proto_w
 include(Embed)
 include(Web)
 add_web_library(web_bytes)
-target_link_libraries(coordinator PUBLIC base base_sys core engine store proto_wire http packages PRIVATE samplers pruners web_bytes PkgConfig::zlib)
+target_link_libraries(coordinator PUBLIC base base_sys core engine store proto_wire http packages PRIVATE client samplers pruners web_bytes PkgConfig::zlib)

@@ -15,7 +15,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
-#include "base/sys/fsx.h"
+#include "coordinator/control.h"
 #include "proto/codec.h"
 #include "proto/keys.h"
 #include "proto/transport.h"
@@ -26,6 +26,8 @@
 #define ANSWER_BYTES_MAX ((size_t)256 * 1024 * 1024)
 /* Time that closing may take to get the last request out. */
 #define LINGER_MS 500
+/* A coordinator whose lease has expired is only alive if the clocks differ. */
+#define EXPIRED_CONNECT_MS 1000
 
 struct client {
     uv_loop_t loop;
@@ -291,27 +293,6 @@ void client_close(struct client *client)
     mem_free(client);
 }
 
-static enum err_code endpoint_find(struct client *client,
-                                   const struct client_config *config,
-                                   struct err *err)
-{
-    if (config->endpoint != NULL) {
-        client->endpoint = mem_strdup(config->endpoint);
-        return ERR_OK;
-    }
-    ASSERT(config->home != NULL);
-    AUTO_FREE char *home = NULL;
-    if (fsx_real_path(config->home, &home, NULL) != ERR_OK) {
-        return err_set(err, ERR_CLOSED, "no coordinator holds '%s'", config->home);
-    }
-    AUTO_FREE char *path = fsx_path_join(home, "winnow.sock");
-    if (!fsx_exists(path)) {
-        return err_set(err, ERR_CLOSED, "no coordinator holds '%s'", config->home);
-    }
-    client->endpoint = mem_printf("ipc://%s", path);
-    return ERR_OK;
-}
-
 static enum err_code client_connect(struct client *client,
                                     const struct client_config *config,
                                     struct err *err)
@@ -342,12 +323,16 @@ static enum err_code client_connect(struct client *client,
     return code;
 }
 
-enum err_code
-client_open(const struct client_config *config, struct client **out, struct err *err)
+static enum err_code client_start(const struct client_config *config,
+                                  int64_t ping_ms,
+                                  struct client **out,
+                                  struct err *err)
 {
     struct client *client = mem_alloc(sizeof *client);
-    client->timeout_ms =
+    int64_t timeout_ms =
         config->timeout_ms > 0 ? config->timeout_ms : TIMEOUT_MS_DEFAULT;
+    client->timeout_ms = ping_ms > 0 ? ping_ms : timeout_ms;
+    client->endpoint = mem_strdup(config->endpoint);
     client->text = STRBUF_INIT(ANSWER_BYTES_MAX);
     client->decoder = codec_decoder_create(MSG_FROM_COORDINATOR);
     int rc = uv_loop_init(&client->loop);
@@ -355,10 +340,7 @@ client_open(const struct client_config *config, struct client **out, struct err 
     rc = uv_timer_init(&client->loop, &client->timer);
     ASSERT(rc == 0);
     client->timer.data = client;
-    enum err_code code = endpoint_find(client, config, err);
-    if (code == ERR_OK) {
-        code = client_connect(client, config, err);
-    }
+    enum err_code code = client_connect(client, config, err);
     if (code == ERR_OK) {
         code = client_request(client, "ping", NULL, NULL, err);
         if (code != ERR_OK && err != NULL
@@ -370,6 +352,31 @@ client_open(const struct client_config *config, struct client **out, struct err 
         client_close(client);
         return code;
     }
+    client->timeout_ms = timeout_ms;
     *out = client;
     return ERR_OK;
+}
+
+enum err_code
+client_open(const struct client_config *config, struct client **out, struct err *err)
+{
+    if (config->endpoint != NULL) {
+        return client_start(config, config->connect_ms, out, err);
+    }
+    ASSERT(config->home != NULL);
+    struct control_address address;
+    enum err_code code = control_find(config->home, &address, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    struct client_config found = *config;
+    found.endpoint = address.endpoint;
+    found.key_file = address.key_file != NULL ? address.key_file : config->key_file;
+    code = client_start(
+        &found, address.expired ? EXPIRED_CONNECT_MS : config->connect_ms, out, err);
+    if (code != ERR_OK && address.expired) {
+        code = err_set(err, ERR_CLOSED, "no coordinator holds '%s'", config->home);
+    }
+    control_address_fini(&address);
+    return code;
 }

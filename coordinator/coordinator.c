@@ -606,6 +606,7 @@ static enum err_code open_engine(struct coordinator *c,
 {
     struct wiring_options options = { .lease_ms = c->wire.lease_ms,
                                       .user_slots = config->user_slots,
+                                      .no_jobs = config->pools.no_jobs,
                                       .samplers = config->samplers,
                                       .warn = on_replay_warning,
                                       .warn_ctx = c };
@@ -698,7 +699,7 @@ enum err_code coordinator_create(const struct coordinator_config *config,
         code = bucket_choose(c->home, c->home_id, config->artifacts, err);
     }
     if (code == ERR_OK) {
-        code = links_open(c, config->listen, config->keys_dir, err);
+        code = links_open(c, config, store, err);
     }
     if (code == ERR_OK && config->http != NULL) {
         code = open_front(c, config, err);

@@ -49,6 +49,10 @@ struct coordinator_config {
     const char *home;       /* folder of the store; made if absent; copied */
     const char
         *listen; /* "tcp://HOST:PORT", PORT may be *; NULL: HOME/winnow.sock only */
+    const char *listen_else; /* where else, when that port is taken; NULL: nowhere */
+    /* The user did not choose `listen`, so the control port of a shared home
+     * (control.h) listens on all addresses instead of the same one. */
+    bool listen_is_default;
     const char *keys_dir;          /* NULL: HOME/keys */
     const struct front_ops *front; /* answers HTTP; needed with `http` */
     const char *http;        /* "HOST:PORT" for the tracking interface; NULL: none */
@@ -64,6 +68,7 @@ struct coordinator_config {
     /* For pools of jobs; see coordinator/site.h. */
     struct {
         const char *programs, *folder, *winnow, *key, *access;
+        bool no_jobs; /* none is submitted or cancelled */
     } pools;
     const char
         *artifacts; /* bucket that keeps them, s3://…, from now on; NULL: as before */
@@ -143,6 +148,8 @@ void coordinator_summary(const struct coordinator *c,
                          struct sweep_summary *summary_out);
 /* The sweep's parsed file; borrowed for the coordinator's life. */
 const struct sweep_spec *coordinator_spec(const struct coordinator *c, uint32_t sweep);
+/* As engine_runs_later_sweep. */
+bool coordinator_runs_later_sweep(const struct coordinator *c, uint32_t sweep);
 size_t coordinator_agents_connected(const struct coordinator *c);
 size_t coordinator_attempts_live(const struct coordinator *c);
 

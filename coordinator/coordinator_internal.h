@@ -46,6 +46,7 @@ enum link_kind {
     LINK_IPC,
     LINK_TCP,
     LINK_LOOP,
+    LINK_CONTROL, /* see coordinator/control.h */
     LINK_NR
 };
 
@@ -119,6 +120,7 @@ struct coordinator {
     bool guests_at_work; /* some of `guests` are being admitted */
 
     struct zmq_hub *hub;
+    struct zmq_hub *control_hub; /* a hub authenticates for one TCP server only */
     struct link links[LINK_NR];
     struct sessions sessions;
     struct list guests;       /* who want to join, see guests.c */

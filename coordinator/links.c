@@ -6,10 +6,12 @@
  * messages. */
 #include "coordinator/links.h"
 
+#include <string.h>
 #include <unistd.h>
 
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "coordinator/control.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/guests.h"
 #include "coordinator/replies.h"
@@ -18,8 +20,7 @@
 #include "proto/transport.h"
 #include "proto/transport_loop.h"
 #include "proto/transport_zmq.h"
-
-#define SOCKET_NAME "winnow.sock"
+#include "store/store.h"
 
 /* ---- callbacks of the transports ---- */
 
@@ -51,7 +52,8 @@ static void on_recv(void *ctx,
     if (c->phase != PHASE_RUN || session == NULL) {
         return;
     }
-    if (session->user == NULL && user_id != NULL) {
+    /* The key of the control port stands for the home's owner, like the Unix socket. */
+    if (session->user == NULL && user_id != NULL && link->kind != LINK_CONTROL) {
         session->user = mem_strdup(user_id);
     }
     inbox_add_frame(&c->inbox, session->peer, data, len);
@@ -132,10 +134,30 @@ static enum err_code listen_on(struct coordinator *c,
                                struct err *err)
 {
     struct link *link = link_init(c, kind);
-    config->hub = c->hub;
+    config->hub = kind == LINK_CONTROL ? c->control_hub : c->hub;
     config->cb = CALLBACKS;
     config->ctx = link;
     return transport_zmq_listen(config, &link->transport, err);
+}
+
+static enum err_code listen_with_keys(struct coordinator *c,
+                                      enum link_kind kind,
+                                      const char *listen,
+                                      const char *dir,
+                                      struct err *err)
+{
+    struct keys_coordinator keys;
+    struct transport_zmq_config config = { .endpoint = listen,
+                                           .server_keys = &keys,
+                                           .keys_dir = dir };
+    enum err_code code = keys_load_coordinator(dir, &keys, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    code = listen_on(c, kind, &config, err);
+    c->links[kind].has_keys = true;
+    keys_wipe_coordinator(&keys);
+    return code;
 }
 
 static enum err_code
@@ -155,35 +177,56 @@ listen_tcp(struct coordinator *c, const char *listen, const char *dir, struct er
         }
         return listen_on(c, LINK_TCP, &config, err);
     }
-    struct keys_coordinator keys;
-    enum err_code code = keys_load_coordinator(dir, &keys, err);
-    if (code != ERR_OK) {
-        return code;
+    return listen_with_keys(c, LINK_TCP, listen, dir, err);
+}
+
+/* Without it, commands on other machines can still read the home. */
+static void
+listen_control(struct coordinator *c, const char *holder_dir, const char *host_of)
+{
+    AUTO_FREE char *keys = NULL;
+    const char *port = host_of != NULL ? strrchr(host_of, ':') : NULL;
+    AUTO_FREE char *listen = port != NULL
+                                 ? mem_printf("%.*s:*", (int)(port - host_of), host_of)
+                                 : mem_strdup("tcp://*:*");
+    struct err err = { 0 };
+    if (zmq_hub_create(c->loop, &c->control_hub, &err) != ERR_OK
+        || control_make_keys(holder_dir, &keys, &err) != ERR_OK
+        || listen_with_keys(c, LINK_CONTROL, listen, keys, &err) != ERR_OK
+        || control_publish(holder_dir,
+                           transport_endpoint(c->links[LINK_CONTROL].transport), &err)
+               != ERR_OK) {
+        char quoted[ERR_MSG_SIZE * 2];
+        COORDINATOR_LOG(c, LOG_LEVEL_WARN, "no_control_port", "reason=%s",
+                        log_quote(str_from(err.msg), quoted, sizeof quoted));
     }
-    config.server_keys = &keys;
-    config.keys_dir = dir;
-    code = listen_on(c, LINK_TCP, &config, err);
-    c->links[LINK_TCP].has_keys = true;
-    keys_wipe_coordinator(&keys);
-    return code;
 }
 
 enum err_code links_open(struct coordinator *c,
-                         const char *listen,
-                         const char *keys_dir,
+                         const struct coordinator_config *config,
+                         const struct store *store,
                          struct err *err)
 {
-    c->keys_dir =
-        keys_dir != NULL ? mem_strdup(keys_dir) : fsx_path_join(c->home, "keys");
-    c->ipc_endpoint = mem_printf("ipc://%s/" SOCKET_NAME, c->home);
+    const char *local = store_local_dir(store);
+    c->keys_dir = config->keys_dir != NULL ? mem_strdup(config->keys_dir)
+                                           : fsx_path_join(c->home, "keys");
+    c->ipc_endpoint =
+        mem_printf("ipc://%s/" CONTROL_SOCKET, local != NULL ? local : c->home);
     enum err_code code = zmq_hub_create(c->loop, &c->hub, err);
     if (code != ERR_OK) {
         return code;
     }
     struct transport_zmq_config ipc = { .endpoint = c->ipc_endpoint };
     code = listen_on(c, LINK_IPC, &ipc, err);
-    if (code == ERR_OK && listen != NULL) {
-        code = listen_tcp(c, listen, c->keys_dir, err);
+    if (code == ERR_OK && config->listen != NULL) {
+        code = listen_tcp(c, config->listen, c->keys_dir, err);
+        if (code == ERR_IO && config->listen_else != NULL) {
+            code = listen_tcp(c, config->listen_else, c->keys_dir, err);
+        }
+    }
+    if (code == ERR_OK && store_holder_dir(store) != NULL) {
+        listen_control(c, store_holder_dir(store),
+                       config->listen_is_default ? NULL : config->listen);
     }
     return code;
 }
@@ -229,8 +272,10 @@ static void links_end(struct coordinator *c, void (*closed)(void *))
     }
     zmq_hub_unref(c->hub);
     c->hub = NULL;
-    AUTO_FREE char *path = fsx_path_join(c->home, SOCKET_NAME);
-    unlink(path); /* while we still hold the home's lock */
+    zmq_hub_unref(mem_take(&c->control_hub));
+    if (c->ipc_endpoint != NULL) { /* while we still hold the home's lock */
+        unlink(c->ipc_endpoint + strlen("ipc://"));
+    }
 }
 
 void links_close(struct coordinator *c)

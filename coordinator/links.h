@@ -7,12 +7,14 @@
 #include "base/err.h"
 
 struct coordinator;
+struct coordinator_config;
+struct store;
 
-/* Listens on HOME/winnow.sock and, unless it is NULL, on `listen`. keys_dir NULL:
- * HOME/keys. The errors are those of coordinator_create. */
+/* Listens on winnow.sock, on config->listen, and in a shared home on the control port.
+ */
 enum err_code links_open(struct coordinator *c,
-                         const char *listen,
-                         const char *keys_dir,
+                         const struct coordinator_config *config,
+                         const struct store *store,
                          struct err *err) MUST_USE;
 
 /* Closes all; coordinator.links_open counts those that are not gone yet. */

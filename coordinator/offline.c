@@ -100,7 +100,8 @@ enum err_code coordinator_offline_steer(const char *home,
 {
     struct store *store = NULL;
     struct engine *engine = NULL;
-    struct wiring_options options = { .lease_ms = COORDINATOR_LEASE_MS_DEFAULT };
+    struct wiring_options options = { .lease_ms = COORDINATOR_LEASE_MS_DEFAULT,
+                                      .no_jobs = true };
     enum err_code code = open_existing(home, &store, err);
     if (code != ERR_OK) {
         return code;

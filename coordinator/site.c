@@ -19,6 +19,7 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/sys/fsx.h"
+#include "proto/host.h"
 
 /* A batch system under load may take a minute to answer. */
 #define CALL_MS 120000
@@ -53,24 +54,6 @@ struct site {
 
 extern char **environ;
 
-/* Where jobs find the coordinator: one that listens everywhere has the name of its
- * machine, as in the file that agents read (cli/io/access.c). Owned; NULL: nowhere. */
-static char *reachable(const char *endpoint)
-{
-    static const char *const everywhere[] = { "tcp://0.0.0.0:", "tcp://[::]:",
-                                              "tcp://*:" };
-    char host[UV_MAXHOSTNAMESIZE];
-    size_t size = sizeof host;
-    for (size_t i = 0; endpoint != NULL && i < ARRAY_LEN(everywhere); i++) {
-        size_t len = strlen(everywhere[i]);
-        if (strncmp(endpoint, everywhere[i], len) == 0
-            && uv_os_gethostname(host, &size) == 0) {
-            return mem_printf("tcp://%s:%s", host, endpoint + len);
-        }
-    }
-    return mem_strdup(endpoint);
-}
-
 struct site *site_create(const struct site_config *config)
 {
     struct site *site = mem_alloc(sizeof *site);
@@ -78,7 +61,7 @@ struct site *site_create(const struct site_config *config)
     site->config.programs = mem_strdup(config->programs);
     site->config.folder = mem_strdup(config->folder);
     site->config.winnow = mem_strdup(config->winnow);
-    site->config.connect = reachable(config->connect);
+    site->config.connect = host_connect_address(config->connect);
     site->config.key = mem_strdup(config->key);
     site->config.access = mem_strdup(config->access);
     list_init(&site->runs);

@@ -3,6 +3,7 @@
 #ifndef COORDINATOR_WIRING_H
 #define COORDINATOR_WIRING_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/compiler.h"
@@ -24,6 +25,7 @@ typedef void (*wiring_warn_fn)(void *ctx, const struct err *err);
 struct wiring_options {
     int64_t lease_ms;
     uint32_t user_slots;                     /* as in engine_config */
+    bool no_jobs;                            /* as in engine_config */
     const struct sampler_registry *samplers; /* NULL: wiring_samplers() */
     wiring_warn_fn warn;
     void *warn_ctx;

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/utsname.h>
 
 #include "base/mem.h"
 #include "base/str.h"
@@ -103,4 +104,18 @@ host_listen_address(const char *endpoint, char **address_out, struct err *err)
     }
     *address_out = mem_take(&address);
     return ERR_OK;
+}
+
+char *host_connect_address(const char *endpoint)
+{
+    static const char *const everywhere[] = { "tcp://0.0.0.0:", "tcp://[::]:",
+                                              "tcp://*:" };
+    struct utsname system;
+    for (size_t i = 0; endpoint != NULL && i < ARRAY_LEN(everywhere); i++) {
+        size_t len = strlen(everywhere[i]);
+        if (strncmp(endpoint, everywhere[i], len) == 0 && uname(&system) == 0) {
+            return mem_printf("tcp://%s:%s", system.nodename, endpoint + len);
+        }
+    }
+    return mem_strdup(endpoint);
 }

@@ -19,4 +19,8 @@ char *host_name_of(const char *endpoint) MUST_USE;
 enum err_code
 host_listen_address(const char *endpoint, char **address_out, struct err *err) MUST_USE;
 
+/* The endpoint to which other machines connect: one that listens on all addresses gets
+ * this machine's name. Owned; NULL gives NULL. */
+char *host_connect_address(const char *endpoint) MUST_USE;
+
 #endif

@@ -48,6 +48,7 @@ struct engine *engine_create(const struct engine_config *config)
     struct engine *engine = mem_alloc(sizeof *engine);
     engine->lease_ms = config->lease_ms;
     engine->user_slots = config->user_slots;
+    engine->no_jobs = config->no_jobs;
     engine->samplers = config->samplers;
     engine->pruners = config->pruners;
     engine->home_id = mem_strdup(config->home_id);

@@ -32,6 +32,7 @@ struct engine_config {
     uint64_t next_run_key;                   /* first run key not in use, at least 1 */
     uint32_t next_sweep;                     /* … never used by a sweep; 0: 1 */
     uint32_t user_slots; /* that the sweeps of one user have at once; 0: any number */
+    bool no_jobs;        /* pools submit nothing: nobody would make the calls */
 };
 
 struct engine *engine_create(const struct engine_config *config);
@@ -86,6 +87,8 @@ enum err_code engine_find_sweep(const struct engine *engine,
                                 const char *ref,
                                 uint32_t *sweep_out,
                                 struct err *err);
+/* A sweep that was submitted after that one is running and has trials for agents. */
+bool engine_runs_later_sweep(const struct engine *engine, uint32_t sweep);
 /* The sweep whose run, or whose trial's run, that is; false: none. */
 bool engine_find_run(const struct engine *engine,
                      const char *run_id,

@@ -129,3 +129,15 @@ bool engine_stand_alone(struct engine *engine,
     }
     return true;
 }
+
+bool engine_runs_later_sweep(const struct engine *engine, uint32_t sweep)
+{
+    for (size_t i = 0; i < engine->active.len; i++) {
+        const struct sweep *other = engine->active.ptr[i];
+        if (other->key > sweep && other->state == SWEEP_RUNNING
+            && other->spec->command != NULL) {
+            return true;
+        }
+    }
+    return false;
+}

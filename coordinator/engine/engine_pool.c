@@ -258,7 +258,7 @@ static bool has_pools(const struct engine *engine)
 
 void engine_run_pools(struct engine *engine, struct effects *effects)
 {
-    if (!has_pools(engine)
+    if (engine->no_jobs || !has_pools(engine)
         || (engine->pools_looked && mono_before(engine->now, engine->pools_at))) {
         return;
     }
@@ -282,7 +282,8 @@ void engine_run_pools(struct engine *engine, struct effects *effects)
 bool engine_pools_due(const struct engine *engine, struct mono *at_out)
 {
     *at_out = engine->pools_looked ? engine->pools_at : engine->now;
-    return has_pools(engine) && (engine->active.len > 0 || pools_stir(&engine->pools));
+    return !engine->no_jobs && has_pools(engine)
+           && (engine->active.len > 0 || pools_stir(&engine->pools));
 }
 
 /* ---- agents in jobs ---- */

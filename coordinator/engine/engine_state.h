@@ -434,6 +434,7 @@ struct engine {
     struct map_str agents_by_id;
     VEC(struct user *) users;
     uint32_t user_slots;  /* that the sweeps of one user have at once; 0: any number */
+    bool no_jobs;         /* as in engine_config */
     struct map_u64 peers; /* connection → struct agent */
     struct agent_index *index; /* the same agents by free capacity; owned */
     struct heap leases;
