@@ -48,9 +48,7 @@ add_library(cli STATIC
   again/cmd_confirm.c
   again/cmd_reproduce.c
   cmd_retry.c
-  cmd_run.c
   cmd_runs.c
-  cmd_steer.c
   cmd_submit.c
   cmd_version.c
   io/csv.c
@@ -83,6 +81,8 @@ add_library(cli STATIC
   join/joining.c
   keep_project.c
   end_signals.c
+  pool/coordinator_job.c
+  pool/launch.c
   pool/local_pool.c
   in_process.c
   local_run.c
@@ -124,6 +124,13 @@ add_library(cli STATIC
   project_source.c
   spec_file.c
   report/cmd_report.c
+  run/attach.c
+  run/background.c
+  run/cmd_coordinator_job.c
+  run/cmd_move_home.c
+  run/cmd_run.c
+  run/cmd_steer.c
+  run/start.c
   serve/cmd_serve.c
   serve/cmd_worker.c
   serve/example.c

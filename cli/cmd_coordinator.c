@@ -88,12 +88,13 @@ static void serve_init(struct serve *serve)
 
 /* ---- sharing address and key ---- */
 
-static enum err_code share(const struct serve *serve, struct err *err)
+static enum err_code share(const struct serve *serve, const char *home, struct err *err)
 {
+    const struct access_share share = { home, serve->share, serve->key };
     return serve->share == NULL
                ? ERR_OK
-               : access_write(serve->share, coordinator_endpoint(serve->coordinator),
-                              serve->key, err);
+               : access_write(&share, coordinator_endpoint(serve->coordinator), true,
+                              err);
 }
 
 /* Makes what others need to reach it, at the first start: its key, and one for the
@@ -134,7 +135,7 @@ static int print_invite(const struct serve *serve, const char *home)
 static int announce(const struct serve *serve, const char *home)
 {
     struct err err = { 0 };
-    if (share(serve, &err) != ERR_OK) {
+    if (share(serve, home, &err) != ERR_OK) {
         return output_fail(&err);
     }
     int status = say_ready(serve, home);
@@ -193,7 +194,9 @@ static enum err_code serve_open(struct serve *serve,
                                 struct err *err)
 {
     AUTO_FREE char *token = NULL;
-    AUTO_FREE char *shared = serve->share != NULL ? access_listen(serve->share) : NULL;
+    const struct access_share share = { home, serve->share, serve->key };
+    AUTO_FREE char *shared = serve->share != NULL ? access_listen(&share) : NULL;
+    AUTO_FREE char *access = serve->share != NULL ? access_own_file(&share) : NULL;
     AUTO_FREE char *prefix = NULL;
     struct coordinator_config config = {
         .loop = &serve->loop,
@@ -202,6 +205,7 @@ static enum err_code serve_open(struct serve *serve,
                   : shared != NULL            ? shared
                   : serve->invites            ? LISTEN_INVITE
                                               : LISTEN_DEFAULT,
+        .listen_is_default = !opt_given(opts, OPT_LISTEN),
         .front = &http_front,
         .http = http_of(opts),
         .http_optional = !opt_given(opts, OPT_HTTP),
@@ -216,8 +220,9 @@ static enum err_code serve_open(struct serve *serve,
     config.pools.winnow = exe;
     config.pools.folder = serve->share;
     config.pools.key = serve->key;
-    AUTO_FREE char *access = serve->share != NULL ? access_file_in(serve->share) : NULL;
     config.pools.access = access;
+    config.listen_else =
+        shared != NULL && config.listen_is_default ? ACCESS_LISTEN_ANY : NULL;
     struct opt_reader r = { .opts = opts, .err = err };
     opt_duration_ms(&r, OPT_LEASE, &config.lease_ms);
     if (r.code == ERR_OK) {
@@ -243,11 +248,11 @@ int cmd_coordinator(const struct opts *opts)
     struct where where;
     struct err err = { 0 };
     where_resolve_home(opts, &where);
-    where_say_home(&where);
     serve_init(&serve);
     serve.share = opts->values[OPT_SHARE];
     serve.invites = opt_given(opts, OPT_INVITE);
-    if (prepare_keys(&serve, where.home, &err) != ERR_OK
+    if (where_prepare_home(&where, &err) != ERR_OK
+        || prepare_keys(&serve, where.home, &err) != ERR_OK
         || serve_open(&serve, opts, where.home, &err) != ERR_OK) {
         serve.status = output_fail(&err);
         on_closed(&serve);

@@ -33,6 +33,7 @@
 #include "coordinator/wiring.h"
 #include "proto/keys.h"
 #include "store/away.h"
+#include "store/shared_home.h"
 #include "store/store.h"
 #include "store/verify/verify.h"
 
@@ -221,9 +222,18 @@ static void check_filesystem(struct doctor *doctor)
     };
     struct statfs info;
     const char *network = network_fs_of(doctor->home);
+    if (home_is_shared(doctor->home)) {
+        report(doctor, "file system", LEVEL_OK, "%s, a shared home",
+               network != NULL ? network : "local");
+        return;
+    }
     if (network != NULL) {
-        report(doctor, "file system", LEVEL_FAIL,
-               "%s: a store needs a local file system", network);
+        AUTO_FREE char *lock = fsx_path_join(doctor->home, "lock");
+        bool is_local_home = fsx_exists(lock);
+        report(doctor, "file system", is_local_home ? LEVEL_FAIL : LEVEL_OK, "%s%s",
+               network,
+               is_local_home ? ", but a home for one machine: run winnow move-home"
+                             : "");
         return;
     }
     if (statfs(doctor->home, &info) != 0) {
@@ -238,6 +248,21 @@ static void check_filesystem(struct doctor *doctor)
     report(doctor, "file system", LEVEL_OK, "type 0x%x", (unsigned)info.f_type);
 }
 
+static void check_shared_holder(struct doctor *doctor)
+{
+    AUTO_HOLDER struct holder holder;
+    struct err err = { 0 };
+    if (home_holder(doctor->home, &holder, &err) != ERR_OK) {
+        report(doctor, "holder", LEVEL_FAIL, "%s", err.msg);
+    } else if (holder.state == HOLDER_NONE) {
+        report(doctor, "holder", LEVEL_OK, "none");
+    } else {
+        report(doctor, "holder", LEVEL_OK, "%s %s", holder.name,
+               holder.state == HOLDER_CURRENT ? "writes this home"
+                                              : "let its lease expire");
+    }
+}
+
 /* Who holds the home, without disturbing them. */
 static void check_holder(struct doctor *doctor)
 {
@@ -245,6 +270,10 @@ static void check_holder(struct doctor *doctor)
     AUTO_FD int fd = -1;
     pid_t pid = 0;
     struct err err = { 0 };
+    if (home_is_shared(doctor->home)) {
+        check_shared_holder(doctor);
+        return;
+    }
     if (!fsx_exists(path)) {
         report(doctor, "holder", LEVEL_OK, "none");
         return;

@@ -11,11 +11,11 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/sys/clock.h"
-#include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "cli/io/where.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/packages.h"
+#include "store/store.h"
 
 /* ---- removing runs ---- */
 
@@ -128,10 +128,11 @@ static enum err_code remove_deleted(const struct where *where,
 static enum err_code
 collect_here(const char *home, bool dry_run, json_t **answer_out, struct err *err)
 {
-    AUTO_FREE char *path = fsx_path_join(home, "lock");
-    AUTO_FD int lock = -1;
-    enum err_code code = fsx_lock(path, &lock, NULL, err);
-    return code == ERR_OK ? package_collect(home, dry_run, answer_out, err) : code;
+    struct store *store = NULL; /* keeps other writers out */
+    enum err_code code = store_open(home, &store, err);
+    code = code == ERR_OK ? package_collect(home, dry_run, answer_out, err) : code;
+    store_close(store);
+    return code;
 }
 
 static enum err_code

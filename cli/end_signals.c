@@ -39,6 +39,7 @@ static void on_signal(uv_signal_t *handle, int signum)
     enum end_level level = level_after(self, signum);
     if (level > self->level) {
         self->level = level;
+        self->signum = signum;
         self->fn(self->ctx, level);
     }
 }

@@ -32,6 +32,7 @@ struct end_signals {
     end_signals_fn fn;
     void *ctx;
     enum end_level level;
+    int signum; /* that raised the level last */
     bool asked; /* by INT or TERM, at `asked_at` last */
     struct mono asked_at;
 };

@@ -13,6 +13,7 @@
 
 #include <signal.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <uv.h>
 
@@ -62,7 +63,9 @@ struct local {
     bool keep_due; /* … from the next tick on: the first trial comes first */
     bool agent_closing;
     bool agent_closed;
-    bool has_pool; /* there is no agent here */
+    bool has_pool;   /* there is no agent here */
+    bool keeps_jobs; /* they continue with the next coordinator */
+    bool submitted;  /* LOCAL_RUN_SUBMIT_ONLY has done its part */
     struct local_pool pool;
     int status; /* exit status when the loop has ended */
 };
@@ -118,7 +121,8 @@ static void on_project_kept(void *ctx, const struct sent_project *sent)
 /* Jobs are given back before the coordinator goes: nobody would do it after. */
 static void pool_end(struct local *local)
 {
-    if (!local->agent_closed && local_pool_end(&local->pool, local->coordinator)) {
+    if (!local->agent_closed
+        && (local->keeps_jobs || local_pool_end(&local->pool, local->coordinator))) {
         on_agent_closed(local);
     }
 }
@@ -182,6 +186,36 @@ static void pool_tick(struct local *local)
     }
 }
 
+static bool is_running(const struct local *local)
+{
+    return local->phase == LOCAL_SWEEPING || local->phase == LOCAL_DRAINING;
+}
+
+static bool serves_another(const struct local *local)
+{
+    return local->config->serves_later_sweeps
+           && coordinator_runs_later_sweep(local->coordinator, local->sweep);
+}
+
+/* A sweep may have come to rest before this coordinator started, or before another one.
+ */
+static void check_unattended(struct local *local)
+{
+    const struct local_run_config *config = local->config;
+    struct sweep_summary summary;
+    coordinator_summary(local->coordinator, local->sweep, &summary);
+    uint64_t ended = (uint64_t)summary.counts[TRIAL_FINISHED]
+                     + summary.counts[TRIAL_PRUNED] + summary.counts[TRIAL_FAILED];
+    if (summary.state != SWEEP_RUNNING && !summary.registers && !serves_another(local)
+        && coordinator_attempts_live(local->coordinator) == 0) {
+        local_end(local, 0);
+    } else if (config->hooks.tick != NULL
+               && config->hooks.tick(config->hooks.ctx, ended)) {
+        local->keeps_jobs = true;
+        local_end(local, LOCAL_RUN_HANDED_OVER);
+    }
+}
+
 static void on_tick(uv_timer_t *timer)
 {
     struct local *local = timer->data;
@@ -189,8 +223,13 @@ static void on_tick(uv_timer_t *timer)
     if (local->has_pool) {
         pool_tick(local);
     }
-    if (local->phase == LOCAL_SWEEPING || local->phase == LOCAL_DRAINING) {
+    if (is_running(local)) {
         show(local);
+    }
+    if (is_running(local)
+        && (local->config->serves_later_sweeps
+            || local->config->mode == LOCAL_RUN_CONTINUE)) {
+        check_unattended(local);
     }
 }
 
@@ -199,8 +238,8 @@ static void on_sweep_ended(void *ctx, uint32_t sweep, enum sweep_state state)
 {
     struct local *local = ctx;
     UNUSED(state);
-    bool is_ours = local->phase == LOCAL_SWEEPING || local->phase == LOCAL_DRAINING;
-    if (is_ours && sweep == local->sweep) {
+    if (is_running(local) && sweep == local->sweep
+        && !local->config->serves_later_sweeps) {
         show(local);
         local_end(local, 0);
     }
@@ -219,6 +258,7 @@ static void on_fatal(void *ctx, const struct err *err)
     output_say("%s; running it again resumes", err->msg);
     local->phase = LOCAL_ENDING;
     local->status = 1;
+    local->keeps_jobs = true;
     agent_close_once(local);
 }
 
@@ -249,7 +289,15 @@ static void on_signal(void *ctx, enum end_level level)
 {
     struct local *local = ctx;
     progress_clear(&local->progress);
-    if (level == END_LEVEL_NOW) {
+    /* Only Ctrl-C comes from a person: the others mean that a terminal was lost, or
+     * that a watchdog or a time limit ends this process. */
+    bool leaves_pool = local->has_pool && local->signals.signum != SIGINT;
+    if (leaves_pool && local->phase != LOCAL_ENDING) {
+        output_say("exiting; the pool's jobs keep running, and winnow resume continues "
+                   "with them");
+        local->keeps_jobs = true;
+        local_end(local, EXIT_INTERRUPTED);
+    } else if (level == END_LEVEL_NOW) {
         local->phase = LOCAL_ENDING;
         local->status = EXIT_INTERRUPTED;
         agent_close_once(local);
@@ -291,6 +339,22 @@ static void say_begin(struct local *local, const char *status)
     }
 }
 
+static void sweep_started(struct local *local, const char *name)
+{
+    const struct local_run_hooks *hooks = &local->config->hooks;
+    struct err err = { 0 };
+    if (hooks->started != NULL
+        && hooks->started(hooks->ctx, local->sweep_id, name, &err) != ERR_OK) {
+        local_fail(local, err.code, err.msg);
+    } else if (local->config->mode == LOCAL_RUN_SUBMIT_ONLY) {
+        local->submitted = true;
+        local_end(local, 0);
+    } else {
+        local->progress.tty = local->progress.tty && isatty(STDERR_FILENO);
+        show(local);
+    }
+}
+
 /* The sweep is there; follow it unless it is over. */
 static void sweep_begin(struct local *local, const char *id, const char *status)
 {
@@ -310,10 +374,11 @@ static void sweep_begin(struct local *local, const char *id, const char *status)
     }
     local->phase = local->phase == LOCAL_STARTING ? LOCAL_SWEEPING : local->phase;
     if (sweep_state_is_final(summary.state) && !summary.registers
+        && !serves_another(local)
         && coordinator_attempts_live(local->coordinator) == 0) {
         local_end(local, 0);
     } else {
-        show(local);
+        sweep_started(local, summary.name);
     }
 }
 
@@ -344,6 +409,10 @@ static void on_reply(void *ctx, enum err_code code, const char *text)
 static void ask(struct local *local)
 {
     const struct local_run_config *config = local->config;
+    if (config->mode == LOCAL_RUN_CONTINUE) {
+        sweep_begin(local, config->sweep, "resumed");
+        return;
+    }
     if (config->file != NULL) {
         struct ev_submit submit = spec_file_submit(config->file, config->force_new);
         if (config->origin != NULL) {
@@ -371,8 +440,12 @@ make_coordinator(struct local *local, const char *home, struct err *err)
                                                 .on_drained = on_drained,
                                                 .on_fatal = on_fatal };
     config.ctx = local;
+    if (local->config->mode == LOCAL_RUN_SUBMIT_ONLY) {
+        config.pools.no_jobs = true;
+        config.http = NULL;
+    }
     enum err_code code =
-        local->has_pool
+        local->has_pool && !config.pools.no_jobs
             ? local_pool_prepare(&local->pool, local->config->listen, &config, err)
             : ERR_OK;
     if (code == ERR_OK) {
@@ -536,7 +609,8 @@ static int local_open(struct local *local, const char *home)
 static int local_result(struct local *local)
 {
     struct where where = { .home = local->config->home };
-    if (local->sweep_id == NULL || local->status == 2) {
+    if (local->sweep_id == NULL || local->status == 2 || local->submitted
+        || local->status == LOCAL_RUN_HANDED_OVER) {
         return local->status;
     }
     if (local->config->sweep_id_out != NULL) {
@@ -544,14 +618,17 @@ static int local_result(struct local *local)
         return local->status;
     }
     int status = local_run_result(&where, local->sweep_id, true, local->config->quiet);
-    return local->status != 0 ? local->status : status;
+    return local->status != 0 || local->config->mode == LOCAL_RUN_CONTINUE
+               ? local->status
+               : status;
 }
 
 int local_run(const struct local_run_config *config)
 {
     struct local local = { .config = config, .keep.done = on_project_kept };
     local.has_pool =
-        config->pool != NULL || (config->spec != NULL && config->spec->pools_len > 0);
+        config->has_pool || (config->spec != NULL && config->spec->pools_len > 0);
+    local.keeps_jobs = config->mode == LOCAL_RUN_SUBMIT_ONLY;
     AUTO_FREE char *home = NULL;
     struct err err = { 0 };
     if (fsx_mkdirs(config->home, 0700, &err) != ERR_OK
@@ -571,7 +648,9 @@ int local_run(const struct local_run_config *config)
     int closed = uv_loop_close(&local.loop);
     ASSERT(closed == 0);
     status = status != 0 ? status : local_result(&local);
-    offload_rest(home, config->quiet);
+    if (!local.keeps_jobs) { /* else the next coordinator must not be kept waiting */
+        offload_rest(home, config->quiet);
+    }
     mem_free(local.sweep_id);
     local_pool_fini(&local.pool);
     return status;

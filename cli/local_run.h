@@ -10,6 +10,31 @@
 #include "cli/offer.h"
 #include "cli/spec_file.h"
 
+/* The exit status when hooks.tick has ended the run. */
+#define LOCAL_RUN_HANDED_OVER 75
+
+enum local_run_mode {
+    LOCAL_RUN_WHOLE,
+    /* Records the sweep and its pool for a later coordinator, and submits no job. */
+    LOCAL_RUN_SUBMIT_ONLY,
+    /* Does what is left of `sweep` without changing its state. The exit status is 0
+     * once it rests, in whichever state. */
+    LOCAL_RUN_CONTINUE
+};
+
+/* Each may be NULL. */
+struct local_run_hooks {
+    /* The sweep is in the store and has work to do. An error ends the run. */
+    enum err_code (*started)(void *ctx,
+                             const char *sweep_id,
+                             const char *name,
+                             struct err *err);
+    /* Several times a second from then on. True: exit now, and leave the jobs running.
+     */
+    bool (*tick)(void *ctx, uint64_t trials_ended);
+    void *ctx;
+};
+
 /* Borrowed for the call. */
 struct local_run_config {
     const char *home;
@@ -27,10 +52,14 @@ struct local_run_config {
     const char *sweep;
     bool force_new; /* submit as a new sweep */
     bool once;      /* it is only looked at: an interrupt ends it at once */
-    /* Jobs of a site run the trials, and not this process: those of the sweep's file,
-     * or this (core/spec/pool_spec.h); NULL: none. */
-    const char *pool;
-    const char *listen;       /* for their agents; NULL: all addresses */
+    enum local_run_mode mode;
+    bool
+        serves_later_sweeps; /* stays until those that were submitted to it rest, too */
+    struct local_run_hooks hooks;
+    bool has_pool;      /* jobs run the trials, and not this process */
+    const char *pool;   /* added to those of the sweep file (core/spec/pool_spec.h); may
+                           be NULL */
+    const char *listen; /* for their agents; NULL: all addresses */
     const char *cache_dir;    /* NULL: the usual one */
     uint64_t cache_bytes_max; /* 0: the usual size */
     /* Gets the sweep's id (mem_free) and nothing is printed of how it ended; NULL: it

@@ -37,7 +37,7 @@ static const struct {
     { "Steer it", "top pause resume stop edit enqueue import retry confirm reproduce" },
     { "Use several machines", "coordinator invite agent submit agents drain keygen" },
     { "From a program of yours", "ask-tell log should-stop" },
-    { "Keep order", "runs models rm gc backup offload doctor version" },
+    { "Keep order", "runs models rm gc backup move-home offload doctor version" },
 };
 
 /* Answers to what people ask after a sweep, shown when the verb is there. */

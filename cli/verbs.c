@@ -14,6 +14,8 @@
 #define PLACE OPT_HOME, OPT_CONNECT, OPT_KEY
 #define LOOK  PLACE, OPT_OUTPUT
 
+#define START_OPTIONS OPT_DETACH, OPT_COORDINATOR, OPT_COORDINATOR_ARGS
+
 #define CHECK_OPTIONS                                                                  \
     OPT_DATA, OPT_LABEL, OPT_AGAINST, OPT_REQUIRE, OPT_ALIAS, OPT_ENV, OPT_QUIET
 
@@ -62,7 +64,7 @@ static const struct verb verbs[] = {
       .args_max = OPT_ARGS_MAX,
       .options = OPTS(OPT_HOME, OFFER_OPTIONS, CACHE_OPTIONS, OPT_NEW, OPT_HTTP, OPT_QUIET,
                       OPT_ARTIFACTS, OPT_ARTIFACT_QUOTA, OPT_LOG_LIMIT, OPT_LOG_AGE, OPT_POOL,
-                      OPT_LISTEN, POOL_OPTIONS),
+                      OPT_LISTEN, POOL_OPTIONS, START_OPTIONS),
       .says = { OPT_HTTP, "address of the web page (default 127.0.0.1:5000 or a free port), or none" },
       .summary = "sweep here and now; running it again resumes",
       .text = "Starts a coordinator and an agent in one process, shows progress, and prints the\n"
@@ -72,12 +74,19 @@ static const struct verb verbs[] = {
               "\n"
               "With --pool trials run in jobs of a batch system, which share this folder, and not\n"
               "on this machine. What follows -- goes to its own command, as sbatch. When the sweep\n"
-              "ends its jobs are given back.\n"
+              "ends, or at a second Ctrl-C, its jobs are cancelled. After TERM or the loss of the\n"
+              "terminal they keep running, and the same command continues with them.\n"
+              "\n"
+              "With --detach the sweep needs no terminal. With a pool of Slurm, PBS or LSF the\n"
+              "coordinator then runs as a job with one CPU, which resubmits itself before its time\n"
+              "limit and after a crash; otherwise it runs in the background on this machine.\n"
+              "Running the same command again attaches to the sweep.\n"
               "\n"
               "Exit status: 0 finished, 1 failed, stopped or paused itself, 2 wrong file,\n"
               "130 interrupted.\n",
       .example = "  winnow run examples/xgboost-digits/sweep.yaml --slots 2\n"
-                 "  winnow run sweep.yaml --pool slurm -- --account=lab\n" },
+                 "  winnow run sweep.yaml --pool slurm -- --account=lab\n"
+                 "  winnow run sweep.yaml --pool slurm --time 4h --detach\n" },
     { .name = "plan", .fn = cmd_plan, .args = "FILE", .args_min = 1, .args_max = 1,
       .options = OPTS(LOOK, OPT_SIMULATE, OPT_RULES, OPT_TRIALS, OPT_PARALLEL, OPT_SEEDS,
                       OPT_FROM, OPT_TRY),
@@ -162,9 +171,11 @@ static const struct verb verbs[] = {
       .options = OPTS(LOOK), .summary = "start nothing new; running attempts go on",
       .text = REF_TEXT, .example = "  winnow pause last\n" },
     { .name = "resume", .fn = cmd_resume, .args = "SWEEP", .args_min = 1, .args_max = 1,
-      .options = OPTS(LOOK, OFFER_OPTIONS, CACHE_OPTIONS, OPT_QUIET),
+      .options = OPTS(LOOK, OFFER_OPTIONS, CACHE_OPTIONS, OPT_QUIET, START_OPTIONS),
       .summary = "go on with a paused or interrupted sweep",
-      .text = "With a home that no process holds, the sweep continues here as with `winnow run`.\n"
+      .text = "If no coordinator runs in the home, the sweep continues as with `winnow run`: in the\n"
+              "pool that it was last started with, or on this machine if it had none or if --slots\n"
+              "is given.\n"
               "\n" REF_TEXT,
       .example = "  winnow resume last\n" },
     { .name = "stop", .fn = cmd_stop, .args = "SWEEP", .args_min = 1, .args_max = 1,
@@ -561,6 +572,14 @@ static const struct verb verbs[] = {
               "or missing, FOLDER is not made and the exit status is 1. Artifacts that are still\n"
               "being uploaded, or are removed meanwhile, only cause a warning.\n",
       .example = "  winnow backup /mnt/backup/lab-monday\n" },
+    { .name = "move-home", .fn = cmd_move_home, .args = "[DIR]", .args_max = 1,
+      .options = OPTS(OPT_HOME),
+      .summary = "make a home on a local disk a shared home, usable from any node",
+      .text = "Moves the home to DIR and converts it, with all sweeps, files and keys. Without DIR\n"
+              "it is converted where it is, except that a home which an earlier release put on this\n"
+              "machine's disk for a directory on a network file system moves to ./.winnow. Stop its\n"
+              "coordinator first. Earlier releases cannot open a shared home.\n",
+      .example = "  winnow move-home\n  winnow move-home --home /var/tmp/lab /scratch/me/lab\n" },
     { .name = "offload", .fn = cmd_offload, .args = "[s3://BUCKET/PREFIX]", .args_max = 1,
       .options = OPTS(OPT_HOME, OPT_UNDO, OPT_QUIET),
       .says = { OPT_UNDO, "bring all files back and forget the bucket" },
@@ -608,6 +627,9 @@ static const struct verb verbs[] = {
       .example = "  winnow chaos examples/liblinear-digits/sweep.yaml --seed 7\n" },
     { .name = "chaos-trial", .fn = cmd_chaos_trial, .hidden = true, .raw = true,
       .summary = "inside a trial of chaos: run a command and record what it does" },
+    { .name = "coordinator-job", .fn = cmd_coordinator_job, .hidden = true, .args = "STEP [STATUS]",
+      .args_min = 1, .args_max = 2, .options = OPTS(OPT_HOME),
+      .summary = "inside the batch job of a detached coordinator" },
     { .name = "complete", .fn = cmd_complete, .hidden = true, .raw = true,
       .summary = "say what may stand at the cursor of a shell" },
     { .name = "manual", .fn = cmd_manual, .hidden = true, .args = "DIR", .args_min = 1,

@@ -304,6 +304,9 @@ command_run(const struct command *command, struct strbuf *out, struct err *err)
                    ? judge(&child, status, command->argv[0], err)
                    : end_it(&child, command, err);
     }
+    if (command->status_out != NULL && WIFEXITED(status)) {
+        *command->status_out = WEXITSTATUS(status);
+    }
     if (command->alone && child.pid > 0) {
         kill(-child.pid,
              SIGKILL); /* its number stays taken while the group has members */

@@ -22,6 +22,7 @@ struct command {
     /* In a session of its own: it has no terminal, and all that it started ends with
      * it. What it writes to standard error is output too. */
     bool alone;
+    int *status_out; /* gets its exit status if it exits; may be NULL */
 };
 
 /* Runs it. Its output is appended to out, as much as

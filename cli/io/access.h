@@ -11,20 +11,35 @@
 
 struct keys_agent;
 
-/* Writes ACCESS_FILE into `dir`, for its owner only: the endpoint, as other machines
- * reach it, and the bytes of the key file. Packages of projects leave `.winnow` out. */
+/* Packages of projects leave `.winnow` out. */
 #define ACCESS_FILE ".winnow/access"
-enum err_code access_write(const char *dir,
+
+/* A coordinator that shares a directory. Borrowed. */
+struct access_share {
+    const char *home;
+    const char *dir;
+    const char *key_path;
+};
+
+/* The absolute path (owned) of the access file that belongs to this home alone. Jobs of
+ * its pools read that one, so that several coordinators can share a directory. */
+char *access_own_file(const struct access_share *share) MUST_USE;
+/* Writes that file and ACCESS_FILE, for their owner only: the endpoint, as other
+ * machines reach it, and the bytes of the key file. Unless `replace`, an ACCESS_FILE of
+ * another coordinator that is running is left alone. Call while holding the home. */
+enum err_code access_write(const struct access_share *share,
                            const char *endpoint,
-                           const char *key_path,
+                           bool replace,
                            struct err *err) MUST_USE;
-/* The absolute path of ACCESS_FILE in `dir`. Owned. */
-char *access_file_in(const char *dir) MUST_USE;
 /* The file of a key that all who find it there use; made when there is none. Owned. */
 enum err_code access_key(const char *home, char **path_out, struct err *err) MUST_USE;
-/* Where a coordinator that shares `dir` listens: at the port it had before, so that
- * agents find it again; else at any. Owned. */
-char *access_listen(const char *dir) MUST_USE;
+/* Where the coordinator listens: at the port it had before, so that agents with a fixed
+ * address find it again; else at ACCESS_LISTEN_ANY. Owned. */
+#define ACCESS_LISTEN_ANY "tcp://*:*"
+char *access_listen(const struct access_share *share) MUST_USE;
+/* The host (owned) of a coordinator of an earlier release that shared `dir`; NULL: none
+ * did, or a current one has since. */
+char *access_old_host(const char *dir) MUST_USE;
 
 struct access {
     char *endpoint; /* owned */

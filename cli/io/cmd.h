@@ -46,6 +46,8 @@ int cmd_plot(const struct opts *opts);
 int cmd_metrics(const struct opts *opts);
 int cmd_gc(const struct opts *opts);
 int cmd_backup(const struct opts *opts);
+int cmd_coordinator_job(const struct opts *opts);
+int cmd_move_home(const struct opts *opts);
 int cmd_offload(const struct opts *opts);
 int cmd_rm(const struct opts *opts);
 int cmd_project(const struct opts *opts);

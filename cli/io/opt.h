@@ -51,6 +51,11 @@
     X(BEFORE, "before", 0, "COMMAND", "runs first in each job, as 'module load cuda'") \
     X(IMAGE, "image", 0, "IMAGE", "of containers on Kubernetes; it has winnow")        \
     X(HOSTS, "hosts", 0, "LIST", "to log in to by ssh, as node1,node2:4")              \
+    X(DETACH, "detach", 0, NULL, "return once the sweep runs, and leave it running")   \
+    X(COORDINATOR, "coordinator", 0, "WHERE",                                          \
+      "with --detach: here, or job (the default with Slurm, PBS and LSF)")             \
+    X(COORDINATOR_ARGS, "coordinator-args", 0, "ARGS",                                 \
+      "batch system arguments for the coordinator's job, as '-p cpu -A lab'")          \
     X(NO_BIND, "no-bind", 0, NULL, "let trials run on any CPU")                        \
     X(NEW, "new", 0, NULL, "start a new sweep although one of that name exists")       \
     X(QUIET, "quiet", 'q', NULL, "no progress on stderr")                              \

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/user.h"
 #include "bucket/bucket.h"
@@ -25,13 +26,22 @@
 #include "coordinator/coordinator.h"
 #include "coordinator/far_reads.h"
 #include "package/blob.h"
+#include "store/shared_home.h"
 #include "store/store.h"
 
 /* As what a coordinator answers at most. */
 #define ANSWER_BYTES_MAX ((size_t)256 * 1024 * 1024)
 
+/* A coordinator that is slower than this to accept a connection is passed over, and its
+ * shared home is read directly. */
+#define LOOK_CONNECT_MS 3000
+/* A copy of a shared home is checked for being outdated this often. */
+#define LOOK_REFRESH_MS 1000
+
 struct look {
-    const char *home;            /* borrowed */
+    bool is_shared;      /* opened by a shared home, whose coordinator may move */
+    struct mono checked; /* … when it was last found to be current */
+    const char *home;    /* borrowed */
     struct store_reader *reader; /* of a home */
     struct client *client;       /* of a coordinator */
     struct client *holder; /* of who holds the home, for files in its bucket … */
@@ -56,13 +66,33 @@ void where_resolve_home(const struct opts *opts, struct where *out)
     *out = (struct where){ .home = home != NULL ? home : folder_home() };
 }
 
-void where_say_home(const struct where *where)
+/* ERR_STATE: the directory's sweeps are in a home that this machine cannot open. */
+static enum err_code check_other_host(const struct where *where, struct err *err)
 {
-    if (where->home == folder_home() && folder_home_network() != NULL) {
-        output_say("this folder is on a network file system (%s), where a store is not "
-                   "safe: the home is '%s' on this machine",
-                   folder_home_network(), where->home);
+    AUTO_FREE char *host = where->home == folder_home() ? folder_home_host() : NULL;
+    return host == NULL
+               ? ERR_OK
+               : err_set(
+                   err, ERR_STATE,
+                   "this directory's sweeps are on the local disk of host %s: run "
+                   "winnow move-home in this directory there, or pass --home "
+                   ".winnow to start over without them",
+                   host);
+}
+
+enum err_code where_prepare_home(const struct where *where, struct err *err)
+{
+    const char *old = where->home == folder_home() ? folder_home_old() : NULL;
+    if (old != NULL && old == where->home) {
+        output_say("the home '%s' is on this machine's disk; winnow move-home makes it "
+                   "available to other machines",
+                   old);
+    } else if (old != NULL) {
+        output_say("this directory has a second home on this machine's disk; --home %s "
+                   "uses it",
+                   old);
     }
+    return check_other_host(where, err);
 }
 
 /* Without a home here, the coordinator that shares this folder is meant. */
@@ -128,14 +158,11 @@ enum err_code where_check_home(const struct where *where, struct err *err)
 {
     AUTO_FREE char *db = fsx_path_join(where->home, "store.db");
     enum err_code code = home_lets(where, "store.db", R_OK, err);
-    if (code != ERR_OK || fsx_exists(db)) {
+    if (code != ERR_OK || fsx_exists(db) || home_is_shared(where->home)) {
         return code;
     }
-    if (where->home == folder_home() && folder_home_network() != NULL) {
-        return err_set(err, ERR_NOTFOUND,
-                       "no winnow home at '%s', which stands for this folder on %s: it "
-                       "may be on the machine where the sweep ran",
-                       where->home, folder_home_network());
+    if (check_other_host(where, err) != ERR_OK) {
+        return ERR_STATE;
     }
     return err_set(err, ERR_NOTFOUND,
                    "no winnow home at '%s': give --home or --connect, or start a sweep "
@@ -157,6 +184,49 @@ where_open_client(const struct where *where, struct client **out, struct err *er
     return code == ERR_OK ? client_open(&config, out, err) : code;
 }
 
+/* The coordinator's working copy if it is on this machine, else the coordinator, else
+ * the journal, which has everything that was acknowledged. */
+static enum err_code open_shared(struct look *look, struct err *err)
+{
+    AUTO_HOLDER struct holder holder;
+    struct client_config config = { .home = look->home, .connect_ms = LOOK_CONNECT_MS };
+    enum err_code code = home_holder(look->home, &holder, err);
+    look->is_shared = true;
+    if (code == ERR_OK
+        && (holder.state == HOLDER_NONE || holder.work_dir != NULL
+            || client_open(&config, &look->client, NULL) != ERR_OK)) {
+        code = store_reader_open(look->home, &look->reader, err);
+    }
+    look->checked = clock_mono();
+    return code;
+}
+
+/* After an error the look is as it was. */
+static enum err_code reopen_shared(struct look *look, struct err *err)
+{
+    struct look fresh = { .home = look->home };
+    enum err_code code = open_shared(&fresh, err);
+    if (code == ERR_OK) {
+        store_reader_close(look->reader);
+        client_close(look->client);
+        client_close(mem_take(&look->holder));
+        look->reader = fresh.reader;
+        look->client = fresh.client;
+        look->checked = fresh.checked;
+    }
+    return code;
+}
+
+static bool is_outdated(struct look *look)
+{
+    if (!look->is_shared || look->reader == NULL
+        || mono_diff_ms(clock_mono(), look->checked) < LOOK_REFRESH_MS) {
+        return false;
+    }
+    look->checked = clock_mono();
+    return store_reader_is_outdated(look->reader);
+}
+
 enum err_code look_open(const struct where *where, struct look **out, struct err *err)
 {
     struct look *look = mem_alloc(sizeof *look);
@@ -168,7 +238,9 @@ enum err_code look_open(const struct where *where, struct look **out, struct err
     } else {
         code = where_check_home(where, err);
         if (code == ERR_OK) {
-            code = store_reader_open(where->home, &look->reader, err);
+            code = home_is_shared(where->home)
+                       ? open_shared(look, err)
+                       : store_reader_open(where->home, &look->reader, err);
         }
     }
     if (code != ERR_OK) {
@@ -194,16 +266,30 @@ enum err_code look_home_id(struct look *look, char **out, struct err *err)
     return ERR_OK;
 }
 
+static enum err_code query_once(struct look *look,
+                                const char *verb,
+                                const json_t *args,
+                                json_t **out,
+                                struct err *err)
+{
+    return look->client != NULL ? client_request(look->client, verb, args, out, err)
+                                : store_query(look->reader, verb, args, out, err);
+}
+
 enum err_code look_query(struct look *look,
                          const char *verb,
                          const json_t *args,
                          json_t **out,
                          struct err *err)
 {
-    if (look->client != NULL) {
-        return client_request(look->client, verb, args, out, err);
+    enum err_code code = is_outdated(look) ? reopen_shared(look, err) : ERR_OK;
+    code = code == ERR_OK ? query_once(look, verb, args, out, err) : code;
+    if (look->is_shared && look->client != NULL
+        && (code == ERR_CLOSED || code == ERR_TIMEOUT)) {
+        code = reopen_shared(look, err);
+        code = code == ERR_OK ? query_once(look, verb, args, out, err) : code;
     }
-    return store_query(look->reader, verb, args, out, err);
+    return code;
 }
 
 enum err_code look_ask(struct look *look,
@@ -598,7 +684,8 @@ enum err_code where_explain(const struct where *where,
     }
     struct err held = { 0 };
     enum err_code code = where_request(where, "explain", args, out, &held);
-    if (code == ERR_CLOSED && where->connect == NULL) {
+    bool unreachable = code == ERR_TIMEOUT && home_is_shared(where->home);
+    if ((code == ERR_CLOSED || unreachable) && where->connect == NULL) {
         return coordinator_offline_explain(where->home, sweep, trial, out, err);
     }
     return code == ERR_OK ? code : err_set(err, code, "%s", held.msg);

@@ -31,8 +31,10 @@ struct where {
 void where_resolve(const struct opts *opts, struct where *out);
 /* As above for verbs that only know homes: --connect and its variable are not read. */
 void where_resolve_home(const struct opts *opts, struct where *out);
-/* For who writes the home: tells where it is unless people would look there anyway. */
-void where_say_home(const struct where *where);
+/* For commands that may create the home. Prints where it is if that is unexpected, and
+ * refuses (ERR_STATE) to create a second one for a directory whose home is on another
+ * host. */
+enum err_code where_prepare_home(const struct where *where, struct err *err) MUST_USE;
 
 /* Appends the options, each with a space in front, that lead a later command there. */
 void where_add_options(const struct where *where, struct strbuf *out);

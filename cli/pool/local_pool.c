@@ -23,14 +23,21 @@ enum err_code local_pool_prepare(struct local_pool *pool,
     if (code == ERR_OK) {
         code = fsx_real_path("/proc/self/exe", &pool->winnow, err);
     }
-    pool->listen = listen != NULL ? mem_strdup(listen) : access_listen(".");
+    if (code != ERR_OK) {
+        return code;
+    }
+    pool->share = (struct access_share){ .home = config->home,
+                                         .dir = ".",
+                                         .key_path = pool->key };
+    pool->access = access_own_file(&pool->share);
+    pool->listen = listen != NULL ? mem_strdup(listen) : access_listen(&pool->share);
+    config->listen_else = listen != NULL ? NULL : ACCESS_LISTEN_ANY;
+    config->pools.access = pool->access;
     pool->programs = pool_programs();
     config->listen = pool->listen;
     config->pools.programs = pool->programs;
     config->pools.winnow = pool->winnow;
     config->pools.key = pool->key;
-    pool->access = access_file_in(".");
-    config->pools.access = pool->access;
     return code;
 }
 
@@ -40,7 +47,9 @@ enum err_code local_pool_begin(const struct local_pool *pool,
                                struct err *err)
 {
     enum err_code code =
-        access_write(".", coordinator_endpoint(coordinator), pool->key, err);
+        pool->key != NULL
+            ? access_write(&pool->share, coordinator_endpoint(coordinator), false, err)
+            : ERR_OK;
     if (code == ERR_OK && text != NULL) {
         struct ev_pool add = { .verb = POOL_VERB_ADD, .text = text };
         coordinator_pool(coordinator, &add);

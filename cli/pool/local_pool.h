@@ -7,6 +7,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
+#include "cli/io/access.h"
 
 struct coordinator;
 struct coordinator_config;
@@ -14,6 +15,7 @@ struct coordinator_config;
 /* What the coordinator's configuration borrows. Zeroed: none. */
 struct local_pool {
     char *listen, *key, *access, *programs, *winnow;
+    struct access_share share;
     bool removing;
     int64_t since_ms; /* removing */
 };

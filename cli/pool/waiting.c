@@ -8,6 +8,7 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "cli/io/where.h"
+#include "cli/pool/coordinator_job.h"
 
 char *waiting_limit(const json_t *pool)
 {
@@ -63,9 +64,31 @@ static bool any_runs(const json_t *sweeps)
     return false;
 }
 
+/* Between two jobs of a detached coordinator, nothing needs to be resumed. */
+static void show_coordinator_job(const struct where *where, json_t *sweep)
+{
+    AUTO_LAUNCH struct launch launch;
+    struct coordinator_job_status job;
+    if (launch_read(where->home, &launch) && launch.job_pool != NULL
+        && strcmp(launch.sweep_id, json_text(sweep, "id")) == 0
+        && coordinator_job_status(&launch, &job, NULL) == ERR_OK) {
+        AUTO_FREE char *cause =
+            job.exists ? coordinator_job_status_text(&job)
+                       : mem_printf("continue with winnow resume %s --detach",
+                                    launch.sweep_name);
+        json_put_str(sweep, "cause", cause);
+    }
+}
+
 void waiting_show(const struct where *where, json_t *sweeps)
 {
     AUTO_JSON json_t *pools = NULL;
+    for (size_t i = 0; i < json_array_size(sweeps) && where->connect == NULL; i++) {
+        json_t *sweep = json_array_get(sweeps, i);
+        if (strcmp(json_text(sweep, "state"), "interrupted") == 0) {
+            show_coordinator_job(where, sweep);
+        }
+    }
     if (!any_runs(sweeps)
         || where_request(where, "pools", NULL, &pools, NULL) != ERR_OK) {
         return;

@@ -170,6 +170,7 @@ static enum err_code make_here(const struct opts *opts,
 {
     if (offer_read(opts, &lab->offer, err) != ERR_OK
         || where_cache(opts, &lab->cache_dir, &lab->cache_bytes_max, err) != ERR_OK
+        || where_prepare_home(where, err) != ERR_OK
         || fsx_mkdirs(where->home, 0700, err) != ERR_OK
         || fsx_real_path(where->home, &lab->home, err) != ERR_OK) {
         return err->code;
@@ -177,7 +178,6 @@ static enum err_code make_here(const struct opts *opts,
     if (lab->offer.slots == 0) {
         lab->offer.slots = slots;
     }
-    where_say_home(where);
     return start_thread(lab, err);
 }
 

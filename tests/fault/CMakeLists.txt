@@ -32,6 +32,7 @@ add_fault_test(unlink run_faults unlink EACCES)
 add_fault_test(full full)
 add_fault_test(keygen keygen_faults)
 add_fault_test(network_home network_home)
+add_fault_test(takeover takeover)
 
 add_unit_test(frames test_frames.c LIBS agent coordinator proto base_sys)
 target_compile_definitions(test_frames PRIVATE

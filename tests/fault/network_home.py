@@ -1,55 +1,153 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Sweeps of a folder on a network file system: the home is on a local disk, and each
-command finds it."""
+"""Sweeps of a directory on a network file system without locks, used from several nodes."""
 
+import json
 import os
 import shutil
+import signal
 import sys
-import tempfile
 
-sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "integration"))
-from lab import equal, main  # noqa: E402
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path[:0] = [os.path.join(HERE, "..", "integration"), os.path.join(HERE, "..", "lib")]
+from lab import equal, main, wait_for  # noqa: E402
+from nodes import PretendedNodes  # noqa: E402
 
 SWEEP = """sweep: 1
 name: s
-command: [sh, -c, "echo loss={x}"]
+command: [sh, -c, "echo {x} >>starts; until [ {x} != 3 -o -e go ]; do sleep 0.05; done;
+  echo model {x} >$WINNOW_ARTIFACTS/model; echo loss={x}"]
 objective: {metric: loss}
-space: {x: {int: [1, 3]}}
+space: {x: {int: [1, 4]}}
 search: {sampler: grid}
+project: {package: false}
+run: {grace: 1s}
 """
+RUN = ("run", "s.yaml", "--http", "none", "--slots", "1")
 
 
-def on_nfs(lab, **more):
-    return {"LD_PRELOAD": os.environ["WINNOW_NFS_PRELOAD"], "WINNOW_TEST_NFS": lab.folder,
-            "WINNOW_HOME": "", **more}
+def on_nodes(test):
+    def wrapped(lab):
+        nodes = PretendedNodes(lab.folder, 2)
+        lab.write("s.yaml", SWEEP)
+        lab.env.update(WINNOW_HOME="", WINNOW_HOME_LEASE="1s")
+        try:
+            test(lab, *({**nodes.env(n), "XDG_STATE_HOME": f"{nodes.local}/{n}/state"}
+                        for n in range(2)))
+        finally:
+            nodes.close()
+    wrapped.__name__ = test.__name__
+    return wrapped
 
 
-def found_again(lab):
-    state = tempfile.mkdtemp(prefix="winnow-state-")
-    try:
-        env = on_nfs(lab, XDG_STATE_HOME=state)
-        home = f"{state}/winnow/homes{lab.folder}"
-        ran = lab.winnow("run", lab.write("s.yaml", SWEEP), "--http", "none", env=env)
-        assert f"(NFS), where a store is not safe: the home is '{home}'" in ran.err, ran
-        assert os.path.exists(home + "/store.db") and not os.path.exists(lab.path(".winnow"))
-        equal([s["name"] for s in lab.json("ls", env=env)], ["s"])
-        equal(len(lab.json("trials", env=env)), 3)
-    finally:
-        shutil.rmtree(state)
+def values(lab, env):
+    return sorted(t["value"] for t in lab.json("trials", env=env) if t["state"] == "finished")
 
 
-def without_a_local_state_folder(lab):
-    """Where people's own folders are on the network, too."""
-    env = on_nfs(lab, XDG_STATE_HOME=lab.path("state"))
-    said = lab.winnow("ls", status=None, env=env)
-    assert f"/var/tmp/winnow-{os.geteuid()}/homes{lab.folder}'" in said.err, said
-    assert "on the machine where the sweep ran" in said.err, said
+def blocked_run(lab, env):
+    run = lab.start(*RUN, env=env)
+    wait_for("the trial that waits", lambda: "3" in lab.lines("starts"))
+    done = len(lab.lines("starts")) - 1
+    wait_for("the results before it", lambda: len(values(lab, env)) == done)
+    return run, values(lab, env)
 
 
-def a_given_home_is_refused(lab):
-    env = on_nfs(lab, WINNOW_HOME=lab.home)
-    ran = lab.winnow("run", lab.write("s.yaml", SWEEP), status=None, env=env)
-    assert ran.status != 0 and "choose a home on a local disk" in ran.err, ran
+@on_nodes
+def another_node_continues(lab, first, second):
+    run, finished = blocked_run(lab, first)
+    equal(values(lab, second), finished, "through the coordinator")
+    equal(len(lab.json("agents", env=second)), 1)
+    refused = lab.winnow("coordinator", "--http", "none", status=1, env=second)
+    assert f"in use by process {run.pid} on " in refused.err, refused
+    run.kill()
+    equal(values(lab, second), finished, "from the journal")
+    lab.write("go", "")
+    lab.winnow(*RUN, env=second)
+    equal(len(lab.json("ls", env=first)), 1)
+    equal(values(lab, first), [1, 2, 3, 4])
+    equal(sorted(lab.lines("starts")), ["1", "2", "3", "3", "4"])
+    best = lab.json("best", env=first)["number"]
+    equal(lab.winnow("artifacts", f"s/{best}", "model", "--to", "-", env=first).out, "model 1\n")
+    lab.winnow("replay", "s", "--check", env=first)
+    lab.winnow("doctor", env=first)
+    assert not lab.read(".winnow/store.db").startswith("SQLite"), "SQLite on the mount"
 
 
-main(found_again, without_a_local_state_folder, a_given_home_is_refused)
+@on_nodes
+def attached_and_stopped_from_another_node(lab, first, second):
+    run, _ = blocked_run(lab, first)
+    attached = lab.start(*RUN, env=second)
+    attached.wait_err("has been started already")
+    lab.winnow("stop", "s", env=second)
+    equal((run.wait(), attached.wait()), (1, 1))
+    assert "sweep s stopped" in attached.err(), attached.err()
+
+
+@on_nodes
+def a_frozen_coordinator_hides_nothing(lab, first, second):
+    run, finished = blocked_run(lab, first)
+    run.signal(signal.SIGSTOP)
+    equal(values(lab, second), finished)
+    wait_for("the lease to expire", lambda: lab.json("ls", env=second)[0].get("interrupted"))
+    lab.winnow("stop", "s", env=second)
+    run.signal(signal.SIGCONT)
+    equal(run.wait(), 1)
+    assert "took over" in run.err(), run.err()
+    equal(lab.json("ls", env=first)[0]["state"], "stopped")
+
+
+def make_old_home(lab, env):
+    """Where releases without shared homes put it."""
+    home = f"{env['XDG_STATE_HOME']}/winnow/homes{lab.folder}"
+    lab.write("go", "")
+    lab.winnow(*RUN, "--home", home)
+    return home
+
+
+@on_nodes
+def an_old_home_is_found_and_moved(lab, first, second):
+    home = make_old_home(lab, first)
+    before = lab.json("trials", env=first)
+    for words in (RUN, ("coordinator", "--http", "none"), ("ls",)):
+        refused = lab.winnow(*words, status=1, env=second)
+        assert f"host {os.uname().nodename}: run winnow move-home" in refused.err, refused
+    lab.winnow("move-home", env=first)
+    assert not os.path.exists(home)
+    equal(lab.json("trials", env=second), before)
+    lab.winnow("doctor", env=second)
+    lab.winnow(*RUN, env=second)
+    equal(len(lab.lines("starts")), 4, "starts")
+
+
+@on_nodes
+def an_old_access_file_prevents_a_second_sweep(lab, first, second):
+    os.chmod(lab.write(".winnow/access", "# winnow coordinator at tcp://login7:40001\n"), 0o600)
+    assert "host login7" in lab.winnow(*RUN, status=1, env=second).err
+    lab.write("go", "")
+    lab.winnow(*RUN, "--home", ".winnow", env=second)
+
+
+@on_nodes
+def a_backup_continues_but_an_exported_home_does_not(lab, first, second):
+    home = make_old_home(lab, {"XDG_STATE_HOME": first["TMPDIR"]})
+    lab.winnow("backup", "copy", "--home", home)
+    lab.winnow(*RUN, "--home", "copy", env=second)
+    shutil.copytree(home, lab.path("exported"), symlinks=True)
+    assert "winnow move-home" in lab.winnow(*RUN, "--home", "exported", status=2, env=second).err
+    lab.winnow("move-home", "--home", "exported", env=second)
+    lab.winnow(*RUN, "--home", "exported", env=second)
+    equal(len(lab.lines("starts")), 4, "starts")
+    equal(len(json.loads(lab.winnow("trials", "--home", "exported", "-o", "json").out)), 4)
+
+
+@on_nodes
+def a_damaged_journal_is_an_error(lab, first, second):
+    lab.write("go", "")
+    lab.winnow(*RUN, env=first)
+    os.remove(lab.path(".winnow/journal/segment-1-1"))
+    assert "segment-1-1' is missing" in lab.winnow(*RUN, status=1, env=second).err
+
+
+main(another_node_continues, attached_and_stopped_from_another_node,
+     a_frozen_coordinator_hides_nothing, an_old_home_is_found_and_moved,
+     an_old_access_file_prevents_a_second_sweep, a_backup_continues_but_an_exported_home_does_not,
+     a_damaged_journal_is_an_error)

@@ -8,7 +8,7 @@ from lab import equal, main
 VERBS = """init convert
 run plan coordinator agent submit ask-tell pause resume stop agents drain pool edit enqueue import retry ls show top trials best
 plot importance failures runs artifacts metrics models compare export report logs explain project replay reproduce confirm log
-serve score should-stop rm gc backup offload keygen invite doctor chaos version""".split()
+serve score should-stop rm gc backup move-home offload keygen invite doctor chaos version""".split()
 
 
 def overview(lab):

@@ -102,4 +102,8 @@ class Slurm:
         for daemon in reversed(self.daemons):
             daemon.terminate()
         for daemon in self.daemons:
-            daemon.wait(30)
+            try:
+                daemon.wait(5)
+            except subprocess.TimeoutExpired:  # slurmd retries messages to the controller
+                daemon.kill()
+                daemon.wait()

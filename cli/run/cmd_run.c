@@ -11,6 +11,7 @@
 #include "cli/local_run.h"
 #include "cli/pool/pool_text.h"
 #include "cli/project_send.h"
+#include "cli/run/start.h"
 
 /* A folder is used where it lies, and packed while its trials run. What was only
  * brought here to be read must be a package before the first one, and so must what
@@ -92,6 +93,7 @@ int cmd_run(const struct opts *opts)
         || spec_file_read(opts->args[0], &file, &err) != ERR_OK
         || spec_file_parse(&file, &spec, &err) != ERR_OK
         || file_doubts(&file, spec, false, &err) != ERR_OK
+        || where_prepare_home(&where, &err) != ERR_OK
         || pack_first(&file, spec, pool != NULL || spec->pools_len > 0, where.home,
                       &sent, &err)
                != ERR_OK) {
@@ -106,6 +108,6 @@ int cmd_run(const struct opts *opts)
     if (config.origin == NULL) {
         doubt_model(spec, &config.offer);
     }
-    where_say_home(&where);
-    return local_run(&config);
+    config.has_pool = pool != NULL || spec->pools_len > 0;
+    return start_sweep(opts, NULL, &config);
 }

@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* launch.c – see launch.h. */
+#include "cli/pool/launch.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "base/json_reader.h"
+#include "base/mem.h"
+#include "base/sys/fsx.h"
+#include "store/journal/directory.h"
+#include "store/shared_home.h"
+
+#define FILE_NAME "launch.json"
+
+bool launch_read(const char *home, struct launch *out)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
+    AUTO_FREE char *path = fsx_path_join(home, FILE_NAME);
+    *out = (struct launch){ .json = NULL };
+    if (home_is_shared(home)) {
+        directory_refresh(home);
+    }
+    if (fsx_read_file(path, &text, NULL) != ERR_OK
+        || json_parse(strbuf_cstr(&text), text.len, &out->json, NULL) != ERR_OK) {
+        return false;
+    }
+    struct err err = { 0 };
+    struct json_reader r = json_reader(out->json, &err);
+    out->sweep_id = json_read_str(&r, "sweep_id");
+    out->sweep_name = json_read_str(&r, "sweep_name");
+    out->directory = json_read_str(&r, "directory");
+    json_read_opt_str(&r, "first_pool", &out->first_pool);
+    json_read_opt_str(&r, "pool", &out->pool);
+    json_read_opt_str(&r, "listen", &out->listen);
+    json_read_opt_str(&r, "http", &out->http);
+    out->artifact_quota_bytes = json_read_i64(&r, "artifact_quota_bytes");
+    out->log_limit_bytes = json_read_i64(&r, "log_limit_bytes");
+    out->log_age_ms = json_read_i64(&r, "log_age_ms");
+    out->detached = json_read_bool(&r, "detached");
+    json_read_opt_str(&r, "job_pool", &out->job_pool);
+    json_read_opt_u32(&r, "job_number", &out->job_number);
+    json_read_opt_u32(&r, "job_starts", &out->job_starts);
+    if (r.code != ERR_OK) {
+        launch_fini(out);
+    }
+    return r.code == ERR_OK;
+}
+
+static void put_optional(json_t *object, const char *key, const char *text)
+{
+    if (text != NULL) {
+        json_put_str(object, key, text);
+    }
+}
+
+enum err_code
+launch_write(const char *home, const struct launch *launch, struct err *err)
+{
+    AUTO_JSON json_t *object = json_object();
+    json_put_str(object, "sweep_id", launch->sweep_id);
+    json_put_str(object, "sweep_name", launch->sweep_name);
+    json_put_str(object, "directory", launch->directory);
+    put_optional(object, "first_pool", launch->first_pool);
+    put_optional(object, "pool", launch->pool);
+    put_optional(object, "listen", launch->listen);
+    put_optional(object, "http", launch->http);
+    json_put_i64(object, "artifact_quota_bytes", launch->artifact_quota_bytes);
+    json_put_i64(object, "log_limit_bytes", launch->log_limit_bytes);
+    json_put_i64(object, "log_age_ms", launch->log_age_ms);
+    json_put_bool(object, "detached", launch->detached);
+    put_optional(object, "job_pool", launch->job_pool);
+    json_put_i64(object, "job_number", launch->job_number);
+    json_put_i64(object, "job_starts", launch->job_starts);
+    AUTO_FREE char *text = json_dump_line(object);
+    AUTO_FREE char *path = fsx_path_join(home, FILE_NAME);
+    return fsx_write_atomic(path, text, strlen(text), 0600, err);
+}
+
+void launch_remove(const char *home)
+{
+    AUTO_FREE char *path = fsx_path_join(home, FILE_NAME);
+    unlink(path);
+}
+
+void launch_fini(struct launch *launch)
+{
+    json_cleanup(&launch->json);
+    *launch = (struct launch){ .json = NULL };
+}

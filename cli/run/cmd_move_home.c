@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* cmd_move_home.c – `winnow move-home`. */
+#include "cli/io/cmd.h"
+
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "cli/io/folder_home.h"
+#include "cli/io/output.h"
+#include "cli/io/where.h"
+#include "store/move_home.h"
+
+int cmd_move_home(const struct opts *opts)
+{
+    AUTO_FREE char *retired = NULL;
+    struct where where;
+    struct err err = { 0 };
+    where_resolve_home(opts, &where);
+    bool is_old = where.home == folder_home_old();
+    const char *to = opts->args_len > 0 ? opts->args[0]
+                     : is_old           ? FOLDER_HOME
+                                        : where.home;
+    if (where_check_home(&where, &err) != ERR_OK
+        || home_move(where.home, to, &retired, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    if (is_old) {
+        unlink(FOLDER_HOME_POINTER);
+    }
+    output_say(
+        "'%s' is now a shared home, which a coordinator on any machine can continue",
+        to);
+    if (retired != NULL) {
+        output_say("the old copy is in '%s' and can be deleted", retired);
+    }
+    return 0;
+}

@@ -1,0 +1,94 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`winnow run --pool slurm --detach` on a real Slurm: the coordinator is a job."""
+
+import json
+import os
+import re
+import signal
+import sys
+
+from lab import equal, grid, main, wait_for
+from slurm_site import Slurm, missing
+
+WAITS = "echo {x} >>starts; until [ -e go ]; do sleep 0.05; done; echo value={x}"
+RUN = ("run", "s.yaml", "--http", "none", "--pool", "slurm", "--max-jobs", "1", "--detach",
+       "--", "--cpus-per-task", "2", "--comment=lab")
+
+
+def coordinator_jobs(slurm, column="%i"):
+    listed = slurm.ask("squeue", "-h", "-t", "pending,running", "-o", f"%j {column}")
+    return [line.split(None, 1)[1] for line in listed.splitlines() if "coordinator" in line]
+
+
+def coordinator_pids(lab):
+    return [int(pid) for pid in re.findall(r'process="process (\d+)',
+                                           lab.read("home/coordinator.log"))]
+
+
+def await_coordinator(lab, count):
+    wait_for(f"coordinator {count}", lambda: len(coordinator_pids(lab)) == count
+             and lab.winnow("agents", status=None).status == 0)
+
+
+def check_start_and_attach(lab, slurm):
+    assert "winnow stop s" in lab.winnow(*RUN).err
+    equal(coordinator_jobs(slurm, "%C %k"), ["1 lab"], "CPUs and comment")
+    wait_for("the trial", lambda: lab.executing())
+    assert "has been started already" in lab.winnow(*RUN).err
+    equal(len(coordinator_jobs(slurm)), 1)
+
+
+def check_crash(lab, slurm):
+    before = coordinator_jobs(slurm)
+    os.kill(coordinator_pids(lab)[-1], signal.SIGKILL)
+    await_coordinator(lab, 2)
+    assert coordinator_jobs(slurm) != before
+
+
+def check_scancel(lab, slurm):
+    slurm.ask("scancel", *coordinator_jobs(slurm))
+    wait_for("only the agent's job", lambda: len(slurm.jobs()) == 1)
+    assert "resume s --detach" in lab.winnow("ls").out
+    lab.write("go", "")
+    lab.winnow("resume", "s", "--detach")
+    wait_for("the end of all jobs", lambda: not slurm.jobs())
+    equal(lab.state("s"), "finished")
+    equal(sorted(lab.lines("starts")), ["1", "2"])
+
+
+def check_crash_loop_is_bounded(lab, slurm):
+    os.remove(lab.path("go"))
+    lab.winnow(*RUN[:2], "--new", *RUN[2:])
+    await_coordinator(lab, 4)
+    launch = json.loads(lab.read("home/launch.json"))
+    equal(launch["job_starts"], 1)
+    lab.write("home/launch.json", json.dumps({**launch, "job_starts": 10}))
+    os.kill(coordinator_pids(lab)[-1], signal.SIGKILL)
+    wait_for("no coordinator job", lambda: not coordinator_jobs(slurm))
+    assert "failed 10 times in a row" in lab.read("home/coordinator.log")
+    lab.winnow("stop", "s")
+    wait_for("the end of all jobs", lambda: not slurm.jobs())
+
+
+def test_jobs(lab):
+    slurm = Slurm(lab.path("slurm"))
+    lab.env.update(slurm.env)
+    lab.write("s.yaml", grid("s", 2, 1, WAITS))
+    try:
+        check_start_and_attach(lab, slurm)
+        check_crash(lab, slurm)
+        check_scancel(lab, slurm)
+        check_crash_loop_is_bounded(lab, slurm)
+    except BaseException:
+        print(*lab.lines("home/coordinator.log"), sep="\n")
+        raise
+    finally:
+        slurm.close()
+
+
+if __name__ == "__main__":
+    why = missing()
+    if why is not None:
+        print("skipped:", why)
+        sys.exit(0)
+    main(test_jobs)

@@ -1,0 +1,106 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`winnow run --detach` on this machine, and a pool's jobs when the terminal is lost."""
+
+import os
+import re
+import signal
+
+from lab import equal, grid, main, process_alive, wait_for
+
+WAITS = "echo {x} >>starts; until [ -e go ]; do sleep 0.05; done; echo value={x}"
+# A batch system whose jobs are processes of this machine.
+SITE = """#!/bin/bash
+verb=$1; shift
+case $verb in
+ask) setsid "$WINNOW_PROGRAM" agent --slots 1 --idle-exit 60s --work-dir "agent-$WINNOW_JOB" \\
+        </dev/null >/dev/null 2>&1 &
+     echo $! | tee "$WINNOW_JOB.pid" ;;
+look) for name; do
+          grep -qs . "/proc/$(<"$name.pid")/cmdline" && state=runs || state=ended
+          printf '%s\\t%s\\t%s\\t\\n' "$name" $state "$(<"$name.pid")"
+      done ;;
+back) for name; do kill "$(<"$name.pid")" 2>/dev/null; done; true ;;
+esac
+"""
+
+
+def detach(lab, *words):
+    started = lab.winnow("run", "s.yaml", "--http", "none", "--detach", *words)
+    return int(re.search(r"in the background as process (\d+)", started.err).group(1)), started
+
+
+def returns_attaches_and_finishes(lab):
+    lab.write("s.yaml", grid("s", 2, 1, WAITS))
+    pid, started = detach(lab, "--slots", "1")
+    assert "winnow top s\n" in started.err and "winnow stop s\n" in started.err, started
+    equal(os.getsid(pid), pid, "its session")
+    again = lab.winnow("run", "s.yaml", "--detach")
+    assert "has been started already" in again.err, again
+    lab.write("other.yaml", grid("s", 3, 1, WAITS))
+    lab.fails("run", "other.yaml", "--detach", says="its file differs in space")
+    following = lab.start("run", "s.yaml")
+    following.wait_err("following it")
+    lab.write("go", "")
+    equal(following.wait(), 0)
+    assert "best trial" in following.out(), following.out()
+    wait_for("the coordinator to exit", lambda: not process_alive(pid))
+    equal(sorted(lab.lines("starts")), ["1", "2"])
+    assert "best trial" in lab.read("home/coordinator.log")
+    assert "best trial" in lab.winnow("run", "s.yaml", "--http", "none", "--detach").out
+
+
+def stays_for_a_later_sweep(lab):
+    lab.write("s.yaml", grid("s", 1, 1, WAITS))
+    pid, _ = detach(lab)
+    lab.winnow("submit", lab.write("t.yaml", grid("t", 2, 1, WAITS)))
+    lab.winnow("stop", "s")
+    wait_for("the first sweep's trial to end", lambda: lab.counts("s")["running"] == 0)
+    lab.write("go", "")
+    wait_for("the coordinator to exit", lambda: not process_alive(pid))
+    equal(lab.state("t"), "finished")
+
+
+def errors_reach_the_terminal(lab):
+    lab.write("s.yaml", grid("s", 1, 1))
+    failed = lab.winnow("run", "s.yaml", "--detach", "--http", "nonsense", status=2)
+    assert "nonsense" in failed.err, failed
+    lab.fails("run", "s.yaml", "--coordinator", "job", says="need --detach")
+    lab.fails("run", "s.yaml", "--detach", "--coordinator", "job", says="needs a pool")
+    lab.fails("run", "s.yaml", "--detach", "--pool", "pbs", says="pass --time")
+    lab.fails("run", "s.yaml", "--detach", "--pool", "slurm", status=1, says="winnow move-home")
+
+
+def start_with_pool(lab):
+    site = lab.write("site", SITE)
+    os.chmod(site, 0o755)
+    lab.write("s.yaml", grid("s", 1, 1, WAITS))
+    run = lab.start("run", "s.yaml", "--http", "none", "--listen", "tcp://127.0.0.1:*",
+                    "--pool", site)
+    wait_for("the trial", lambda: lab.executing())
+    return run, int(lab.read([name for name in os.listdir(lab.folder) if ".pid" in name][0]))
+
+
+def jobs_outlive_the_terminal(lab):
+    run, agent = start_with_pool(lab)
+    for number in (signal.SIGHUP, signal.SIGTERM):
+        run.signal(number)
+        equal(run.wait(), 130)
+        assert process_alive(agent), f"signal {number} cancelled the job"
+        run = lab.start("resume", "s")
+        run.wait_err(r"sweep s \(")
+    lab.write("go", "")
+    equal(run.wait(), 0)
+    equal(lab.lines("starts"), ["1"])
+    wait_for("the job to be cancelled", lambda: not process_alive(agent))
+
+
+def stop_cancels_jobs_without_a_coordinator(lab):
+    run, agent = start_with_pool(lab)
+    run.kill()
+    lab.winnow("stop", "s")
+    wait_for("the job to be cancelled", lambda: not process_alive(agent))
+    equal((lab.state("s"), lab.counts("s")["running"]), ("stopped", 0))
+
+
+main(returns_attaches_and_finishes, stays_for_a_later_sweep, errors_reach_the_terminal,
+     jobs_outlive_the_terminal, stop_cancels_jobs_without_a_coordinator)
