@@ -63,7 +63,8 @@ def missing():
 
 
 class Slurm:
-    def __init__(self, folder, nodes=2):
+    def __init__(self, folder, nodes=2, within=lambda number: (), more=""):
+        """within: words that start the daemon of that node. more: lines for slurm.conf."""
         self.folder = folder
         host = socket.gethostname().split(".")[0]
         ports = free_ports(nodes + 1)
@@ -73,12 +74,12 @@ class Slurm:
             out.write(CONFIG.format(host=host, ports=ports, folder=folder, user="root"))
             for number in range(1, nodes + 1):
                 out.write(NODE.format(number=number, host=host, port=ports[number]))
-            out.write(PARTITION.format(nodes=nodes))
+            out.write(PARTITION.format(nodes=nodes) + more)
         self.env = {"SLURM_CONF": config}
         self.daemons = [self.start("slurmctld", "-D")]
         for number in range(1, nodes + 1):
             os.makedirs(os.path.join(folder, f"n{number}"))
-            self.daemons.append(self.start("slurmd", "-D", "-N", f"n{number}"))
+            self.daemons.append(self.start(*within(number), "slurmd", "-D", "-N", f"n{number}"))
         wait_for("idle nodes", lambda: self.ask("sinfo", "-h", "-N", "-t", "idle", "-o", "%N")
                  .count("n") == nodes)
 
