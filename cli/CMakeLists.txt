@@ -130,6 +130,7 @@ add_library(cli STATIC
   run/cmd_move_home.c
   run/cmd_run.c
   run/cmd_steer.c
+  run/resume.c
   run/start.c
   serve/cmd_serve.c
   serve/cmd_worker.c

@@ -655,22 +655,3 @@ int local_run(const struct local_run_config *config)
     local_pool_fini(&local.pool);
     return status;
 }
-
-int local_resume(const struct opts *opts,
-                 const struct where *where,
-                 const char *sweep,
-                 char **sweep_id_out)
-{
-    struct local_run_config config = { .home = where->home,
-                                       .quiet = opt_given(opts, OPT_QUIET),
-                                       .sweep = sweep,
-                                       .sweep_id_out = sweep_id_out };
-    AUTO_FREE char *cache_dir = NULL;
-    struct err err = { 0 };
-    if (offer_read(opts, &config.offer, &err) != ERR_OK
-        || where_cache(opts, &cache_dir, &config.cache_bytes_max, &err) != ERR_OK) {
-        return output_fail(&err);
-    }
-    config.cache_dir = cache_dir;
-    return local_run(&config);
-}

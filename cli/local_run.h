@@ -72,13 +72,6 @@ struct local_run_config {
 int local_run(const struct local_run_config *config);
 
 struct where;
-/* The sweep goes on in this process, because nobody holds its home; sweep_id_out as in
- * the config. Gives the exit status. */
-int local_resume(const struct opts *opts,
-                 const struct where *where,
-                 const char *sweep,
-                 char **sweep_id_out);
-
 /* Tells how the sweep ended and its best trials, the latter on stdout or, if stdout is
  * for something else, on stderr, and unless quiet what to do now; gives the exit status
  * for its state (0 finished, 1 otherwise). where: a home or a coordinator. */

@@ -49,7 +49,7 @@ static uint64_t tidy_entry(const char *home,
         return 0;
     }
     if (reader != NULL && !is_wanted(reader, &hash)) {
-        home_remove_file(home, path);
+        IGNORE_ERR(home_remove_file(home, path, NULL), "it only takes space");
         return 0;
     }
     bool whole = strlen(name) == BLOB_HEX_LEN;
@@ -92,7 +92,7 @@ void artifact_files_release(const char *home, const struct blob_hash *hash)
     AUTO_FREE char *dir = artifact_files_dir(home);
     AUTO_FREE char *path = blob_path(dir, hash);
     AUTO_FD int lock = away_lock(home);
-    home_remove_file(home, path);
+    IGNORE_ERR(home_remove_file(home, path, NULL), "it only takes space");
     if (lock >= 0) {
         away_release(home, hash->hex);
     }

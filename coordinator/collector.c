@@ -13,7 +13,6 @@
 
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -30,6 +29,7 @@
 #include "proto/wire/attempt.h"
 #include "proto/wire/files.h"
 #include "proto/wire/sweep.h"
+#include "store/shared_home.h"
 
 /* In the home: the directories of its access files, one a line, the newest first. */
 #define SHARED_NAME     "shared"
@@ -128,18 +128,6 @@ static void entries_clear(struct collector *collector)
 
 /* ---- on the pool ---- */
 
-/* NFS and sshfs cache a listing for up to a minute, but drop it when their own client
- * changes the directory. */
-static void refresh_listing(const char *dir)
-{
-    if (network_fs_of(dir) != NULL) {
-        AUTO_FREE char *path = fsx_path_join(dir, "refresh." BUNDLE_TEMP_SUFFIX);
-        int fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-        fsx_fd_cleanup(&fd);
-        unlink(path);
-    }
-}
-
 /* As for access files, only regular files of our own user count. */
 static void scan_name(struct collector *collector, const char *dir, const char *name)
 {
@@ -175,7 +163,7 @@ static void run_scan(struct collector *collector)
 {
     for (size_t i = 0; i < collector->dirs.len; i++) {
         const char *path = collector->dirs.ptr[i];
-        refresh_listing(path);
+        network_fs_refresh(path);
         DIR *dir = opendir(path);
         const struct dirent *entry = NULL;
         /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
@@ -250,8 +238,10 @@ static void run_dispose(struct collector *collector)
     if (collector->err.code == ERR_CORRUPT) {
         AUTO_FREE char *damaged = mem_printf("%s." DAMAGED_SUFFIX, path);
         IGNORE_ERR(rename(path, damaged), "then it is reported again");
-    } else if (collector->err.code == ERR_OK && unlink(path) != 0) {
-        err_set_errno(&collector->err, errno, "cannot remove it");
+    } else if (collector->err.code == ERR_OK) {
+        /* A replaced coordinator acknowledges attempts that it has never heard of. */
+        IGNORE_ERR(home_remove_file(collector->c->home, path, &collector->err),
+                   "it is in collector->err");
     }
 }
 

@@ -7,9 +7,9 @@
 #include "base/mem.h"
 #include "base/strbuf.h"
 #include "base/sys/fsx.h"
+#include "base/sys/network_fs.h"
 #include "proto/host.h"
 #include "proto/keys.h"
-#include "store/journal/directory.h"
 #include "store/shared_home.h"
 
 #define KEY_NAME           "commands"
@@ -45,7 +45,7 @@ static bool find_port(const char *holder_dir, struct control_address *out)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(ENDPOINT_BYTES_MAX);
     AUTO_FREE char *path = fsx_path_join(holder_dir, "endpoint");
-    directory_refresh(holder_dir);
+    network_fs_refresh(holder_dir);
     if (fsx_read_file(path, &text, NULL) != ERR_OK) {
         return false;
     }

@@ -163,7 +163,7 @@ static void remove_bytes(const struct store *store, const struct artifact_hash *
     char hex[2 * ARTIFACT_HASH_BYTES + 1];
     AUTO_FREE char *path = artifact_file(store->home, hash);
     AUTO_FREE char *refused = mem_printf("%s.refused", path);
-    home_remove_file(store->home, path);
+    IGNORE_ERR(home_remove_file(store->home, path, NULL), "it may never have arrived");
     unlink(refused);
     artifact_hash_print(hash, hex);
     away_release(store->home, hex);

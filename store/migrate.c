@@ -86,6 +86,14 @@ static void put_code_names(struct db *db)
     }
 }
 
+/* A release may add codes without changing the schema. */
+static bool has_code_names(struct db *db)
+{
+    int64_t names = 0;
+    return db_number(db, "SELECT count(*) FROM code_names", &names, NULL) != ERR_OK
+           || names >= (int64_t)ARRAY_LEN(code_names);
+}
+
 /* One step, in the caller's transaction. */
 static void migrate_step(struct db *db, int64_t version)
 {
@@ -135,7 +143,7 @@ enum err_code migrate_up(struct db *db, struct err *err)
 {
     bool empty = false;
     int64_t version = read_version(db, &empty);
-    if (!db_ok(db) || version == migrate_version()) {
+    if (!db_ok(db) || (version == migrate_version() && has_code_names(db))) {
         return db_end(db, err);
     }
     stmt_do(stmt_use(db, SQL_BEGIN));

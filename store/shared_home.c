@@ -13,7 +13,6 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
-#include "store/journal/directory.h"
 #include "store/journal/local_copy.h"
 #include "store/journal/page_file.h"
 #include "store/journal/segments.h"
@@ -124,7 +123,7 @@ static enum err_code publish(const char *part, const char *home, struct err *err
         return fsx_sync_parent(journal, err);
     }
     int error = errno;
-    directory_refresh(home);
+    network_fs_refresh(home);
     return home_is_shared(home)
                ? err_set(err, ERR_EXISTS, "'%s' is a shared home already", home)
                : err_set_errno(err, error == EEXIST ? ENOTEMPTY : error,
@@ -179,7 +178,7 @@ enum err_code home_prepare(const char *home, struct err *err)
     AUTO_FREE char *lock = fsx_path_join(home, "lock");
     const char *network = network_fs_of(home);
     if (network != NULL) {
-        directory_refresh(home);
+        network_fs_refresh(home);
     }
     if (home_is_shared(home)) {
         return check_placeholder(home, db, err);
@@ -258,10 +257,11 @@ home_rename_file(const char *home, const char *from, const char *to, struct err 
                : code;
 }
 
-void home_remove_file(const char *home, const char *path)
+enum err_code home_remove_file(const char *home, const char *path, struct err *err)
 {
     AUTO_FREE char *fenced = NULL;
-    if (pass_fence(home, path, &fenced, NULL) == ERR_OK) {
-        unlink(fenced);
-    }
+    enum err_code code = pass_fence(home, path, &fenced, err);
+    return code == ERR_OK && unlink(fenced) != 0
+               ? err_set_errno(err, errno, "cannot remove '%s'", path)
+               : code;
 }

@@ -39,6 +39,7 @@ enum err_code home_rename_file(const char *home,
                                const char *from,
                                const char *to,
                                struct err *err) MUST_USE;
-void home_remove_file(const char *home, const char *path);
+enum err_code
+home_remove_file(const char *home, const char *path, struct err *err) MUST_USE;
 
 #endif

@@ -3,9 +3,11 @@
 #include "base/sys/network_fs.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/statfs.h>
 
 #include "base/mem.h"
@@ -39,4 +41,13 @@ const char *network_fs_of(const char *path)
         }
     }
     return NULL;
+}
+
+/* Setting the times always goes to the server. NFS clients drop cached entries when
+ * they see that a directory's mtime has changed (nfs(5), "Directory entry caching"),
+ * and sshfs drops its cache of a path that it modifies. */
+void network_fs_refresh(const char *directory)
+{
+    IGNORE_ERR(utimensat(AT_FDCWD, directory, NULL, 0),
+               "a read-only mount stays cached");
 }

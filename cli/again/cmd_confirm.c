@@ -16,7 +16,7 @@
 #include "cli/io/cmd.h"
 #include "cli/io/output.h"
 #include "cli/io/where.h"
-#include "cli/local_run.h"
+#include "cli/run/resume.h"
 #include "core/repeat.h"
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
@@ -283,7 +283,7 @@ int cmd_confirm(const struct opts *opts)
     }
     if (code == ERR_OK && !held && strcmp(json_text(answer, "state"), "running") == 0) {
         AUTO_FREE char *id = NULL;
-        status = local_resume(opts, &where, json_text(answer, "id"), &id);
+        status = resume_sweep(opts, &where, json_text(answer, "id"), &id);
     }
     if (code == ERR_OK && status == 0) {
         code = read_all(&where, answer, &confirm, &err);

@@ -8,7 +8,7 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "store/journal/directory.h"
+#include "base/sys/network_fs.h"
 #include "store/shared_home.h"
 
 #define FILE_NAME "launch.json"
@@ -19,7 +19,7 @@ bool launch_read(const char *home, struct launch *out)
     AUTO_FREE char *path = fsx_path_join(home, FILE_NAME);
     *out = (struct launch){ .json = NULL };
     if (home_is_shared(home)) {
-        directory_refresh(home);
+        network_fs_refresh(home);
     }
     if (fsx_read_file(path, &text, NULL) != ERR_OK
         || json_parse(strbuf_cstr(&text), text.len, &out->json, NULL) != ERR_OK) {

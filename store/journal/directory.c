@@ -4,20 +4,10 @@
 
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "base/num.h"
 #include "base/str.h"
-
-/* Setting the times always goes to the server. NFS clients drop cached entries when
- * they see that a directory's mtime has changed (nfs(5), "Directory entry caching"),
- * and sshfs drops its cache of a path that it modifies. */
-void directory_refresh(const char *path)
-{
-    IGNORE_ERR(utimensat(AT_FDCWD, path, NULL, 0), "a read-only mount stays cached");
-}
 
 enum err_code
 directory_each(const char *path, directory_entry_fn fn, void *ctx, struct err *err)

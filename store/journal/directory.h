@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* directory.h – listing directories that other machines change, and reading the numbers
- * in the names of their entries. */
+/* directory.h – listing directories, and reading the numbers in the names of their
+ * entries. */
 #ifndef STORE_JOURNAL_DIRECTORY_H
 #define STORE_JOURNAL_DIRECTORY_H
 
@@ -10,10 +10,6 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
-
-/* Makes this machine drop what it has cached of the directory's entries. Best effort:
- * a stale view delays the caller but never misleads it. */
-void directory_refresh(const char *path);
 
 /* Calls fn for each entry except those whose name starts with a dot. */
 typedef void (*directory_entry_fn)(void *ctx, const char *dir, const char *name);

@@ -11,6 +11,7 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "base/sys/network_fs.h"
 #include "base/sys/process.h"
 #include "store/journal/directory.h"
 
@@ -105,11 +106,11 @@ static void remove_holder(struct cleanup *cleanup, uint64_t epoch, uint64_t toke
     AUTO_FREE char *dir = holder_dir(cleanup->journal, epoch, token);
     AUTO_FREE char *trash = fsx_path_join(dir, "trash");
     struct err why = { 0 };
-    directory_refresh(trash);
+    network_fs_refresh(trash);
     if (fsx_remove_tree(trash, &why) != ERR_OK && fsx_exists(trash)) {
         cleanup->failure = why;
     }
-    directory_refresh(dir);
+    network_fs_refresh(dir);
     IGNORE_ERR(fsx_remove_tree(dir, NULL), "the next holder tries again");
 }
 
@@ -128,7 +129,7 @@ enum err_code holder_remove_earlier(const char *journal,
                                     struct err *err)
 {
     struct cleanup cleanup = { .journal = journal, .last_epoch = previous->epoch };
-    directory_refresh(journal);
+    network_fs_refresh(journal);
     remove_holder(&cleanup, previous->epoch, previous->token);
     enum err_code code = directory_each(journal, remove_if_earlier, &cleanup, err);
     return code == ERR_OK && cleanup.failure.code != ERR_OK

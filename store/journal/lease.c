@@ -17,6 +17,7 @@
 #include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
+#include "base/sys/network_fs.h"
 #include "store/journal/directory.h"
 
 /* Names the format of the whole journal. A new format gets another prefix. */
@@ -97,7 +98,7 @@ enum err_code lease_read(const char *journal, struct lease_state *out, struct er
     AUTO_FREE char *dir = fsx_path_join(journal, "lease");
     struct listing listing = { .found = false };
     for (unsigned i = 0; i < LIST_TRIES && !listing.foreign; i++) {
-        directory_refresh(dir);
+        network_fs_refresh(dir);
         enum err_code code = directory_each(dir, list_entry, &listing, err);
         if (code != ERR_OK) {
             return code == ERR_NOTFOUND ? err_set(
@@ -175,7 +176,7 @@ static enum err_code swap_state(const char *dir,
     int error = errno;
     /* NFS may report a failure for a rename that happened (rename(2), BUGS). Nobody
      * else produces the new name, because it contains our token. */
-    directory_refresh(dir);
+    network_fs_refresh(dir);
     if (fsx_exists(new_path)) {
         return ERR_OK;
     }

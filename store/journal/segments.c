@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
+#include "base/sys/network_fs.h"
 #include "base/vec.h"
 #include "store/journal/directory.h"
 #include "store/journal/lease.h"
@@ -99,7 +100,7 @@ static enum err_code restore_once(const char *journal,
     if (fd < 0) {
         return err_set_errno(err, errno, "cannot create '%s'", db_path);
     }
-    directory_refresh(journal);
+    network_fs_refresh(journal);
     enum err_code code = find_chain(journal, end, &chain, err);
     code = code == ERR_OK ? apply_chain(journal, &chain, fd, size_out, err) : code;
     vec_fini(&chain.ends);

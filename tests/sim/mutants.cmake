@@ -132,9 +132,9 @@ mutant(reply_before_fsync store/store.c
   [==[PRAGMA synchronous = OFF;]==])
 
 mutant(full_is_done store/apply.c
-  [==[    return db_end(db, err);]==]
+  [==[    enum err_code code = db_end(db, err);]==]
   [==[    enum err_code code = db_end(db, err);
-    return code == ERR_FULL ? ERR_OK : code;]==])
+    code = code == ERR_FULL ? ERR_OK : code;]==])
 
 # In runs whose messages cross the network as bytes.
 mutant(ack_read_wrongly proto/wire/attempt.c

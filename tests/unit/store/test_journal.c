@@ -235,12 +235,12 @@ static void test_a_replaced_writer_changes_nothing(void **state)
     assert_code(store_open(f->home, &other, &err), ERR_LOCKED);
     assert_ok(commit_sweep(old, 1, 10, &err), &err);
     assert_ok(fsx_write_atomic(file, "", 0, 0600, &err), &err);
-    home_remove_file(f->home, file);
+    assert_ok(home_remove_file(f->home, file, &err), &err);
     assert_false(fsx_exists(file));
 
     take_over(f);
     assert_ok(fsx_write_atomic(file, "", 0, 0600, &err), &err);
-    home_remove_file(f->home, file);
+    assert_code(home_remove_file(f->home, file, &err), ERR_LOCKED);
     assert_true(fsx_exists(file));
     other = open_store(f);
     assert_string_equal(store_home_id(other), store_home_id(old));
