@@ -1,0 +1,105 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Trials per second with the home on a local disk and on an sshfs mount, and with an earlier
+build; see bench/README.md. Needs root and sshfs.
+
+usage: bench/homes.py [BUILD_DIR] [--released BUILD_DIR] [--trials N] [--rounds N]
+"""
+import argparse
+import os
+import shutil
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+
+TESTS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "tests")
+sys.path[:0] = [os.path.join(TESTS, "lib"), os.path.join(TESTS, "integration")]
+os.environ.setdefault("WINNOW_UNDER_TEST", "")
+from nodes import MountedNodes  # type: ignore[import]  # noqa: E402
+
+SLOTS = "8"
+SWEEP = """sweep: 1
+name: bench
+command: [echo, "loss={{n}}"]
+objective: {{metric: loss}}
+space: {{n: {{int: [1, {trials}]}}}}
+search: {{sampler: grid}}
+run: {{resources: {{cpus: 0}}}}
+"""
+
+
+class Homes:
+    def __init__(self, folder: str, trials: int) -> None:
+        self.folder, self.trials, self.count = folder, trials, 0
+        self.nodes = MountedNodes(folder, os.path.join(folder, "mount"), 1)
+        self.project = os.path.join(folder, "project")
+        os.mkdir(self.project)
+        with open(os.path.join(self.project, "sweep.yaml"), "w") as out:
+            out.write(SWEEP.format(trials=trials))
+
+    def start(self, build: str, *words: str) -> subprocess.Popen[str]:
+        return subprocess.Popen(
+            [*self.nodes.enter(0), "env", "--chdir", self.project,
+             f"XDG_CACHE_HOME={self.folder}/cache", os.path.abspath(f"{build}/winnow"), *words],
+            stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
+
+    def new_home(self, mounted: bool) -> str:
+        self.count += 1
+        return os.path.join(self.nodes.shared if mounted else self.folder, f"home{self.count}")
+
+    def rate(self, build: str, *words: str) -> float:
+        began = time.monotonic()
+        process = self.start(build, *words, "-q")
+        process.communicate()
+        assert process.returncode == 0, words
+        return self.trials / (time.monotonic() - began)
+
+    def run(self, build: str, mounted: bool) -> float:
+        return self.rate(build, "run", "sweep.yaml", "--home", self.new_home(mounted),
+                         "--http", "none", "--slots", SLOTS)
+
+    def coordinator(self, build: str, mounted: bool) -> float:
+        """The agent's work-dir is local, so only the store is on the mount."""
+        home = self.new_home(mounted)
+        server = self.start(build, "coordinator", "--home", home, "--http", "none",
+                            "--listen", "tcp://127.0.0.1:*")
+        assert server.stdout is not None
+        agent = self.start(build, "agent", "--slots", SLOTS, "--work-dir", self.new_home(False),
+                           "--connect", server.stdout.readline().split()[1].rstrip(","))
+        try:
+            return self.rate(build, "submit", "sweep.yaml", "--home", home, "--follow")
+        finally:
+            for process in (agent, server):
+                process.terminate()
+                process.communicate()
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
+    parser.add_argument("build", nargs="?", default="build")
+    parser.add_argument("--released", help="a build to compare with, on the local disk")
+    parser.add_argument("--trials", type=int, default=5000)
+    parser.add_argument("--rounds", type=int, default=5)
+    args = parser.parse_args()
+    cases = [("released, local", args.released, False)] * (args.released is not None)
+    cases += [("local", args.build, False), ("mount", args.build, True)]
+    folder = tempfile.mkdtemp(prefix="winnow-bench-")
+    homes = Homes(folder, args.trials)
+    try:
+        for measure in (homes.run, homes.coordinator):
+            rounds = [[measure(build, mounted) for _, build, mounted in cases]
+                      for _ in range(args.rounds)]
+            for i, (name, _, _) in enumerate(cases):
+                print(f"| {measure.__name__} | {name} | "
+                      f"{statistics.median(row[i] for row in rounds):.0f} trials/s | "
+                      f"{statistics.median(row[i] / row[0] for row in rounds):.2f} |", flush=True)
+    finally:
+        homes.nodes.close()
+        subprocess.run(["chmod", "-R", "u+w", folder], check=False)
+        shutil.rmtree(folder, ignore_errors=True)
+
+
+if __name__ == "__main__":
+    main()
