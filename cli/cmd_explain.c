@@ -7,10 +7,12 @@
 #include <string.h>
 
 #include "base/json_reader.h"
+#include "base/mem.h"
 #include "base/sys/clock.h"
 #include "cli/explain_text.h"
 #include "cli/io/output.h"
 #include "cli/io/where.h"
+#include "cli/pool/waiting.h"
 
 /* The history of a trial that was given out a thousand times. */
 #define ANSWER_BYTES_MAX ((size_t)64 * 1024 * 1024)
@@ -44,6 +46,10 @@ explain(const struct opts *opts, json_t **found_out, struct err *err)
         || look_query(look, "history", args, &found, err) != ERR_OK
         || ask_engine(&where, found, &now, err) != ERR_OK) {
         return err->code;
+    }
+    AUTO_FREE char *job = look_is_held(look) ? NULL : waiting_coordinator_job(&where);
+    if (job != NULL) {
+        output_say("%s; the sweep continues when it runs", job);
     }
     json_put(found, "now", now);
     *found_out = json_incref(found);

@@ -32,6 +32,7 @@
 #include "cli/keep_project.h"
 #include "cli/offload/offload.h"
 #include "cli/pool/local_pool.h"
+#include "cli/pool/pool_text.h"
 #include "cli/progress.h"
 #include "cli/tables/ending.h"
 #include "cli/verbs.h"
@@ -63,6 +64,7 @@ struct local {
     bool keep_due; /* … from the next tick on: the first trial comes first */
     bool agent_closing;
     bool agent_closed;
+    bool closing;    /* the coordinator */
     bool has_pool;   /* there is no agent here */
     bool keeps_jobs; /* they continue with the next coordinator */
     bool submitted;  /* LOCAL_RUN_SUBMIT_ONLY has done its part */
@@ -92,7 +94,12 @@ static void keep_if_due(struct local *local)
 static void close_coordinator(struct local *local)
 {
     keep_if_due(local); /* all was over before the first tick */
-    if (local->agent_closed && !local->keep.running) {
+    /* Jobs that an earlier run had left are being cancelled; each tick looks again. */
+    bool cancels = !local->has_pool && !local->keeps_jobs && local->agent_closed
+                   && coordinator_jobs(local->coordinator) > 0
+                   && !local_pool_end(&local->pool, local->coordinator);
+    if (local->agent_closed && !local->keep.running && !cancels && !local->closing) {
+        local->closing = true;
         coordinator_close(local->coordinator, on_coordinator_closed, local);
     }
 }
@@ -220,8 +227,13 @@ static void on_tick(uv_timer_t *timer)
 {
     struct local *local = timer->data;
     keep_if_due(local);
+    if (local->closing) {
+        return;
+    }
     if (local->has_pool) {
         pool_tick(local);
+    } else if (local->agent_closed) {
+        close_coordinator(local);
     }
     if (is_running(local)) {
         show(local);
@@ -297,7 +309,10 @@ static void on_signal(void *ctx, enum end_level level)
                    "with them");
         local->keeps_jobs = true;
         local_end(local, EXIT_INTERRUPTED);
+    } else if (leaves_pool) { /* it was waiting for cancelled jobs to disappear */
+        local->keeps_jobs = true;
     } else if (level == END_LEVEL_NOW) {
+        local->keeps_jobs = local->keeps_jobs || !local->has_pool;
         local->phase = LOCAL_ENDING;
         local->status = EXIT_INTERRUPTED;
         agent_close_once(local);
@@ -444,6 +459,8 @@ make_coordinator(struct local *local, const char *home, struct err *err)
         config.pools.no_jobs = true;
         config.http = NULL;
     }
+    local->pool.programs = pool_programs();
+    config.pools.programs = local->pool.programs;
     enum err_code code =
         local->has_pool && !config.pools.no_jobs
             ? local_pool_prepare(&local->pool, local->config->listen, &config, err)

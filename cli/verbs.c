@@ -171,7 +171,7 @@ static const struct verb verbs[] = {
       .options = OPTS(LOOK), .summary = "start nothing new; running attempts go on",
       .text = REF_TEXT, .example = "  winnow pause last\n" },
     { .name = "resume", .fn = cmd_resume, .args = "SWEEP", .args_min = 1, .args_max = 1,
-      .options = OPTS(LOOK, OFFER_OPTIONS, CACHE_OPTIONS, OPT_QUIET, START_OPTIONS),
+      .options = OPTS(LOOK, OFFER_OPTIONS, CACHE_OPTIONS, OPT_HTTP, OPT_QUIET, START_OPTIONS),
       .summary = "go on with a paused or interrupted sweep",
       .text = "If no coordinator runs in the home, the sweep continues as with `winnow run`: in the\n"
               "pool that it was last started with, or on this machine if it had none or if --slots\n"

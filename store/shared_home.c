@@ -261,7 +261,7 @@ enum err_code home_remove_file(const char *home, const char *path, struct err *e
 {
     AUTO_FREE char *fenced = NULL;
     enum err_code code = pass_fence(home, path, &fenced, err);
-    return code == ERR_OK && unlink(fenced) != 0
+    return code == ERR_OK && fenced != NULL && unlink(fenced) != 0
                ? err_set_errno(err, errno, "cannot remove '%s'", path)
                : code;
 }

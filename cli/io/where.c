@@ -80,6 +80,19 @@ static enum err_code check_other_host(const struct where *where, struct err *err
                    host);
 }
 
+static void warn_of_second_home(const struct where *where)
+{
+    static bool warned; /* a command checks its home several times */
+    const char *old = where->home == folder_home() ? folder_home_old() : NULL;
+    if (old != NULL && old != where->home && !warned) {
+        warned = true;
+        output_say(
+            "an earlier release left other sweeps of this directory on this machine: "
+            "see winnow ls --home %s",
+            old);
+    }
+}
+
 enum err_code where_prepare_home(const struct where *where, struct err *err)
 {
     const char *old = where->home == folder_home() ? folder_home_old() : NULL;
@@ -87,11 +100,8 @@ enum err_code where_prepare_home(const struct where *where, struct err *err)
         output_say("the home '%s' is on this machine's disk; winnow move-home makes it "
                    "available to other machines",
                    old);
-    } else if (old != NULL) {
-        output_say("this directory has a second home on this machine's disk; --home %s "
-                   "uses it",
-                   old);
     }
+    warn_of_second_home(where);
     return check_other_host(where, err);
 }
 
@@ -158,6 +168,7 @@ enum err_code where_check_home(const struct where *where, struct err *err)
 {
     AUTO_FREE char *db = fsx_path_join(where->home, "store.db");
     enum err_code code = home_lets(where, "store.db", R_OK, err);
+    warn_of_second_home(where);
     if (code != ERR_OK || fsx_exists(db) || home_is_shared(where->home)) {
         return code;
     }

@@ -24,9 +24,15 @@ static enum err_code ask(const struct opts *opts,
                          json_t **out,
                          struct err *err)
 {
-    return where_ask_running(
+    struct where where;
+    enum err_code code = where_ask_running(
         opts, verb, args,
         "it has no pools: start it with winnow coordinator --share DIR", out, err);
+    where_resolve(opts, &where);
+    AUTO_FREE char *job = code == ERR_CLOSED ? waiting_coordinator_job(&where) : NULL;
+    return job != NULL ? err_set(
+               err, code, "pools are available when the coordinator runs: %s", job)
+                       : code;
 }
 
 /* ---- the list ---- */

@@ -3,7 +3,6 @@
 #include "cli/pool/launch.h"
 
 #include <string.h>
-#include <unistd.h>
 
 #include "base/json_reader.h"
 #include "base/mem.h"
@@ -13,10 +12,26 @@
 
 #define FILE_NAME "launch.json"
 
-bool launch_read(const char *home, struct launch *out)
+#define SWEEPS_DIR "launches"
+
+/* The directory whose default home this is (owned); NULL: it has another name. Such a
+ * directory is not stored, so that it can be moved or copied with its home. */
+static char *directory_around(const char *home)
+{
+    AUTO_FREE char *real = NULL;
+    if (fsx_real_path(home, &real, NULL) != ERR_OK
+        || !str_ends(str_from(real), STR_LIT("/.winnow"))) {
+        return NULL;
+    }
+    size_t len = (size_t)(strrchr(real, '/') - real);
+    return mem_strndup(real, len > 0 ? len : 1);
+}
+
+static bool read_file(const char *home, const char *name, struct launch *out)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
-    AUTO_FREE char *path = fsx_path_join(home, FILE_NAME);
+    AUTO_FREE char *path = fsx_path_join(home, name);
+    AUTO_FREE char *around = directory_around(home);
     *out = (struct launch){ .json = NULL };
     if (home_is_shared(home)) {
         network_fs_refresh(home);
@@ -24,6 +39,10 @@ bool launch_read(const char *home, struct launch *out)
     if (fsx_read_file(path, &text, NULL) != ERR_OK
         || json_parse(strbuf_cstr(&text), text.len, &out->json, NULL) != ERR_OK) {
         return false;
+    }
+    if (around != NULL && json_is_object(out->json)
+        && json_object_get(out->json, "directory") == NULL) {
+        json_put_str(out->json, "directory", around);
     }
     struct err err = { 0 };
     struct json_reader r = json_reader(out->json, &err);
@@ -47,6 +66,23 @@ bool launch_read(const char *home, struct launch *out)
     return r.code == ERR_OK;
 }
 
+bool launch_read(const char *home, struct launch *out)
+{
+    return read_file(home, FILE_NAME, out);
+}
+
+bool launch_is_any(const char *home)
+{
+    AUTO_FREE char *dir = fsx_path_join(home, SWEEPS_DIR);
+    return fsx_exists(dir);
+}
+
+bool launch_read_sweep(const char *home, const char *sweep_id, struct launch *out)
+{
+    AUTO_FREE char *name = fsx_path_join(SWEEPS_DIR, sweep_id);
+    return read_file(home, name, out);
+}
+
 static void put_optional(json_t *object, const char *key, const char *text)
 {
     if (text != NULL) {
@@ -54,13 +90,18 @@ static void put_optional(json_t *object, const char *key, const char *text)
     }
 }
 
-enum err_code
-launch_write(const char *home, const struct launch *launch, struct err *err)
+static enum err_code write_file(const char *home,
+                                const char *name,
+                                const struct launch *launch,
+                                struct err *err)
 {
+    AUTO_FREE char *around = directory_around(home);
     AUTO_JSON json_t *object = json_object();
     json_put_str(object, "sweep_id", launch->sweep_id);
     json_put_str(object, "sweep_name", launch->sweep_name);
-    json_put_str(object, "directory", launch->directory);
+    if (around == NULL || strcmp(around, launch->directory) != 0) {
+        json_put_str(object, "directory", launch->directory);
+    }
     put_optional(object, "first_pool", launch->first_pool);
     put_optional(object, "pool", launch->pool);
     put_optional(object, "listen", launch->listen);
@@ -73,14 +114,26 @@ launch_write(const char *home, const struct launch *launch, struct err *err)
     json_put_i64(object, "job_number", launch->job_number);
     json_put_i64(object, "job_starts", launch->job_starts);
     AUTO_FREE char *text = json_dump_line(object);
-    AUTO_FREE char *path = fsx_path_join(home, FILE_NAME);
+    AUTO_FREE char *path = fsx_path_join(home, name);
     return fsx_write_atomic(path, text, strlen(text), 0600, err);
 }
 
-void launch_remove(const char *home)
+enum err_code
+launch_write(const char *home, const struct launch *launch, struct err *err)
 {
-    AUTO_FREE char *path = fsx_path_join(home, FILE_NAME);
-    unlink(path);
+    return write_file(home, FILE_NAME, launch, err);
+}
+
+enum err_code launch_record(const char *home,
+                            const char *sweep_id,
+                            const struct launch *launch,
+                            struct err *err)
+{
+    AUTO_FREE char *dir = fsx_path_join(home, SWEEPS_DIR);
+    AUTO_FREE char *name = fsx_path_join(SWEEPS_DIR, sweep_id);
+    enum err_code code = fsx_mkdirs(dir, 0700, err);
+    code = code == ERR_OK ? write_file(home, name, launch, err) : code;
+    return code == ERR_OK ? launch_write(home, launch, err) : code;
 }
 
 void launch_fini(struct launch *launch)

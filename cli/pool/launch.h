@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* launch.h – HOME/launch.json: how the home's last sweep with a pool or with --detach
- * was started, so that a coordinator job or `winnow resume` continues it in the same
- * way. */
+/* launch.h – how sweeps with a pool or with --detach were started, so that a
+ * coordinator job or `winnow resume` continues them in the same way.
+ *
+ *   HOME/launch.json          the home's last coordinator, with the state of its jobs
+ *   HOME/launches/SWEEP_ID    the last one that was started for that sweep */
 #ifndef CLI_POOL_LAUNCH_H
 #define CLI_POOL_LAUNCH_H
 
@@ -34,7 +36,17 @@ struct launch {
 bool launch_read(const char *home, struct launch *out);
 enum err_code
 launch_write(const char *home, const struct launch *launch, struct err *err) MUST_USE;
-void launch_remove(const char *home);
+
+/* Whether any sweep of the home has a launch. */
+bool launch_is_any(const char *home);
+/* As launch_read. */
+bool launch_read_sweep(const char *home, const char *sweep_id, struct launch *out);
+/* Makes it the launch of the home and of that sweep. */
+enum err_code launch_record(const char *home,
+                            const char *sweep_id,
+                            const struct launch *launch,
+                            struct err *err) MUST_USE;
+
 void launch_fini(struct launch *launch);
 #define AUTO_LAUNCH CLEANUP(launch_fini)
 

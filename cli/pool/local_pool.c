@@ -8,7 +8,6 @@
 #include "base/sys/fsx.h"
 #include "cli/io/access.h"
 #include "cli/io/output.h"
-#include "cli/pool/pool_text.h"
 #include "coordinator/coordinator.h"
 
 /* Batch systems give a job half a minute between TERM and KILL. */
@@ -33,9 +32,7 @@ enum err_code local_pool_prepare(struct local_pool *pool,
     pool->listen = listen != NULL ? mem_strdup(listen) : access_listen(&pool->share);
     config->listen_else = listen != NULL ? NULL : ACCESS_LISTEN_ANY;
     config->pools.access = pool->access;
-    pool->programs = pool_programs();
     config->listen = pool->listen;
-    config->pools.programs = pool->programs;
     config->pools.winnow = pool->winnow;
     config->pools.key = pool->key;
     return code;

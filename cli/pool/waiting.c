@@ -64,18 +64,29 @@ static bool any_runs(const json_t *sweeps)
     return false;
 }
 
+char *waiting_coordinator_job(const struct where *where)
+{
+    AUTO_LAUNCH struct launch launch = { .json = NULL };
+    struct coordinator_job_status job;
+    return where->connect == NULL && launch_read(where->home, &launch)
+                   && launch.job_pool != NULL
+                   && coordinator_job_status(&launch, &job, NULL) == ERR_OK
+                   && job.exists
+               ? coordinator_job_status_text(&job)
+               : NULL;
+}
+
 /* Between two jobs of a detached coordinator, nothing needs to be resumed. */
 static void show_coordinator_job(const struct where *where, json_t *sweep)
 {
-    AUTO_LAUNCH struct launch launch;
-    struct coordinator_job_status job;
-    if (launch_read(where->home, &launch) && launch.job_pool != NULL
-        && strcmp(launch.sweep_id, json_text(sweep, "id")) == 0
-        && coordinator_job_status(&launch, &job, NULL) == ERR_OK) {
-        AUTO_FREE char *cause =
-            job.exists ? coordinator_job_status_text(&job)
-                       : mem_printf("continue with winnow resume %s --detach",
-                                    launch.sweep_name);
+    AUTO_LAUNCH struct launch launch = { .json = NULL };
+    AUTO_FREE char *cause = waiting_coordinator_job(where);
+    if (cause == NULL && launch_read_sweep(where->home, json_text(sweep, "id"), &launch)
+        && launch.detached) {
+        cause = mem_printf("continue with winnow resume %s --detach",
+                           json_text(sweep, "name"));
+    }
+    if (cause != NULL) {
         json_put_str(sweep, "cause", cause);
     }
 }

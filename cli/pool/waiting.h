@@ -13,4 +13,8 @@ void waiting_show(const struct where *where, json_t *sweeps);
 /* "waits at a submit limit: …" for a pool that does; owned. NULL: it does not. */
 char *waiting_limit(const json_t *pool) MUST_USE;
 
+/* For a home in which no coordinator runs: the state of the job that will run one
+ * (owned); NULL: there is no such job. */
+char *waiting_coordinator_job(const struct where *where);
+
 #endif

@@ -125,6 +125,14 @@ bool attach(const struct local_run_config *config, bool detach, int *status_out)
         return true;
     }
     AUTO_JSON json_t *sweep = is_held || job.exists ? find_sweep(config, &where) : NULL;
+    if (sweep == NULL && job.exists && job.queued) {
+        output_say(
+            "the coordinator's job %s for sweep %s is queued in this home: use another "
+            "--home, or winnow submit once it runs",
+            job.id, launch.sweep_name);
+        *status_out = 1;
+        return true;
+    }
     if (sweep == NULL) {
         return false;
     }

@@ -11,7 +11,7 @@
 #include "cli/local_run.h"
 #include "cli/pool/pool_text.h"
 #include "cli/project_send.h"
-#include "cli/run/start.h"
+#include "cli/run/resume.h"
 
 /* A folder is used where it lies, and packed while its trials run. What was only
  * brought here to be read must be a package before the first one, and so must what
@@ -109,5 +109,5 @@ int cmd_run(const struct opts *opts)
         doubt_model(spec, &config.offer);
     }
     config.has_pool = pool != NULL || spec->pools_len > 0;
-    return start_sweep(opts, NULL, &config);
+    return resume_or_start(opts, &config);
 }

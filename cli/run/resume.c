@@ -2,7 +2,6 @@
 /* resume.c – see resume.h. */
 #include "cli/run/resume.h"
 
-#include <errno.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -13,6 +12,39 @@
 #include "cli/pool/coordinator_job.h"
 #include "cli/run/start.h"
 
+/* The home's sweeps, newest first; NULL if none of them has a launch. */
+static json_t *launched_sweeps(const char *home, const char *ref, char **id_out)
+{
+    const struct where where = { .home = home };
+    AUTO_LOOK struct look *look = NULL;
+    AUTO_JSON json_t *found = NULL;
+    json_t *sweeps = NULL;
+    if (!launch_is_any(home) || look_open(&where, &look, NULL) != ERR_OK
+        || look_ask(look, "resolve", "ref", ref, &found, NULL) != ERR_OK
+        || look_query(look, "ls", NULL, &sweeps, NULL) != ERR_OK) {
+        return NULL;
+    }
+    *id_out = mem_strdup(json_text(found, "sweep_id"));
+    return sweeps;
+}
+
+/* A sweep without a launch of its own was submitted to the coordinator of an earlier
+ * one. Returns the sweep, borrowed; NULL: there is no launch for it. */
+static const json_t *
+find_launch(const char *home, const json_t *sweeps, const char *id, struct launch *out)
+{
+    const json_t *sweep = NULL;
+    for (size_t i = 0; i < json_array_size(sweeps); i++) {
+        const char *other = json_text(json_array_get(sweeps, i), "id");
+        sweep = strcmp(other, id) == 0 ? json_array_get(sweeps, i) : sweep;
+        if (sweep != NULL && launch_read_sweep(home, other, out)) {
+            return sweep;
+        }
+        launch_fini(out);
+    }
+    return NULL;
+}
+
 /* Continues in the directory from which the pool's jobs were submitted. *home_out is
  * the home's absolute path; owned. */
 static enum err_code enter_launch(const char *home,
@@ -21,48 +53,32 @@ static enum err_code enter_launch(const char *home,
                                   struct err *err)
 {
     enum err_code code = fsx_real_path(home, home_out, err);
-    return code == ERR_OK && chdir(launch->directory) != 0 ? err_set_errno(
-               err, errno, "cannot enter '%s', where the sweep's jobs were submitted",
-               launch->directory)
-                                                           : code;
+    if (code == ERR_OK && chdir(launch->directory) != 0) {
+        return err_set(
+            err, ERR_STATE,
+            "cannot enter '%s', where the sweep's jobs were submitted: continue "
+            "with winnow run FILE --pool KIND",
+            launch->directory);
+    }
+    return code;
 }
 
-int resume_to_cancel_jobs(const char *home, const char *sweep_id)
+static int start_in_pool(const struct opts *opts,
+                         const struct launch *launch,
+                         struct local_run_config *config)
 {
-    AUTO_LAUNCH struct launch launch;
-    AUTO_FREE char *real = NULL;
-    AUTO_FREE char *id = NULL;
+    AUTO_FREE char *home = NULL;
+    AUTO_FREE char *here = NULL;
     struct err err = { 0 };
-    if (!launch_read(home, &launch) || launch.first_pool == NULL
-        || strcmp(launch.sweep_id, sweep_id) != 0) {
-        return 0;
-    }
-    output_say("cancelling the sweep's jobs");
-    if (enter_launch(home, &launch, &real, &err) != ERR_OK
-        || (launch.job_pool != NULL
-            && coordinator_job_cancel(&launch, &err) != ERR_OK)) {
+    if (fsx_real_path(".", &here, &err) != ERR_OK
+        || enter_launch(config->home, launch, &home, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    struct local_run_config config = { .home = real,
-                                       .sweep = sweep_id,
-                                       .mode = LOCAL_RUN_CONTINUE,
-                                       .quiet = true,
-                                       .sweep_id_out = &id };
-    start_config_from(&launch, &config);
-    config.pool = NULL;
-    config.http = "none";
-    return local_run(&config);
-}
-
-static bool
-is_launched(const struct where *where, const char *ref, struct launch *launch)
-{
-    AUTO_LOOK struct look *look = NULL;
-    AUTO_JSON json_t *found = NULL;
-    return launch_read(where->home, launch) && launch->first_pool != NULL
-           && look_open(where, &look, NULL) == ERR_OK
-           && look_ask(look, "resolve", "ref", ref, &found, NULL) == ERR_OK
-           && strcmp(json_text(found, "sweep_id"), launch->sweep_id) == 0;
+    struct local_run_config in_pool = *config;
+    in_pool.home = strcmp(here, launch->directory) == 0 ? config->home : home;
+    start_config_from(launch, &in_pool);
+    int status = start_sweep(opts, launch, &in_pool);
+    return chdir(here) == 0 ? status : 1; /* the caller's paths may be relative */
 }
 
 int resume_sweep(const struct opts *opts,
@@ -72,32 +88,94 @@ int resume_sweep(const struct opts *opts,
 {
     AUTO_LAUNCH struct launch launch = { .json = NULL };
     AUTO_FREE char *cache_dir = NULL;
-    AUTO_FREE char *home = NULL;
-    AUTO_FREE char *here = NULL;
+    AUTO_FREE char *id = NULL;
+    AUTO_JSON json_t *sweeps = launched_sweeps(where->home, sweep, &id);
     struct local_run_config config = { .home = where->home,
                                        .quiet = opt_given(opts, OPT_QUIET),
+                                       .http = opts->values[OPT_HTTP],
                                        .sweep = sweep,
                                        .sweep_id_out = sweep_id_out };
     struct err err = { 0 };
-    bool in_pool =
-        !opt_given(opts, OPT_SLOTS) && is_launched(where, config.sweep, &launch);
     if (offer_read(opts, &config.offer, &err) != ERR_OK
-        || where_cache(opts, &cache_dir, &config.cache_bytes_max, &err) != ERR_OK
-        || (in_pool
-            && (fsx_real_path(".", &here, &err) != ERR_OK
-                || enter_launch(where->home, &launch, &home, &err) != ERR_OK))) {
+        || where_cache(opts, &cache_dir, &config.cache_bytes_max, &err) != ERR_OK) {
         return output_fail(&err);
     }
     config.cache_dir = cache_dir;
-    if (!in_pool) {
+    if (find_launch(where->home, sweeps, id, &launch) == NULL) {
         return start_sweep(opts, NULL, &config);
     }
-    if (!config.quiet) {
-        output_say("continuing in the sweep's pool; with --slots N trials run on this "
-                   "machine");
+    if (launch.first_pool != NULL && !opt_given(opts, OPT_SLOTS)) {
+        return start_in_pool(opts, &launch, &config);
     }
-    config.home = home;
+    launch.first_pool = NULL;
+    launch.pool = NULL;
     start_config_from(&launch, &config);
-    int status = start_sweep(opts, &launch, &config);
-    return chdir(here) == 0 ? status : 1; /* where->home may be relative to it */
+    return start_sweep(opts, NULL, &config);
+}
+
+int resume_or_start(const struct opts *opts, struct local_run_config *config)
+{
+    AUTO_LAUNCH struct launch launch = { .json = NULL };
+    AUTO_FREE char *id = NULL;
+    bool is_open =
+        !config->has_pool && !config->force_new && !opt_given(opts, OPT_SLOTS);
+    AUTO_JSON json_t *sweeps =
+        is_open ? launched_sweeps(config->home, config->spec->name, &id) : NULL;
+    const json_t *sweep = find_launch(config->home, sweeps, id, &launch);
+    const char *state = json_text(sweep, "state");
+    if (launch.first_pool == NULL
+        || (strcmp(state, "running") != 0 && strcmp(state, "paused") != 0)) {
+        return start_sweep(opts, NULL, config);
+    }
+    if (launch.detached) {
+        return start_in_pool(opts, &launch, config);
+    }
+    output_say("without --pool, the sweep's remaining trials run on this machine; "
+               "winnow resume would continue in its pool");
+    return start_sweep(opts, NULL, config);
+}
+
+/* Whether that running sweep uses the pool as well. */
+static bool is_in_pool(const char *home, const json_t *sweeps, const json_t *sweep)
+{
+    AUTO_LAUNCH struct launch launch = { .json = NULL };
+    return strcmp(json_text(sweep, "state"), "running") == 0
+           && find_launch(home, sweeps, json_text(sweep, "id"), &launch) != NULL
+           && launch.first_pool != NULL;
+}
+
+int resume_to_cancel_jobs(const char *home, const char *sweep_id)
+{
+    AUTO_LAUNCH struct launch launch;
+    AUTO_FREE char *real = NULL;
+    AUTO_FREE char *id = NULL;
+    AUTO_JSON json_t *sweeps = launched_sweeps(home, sweep_id, &id);
+    struct err err = { 0 };
+    if (!launch_read(home, &launch) || launch.first_pool == NULL) {
+        return 0;
+    }
+    for (size_t i = 0; i < json_array_size(sweeps); i++) {
+        if (is_in_pool(home, sweeps, json_array_get(sweeps, i))) {
+            output_say("the jobs are left for sweep %s; trials of the stopped sweep "
+                       "end when a coordinator runs again",
+                       json_text(json_array_get(sweeps, i), "name"));
+            return 0;
+        }
+    }
+    output_say("cancelling the pool's jobs");
+    if (enter_launch(home, &launch, &real, &err) != ERR_OK
+        || (launch.job_pool != NULL
+            && coordinator_job_cancel(&launch, &err) != ERR_OK)) {
+        return output_fail(&err);
+    }
+    AUTO_FREE char *unused = NULL;
+    struct local_run_config config = { .home = real,
+                                       .sweep = sweep_id,
+                                       .mode = LOCAL_RUN_CONTINUE,
+                                       .quiet = true,
+                                       .http = "none",
+                                       .sweep_id_out = &unused };
+    start_config_from(&launch, &config);
+    config.pool = NULL;
+    return local_run(&config);
 }

@@ -1,18 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* resume.h – continuing a sweep of a home in which no coordinator runs. Both functions
- * give an exit status. */
+/* resume.h – continuing a sweep in the way that it was launched. The functions give an
+ * exit status. */
 #ifndef CLI_RUN_RESUME_H
 #define CLI_RUN_RESUME_H
 
 #include "cli/io/opt.h"
 #include "cli/io/where.h"
+#include "cli/local_run.h"
 
-/* In the pool that it was launched with, else on this machine. sweep_id_out as in
- * struct local_run_config. */
+/* For a home in which no coordinator runs: in the sweep's pool, else on this machine.
+ * sweep_id_out as in struct local_run_config. */
 int resume_sweep(const struct opts *opts,
                  const struct where *where,
                  const char *sweep,
                  char **sweep_id_out);
+
+/* Starts the sweep of config->file. If that was detached with a pool and is unfinished,
+ * it continues in this pool unless the options say otherwise. */
+int resume_or_start(const struct opts *opts, struct local_run_config *config);
 
 /* For a sweep that was stopped, whose jobs would otherwise keep running. Changes the
  * working directory. */

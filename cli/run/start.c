@@ -25,6 +25,7 @@
 
 struct start {
     struct local_run_config *config;
+    const struct launch *earlier; /* that is being continued; NULL: none */
     bool detach;
     char *first_pool; /* as in struct launch */
     char *job_pool;   /* NULL: the coordinator runs on this machine */
@@ -44,11 +45,17 @@ void start_config_from(const struct launch *launch, struct local_run_config *con
 {
     config->has_pool = launch->first_pool != NULL;
     config->pool = launch->pool;
-    config->listen = launch->listen;
-    config->http = launch->http;
-    config->artifact_quota_bytes = (uint64_t)launch->artifact_quota_bytes;
-    config->log_limit_bytes = (uint64_t)launch->log_limit_bytes;
-    config->log_age_ms = launch->log_age_ms;
+    config->listen = config->listen != NULL ? config->listen : launch->listen;
+    config->http = config->http != NULL ? config->http : launch->http;
+    if (config->artifact_quota_bytes == 0) {
+        config->artifact_quota_bytes = (uint64_t)launch->artifact_quota_bytes;
+    }
+    if (config->log_limit_bytes == 0) {
+        config->log_limit_bytes = (uint64_t)launch->log_limit_bytes;
+    }
+    if (config->log_age_ms == 0) {
+        config->log_age_ms = launch->log_age_ms;
+    }
 }
 
 /* Owned; NULL: the sweep has no pool. */
@@ -115,15 +122,15 @@ static enum err_code record_launch(const struct start *start,
                                    struct err *err)
 {
     const struct local_run_config *config = start->config;
-    AUTO_LAUNCH struct launch earlier;
-    bool has_earlier = launch_read(config->home, &earlier);
-    if (!config->has_pool && !start->detach) {
-        if (has_earlier) {
-            launch_remove(config->home);
-        }
+    AUTO_LAUNCH struct launch last = { .json = NULL };
+    if (!config->has_pool && !start->detach && !launch_is_any(config->home)) {
         return ERR_OK;
     }
-    struct launch launch = { .sweep_id = id,
+    IGNORE_ERR(launch_read(config->home, &last), "then jobs are numbered from 1");
+    /* A sweep that was submitted to another one's coordinator continues along with it.
+     */
+    bool is_inherited = start->earlier != NULL && start->detach;
+    struct launch launch = { .sweep_id = is_inherited ? start->earlier->sweep_id : id,
                              .sweep_name = name,
                              .directory = start->directory,
                              .first_pool = start->first_pool,
@@ -136,8 +143,8 @@ static enum err_code record_launch(const struct start *start,
                              .log_age_ms = config->log_age_ms,
                              .detached = start->detach,
                              .job_pool = start->job_pool,
-                             .job_number = earlier.job_number };
-    return launch_write(config->home, &launch, err);
+                             .job_number = last.job_number };
+    return launch_record(config->home, id, &launch, err);
 }
 
 static enum err_code
@@ -235,7 +242,8 @@ static int report_ended_job(const struct start *start, const struct launch *laun
 {
     const struct where where = { .home = start->config->home };
     AUTO_FREE char *log = fsx_path_join(where.home, COORDINATOR_LOG_FILE);
-    int status = local_run_result(&where, launch->sweep_id, true, start->config->quiet);
+    int status =
+        local_run_result(&where, launch->sweep_name, true, start->config->quiet);
     if (status != 0 && fsx_exists(log)) {
         output_say("the coordinator's output is in '%s'", log);
     } else if (status != 0) {
@@ -296,7 +304,7 @@ int start_sweep(const struct opts *opts,
                 const struct launch *earlier,
                 struct local_run_config *config)
 {
-    CLEANUP(start_fini) struct start start = { .config = config };
+    CLEANUP(start_fini) struct start start = { .config = config, .earlier = earlier };
     struct err err = { 0 };
     int status = 0;
     if (read_options(&start, opts, earlier, &err) != ERR_OK
@@ -305,6 +313,10 @@ int start_sweep(const struct opts *opts,
     }
     if (attach(config, start.detach, &status)) {
         return status;
+    }
+    if (earlier != NULL && !config->quiet) {
+        output_say("continuing in the sweep's pool; with --slots N trials run on this "
+                   "machine");
     }
     config->hooks = (struct local_run_hooks){ .started = on_started, .ctx = &start };
     return start.job_pool != NULL ? run_as_job(&start)

@@ -17,7 +17,8 @@ int start_sweep(const struct opts *opts,
                 const struct launch *earlier,
                 struct local_run_config *config);
 
-/* Continues a sweep with the pool and limits that it was launched with. Borrows. */
+/* Continues a sweep with the pool that it was launched with, and with the options that
+ * `config` leaves open. Borrows. */
 void start_config_from(const struct launch *launch, struct local_run_config *config);
 
 #endif

@@ -136,7 +136,7 @@ lease_await_expiry(const char *journal, struct lease_state *state, struct err *e
     wait_ms = wait_ms < least_ms ? least_ms : wait_ms;
     struct mono start = clock_mono();
     while (mono_diff_ms(clock_mono(), start) < wait_ms) {
-        struct lease_state now;
+        struct lease_state now = *state;
         clock_sleep_ms(renewal_ms(state) / 4 + 1);
         enum err_code code = lease_read(journal, &now, err);
         if (code != ERR_OK) {

@@ -224,7 +224,10 @@ enum err_code page_file_snapshot(int db_fd, const char *path, struct err *err)
     uint64_t bytes = 0;
     enum err_code code =
         page_writer_create(path, (struct journal_position){ .bytes = 0 }, &writer, err);
-    code = code == ERR_OK ? add_all_pages(writer, db_fd, err) : code;
+    if (writer == NULL) {
+        return code;
+    }
+    code = add_all_pages(writer, db_fd, err);
     if (code == ERR_OK && writer->block_len > BLOCK_HEAD_BYTES) {
         code = write_block(writer, err); /* so that the last block is the empty one */
     }

@@ -102,5 +102,28 @@ def stop_cancels_jobs_without_a_coordinator(lab):
     equal((lab.state("s"), lab.counts("s")["running"]), ("stopped", 0))
 
 
-main(returns_attaches_and_finishes, stays_for_a_later_sweep, errors_reach_the_terminal,
+def each_sweep_remembers_its_pool(lab):
+    run, _ = start_with_pool(lab)
+    lab.winnow("submit", lab.write("t.yaml", grid("t", 1, 1, WAITS)))
+    run.end()
+    assert "left for sweep t" in lab.winnow("stop", "s").err
+    lab.winnow("pause", "t")
+    lab.winnow("run", lab.write("u.yaml", grid("u", 1, 1)), "--http", "none")
+    lab.write("go", "")
+    assert "continuing in the sweep's pool" in lab.winnow("resume", "t").err
+    assert lab.json("trials", "t")[0]["agent"].startswith("agents"), lab.json("trials", "t")
+
+
+def running_locally_cancels_the_jobs(lab):
+    run, agent = start_with_pool(lab)
+    run.end()
+    local = lab.start("run", "s.yaml", "--http", "none")
+    local.wait_err("remaining trials run on this machine")
+    wait_for("the job to be cancelled", lambda: not process_alive(agent))
+    lab.write("go", "")
+    equal(local.wait(), 0)
+
+
+main(each_sweep_remembers_its_pool, running_locally_cancels_the_jobs,
+     returns_attaches_and_finishes, stays_for_a_later_sweep, errors_reach_the_terminal,
      jobs_outlive_the_terminal, stop_cancels_jobs_without_a_coordinator)

@@ -22,6 +22,11 @@
 /* More than a writer remembers, so that pages share its slots. */
 #define PAGES 1100u
 
+static void expect(enum err_code code, enum err_code expected)
+{
+    assert_code(code, expected);
+}
+
 static uint64_t file_size(const char *path)
 {
     struct stat status;
@@ -52,7 +57,7 @@ static void assert_applies(struct tmpdir *dir,
     size_t size = (size_t)count * DB_PAGE_BYTES;
     AUTO_FREE uint8_t *found = mem_alloc(size + 1);
     AUTO_FD int fd = open(tmpdir_path(dir, "db"), O_RDWR | O_CREAT | O_TRUNC, 0600);
-    assert_ok(page_file_apply(path, bytes, fd, &err), &err);
+    expect(page_file_apply(path, bytes, fd, &err), ERR_OK);
     assert_int_equal(pread(fd, found, size + 1, 0), size);
     assert_true(memcmp(found, pages, size) == 0);
 }
@@ -67,9 +72,9 @@ static void test_every_commit_of_random_pages_can_be_restored(void **state)
     struct rng rng = rng_stream(1, 0, STR_LIT("pages"), RNG_TEST);
     struct page_writer *writer = NULL;
     struct err err = { 0 };
-    assert_ok(page_writer_create(path, (struct journal_position){ { 3, 4 }, 5 },
-                                 &writer, &err),
-              &err);
+    expect(page_writer_create(path, (struct journal_position){ { 3, 4 }, 5 }, &writer,
+                              &err),
+           ERR_OK);
     for (uint32_t count = 50; count <= PAGES; count += 150) {
         uint64_t bytes = 0;
         for (uint64_t n = count > 500 && count < 700 ? 2000 : rng_below(&rng, 300) + 1;
@@ -77,19 +82,19 @@ static void test_every_commit_of_random_pages_can_be_restored(void **state)
             uint32_t index = (uint32_t)rng_below(&rng, count);
             uint8_t *page = pages + (size_t)index * DB_PAGE_BYTES;
             change_page(&rng, page);
-            assert_ok(page_writer_add(writer, index + 1, page, count, &err), &err);
+            expect(page_writer_add(writer, index + 1, page, count, &err), ERR_OK);
         }
-        assert_ok(page_writer_sync(writer, &bytes, &err), &err);
+        expect(page_writer_sync(writer, &bytes, &err), ERR_OK);
         assert_applies(&dir, path, bytes, pages, count);
     }
     page_writer_close(writer);
     struct journal_position previous;
-    assert_ok(page_file_previous(path, &previous, &err), &err);
+    expect(page_file_previous(path, &previous, &err), ERR_OK);
     assert_true(
         journal_position_eq(previous, (struct journal_position){ { 3, 4 }, 5 }));
     AUTO_FD int db = open(tmpdir_path(&dir, "db"), O_RDONLY);
     AUTO_FREE char *snapshot = fsx_path_join(dir.path, "snapshot");
-    assert_ok(page_file_snapshot(db, snapshot, &err), &err);
+    expect(page_file_snapshot(db, snapshot, &err), ERR_OK);
     assert_applies(&dir, snapshot, PAGE_FILE_WHOLE, pages, PAGES);
 }
 
@@ -102,19 +107,19 @@ static void test_any_changed_or_missing_byte_is_noticed(void **state)
     AUTO_FD int db = open(tmpdir_write(&dir, "db", "a page of a database"), O_RDWR);
     struct err err = { 0 };
     assert_int_equal(ftruncate(db, (off_t)2 * DB_PAGE_BYTES), 0);
-    assert_ok(page_file_snapshot(db, path, &err), &err);
+    expect(page_file_snapshot(db, path, &err), ERR_OK);
     AUTO_FD int file = open(path, O_RDWR);
     for (off_t at = (off_t)file_size(path) - 1; at >= 0; at--) {
         uint8_t byte = 0;
         assert_int_equal(pread(file, &byte, 1, at), 1);
         assert_int_equal(pwrite(file, &(uint8_t){ byte ^ 4u }, 1, at), 1);
-        assert_code(page_file_apply(path, PAGE_FILE_WHOLE, db, &err), ERR_CORRUPT);
+        expect(page_file_apply(path, PAGE_FILE_WHOLE, db, &err), ERR_CORRUPT);
         assert_int_equal(pwrite(file, &byte, 1, at), 1);
     }
-    assert_ok(page_file_apply(path, PAGE_FILE_WHOLE, db, &err), &err);
+    expect(page_file_apply(path, PAGE_FILE_WHOLE, db, &err), ERR_OK);
     for (off_t size = (off_t)file_size(path) - 1; size >= 0; size--) {
         assert_int_equal(ftruncate(file, size), 0);
-        assert_code(page_file_apply(path, PAGE_FILE_WHOLE, db, &err), ERR_CORRUPT);
+        expect(page_file_apply(path, PAGE_FILE_WHOLE, db, &err), ERR_CORRUPT);
     }
 }
 
@@ -130,11 +135,11 @@ static int make_home(void **state)
     struct fixture *f = mem_alloc(sizeof *f);
     struct err err = { 0 };
     tmpdir_init(&f->dir);
-    setenv("TMPDIR", f->dir.path,
-           1); /* NOLINT(concurrency-mt-unsafe): no threads yet */
+    /* No threads yet. NOLINTNEXTLINE(concurrency-mt-unsafe) */
+    setenv("TMPDIR", f->dir.path, 1);
     f->home = fsx_path_join(f->dir.path, "home");
     f->journal = fsx_path_join(f->home, HOME_JOURNAL);
-    assert_ok(home_make_shared(f->home, NULL, &err), &err);
+    expect(home_make_shared(f->home, NULL, &err), ERR_OK);
     *state = f;
     return 0;
 }
@@ -154,7 +159,7 @@ static struct store *open_store(const struct fixture *f)
 {
     struct store *store = NULL;
     struct err err = { 0 };
-    assert_ok(store_open(f->home, &store, &err), &err);
+    expect(store_open(f->home, &store, &err), ERR_OK);
     return store;
 }
 
@@ -181,10 +186,10 @@ static size_t audited_sweeps(const struct fixture *f)
     AUTO_JSON json_t *sweeps = NULL;
     struct store_reader *reader = NULL;
     struct err err = { 0 };
-    assert_ok(store_reader_open(f->home, &reader, &err), &err);
-    assert_ok(store_audit(reader, &findings, &err), &err);
+    expect(store_reader_open(f->home, &reader, &err), ERR_OK);
+    expect(store_audit(reader, &findings, &err), ERR_OK);
     assert_string_equal(strbuf_cstr(&findings), "");
-    assert_ok(store_query(reader, "ls", NULL, &sweeps, &err), &err);
+    expect(store_query(reader, "ls", NULL, &sweeps, &err), ERR_OK);
     store_reader_close(reader);
     return json_array_size(sweeps);
 }
@@ -197,11 +202,11 @@ static void take_over(const struct fixture *f)
     struct err err = { 0 };
     enum err_code code = ERR_AGAIN;
     while (code == ERR_AGAIN) {
-        assert_ok(lease_read(f->journal, &seen, &err), &err);
+        expect(lease_read(f->journal, &seen, &err), ERR_OK);
         code = lease_take(f->journal, &seen, 7, HOME_LEASE_MS, &lease, &err);
     }
-    assert_ok(code, &err);
-    assert_ok(holder_remove_earlier(f->journal, &seen, &err), &err);
+    expect(code, ERR_OK);
+    expect(holder_remove_earlier(f->journal, &seen, &err), ERR_OK);
     lease_release(lease);
 }
 
@@ -212,15 +217,15 @@ static void test_one_of_two_contenders_gets_the_lease(void **state)
     struct lease *first = NULL;
     struct lease *second = NULL;
     struct err err = { 0 };
-    assert_ok(lease_read(f->journal, &seen, &err), &err);
-    assert_ok(lease_take(f->journal, &seen, 1, 300, &first, &err), &err);
-    assert_code(lease_take(f->journal, &seen, 2, 300, &second, &err), ERR_AGAIN);
+    expect(lease_read(f->journal, &seen, &err), ERR_OK);
+    expect(lease_take(f->journal, &seen, 1, 300, &first, &err), ERR_OK);
+    expect(lease_take(f->journal, &seen, 2, 300, &second, &err), ERR_AGAIN);
     /* A commit invalidates what a contender has seen. */
-    assert_ok(lease_read(f->journal, &seen, &err), &err);
-    assert_ok(lease_commit(first, (struct journal_position){ { 1, 1 }, 40 }, &err),
-              &err);
-    assert_code(lease_take(f->journal, &seen, 2, 300, &second, &err), ERR_AGAIN);
-    assert_code(lease_await_expiry(f->journal, &seen, &err), ERR_AGAIN);
+    expect(lease_read(f->journal, &seen, &err), ERR_OK);
+    expect(lease_commit(first, (struct journal_position){ { 1, 1 }, 40 }, &err),
+           ERR_OK);
+    expect(lease_take(f->journal, &seen, 2, 300, &second, &err), ERR_AGAIN);
+    expect(lease_await_expiry(f->journal, &seen, &err), ERR_AGAIN);
     assert_int_equal(seen.end.bytes, 40);
     lease_release(first);
 }
@@ -232,24 +237,24 @@ static void test_a_replaced_writer_changes_nothing(void **state)
     AUTO_FREE char *file = fsx_path_join(f->home, "artifact");
     struct store *old = open_store(f);
     struct store *other = NULL;
-    assert_code(store_open(f->home, &other, &err), ERR_LOCKED);
-    assert_ok(commit_sweep(old, 1, 10, &err), &err);
-    assert_ok(fsx_write_atomic(file, "", 0, 0600, &err), &err);
-    assert_ok(home_remove_file(f->home, file, &err), &err);
+    expect(store_open(f->home, &other, &err), ERR_LOCKED);
+    expect(commit_sweep(old, 1, 10, &err), ERR_OK);
+    expect(fsx_write_atomic(file, "", 0, 0600, &err), ERR_OK);
+    expect(home_remove_file(f->home, file, &err), ERR_OK);
     assert_false(fsx_exists(file));
 
     take_over(f);
-    assert_ok(fsx_write_atomic(file, "", 0, 0600, &err), &err);
-    assert_code(home_remove_file(f->home, file, &err), ERR_LOCKED);
+    expect(fsx_write_atomic(file, "", 0, 0600, &err), ERR_OK);
+    expect(home_remove_file(f->home, file, &err), ERR_LOCKED);
     assert_true(fsx_exists(file));
     other = open_store(f);
     assert_string_equal(store_home_id(other), store_home_id(old));
-    assert_code(commit_sweep(old, 2, 10, &err), ERR_LOCKED);
+    expect(commit_sweep(old, 2, 10, &err), ERR_LOCKED);
     assert_non_null(strstr(err.msg, "took over"));
-    assert_code(store_check_held(old, &err), ERR_LOCKED);
+    expect(store_check_held(old, &err), ERR_LOCKED);
     store_close(old);
     assert_int_equal(audited_sweeps(f), 1);
-    assert_ok(commit_sweep(other, 2, 3, &err), &err);
+    expect(commit_sweep(other, 2, 3, &err), ERR_OK);
     store_close(other);
     assert_int_equal(audited_sweeps(f), 2);
 }
@@ -260,9 +265,9 @@ static void test_a_commit_without_changes_checks_the_lease(void **state)
     struct err err = { 0 };
     struct store *store = open_store(f);
     struct record *mark = &(struct record){ .kind = REC_MARK };
-    assert_ok(store_apply(store, &mark, 1, &err), &err);
+    expect(store_apply(store, &mark, 1, &err), ERR_OK);
     take_over(f);
-    assert_code(store_apply(store, &mark, 1, &err), ERR_LOCKED);
+    expect(store_apply(store, &mark, 1, &err), ERR_LOCKED);
     store_close(store);
 }
 
@@ -280,10 +285,10 @@ static void test_compaction_keeps_the_journal_short(void **state)
     size_t segments = 0;
     for (uint32_t key = 1; key <= rounds; key++) {
         struct store *store = open_store(f);
-        assert_ok(commit_sweep(store, key, 20, &err), &err);
+        expect(commit_sweep(store, key, 20, &err), ERR_OK);
         store_close(store);
     }
-    assert_ok(directory_each(f->journal, count_segment, &segments, &err), &err);
+    expect(directory_each(f->journal, count_segment, &segments, &err), ERR_OK);
     assert_in_range(segments, 1, JOURNAL_SEGMENTS_MAX + 1);
     assert_int_equal(audited_sweeps(f), rounds);
 }
@@ -295,12 +300,11 @@ static void test_large_transactions_and_checkpoints(void **state)
     const struct fixture *f = *state;
     struct err err = { 0 };
     struct store *store = open_store(f);
-    assert_ok(db_exec(&store->db, "PRAGMA cache_size = 10", &err), &err);
+    expect(db_exec(&store->db, "PRAGMA cache_size = 10", &err), ERR_OK);
     for (uint32_t key = 1; key <= 4; key++) {
-        assert_ok(commit_sweep(store, key, 3000, &err), &err);
-        assert_code(commit_sweep(store, key, 3000, &err),
-                    ERR_INTERNAL); /* a duplicate */
-        assert_ok(key % 2 == 0 ? store_checkpoint(store, &err) : ERR_OK, &err);
+        expect(commit_sweep(store, key, 3000, &err), ERR_OK);
+        expect(commit_sweep(store, key, 3000, &err), ERR_INTERNAL); /* a duplicate */
+        expect(key % 2 == 0 ? store_checkpoint(store, &err) : ERR_OK, ERR_OK);
     }
     store_close(store);
     assert_int_equal(audited_sweeps(f), 4);
@@ -312,14 +316,14 @@ static void test_a_replica_knows_that_it_is_outdated(void **state)
     struct err err = { 0 };
     struct store_reader *reader = NULL;
     store_close(open_store(f));
-    assert_ok(store_reader_open(f->home, &reader, &err), &err);
+    expect(store_reader_open(f->home, &reader, &err), ERR_OK);
     assert_false(store_reader_is_outdated(reader));
     assert_false(store_reader_is_held(reader));
     struct store *store = open_store(f);
     assert_true(store_reader_is_outdated(reader));
     store_reader_close(reader);
-    assert_ok(store_reader_open(f->home, &reader, &err), &err);
-    assert_ok(commit_sweep(store, 1, 1, &err), &err);
+    expect(store_reader_open(f->home, &reader, &err), ERR_OK);
+    expect(commit_sweep(store, 1, 1, &err), ERR_OK);
     assert_false(store_reader_is_outdated(reader)); /* it reads the working copy */
     assert_true(store_reader_is_held(reader));
     store_reader_close(reader);
@@ -332,12 +336,12 @@ static void test_a_short_segment_is_an_error(void **state)
     struct err err = { 0 };
     struct lease_state lease;
     struct store *store = open_store(f);
-    assert_ok(commit_sweep(store, 1, 1, &err), &err);
+    expect(commit_sweep(store, 1, 1, &err), ERR_OK);
     store_close(store);
-    assert_ok(lease_read(f->journal, &lease, &err), &err);
+    expect(lease_read(f->journal, &lease, &err), ERR_OK);
     AUTO_FREE char *segment = segment_path(f->journal, lease.end.segment);
     assert_int_equal(truncate(segment, (off_t)lease.end.bytes - 1), 0);
-    assert_code(store_open(f->home, &store, &err), ERR_CORRUPT);
+    expect(store_open(f->home, &store, &err), ERR_CORRUPT);
     assert_non_null(strstr(err.msg, "ends early"));
 }
 
