@@ -96,9 +96,15 @@ enum err_code checkpoint_take(struct agent *agent,
     }
     AUTO_FREE char *dir = trial_dir(root, sweep->sweep_id, key.trial);
     if (fresh) {
-        AUTO_FREE char *as =
-            mem_printf("%s-%u-%u", sweep->sweep_id, key.trial, key.attempt);
-        remove_dir(agent, root, dir, as);
+        /* With the time, because a restored home uses attempt numbers again. */
+        AUTO_FREE char *as = mem_printf("%s-%u-%u-%lld", sweep->sweep_id, key.trial,
+                                        key.attempt, (long long)clock_wall().ms);
+        if (!remove_dir(agent, root, dir, as) && holds_something(dir)) {
+            return err_set(err, ERR_IO,
+                           "cannot remove the outdated checkpoint directory '%s': "
+                           "remove it by hand",
+                           dir);
+        }
     }
     enum err_code code = fsx_mkdirs(dir, shared ? 0777 : 0700, err);
     if (code != ERR_OK) {

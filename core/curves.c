@@ -189,3 +189,20 @@ void rung_table_add(struct rung_table *table,
     }
     rung->members.ptr[entry.trial / 64] |= (uint64_t)1 << entry.trial % 64;
 }
+
+/* Builds the table again: it is rare, and rankings only grow. */
+void rung_table_remove(struct rung_table *table, uint32_t trial, int64_t from_step)
+{
+    struct rung_table kept = { .rungs = { 0 } };
+    for (size_t i = 0; i < table->rungs.len; i++) {
+        const struct rung *rung = &table->rungs.ptr[i];
+        for (size_t k = 0; k < rung->entries.len; k++) {
+            struct rung_entry entry = rung->entries.ptr[k];
+            if (entry.trial != trial || entry.step < from_step) {
+                rung_table_add(&kept, rung->key, entry);
+            }
+        }
+    }
+    rung_table_fini(table);
+    *table = kept;
+}

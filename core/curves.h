@@ -72,6 +72,7 @@ bool steps_are_due(int64_t before, int64_t newest, double from, double every);
 struct rung_entry {
     uint32_t trial;
     double loss;
+    int64_t step; /* of the report that reached the rung */
 };
 
 /* One rung of one rule: `leaf` is the rule's number in its tree, `bracket` is
@@ -105,5 +106,8 @@ const struct rung *rung_table_find(const struct rung_table *table, struct rung_k
 void rung_table_add(struct rung_table *table,
                     struct rung_key key,
                     struct rung_entry entry);
+
+/* Removes the trial's entries of this step and of later ones. */
+void rung_table_remove(struct rung_table *table, uint32_t trial, int64_t from_step);
 
 #endif

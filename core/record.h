@@ -103,6 +103,7 @@ struct rec_note {
 struct rec_session {
     bool continues;  /* the same coordinator wrote the records before this one … */
     int64_t jump_ms; /* … and its wall clock was since set forward by this much */
+    uint64_t home; /* hash of the home's id, which a backup changes; 0: not recorded */
 };
 
 /* sweep: a new sweep. Its record's key.sweep is its key, record.run_key its run. */
@@ -252,6 +253,8 @@ struct rec_ended {
     bool advanced;      /* preempted, and its checkpoint had advanced */
     bool from_scratch;  /* recorded as lost because reports of earlier attempts are
                            missing: the next attempt must not resume */
+    bool stop_undone; /* a rule stopped it, but the trial did not end pruned: it leaves
+                         the rungs of that step, to be judged there again */
     bool has_value;
     double value;
     int64_t step;

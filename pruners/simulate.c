@@ -171,7 +171,8 @@ static bool is_stopped(struct replay *replay, const struct slot *slot)
     }
     pruner_judge(&view, &verdict);
     for (size_t i = 0; i < verdict.reached_len; i++) {
-        struct rung_entry entry = { slot->trial, verdict.reached[i].loss };
+        struct rung_entry entry = { .trial = slot->trial,
+                                    .loss = verdict.reached[i].loss };
         rung_table_add(&replay->rungs, verdict.reached[i].key, entry);
     }
     if (verdict.stop && own.len < slot->record->curve.len) {

@@ -4,7 +4,7 @@
  * Owns what the general columns mean for each kind:
  *
  *   kind            state        reason  number     number2      value  data
- *   SESSION         1: continues -       jump (ms)  -            -      -
+ *   SESSION         1: continues -       jump (ms)  home         -      -
  *   SWEEP_CREATED   -            -       rules      tags         -      strings
  *   SWEEP_STATE     sweep state  end     -          -            -      -
  *   SWEEP_EDITED    -            -       revision   tags         -      cursor, points
@@ -129,7 +129,8 @@ put_ended(const struct rec_ended *ended, struct event_row *row, struct strbuf *b
                  | flag(ended->standby, EVENT_STANDBY)
                  | flag(ended->steps_counted, EVENT_STEPS_COUNTED)
                  | flag(ended->advanced, EVENT_ADVANCED)
-                 | flag(ended->from_scratch, EVENT_FROM_SCRATCH);
+                 | flag(ended->from_scratch, EVENT_FROM_SCRATCH)
+                 | flag(ended->stop_undone, EVENT_STOP_UNDONE);
     for (size_t i = 0; i < ARRAY_LEN(log_flags); i++) {
         row->flags |=
             flag((ended->log_actions & log_flags[i].action) != 0, log_flags[i].flag);
@@ -194,6 +195,7 @@ static void put_session(const struct rec_session *session, struct event_row *row
 {
     row->state = session->continues ? 1 : 0;
     row->number = (uint64_t)session->jump_ms;
+    row->number2 = session->home;
 }
 
 static void put_late_project(const struct rec_project *late,
@@ -575,6 +577,7 @@ static void get_ended(struct stmt *row,
     out->steps_counted = has_flag(row, EVENT_STEPS_COUNTED);
     out->advanced = has_flag(row, EVENT_ADVANCED);
     out->from_scratch = has_flag(row, EVENT_FROM_SCRATCH);
+    out->stop_undone = has_flag(row, EVENT_STOP_UNDONE);
     out->has_value = has_flag(row, EVENT_HAS_VALUE);
     out->value = out->has_value ? col_f64(row, COL_VALUE) : 0;
     out->step = col_i64(row, COL_NUMBER);
@@ -611,6 +614,13 @@ static void get_started(struct stmt *row, struct rec_started *out)
     out->time_ms = col_i64(row, COL_NUMBER);
     out->pid = col_u32(row, COL_NUMBER2);
     out->resumed = has_flag(row, EVENT_RESUMED);
+}
+
+static void get_session(struct stmt *row, struct rec_session *out)
+{
+    out->continues = col_i64(row, COL_STATE) == 1;
+    out->jump_ms = col_i64(row, COL_NUMBER);
+    out->home = (uint64_t)col_i64(row, COL_NUMBER2);
 }
 
 static void get_trial_state(struct stmt *row,
@@ -696,7 +706,7 @@ static bool get_body(struct stmt *row,
         event_get_site(row, in, out);
         return true;
     case REC_SESSION:
-        out->as.session = (struct rec_session){ state == 1, col_i64(row, COL_NUMBER) };
+        get_session(row, &out->as.session);
         return true;
     case REC_REQUEUED:
         return true;

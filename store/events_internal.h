@@ -29,6 +29,7 @@ enum event_flags {
     EVENT_STEPS_COUNTED = 1u << 24,
     EVENT_ADVANCED = 1u << 25,
     EVENT_FROM_SCRATCH = 1u << 26,
+    EVENT_STOP_UNDONE = 1u << 28,
 };
 
 /* The columns that differ by kind. */

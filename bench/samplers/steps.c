@@ -85,7 +85,7 @@ is_stopped(struct run *run, uint32_t trial, const struct curve *own, int64_t ste
                                      .rungs = &run->rungs };
     pruner_judge(&view, &verdict);
     for (size_t i = 0; i < verdict.reached_len; i++) {
-        struct rung_entry entry = { trial, verdict.reached[i].loss };
+        struct rung_entry entry = { .trial = trial, .loss = verdict.reached[i].loss };
         rung_table_add(&run->rungs, verdict.reached[i].key, entry);
     }
     return verdict.stop;

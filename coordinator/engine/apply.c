@@ -347,6 +347,9 @@ static void apply_session(struct engine *engine, const struct record *record)
     if (session->jump_ms != 0 || record->time.ms < end_ms) {
         shift_waits(engine, record->time.ms - end_ms);
     }
+    if (session->home != 0) {
+        apply_home(engine, session->home);
+    }
     engine->last = record->time;
 }
 

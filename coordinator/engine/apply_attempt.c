@@ -179,6 +179,31 @@ static void apply_started(struct attempt *attempt, const struct rec_started *sta
     }
 }
 
+static void mark_restored(const struct trial *trial)
+{
+    if (trial->joined != NULL) {
+        joined_restored(trial->joined);
+    }
+}
+
+void apply_home(struct engine *engine, uint64_t home)
+{
+    bool restored = engine->recorded_home != 0 && engine->recorded_home != home;
+    size_t pos = 0;
+    void *item = NULL;
+    engine->recorded_home = home;
+    while (restored && map_u64_next(&engine->sweeps, &pos, NULL, &item)) {
+        const struct sweep *sweep = item;
+        for (size_t i = 0; i < sweep->trials.len; i++) {
+            const struct trial *trial = sweep->trials.ptr[i];
+            mark_restored(trial);
+            for (size_t k = 0; trial->runs != NULL && k < trial->runs->more.len; k++) {
+                mark_restored(trial->runs->more.ptr[k]);
+            }
+        }
+    }
+}
+
 static enum err_code apply_requeued(struct attempt *attempt, struct err *err)
 {
     if (attempt->suspect) {
@@ -270,6 +295,9 @@ static enum err_code apply_ended(struct engine *engine,
     if (ended->advanced) {
         past_reset(trial, RETRY_PREEMPTED);
     }
+    if (ended->stop_undone) {
+        attempt_undo_stop(attempt);
+    }
     unprepared_note(attempt, record);
     trial->last_end = (uint8_t)ended->end;
     if (attempt->since.ns > 0) {
@@ -323,6 +351,7 @@ apply_to_live(struct engine *engine, const struct record *record, struct err *er
         return ERR_OK;
     case REC_STOP_REQUESTED:
         attempt->stop = record->as.stop_requested.reason;
+        attempt->stop_step = record->as.stop_requested.verdict.step;
         attempt->stop_rung =
             stopped_at_rung(attempt->trial->sweep, &record->as.stop_requested.verdict);
         return ERR_OK;

@@ -44,4 +44,8 @@ MUST_USE
 enum err_code
 apply_to_attempt(struct engine *engine, const struct record *record, struct err *err);
 
+/* A coordinator started on the home with this rec_session.home. If that has changed the
+ * home is a backup, and the original may have gone on saving checkpoints. */
+void apply_home(struct engine *engine, uint64_t home);
+
 #endif

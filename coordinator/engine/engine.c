@@ -345,7 +345,8 @@ static void on_start(struct engine *engine, struct effects *effects)
     engine->started = true;
     engine->began = engine->now;
     engine->last_ticket = (uint64_t)engine->wall.ms << 20; /* none said before */
-    struct record record = { .kind = REC_SESSION };
+    struct record record = { .kind = REC_SESSION,
+                             .as.session.home = str_hash64(str_from(engine->home_id)) };
     engine_emit(engine, effects, &record);
     size_t pos = 0;
     void *item = NULL;

@@ -77,6 +77,7 @@ struct attempt {
     uint64_t seq;          /* entries up to here are recorded */
     uint64_t log_bytes;    /* log bytes up to here are recorded */
     uint64_t gpu_mask;
+    int64_t stop_step;           /* at which a rule stopped it */
     struct objective_seen seen;  /* of the objective … */
     struct objective_seen *more; /* … and of what else the sweep gathers; owned */
     struct list_node agent_node;
@@ -428,6 +429,7 @@ struct engine {
     const struct sampler_registry *samplers;
     const struct pruner_registry *pruners;
     char *home_id;
+    uint64_t recorded_home;     /* the last rec_session.home that was not 0 */
     struct map_u64 sweeps;      /* key → struct sweep */
     VEC(struct sweep *) active; /* not over, in order of creation: see standing.c */
     struct map_u64 agents;      /* key → struct agent */

@@ -137,9 +137,19 @@ void trial_add_points(struct trial *trial, const struct rec_points *points)
 void trial_reached_rung(struct trial *trial, const struct rec_rung *rung)
 {
     struct rung_entry entry = { .trial = trial->number,
-                                .loss = loss_of(trial->sweep->spec, rung->value) };
+                                .loss = loss_of(trial->sweep->spec, rung->value),
+                                .step = rung->step };
     rung_table_add(&trial->sweep->stopping.rungs, rung->key, entry);
     trial->sweep->stopping.limits_changed = true;
+}
+
+void attempt_undo_stop(const struct attempt *attempt)
+{
+    struct sweep *sweep = attempt->trial->sweep;
+    rung_table_remove(&sweep->stopping.rungs, attempt->trial->number,
+                      attempt->stop_step);
+    sweep->stopping.limits_changed = true;
+    sweep_promotions_changed(sweep);
 }
 
 /* Which attempts a restart must read to have its curve again. */

@@ -16,6 +16,8 @@ void trial_drop_curve(struct trial *trial);
  * no rule), a rung reached, an attempt's end. */
 void trial_add_points(struct trial *trial, const struct rec_points *points);
 void trial_reached_rung(struct trial *trial, const struct rec_rung *rung);
+/* See rec_ended.stop_undone. */
+void attempt_undo_stop(const struct attempt *attempt);
 void trial_end_curve(struct trial *trial);
 /* Another attempt may go on from its checkpoint. */
 bool trial_may_resume(const struct trial *trial);

@@ -142,7 +142,24 @@ const struct agent *joined_delivered(struct joined *joined, uint32_t attempt)
     return part->lost_at;
 }
 
+void joined_restored(struct joined *joined)
+{
+    const struct joined_part *newest = &joined->parts.ptr[joined->parts.len - 1];
+    if (newest->delivery == DELIVERY_COMPLETE) {
+        set_delivery(joined, newest, DELIVERY_RESTORED);
+    }
+}
+
 /* ---- points ---- */
+
+bool joined_has_points(const struct joined *joined)
+{
+    bool any = false;
+    for (size_t i = 0; i < joined->parts.len; i++) {
+        any = any || joined->parts.ptr[i].any;
+    }
+    return any;
+}
 
 /* Keeps the two least and the two greatest steps: they show how far apart steps are. */
 static void steps_add(struct joined_part *part, struct joined_point point)
@@ -326,8 +343,14 @@ bool joined_value(const struct joined *joined,
 struct seam {
     const struct joined_part *before;  /* the last part with points; NULL: none */
     const struct joined_part *after;   /* the next one; NULL: the history ends */
-    const struct joined_part *partial; /* `before` or one since, given up; NULL: none */
+    const struct joined_part *partial; /* `before` or one since, see may_miss_reports */
 };
+
+/* The checkpoint may have advanced beyond the part's last point. */
+static bool may_miss_reports(const struct joined_part *part)
+{
+    return part->delivery == DELIVERY_PARTIAL || part->delivery == DELIVERY_RESTORED;
+}
 
 /* From a lower step to a higher one; 0 if it is not higher. */
 static uint64_t distance(int64_t from, int64_t to)
@@ -355,7 +378,7 @@ static uint64_t least_stride(const struct joined *joined)
             stride = least_known(stride, distance(part->first_step, part->second_step));
             before = part;
         }
-        before = part->delivery == DELIVERY_PARTIAL ? NULL : before;
+        before = may_miss_reports(part) ? NULL : before;
     }
     return stride;
 }
@@ -376,7 +399,7 @@ is_continuous(const struct joined *joined, struct seam seam, bool steps_counted)
     uint64_t stride = least_known(distance(before->below_top, before->top_step),
                                   distance(after->first_step, after->second_step));
     stride = least_known(stride, stride == 0 ? least_stride(joined) : 0);
-    if (before == seam.partial && (before->repeats || after->repeats)) {
+    if (before->delivery == DELIVERY_PARTIAL && (before->repeats || after->repeats)) {
         stride = 0; /* the rest of its last step may be missing */
     } else if (stride == 0) {
         stride = 1;
@@ -430,6 +453,7 @@ static bool seam_has_gap(const struct joined *joined,
             seam.after != NULL && !restarts_steps(joined, seam.after, steps_counted);
         *gap_out = (struct joined_gap){
             .attempt = lost != NULL ? lost->attempt : 0,
+            .restored = lost != NULL && lost->delivery == DELIVERY_RESTORED,
             .has_from = seam.before != NULL,
             .from = seam.before != NULL ? seam.before->top_step : 0,
             .has_to = has_to,
@@ -461,7 +485,7 @@ static bool result_gap(const struct joined *joined,
             }
             seam = (struct seam){ .before = part };
         }
-        if (part->delivery == DELIVERY_PARTIAL && seam.partial == NULL) {
+        if (may_miss_reports(part) && seam.partial == NULL) {
             seam.partial = part;
         }
     }
@@ -516,7 +540,9 @@ void joined_gap_print(const struct joined_gap *gap, struct strbuf *out)
         strbuf_addf(out, "%s before step %lld", gap->has_from ? " and" : "",
                     (long long)gap->to);
     }
-    if (gap->attempt != 0) {
+    if (gap->restored) {
+        strbuf_adds(out, " are not in the backup that this home was restored from");
+    } else if (gap->attempt != 0) {
         strbuf_addf(out, " were lost with attempt %u", gap->attempt);
     } else {
         strbuf_adds(out, " were lost with an earlier attempt");

@@ -43,6 +43,8 @@ enum joined_delivery {
     DELIVERY_COMPLETE, /* all, before the next attempt was assigned */
     DELIVERY_LATE,     /* all, but it may have run alongside later attempts */
     DELIVERY_PARTIAL,  /* it was given up, and its last report is missing */
+    DELIVERY_RESTORED, /* all, but the home is a backup from before the next attempt:
+                          the original may have run attempts that it does not know */
 };
 
 /* One attempt's points of the objective. */
@@ -98,6 +100,10 @@ void joined_given_up(struct joined *joined,
 bool joined_awaits(const struct joined *joined, uint32_t attempt);
 /* That report arrived. Returns its lost_at. */
 const struct agent *joined_delivered(struct joined *joined, uint32_t attempt);
+/* The home was restored from a backup that ends with the newest attempt. */
+void joined_restored(struct joined *joined);
+/* True when some attempt has reported the objective. */
+bool joined_has_points(const struct joined *joined);
 
 struct joined_point {
     uint32_t attempt;
@@ -125,6 +131,7 @@ bool joined_value(const struct joined *joined,
 struct joined_gap {
     const char *metric;
     uint32_t attempt; /* that was given up; 0: one before the last fresh start */
+    bool restored;    /* the points are missing from a backup instead */
     bool has_from, has_to;
     int64_t from, to; /* the steps around the gap */
 };

@@ -165,11 +165,22 @@ static void send_sweep(struct agent *agent,
     engine_send(effects, agent->peer, message);
 }
 
+/* Until an attempt is known to have started, whatever is in the checkpoint directory is
+ * not this trial's: a home that is restored from a backup uses trial numbers again. */
+static bool has_no_checkpoint(const struct trial *trial)
+{
+    const struct joined *joined = trial->joined;
+    bool shared = trial->sweep->spec->run.checkpoint != CHECKPOINT_LOCAL;
+    return joined != NULL && joined->holder == NULL
+           && !(shared && joined_has_points(joined));
+}
+
 void engine_send_assign(struct attempt *attempt, struct effects *effects)
 {
     const struct trial *trial = attempt->trial;
     const struct sweep *sweep = trial->sweep;
     const struct revision *revision = attempt->revision;
+    bool fresh = attempt->fresh || has_no_checkpoint(trial);
     send_sweep(attempt->agent, sweep, revision, effects);
     struct message message = { .kind = TO_AGENT_ASSIGN,
                                .as.assign = { .key = attempt_key_of(attempt),
@@ -179,7 +190,7 @@ void engine_send_assign(struct attempt *attempt, struct effects *effects)
                                               .x_len = revision->spec->space->len,
                                               .gpu_mask = attempt->gpu_mask,
                                               .prefetch = attempt->prefetch,
-                                              .fresh = attempt->fresh,
+                                              .fresh = fresh,
                                               .revision = revision->number } };
     engine_send(effects, attempt->agent->peer, message);
     engine_send_limits(attempt, effects);

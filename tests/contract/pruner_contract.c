@@ -199,7 +199,7 @@ static void
 enter(struct bench *bench, uint32_t trial, const struct prune_verdict *verdict)
 {
     for (size_t i = 0; i < verdict->reached_len; i++) {
-        struct rung_entry entry = { trial, verdict->reached[i].loss };
+        struct rung_entry entry = { .trial = trial, .loss = verdict->reached[i].loss };
         rung_table_add(&bench->rungs, verdict->reached[i].key, entry);
     }
 }

@@ -44,12 +44,14 @@ struct o_attempt {
                       wanted */
     bool untidy;   /* its reports may be lost or repeated within a connection */
     enum stop_reason stop;
+    int64_t stop_step;
     int32_t stop_rung;   /* of the rule that stopped it; -1: none */
     uint32_t generation; /* … */
 };
 
 /* A trial's value at a rung. */
 struct o_value {
+    int64_t step;
     struct rung_key key;
     uint32_t trial;
     double value;

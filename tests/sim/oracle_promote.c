@@ -44,6 +44,7 @@ void oracle_at_rung(struct o_sweep *sweep, const struct record *record)
 {
     struct o_value value = { .key = record->as.rung.key,
                              .trial = record->key.trial,
+                             .step = record->as.rung.step,
                              .value = record->as.rung.value };
     vec_push(&sweep->values, value);
 }

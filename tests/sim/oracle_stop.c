@@ -126,6 +126,7 @@ void oracle_stop(struct sim *sim,
               (int)stop->reason, (int)(stop->verdict.rule != NULL));
     attempt->stop = stop->reason;
     attempt->stop_rung = -1;
+    attempt->stop_step = stop->verdict.step;
     if (!pruned) {
         return;
     }
@@ -148,6 +149,28 @@ void oracle_stop(struct sim *sim,
               named(attempt), stop->verdict.rule, (long long)stop->verdict.step);
 }
 
+static char *rung_name(const struct o_sweep *sweep, struct rung_key key, uint32_t trial)
+{
+    return mem_printf("%zu %u %u %u %u", sweep->specs.len, key.leaf, key.bracket,
+                      key.number, trial);
+}
+
+/* The trial will be judged again where its attempt was stopped. */
+static void leave_rungs(struct o_sweep *sweep, const struct o_attempt *attempt)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < sweep->values.len; i++) {
+        struct o_value value = sweep->values.ptr[i];
+        if (value.trial != attempt->key.trial || value.step < attempt->stop_step) {
+            sweep->values.ptr[kept++] = value;
+        } else {
+            AUTO_FREE char *name = rung_name(sweep, value.key, value.trial);
+            map_str_del(&sweep->rungs, str_from(name));
+        }
+    }
+    sweep->values.len = kept;
+}
+
 void oracle_rung(struct sim *sim,
                  struct o_attempt *attempt,
                  const struct record *record)
@@ -161,9 +184,7 @@ void oracle_rung(struct sim *sim,
     SIM_CHECK(sim, entry != NULL && entry->value == rung->value,
               "rungs: of %llx at step %lld is not what it said", named(attempt),
               (long long)rung->step);
-    char *AUTO_FREE text =
-        mem_printf("%zu %u %u %u %u", sweep->specs.len, rung->key.leaf,
-                   rung->key.bracket, rung->key.number, record->key.trial);
+    char *AUTO_FREE text = rung_name(sweep, rung->key, record->key.trial);
     struct str name = str_from(text);
     SIM_CHECK(sim, !map_str_has(&sweep->rungs, name), "rungs: %llx is at %s twice",
               named(attempt), text);
@@ -197,4 +218,8 @@ void oracle_judge_end(struct sim *sim,
     SIM_CHECK(sim, ended->state != TRIAL_PRUNED || !attempt->done || !ended->has_value,
               "stops: %llx ended pruned though it had done all its work",
               named(attempt));
+    if (attempt->stop == STOP_PRUNED
+        && (ended->state == TRIAL_QUEUED || ended->state == TRIAL_FAILED)) {
+        leave_rungs(oracle_sweep(sim, attempt->key), attempt);
+    }
 }

@@ -59,8 +59,9 @@ static void run(double eta, double (*value_of)(struct rng *rng))
         assert_int_equal(verdict.stop, loss > threshold);
         assert_int_equal(verdict.compared, i);
         assert_int_equal(verdict.reached_len, 1);
-        rung_table_add(&race.rungs, verdict.reached[0].key,
-                       (struct rung_entry){ i, verdict.reached[0].loss });
+        rung_table_add(
+            &race.rungs, verdict.reached[0].key,
+            (struct rung_entry){ .trial = i, .loss = verdict.reached[0].loss });
     }
     rung_table_fini(&race.rungs);
     mem_free(race.rule.options);

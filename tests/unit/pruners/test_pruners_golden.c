@@ -139,7 +139,7 @@ static bool report(struct replayed *r, uint32_t trial, int64_t step, double loss
     assert_true(curve_add(&r->curves[trial], step, loss));
     pruner_decide(&view, &verdict);
     for (size_t i = 0; i < verdict.reached_len; i++) {
-        struct rung_entry entry = { trial, verdict.reached[i].loss };
+        struct rung_entry entry = { .trial = trial, .loss = verdict.reached[i].loss };
         rung_table_add(&r->rungs, verdict.reached[i].key, entry);
     }
     return verdict.stop;

@@ -17,7 +17,7 @@ add_unit_test(engine_model test_engine_model.c ../../../lib/engine_rig.c LIBS en
 add_unit_test(engine_unprepared test_engine_unprepared.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(joined test_joined.c LIBS engine)
 add_unit_test(engine_checkpoint test_engine_checkpoint.c ../../../lib/engine_rig.c LIBS engine)
-add_unit_test(engine_gaps test_engine_gaps.c ../../../lib/engine_rig.c LIBS engine)
+add_unit_test(engine_gaps test_engine_gaps.c ../../../lib/engine_rig.c LIBS engine pruners)
 add_unit_test(engine_retry test_engine_retry.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_learns test_engine_learns.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_stop test_engine_stop.c ../../../lib/engine_rig.c LIBS engine pruners)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "pruners/registry.h"
 #include "tests/lib/engine_rig.h"
 #include "tests/lib/test.h"
 
@@ -359,6 +360,108 @@ static void test_no_progress_is_bounded(void **state)
     rig_fini(&story.rig);
 }
 
+static bool told_to_empty(const struct story *story)
+{
+    size_t assigns = rig_count(&story->rig, TO_AGENT_ASSIGN);
+    return rig_message(&story->rig, TO_AGENT_ASSIGN, assigns - 1)->as.assign.fresh;
+}
+
+static void test_no_resume_before_a_start(void **state)
+{
+    UNUSED(state);
+    struct story story = { .attempt = 1 };
+    rig_init(&story.rig);
+    rig_submit(&story.rig, LAST);
+    connect_agent(&story, 1);
+    assert_true(told_to_empty(&story));
+    lose(&story);
+    start(&story, false);
+    assert_true(told_to_empty(&story));
+    preempted(&story, true);
+    start(&story, true);
+    assert_false(told_to_empty(&story));
+    rig_fini(&story.rig);
+}
+
+/* Steps 0 to 2, a planned end, and a restart, perhaps from a backup. */
+static void resume_after_restart(struct story *story, const char *file, bool restored)
+{
+    begin(story, file);
+    steps(story, 0, 2, 1);
+    preempted(story, true);
+    assert_int_equal(story->rig.records.ptr[0]->kind, REC_SESSION);
+    story->rig.records.ptr[0]->as.session.home += restored ? 1 : 0;
+    rig_restart(&story->rig);
+    start(story, true);
+}
+
+static void test_restored_backup(void **state)
+{
+    UNUSED(state);
+    struct story story;
+    resume_after_restart(&story, BEST, true);
+    steps(&story, 7, 19, 1);
+    assert_rerun(&story, exits(&story), "before step 7 are not in the backup");
+
+    resume_after_restart(&story, LAST, true);
+    assert_rerun(&story, exits(&story), "after step 2 are not in the backup");
+
+    resume_after_restart(&story, BEST, true);
+    steps(&story, 3, 19, 1);
+    assert_finished(&story, exits(&story), 81);
+
+    resume_after_restart(&story, LAST, true);
+    steps(&story, 7, 19, 1);
+    assert_finished(&story, exits(&story), 81);
+
+    resume_after_restart(&story, BEST, false); /* it only reports irregularly */
+    steps(&story, 7, 19, 1);
+    assert_finished(&story, exits(&story), 81);
+}
+
+/* With `bootstrap` the first trial at a rung is stopped. */
+static void begin_with_asha(struct story *story)
+{
+    *story = (struct story){ .attempt = 0 };
+    rig_init_with(&story->rig, &pruner_registry_all);
+    rig_submit(
+        &story->rig,
+        FILE_WITH(READ("best") "\nstop: {pruner: asha, min: 6, bootstrap: 1}", ""));
+    start(story, false);
+}
+
+static void assert_stopped_again(struct story *story)
+{
+    rig_restart(&story->rig);
+    start(story, false);
+    steps(story, 0, 6, 1);
+    const struct record *stop = last_of(story, REC_STOP_REQUESTED);
+    assert_int_equal(stop->key.attempt, story->attempt);
+    assert_int_equal(stop->as.stop_requested.verdict.step, 6);
+    assert_int_equal(stop->as.stop_requested.verdict.compared, 0);
+    assert_int_equal(end(story, (struct rec_ended){ .end = END_PRUNED })->state,
+                     TRIAL_PRUNED);
+    rig_fini(&story->rig);
+}
+
+static void test_rerun_is_judged_again(void **state)
+{
+    UNUSED(state);
+    struct story story;
+    begin_with_asha(&story);
+    steps(&story, 0, 1, 1);
+    lose(&story);
+    start(&story, true);
+    steps(&story, 5, 6, 1);
+    assert_true(end(&story, (struct rec_ended){ .end = END_PRUNED })->from_scratch);
+    assert_stopped_again(&story);
+
+    begin_with_asha(&story); /* lost between the stop and its end */
+    steps(&story, 0, 6, 1);
+    lose(&story);
+    assert_stopped_again(&story);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -373,6 +476,9 @@ int main(void)
         TEST(test_counted_steps),
         TEST(test_planned_ends_are_free),
         TEST(test_no_progress_is_bounded),
+        TEST(test_no_resume_before_a_start),
+        TEST(test_restored_backup),
+        TEST(test_rerun_is_judged_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
