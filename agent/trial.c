@@ -170,7 +170,8 @@ static void tell_exited(struct trial *trial,
     int64_t took_ms = (int64_t)news->wall_ms;
     /* The end of a job costs it nothing, so it may start at any time. */
     bool movable = trial->sweep->checkpoint_path != NULL;
-    bool interrupted = trial->stopping || news->signalled || trial->preempted;
+    bool interrupted = trial->stopping || news->signalled || trial->preempted
+                       || news->outcome == HELPER_OUTCOME_UNKNOWN;
     bool saved =
         interrupted && trial->checkpoint_dir != NULL
         && checkpoint_digest(trial->checkpoint_dir) != trial->checkpoint_digest;

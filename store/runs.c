@@ -295,11 +295,15 @@ static void bind_attempt(struct stmt *stmt,
     bind_resumed(stmt, started);
 }
 
-/* end_ms … names_refused. Nobody saw how the program of a lost attempt ended. */
+/* end_ms … names_refused. Nobody saw how the program of a lost attempt ended, nor
+ * one that was preempted before it started or along with the process that watched it.
+ */
 static void bind_usage(struct stmt *stmt, const struct record *record)
 {
     const struct rec_ended *ended = &record->as.ended;
-    bool seen = ended->end != END_LOST;
+    bool unwatched =
+        ended->end == END_PREEMPTED && ended->exit_status < 0 && ended->signal == 0;
+    bool seen = ended->end != END_LOST && !unwatched;
     bind_i64(stmt, ended->end_ms != 0 ? ended->end_ms : record->time.ms);
     bind_i64_or_null(stmt, seen, ended->exit_status);
     bind_i64_or_null(stmt, seen, ended->signal);

@@ -486,6 +486,7 @@ void on_exited(struct agent_core *core,
     }
     struct ending ending = { .ended = ev->ended };
     struct rec_ended *ended = &ending.ended;
+    ended->exit_status = ev->unknown ? -1 : ended->exit_status;
     cpus_learn(core, attempt->key.sweep, ev->wall_ms);
     if (attempt->stop != ATTEMPT_STOP_NONE
         && (ev->term_sent || ev->kill_sent || ev->signalled || ev->unknown)) {
@@ -498,7 +499,6 @@ void on_exited(struct agent_core *core,
             mem_strdup("the agent's work-dir or cache was removed while it ran");
     } else if (ev->unknown) {
         ended->end = END_FAILED;
-        ended->exit_status = -1;
         ending.cause = mem_strdup("the process that watched it was killed, so how it "
                                   "ended is unknown");
     } else if ((ending.cause = memory_cause(attempt, ev)) != NULL) {

@@ -393,6 +393,8 @@ static void test_end_with_its_job_is_preempted(void **state)
             const struct agent_effect *effect = &rig.fx.items.ptr[k];
             if (effect->kind == AGENT_FX_SPOOL_APPEND) {
                 assert_int_equal(effect->as.report->said.ended.end, END_PREEMPTED);
+                assert_true(!job_ends[i].unknown
+                            || effect->as.report->said.ended.exit_status == -1);
             }
         }
         assert_int_equal(rig_count(&rig, AGENT_FX_START), 0);
