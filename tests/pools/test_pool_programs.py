@@ -206,6 +206,19 @@ def slurm_resources(lab):
     assert "'--wait'" in pool.refused(9, "--wait")
 
 
+def job_arrays(lab):
+    """An array would run several jobs where the pool counts one."""
+    arrays = {"slurm": [["--array=1-2"], ["--array", "1-2"], ["--arr=1-2"], ["-a1-2"], ["-a", "1"]],
+              "pbs": [["-J", "1-2"], ["-J1-2"], ["-t", "1-2"]],
+              "lsf": [["-J", "name[1-2]"], ["-J", "name[1-9]%2"]]}
+    pool = Pool(lab, "slurm")
+    for kind, cases in arrays.items():
+        pool.program = repo("packaging", "pools", kind)
+        for args in cases:
+            assert "--max-jobs" in pool.refused(1, *args), (kind, args)
+    pool.ask(1, "-J", "name")
+
+
 def slurm_details(lab):
     """Slurm's variables of a surrounding job or of a user do not reach the job."""
     pool, site = Pool(lab, "slurm"), Site(lab.path("site"))
@@ -400,4 +413,4 @@ main(batch("slurm", ["1", "6", "4001M", "gpu:2", "61", None],
          ("qsub: Job violates queue and/or server resource limits", 1)]),
      batch_details("lsf", "-J", "LSB_JOBID", [("User <a>: Pending job threshold reached.", 75)]),
      slurm_finds_jobs, slurm_resources, slurm_details, pbs_forgets, a_trial_on_slurm,
-     kubernetes, ssh)
+     job_arrays, kubernetes, ssh)
