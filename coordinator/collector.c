@@ -30,6 +30,7 @@
 #include "proto/wire/files.h"
 #include "proto/wire/sweep.h"
 #include "store/shared_home.h"
+#include "store/store.h"
 
 /* In the home: the directories of its access files, one a line, the newest first. */
 #define SHARED_NAME     "shared"
@@ -38,7 +39,7 @@
 #define SCAN_MS         1000
 /* An entry that could not be collected is tried again after so many scans. */
 #define RETRY_SCANS 5u
-/* An offer waits while an agent sends the same file; then other files go first. */
+/* An offer waits while there is no room for it; then other files go first. */
 #define UPLOAD_TIMEOUT_MS 10000
 /* A temporary file of this age belongs to an agent that was killed. */
 #define TEMP_AGE_S  ((int64_t)24 * 3600)
@@ -472,6 +473,14 @@ on_response(struct transport *t, uint64_t peer, uint8_t *data, size_t len)
     return ERR_OK;
 }
 
+/* An agent that left a file here has given up sending it, though its connection may
+ * still look alive. */
+static void upload_take_over(struct collector *collector)
+{
+    uploads_take_over(collector->c->uploads, collector->peer, &current(collector)->hash,
+                      clock_mono());
+}
+
 static void entry_begin(struct collector *collector)
 {
     collector->err = (struct err){ 0 };
@@ -488,6 +497,7 @@ static void entry_begin(struct collector *collector)
         upload_await(collector);
         uploads_offer(collector->c->uploads, collector->peer, &entry->hash, entry->size,
                       clock_mono());
+        upload_take_over(collector);
     } else {
         bundle_continue(collector);
     }
@@ -514,6 +524,8 @@ static void on_timer(uv_timer_t *timer)
     if (collector->uploading && !mono_before(clock_mono(), collector->upload_until)) {
         err_set(&collector->err, ERR_AGAIN, "the upload timed out");
         entry_end(collector);
+    } else if (collector->uploading) {
+        upload_take_over(collector);
     } else if (!collector->busy && !collector->finishing) {
         scan_start(collector);
     }
@@ -631,4 +643,57 @@ void collector_close(struct collector *collector, void (*closed)(void *), void *
     collector->closed = closed;
     collector->closed_ctx = ctx;
     uv_close((uv_handle_t *)&collector->timer, on_timer_closed);
+}
+
+/* ---- without a coordinator ---- */
+
+static size_t count_waiting(const char *path)
+{
+    struct blob_hash hash;
+    size_t count = 0;
+    network_fs_refresh(path);
+    DIR *dir = opendir(path);
+    const struct dirent *entry = NULL;
+    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
+    while (dir != NULL && (entry = readdir(dir)) != NULL) {
+        const char *dot = strrchr(entry->d_name, '.');
+        count += dot != NULL
+                 && (strcmp(dot + 1, BUNDLE_SUFFIX) == 0
+                     || blob_hash_parse(str_from(dot + 1), &hash));
+    }
+    if (dir != NULL) {
+        closedir(dir);
+    }
+    return count;
+}
+
+char *collector_describe_waiting(const char *home)
+{
+    AUTO_FREE char *path = fsx_path_join(home, SHARED_NAME);
+    AUTO_STRBUF struct strbuf lines = STRBUF_INIT(SHARED_DIRS_MAX * PATH_BYTES_MAX);
+    AUTO_STRBUF struct strbuf dirs = STRBUF_INIT(2 * lines.max);
+    AUTO_FREE char *home_id = NULL;
+    struct store_reader *reader = NULL;
+    enum err_code code = fsx_read_file(path, &lines, NULL);
+    code = code == ERR_OK ? store_reader_open(home, &reader, NULL) : code;
+    code = code == ERR_OK ? store_reader_home_id(reader, &home_id, NULL) : code;
+    store_reader_close(reader);
+    struct str rest = str_trim(strbuf_str(&lines));
+    struct str line;
+    size_t total = 0;
+    while (code == ERR_OK && str_split_next(&rest, '\n', &line)) {
+        AUTO_FREE char *shared = mem_strndup(line.ptr, line.len);
+        AUTO_FREE char *dir = bundle_dir(shared, home_id);
+        size_t count = count_waiting(dir);
+        if (count > 0) {
+            strbuf_addf(&dirs, "%s%s", total > 0 ? ", " : "", dir);
+        }
+        total += count;
+    }
+    if (total == 0) {
+        return NULL;
+    }
+    return mem_printf(
+        "agents left results that winnow resume collects: %zu file%s in %s", total,
+        total == 1 ? "" : "s", strbuf_cstr(&dirs));
 }

@@ -155,7 +155,9 @@ static void fx_warn(const struct coordinator *c, const char *text)
 static void fx_offer(struct coordinator *c, uint64_t peer, const struct fx_offer *fx)
 {
     struct blob_hash hash;
-    if (blob_hash_parse(str_from(fx->hash), &hash)) {
+    /* The agent may have disconnected while this effect waited for its commit. */
+    if (sessions_find(&c->sessions, peer) != NULL
+        && blob_hash_parse(str_from(fx->hash), &hash)) {
         uploads_offer(c->uploads, peer, &hash, fx->size, c->now);
     }
 }

@@ -398,6 +398,26 @@ void uploads_offer(struct uploads *uploads,
     turns_take(uploads);
 }
 
+void uploads_take_over(struct uploads *uploads,
+                       uint64_t peer,
+                       const struct blob_hash *hash,
+                       struct mono now)
+{
+    struct upload *upload = upload_find(uploads, hash);
+    if (upload == NULL || upload->busy) {
+        return;
+    }
+    for (size_t i = 0; i < upload->others.len; i++) {
+        if (upload->others.ptr[i] == peer) {
+            upload->others.ptr[i] = upload->peer;
+            upload->peer = peer;
+            upload->heard = now;
+            answer_one(upload, peer, (struct upload_answer){ .have = upload->next });
+            return;
+        }
+    }
+}
+
 void uploads_piece(struct uploads *uploads,
                    uint64_t peer,
                    const struct blob_hash *hash,

@@ -58,6 +58,12 @@ void uploads_offer(struct uploads *uploads,
                    const struct blob_hash *hash,
                    uint64_t size,
                    struct mono now);
+/* If the peer's offer waits behind another sender and nothing is being written, the two
+ * change places. For a peer that has the bytes at hand. */
+void uploads_take_over(struct uploads *uploads,
+                       uint64_t peer,
+                       const struct blob_hash *hash,
+                       struct mono now);
 /* A piece of a file that the peer offered. Copies it. */
 void uploads_piece(struct uploads *uploads,
                    uint64_t peer,

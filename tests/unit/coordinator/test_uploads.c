@@ -336,14 +336,41 @@ static void test_many_files_take_turns(void **state)
     scene_fini(&scene);
 }
 
+static void test_taking_over_from_a_stalled_sender(void **state)
+{
+    UNUSED(state);
+    struct scene scene;
+    scene_init(&scene, 0);
+    struct blob_hash hash = named(&scene, "m", "abcdef");
+    offer(&scene, ALICE, &hash, "abcdef");
+    settle(&scene);
+    piece(&scene, ALICE, &hash, 0, "ab");
+    settle(&scene);
+    vec_reset(&scene.told);
+    offer(&scene, BOB, &hash, "abcdef");
+    uploads_take_over(scene.uploads, BOB, &hash, scene.now);
+    assert_told(&scene, 0, BOB, 2, ERR_OK);
+    piece(&scene, BOB, &hash, 2, "cdef");
+    settle(&scene);
+    assert_told(&scene, 0, BOB, 6, ERR_OK);
+    assert_told(&scene, 1, ALICE, 6, ERR_OK);
+    assert_true(is_here(&scene, &hash));
+    scene_fini(&scene);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(test_a_file_in_pieces),           TEST(test_goes_on_after_a_restart),
-        TEST(test_one_sends_the_others_wait),  TEST(test_refuses_what_no_run_has),
-        TEST(test_other_bytes_are_sent_again), TEST(test_a_gap_is_sent_again),
-        TEST(test_keeps_to_the_quota),         TEST(test_tidies_up_first),
+        TEST(test_a_file_in_pieces),
+        TEST(test_goes_on_after_a_restart),
+        TEST(test_one_sends_the_others_wait),
+        TEST(test_refuses_what_no_run_has),
+        TEST(test_other_bytes_are_sent_again),
+        TEST(test_a_gap_is_sent_again),
+        TEST(test_keeps_to_the_quota),
+        TEST(test_tidies_up_first),
         TEST(test_many_files_take_turns),
+        TEST(test_taking_over_from_a_stalled_sender),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
