@@ -177,6 +177,19 @@ enum err_code bucket_check_file(void *checker, const char *hash)
     return code;
 }
 
+void bucket_check_server(struct bucket_checker *checker, const char *home_id)
+{
+    struct err err = { 0 };
+    if (checker->source.bucket != NULL || checker->failure.code != ERR_OK) {
+        return;
+    }
+    enum err_code code = need_bucket(&checker->source, &err);
+    code = code == ERR_OK ? bucket_find(checker->source.bucket, home_id, &err) : code;
+    if (code != ERR_OK && code != ERR_NOTFOUND) { /* a backup has no directory there */
+        checker->failure = err;
+    }
+}
+
 /* ---- back again ---- */
 
 struct back {
@@ -246,13 +259,13 @@ static enum err_code try_remove(struct bucket *bucket,
 
 enum err_code bucket_leave(const char *home,
                            const char *home_id,
-                           void (*told)(void *ctx, uint64_t bytes),
-                           void *ctx,
+                           const struct bucket_progress *progress,
                            struct err *refusal,
                            struct err *err)
 {
     struct back back = { .files = { 0 } };
     struct bucket_source source = { .home = home };
+    size_t failed = 0;
     enum err_code code = mover_clear(home, home_id, refusal, err);
     code = code == ERR_OK ? need_bucket(&source, err) : code;
     away_each(home, note_file, &back);
@@ -261,15 +274,26 @@ enum err_code bucket_leave(const char *home,
         struct away away = { .size = 0 };
         IGNORE_ERR(!away_find(home, hash->hex, &away), "it was listed");
         code = bring_back(&source, hash, away.size, err);
+        if (code == ERR_NOTFOUND || code == ERR_CORRUPT || bucket_is_refusal(code)) {
+            progress->failed(progress->ctx, hash->hex, err->msg);
+            failed++;
+            code = ERR_OK;
+            continue;
+        }
         if (code == ERR_OK && strcmp(away.folder, home_id) == 0) {
             code = try_remove(source.bucket, away.folder, hash->hex, refusal, err);
         }
         if (code == ERR_OK) {
             away_drop(home, hash->hex);
-            if (told != NULL) {
-                told(ctx, away.size);
-            }
+            progress->fetched(progress->ctx, away.size);
         }
+    }
+    if (code == ERR_OK && failed > 0) {
+        code = err_set(err, ERR_CORRUPT,
+                       "%zu file%s could not be fetched, so the home keeps its bucket: "
+                       "make the objects readable or remove their runs with winnow rm, "
+                       "then repeat winnow offload --undo",
+                       failed, failed == 1 ? "" : "s");
     }
     if (code == ERR_OK) {
         code = try_remove(source.bucket, home_id, BUCKET_ABOUT, refusal, err);

@@ -58,13 +58,24 @@ struct bucket_checker {
  * struct bucket_checker. */
 enum err_code bucket_check_file(void *checker, const char *hash) MUST_USE;
 
-/* Brings all files back, then forgets the address. `told` is called after each file;
- * may be NULL. Can be repeated. The home must be locked. If the server refuses to
- * delete objects, they stay there and *refusal says why. */
+/* Unless a file was checked, sends one request to see whether the server can be read;
+ * checker->failure says why not. */
+void bucket_check_server(struct bucket_checker *checker, const char *home_id);
+
+/* One of the two is called for each file. */
+struct bucket_progress {
+    void (*fetched)(void *ctx, uint64_t bytes);
+    void (*failed)(void *ctx, const char *hash, const char *why);
+    void *ctx;
+};
+
+/* Brings all files back, then forgets the address. Can be repeated. The home must be
+ * locked. ERR_CORRUPT: some objects are missing, damaged or refused; the others were
+ * fetched, and the address is kept. If the server refuses to delete objects, they stay
+ * there and *refusal says why. `err` must not be NULL. */
 enum err_code bucket_leave(const char *home,
                            const char *home_id,
-                           void (*told)(void *ctx, uint64_t bytes),
-                           void *ctx,
+                           const struct bucket_progress *progress,
                            struct err *refusal,
                            struct err *err) MUST_USE;
 

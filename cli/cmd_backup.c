@@ -11,9 +11,13 @@
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "cli/io/where.h"
+#include "coordinator/collector.h"
 #include "store/away.h"
 #include "store/copy.h"
 #include "store/verify/verify.h"
+
+/* Copies of the database, before a home counts as changing too fast. */
+#define DATABASE_TRIES 20
 
 /* Which files are in the home's bucket, not their bytes: both homes read them there. */
 static enum err_code
@@ -27,23 +31,51 @@ copy_bucket(const char *home, const char *to, const char *address, struct err *e
                                               : code;
 }
 
-/* What rows of the store name is there before them, so the store is copied first. The
- * folder `agent` belongs to attempts that the copy's agents do not have. */
-static enum err_code copy_home(const char *home, const char *to, struct err *err)
+static enum err_code
+copy_directory(const char *home, const char *to, const char *name, struct err *err)
 {
-    static const char *const folders[] = { "keys", "blobs", "artifacts", "logs" };
-    AUTO_FREE char *address = away_address(home);
+    AUTO_FREE char *from = fsx_path_join(home, name);
+    AUTO_FREE char *copy = fsx_path_join(to, name);
+    return fsx_exists(from) ? fsx_copy_tree(from, copy, NULL, 0, err) : ERR_OK;
+}
+
+/* Copies the database, and the files that it names and that `to` still lacks. */
+static enum err_code
+copy_database(const char *home, const char *to, bool keep_going, struct err *err)
+{
     AUTO_FREE char *db = fsx_path_join(to, "store.db");
-    enum err_code code = fsx_mkdirs(to, 0700, err);
-    code = code == ERR_OK ? store_copy(home, db, err) : code;
-    for (size_t i = 0; i < ARRAY_LEN(folders) && code == ERR_OK; i++) {
-        AUTO_FREE char *from = fsx_path_join(home, folders[i]);
-        AUTO_FREE char *copy = fsx_path_join(to, folders[i]);
-        code = fsx_exists(from) ? fsx_copy_tree(from, copy, NULL, 0, err) : ERR_OK;
+    for (int i = 0; i < DATABASE_TRIES; i++) {
+        enum err_code code = store_copy(home, db, err);
+        if (code != ERR_OK || verify_complete_backup(to, home)) {
+            return code;
+        }
     }
-    /* Files move from `artifacts` to the bucket, never back meanwhile. */
-    return code == ERR_OK && address != NULL ? copy_bucket(home, to, address, err)
-                                             : code;
+    return keep_going
+               ? ERR_OK
+               : err_set(err, ERR_STATE,
+                         "'%.100s' removes artifacts faster than they are copied: "
+                         "pause its sweeps, or save an incomplete copy with "
+                         "--keep-going",
+                         home);
+}
+
+/* A running home removes artifacts, so most are copied before the database and only the
+ * newest after it. Logs only grow, so they come last. The directory `agent` belongs to
+ * attempts that the copy's agents do not have. */
+static enum err_code
+copy_home(const char *home, const char *to, bool keep_going, struct err *err)
+{
+    static const char *const first[] = { "keys", "blobs", "artifacts" };
+    AUTO_FREE char *address = away_address(home);
+    enum err_code code = fsx_mkdirs(to, 0700, err);
+    for (size_t i = 0; i < ARRAY_LEN(first) && code == ERR_OK; i++) {
+        code = copy_directory(home, to, first[i], err);
+    }
+    if (code == ERR_OK && address != NULL) {
+        code = copy_bucket(home, to, address, err);
+    }
+    code = code == ERR_OK ? copy_database(home, to, keep_going, err) : code;
+    return code == ERR_OK ? copy_directory(home, to, "logs", err) : code;
 }
 
 static void print_findings(const char *prefix, const struct strbuf *findings)
@@ -63,6 +95,11 @@ verify_copy(const char *home, const char *copy, bool keep_going, struct err *err
     verification_init(&result);
     enum err_code code = verify_backup(copy, home, &result, err);
     print_findings("warning: ", &result.warnings);
+    if (result.pending > 0) {
+        output_say(
+            "warning: the copy lacks what the home has not received yet: back up "
+            "again once winnow doctor finds nothing missing");
+    }
     print_findings(keep_going ? "warning: " : "", &result.damage);
     if (code == ERR_OK && result.damage.len == 0) {
         (void)num_format_size_about(result.bytes, size);
@@ -86,8 +123,15 @@ back_up(const char *home, const char *to, bool keep_going, struct err *err)
     if (fsx_exists(to)) {
         return err_set(err, ERR_EXISTS, "'%s' exists: a backup is a new folder", to);
     }
+    AUTO_FREE char *undelivered = collector_describe_waiting(home);
+    if (undelivered != NULL) {
+        output_say("warning: %s", undelivered);
+        output_say(
+            "warning: the copy will lack them, so it would run those trials again: "
+            "back up after they are collected");
+    }
     enum err_code code = fsx_remove_tree(part, err); /* of one that was interrupted */
-    code = code == ERR_OK ? copy_home(home, part, err) : code;
+    code = code == ERR_OK ? copy_home(home, part, keep_going, err) : code;
     code = code == ERR_OK ? verify_copy(home, part, keep_going, err) : code;
     code = code == ERR_OK ? fsx_publish_tree(part, to, err) : code;
     if (code != ERR_OK) {

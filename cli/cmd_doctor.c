@@ -29,6 +29,7 @@
 #include "cli/helper_path.h"
 #include "cli/io/output.h"
 #include "cli/io/where.h"
+#include "coordinator/collector.h"
 #include "coordinator/engine/engine.h"
 #include "coordinator/wiring.h"
 #include "proto/keys.h"
@@ -59,6 +60,7 @@ enum verdict_level {
 struct doctor {
     const char *home;
     json_t *checks; /* [{check, status, detail}] */
+    struct bucket_checker bucket;
     bool failed;
 };
 
@@ -311,25 +313,23 @@ check_events(struct store_reader *reader, struct strbuf *findings, struct err *e
 
 static void check_files(struct doctor *doctor, struct store_reader *reader)
 {
-    struct bucket_checker checker = { .source.home = doctor->home,
-                                      .left_ms = BUCKET_CHECK_MS };
+    const struct err *failure = &doctor->bucket.failure;
     AUTO_VERIFICATION struct verification result;
     struct err err = { 0 };
     char size[NUM_TEXT_SIZE];
     verification_init(&result);
     enum err_code code =
-        verify_files(reader, bucket_check_file, &checker, &result, &err);
-    bucket_close(checker.source.bucket);
+        verify_files(reader, bucket_check_file, &doctor->bucket, &result, &err);
     if (code != ERR_OK) {
         report(doctor, "artifacts", LEVEL_FAIL, "%s", err.msg);
         return;
     }
-    bool warns = result.warnings.len > 0 || checker.failure.code != ERR_OK;
+    bool warns = result.warnings.len > 0 || failure->code != ERR_OK;
     if (result.unchecked > 0) {
         strbuf_addf(&result.warnings, "%llu files in the bucket were not checked: %s\n",
                     (unsigned long long)result.unchecked,
-                    checker.failure.code != ERR_OK ? checker.failure.msg
-                                                   : "each run checks a random sample");
+                    failure->code != ERR_OK ? failure->msg
+                                            : "each run checks a random sample");
     }
     num_format_size_about(result.bytes, size);
     report(doctor, "artifacts",
@@ -338,6 +338,15 @@ static void check_files(struct doctor *doctor, struct store_reader *reader)
                                  : LEVEL_OK,
            "%s%sintact files: %llu (%s)", strbuf_cstr(&result.damage),
            strbuf_cstr(&result.warnings), (unsigned long long)result.files, size);
+}
+
+static void probe_bucket(struct doctor *doctor, struct store_reader *reader)
+{
+    AUTO_FREE char *address = away_address(doctor->home);
+    AUTO_FREE char *home_id = NULL;
+    if (address != NULL && store_reader_home_id(reader, &home_id, NULL) == ERR_OK) {
+        bucket_check_server(&doctor->bucket, home_id);
+    }
 }
 
 static void check_store(struct doctor *doctor)
@@ -365,6 +374,7 @@ static void check_store(struct doctor *doctor)
         report(doctor, "agents", aside.len > 0 ? LEVEL_WARN : LEVEL_OK, "%s",
                aside.len > 0 ? strbuf_cstr(&aside) : "none is set aside");
         check_files(doctor, reader);
+        probe_bucket(doctor, reader);
     }
     store_reader_close(reader);
 }
@@ -392,9 +402,45 @@ static void check_bucket(struct doctor *doctor)
         return;
     }
     struct mover_waiting waiting = mover_waiting(doctor->home, MOVER_SHARES);
-    report(doctor, "bucket", trouble != NULL ? LEVEL_WARN : LEVEL_OK,
-           "%s, %llu files wait for it%s%s", address, (unsigned long long)waiting.files,
-           trouble != NULL ? ": " : "", trouble != NULL ? trouble : "");
+    const struct err *failure = &doctor->bucket.failure;
+    const char *why = failure->code != ERR_OK ? failure->msg : trouble;
+    report(doctor, "bucket", why != NULL ? LEVEL_WARN : LEVEL_OK,
+           "%s%s, %llu files wait for it%s%s", address,
+           failure->code != ERR_OK ? " cannot be read" : "",
+           (unsigned long long)waiting.files, why != NULL ? ": " : "",
+           why != NULL ? why : "");
+}
+
+static void check_undelivered(struct doctor *doctor)
+{
+    AUTO_FREE char *waiting = collector_describe_waiting(doctor->home);
+    if (waiting != NULL) {
+        report(doctor, "undelivered", LEVEL_WARN, "%s", waiting);
+    }
+}
+
+/* `why` is the error of where_check_home. */
+static void check_absent_store(struct doctor *doctor, const struct err *why)
+{
+    /* Only a process that has opened the store makes these. */
+    static const char *const traces[] = { "artifacts", "logs", "blobs", "bucket",
+                                          "store.db-wal" };
+    if (why->code != ERR_NOTFOUND) {
+        report(doctor, "store", why->code == ERR_STATE ? LEVEL_WARN : LEVEL_FAIL, "%s",
+               why->msg);
+        return;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(traces); i++) {
+        AUTO_FREE char *path = fsx_path_join(doctor->home, traces[i]);
+        if (fsx_exists(path)) {
+            report(doctor, "store", LEVEL_FAIL,
+                   "store.db is missing, although '%s' exists: restore the home from a "
+                   "backup",
+                   path);
+            return;
+        }
+    }
+    report(doctor, "store", LEVEL_WARN, "none yet");
 }
 
 static void check_home(struct doctor *doctor)
@@ -412,12 +458,14 @@ static void check_home(struct doctor *doctor)
     check_filesystem(doctor);
     check_keys(doctor);
     if (where_check_home(&where, &err) != ERR_OK) {
-        report(doctor, "store", LEVEL_WARN, "none yet");
+        check_absent_store(doctor, &err);
         return;
     }
     check_holder(doctor);
     check_store(doctor);
+    check_undelivered(doctor);
     check_bucket(doctor);
+    bucket_close(doctor->bucket.source.bucket);
 }
 
 /* ---- all of it ------------------------------------------------------------------- */
@@ -439,7 +487,10 @@ int cmd_doctor(const struct opts *opts)
         return output_fail(&err);
     }
     where_resolve_home(opts, &where);
-    struct doctor doctor = { .home = where.home, .checks = checks };
+    struct doctor doctor = { .home = where.home,
+                             .checks = checks,
+                             .bucket = { .source.home = where.home,
+                                         .left_ms = BUCKET_CHECK_MS } };
     check_helper(&doctor);
     check_clock(&doctor);
     check_limit(&doctor, "open files", RLIMIT_NOFILE, NOFILE_WARN);

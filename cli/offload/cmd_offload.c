@@ -15,6 +15,7 @@
 #include "cli/offload/offload.h"
 #include "store/away.h"
 #include "store/store.h"
+#include "store/verify/verify.h"
 
 static void
 say_sums(const char *what, const struct offload_sums *sums, const char *place)
@@ -25,11 +26,30 @@ say_sums(const char *what, const struct offload_sums *sums, const char *place)
                place);
 }
 
-static void on_back(void *ctx, uint64_t bytes)
+struct undo {
+    const char *home;
+    struct store_reader *reader; /* opened for the first file that must be named */
+    struct offload_sums sums;
+};
+
+static void on_fetched(void *ctx, uint64_t bytes)
 {
-    struct offload_sums *sums = ctx;
-    sums->files++;
-    sums->bytes += bytes;
+    struct undo *undo = ctx;
+    undo->sums.files++;
+    undo->sums.bytes += bytes;
+}
+
+static void on_failed(void *ctx, const char *hash, const char *why)
+{
+    struct undo *undo = ctx;
+    if (undo->reader == NULL) {
+        IGNORE_ERR(store_reader_open(undo->home, &undo->reader, NULL),
+                   "then the hash is its name");
+    }
+    AUTO_FREE char *name = undo->reader != NULL
+                               ? verify_artifact_name(undo->reader, hash)
+                               : mem_strdup(hash);
+    output_say("%s: %s", name, why);
 }
 
 static enum err_code bring_back(const struct store *store,
@@ -37,14 +57,18 @@ static enum err_code bring_back(const struct store *store,
                                 const char *address,
                                 struct err *err)
 {
-    struct offload_sums sums = { .files = 0 };
+    struct undo undo = { .home = home };
+    const struct bucket_progress progress = { .fetched = on_fetched,
+                                              .failed = on_failed,
+                                              .ctx = &undo };
     if (address == NULL) {
         return err_set(err, ERR_STATE, "the files of this home are in no bucket");
     }
     struct err refusal = { 0 };
     enum err_code code =
-        bucket_leave(home, store_home_id(store), on_back, &sums, &refusal, err);
-    say_sums("brought back", &sums, "to this home");
+        bucket_leave(home, store_home_id(store), &progress, &refusal, err);
+    store_reader_close(undo.reader);
+    say_sums("brought back", &undo.sums, "to this home");
     if (refusal.code != ERR_OK) {
         output_say("warning: objects remain in %s/%s and could not be deleted: %s",
                    address, store_home_id(store), refusal.msg);

@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/mem.h"
@@ -24,15 +25,24 @@
 #define UPLOAD_MS ((int64_t)10 * 60 * MS_PER_S)
 /* The first schema with artifacts and packages. */
 #define SCHEMA_WITH_FILES 4
+/* How long a backup waits for files that are on their way to a running home. */
+#define ARRIVAL_POLLS   20u
+#define ARRIVAL_POLL_MS 50
+/* Beside the place of a file, the reason for its absence; `winnow artifacts` shows it.
+ */
+#define CAUSE_SUFFIX ".refused"
+
+#define ARTIFACT_NAME_SQL                                                              \
+    "coalesce(p.name || '/' || r.number, lower(hex(r.uuid)), '?') || ' ' || a.path"
+#define ARTIFACT_TABLES_SQL                                                            \
+    "artifacts a LEFT JOIN runs r ON r.id = a.run LEFT JOIN runs p ON p.id = r.parent"
 
 /* Columns: hash, is a package, a name for people, end of its oldest run (NULL: none has
  * ended). In random order, so that a check of the bucket that runs out of time covers
  * other files each time. */
 static const char files_sql[] =
-    "SELECT * FROM (SELECT lower(hex(a.hash)), 0, coalesce(p.name || '/' || r.number,"
-    " lower(hex(r.uuid)), '?') || ' ' || a.path, min(r.end_ms) FROM artifacts a"
-    " LEFT JOIN runs r ON r.id = a.run LEFT JOIN runs p ON p.id = r.parent"
-    " GROUP BY a.hash"
+    "SELECT * FROM (SELECT lower(hex(a.hash)), 0, " ARTIFACT_NAME_SQL ", min(r.end_ms)"
+    " FROM " ARTIFACT_TABLES_SQL " GROUP BY a.hash"
     " UNION ALL SELECT v.project, 1, 'project of ' || r.name, 0 FROM sweep_revisions v"
     " JOIN sweeps s ON s.id = v.sweep JOIN runs r ON r.id = s.run"
     " WHERE v.project IS NOT NULL GROUP BY v.project"
@@ -41,13 +51,6 @@ static const char files_sql[] =
     " JOIN names n ON n.id = t.key WHERE n.name = 'winnow.source.diff' GROUP BY "
     "t.value)"
     " ORDER BY random()";
-
-struct file {
-    struct blob_hash hash;
-    bool is_package;
-    char *name;
-    int64_t ended_ms; /* INT64_MAX: its run has not ended */
-};
 
 enum file_state {
     FILE_MISSING,
@@ -58,6 +61,14 @@ enum file_state {
     FILE_INTACT,
     FILE_UNCHECKED,
     FILE_STATE_NR
+};
+
+struct file {
+    struct blob_hash hash;
+    bool is_package;
+    char *name;
+    int64_t ended_ms; /* INT64_MAX: its run has not ended */
+    enum file_state state;
 };
 
 /* The states that are reported. */
@@ -75,8 +86,7 @@ static const struct {
 
 struct verifier {
     const char *home;
-    const char *origin;          /* that `home` is a copy of; NULL: none */
-    struct store_reader *reader; /* of the origin if there is one; NULL: not yet open */
+    const char *origin; /* that `home` is a copy of; NULL: none */
     verify_offloaded_fn offloaded;
     void *ctx;
     VEC(struct file) files;
@@ -155,39 +165,47 @@ static enum file_state check_places(struct verifier *verifier, const struct file
                                   : FILE_UNCHECKED;
 }
 
+static bool is_present(const char *home, const struct file *file)
+{
+    return file_exists(home, file, "")
+           || (!file->is_package && away_find(home, file->hash.hex, NULL));
+}
+
+static bool upload_has_begun(const char *home, const struct file *file)
+{
+    return file_exists(home, file, ".part") || file_exists(home, file, CAUSE_SUFFIX);
+}
+
+static bool make_parent(const char *path)
+{
+    AUTO_FREE char *dir = mem_strndup(path, (size_t)(strrchr(path, '/') - path));
+    return fsx_mkdirs(dir, 0700, NULL) == ERR_OK;
+}
+
+/* Copies the bytes from the origin, or else the note that they are in the bucket. */
 static void copy_again(const struct verifier *verifier, const struct file *file)
 {
     AUTO_FREE char *from = file_path(verifier->origin, file, "");
     AUTO_FREE char *to = file_path(verifier->home, file, "");
-    AUTO_FREE char *dir = mem_strndup(to, (size_t)(strrchr(to, '/') - to));
     AUTO_FD int fd = open(from, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     struct blob_hash hash;
+    struct away away;
     uint64_t size = 0;
-    if (fd >= 0 && fsx_mkdirs(dir, 0700, NULL) == ERR_OK) {
+    if (fd >= 0 && make_parent(to)) {
         unlink(to);
         IGNORE_ERR(blob_copy_fd(fd, to, &hash, &size, NULL), "it is checked again");
+    } else if (!file->is_package
+               && away_find(verifier->origin, file->hash.hex, &away)) {
+        IGNORE_ERR(away_put(verifier->home, file->hash.hex, &away, NULL), "likewise");
     }
 }
 
-/* The store of the home in use, as it is now; NULL: it cannot be read. */
-static struct store_reader *live_reader(struct verifier *verifier)
-{
-    if (verifier->reader == NULL) {
-        IGNORE_ERR(store_reader_open(verifier->origin, &verifier->reader, NULL),
-                   "then it excuses no missing file");
-    }
-    return verifier->reader;
-}
-
-static enum file_state explain_missing(struct verifier *verifier,
+/* `reader` is of the home in use, and was opened after the file was found missing. */
+static enum file_state explain_missing(const struct verifier *verifier,
+                                       struct store_reader *reader,
                                        const struct file *file)
 {
-    const char *live = verifier->origin != NULL ? verifier->origin : verifier->home;
-    struct store_reader *reader = file->is_package ? NULL : live_reader(verifier);
     bool wanted = true;
-    if (reader == NULL) {
-        return FILE_MISSING;
-    }
     IGNORE_ERR(store_artifact_wanted(reader, file->hash.hex, &wanted, NULL),
                "then it counts as wanted");
     if (!wanted) {
@@ -197,23 +215,26 @@ static enum file_state explain_missing(struct verifier *verifier,
         return FILE_MISSING; /* it did arrive, but the bucket has lost it */
     }
     bool recent = file->ended_ms > clock_wall().ms - UPLOAD_MS;
-    return file_exists(live, file, ".part") || file_exists(live, file, ".refused")
-                   || file_exists(live, file, "")
-                   || away_find(live, file->hash.hex, NULL)
+    return upload_has_begun(reader->home, file) || is_present(reader->home, file)
                    || file->ended_ms == INT64_MAX
                    || (recent && store_reader_is_held(reader))
                ? FILE_PENDING
                : FILE_MISSING;
 }
 
+/* A copy is judged by what it holds, as `winnow doctor` will judge it later. */
 static enum file_state check_file(struct verifier *verifier, const struct file *file)
 {
     enum file_state state = check_places(verifier, file);
-    if (verifier->origin != NULL && state != FILE_INTACT && state != FILE_UNCHECKED) {
-        copy_again(verifier, file);
-        state = check_places(verifier, file);
+    if (verifier->origin == NULL || state == FILE_INTACT || state == FILE_UNCHECKED) {
+        return state;
     }
-    return state == FILE_MISSING ? explain_missing(verifier, file) : state;
+    copy_again(verifier, file);
+    state = check_places(verifier, file);
+    return state == FILE_MISSING && !file->is_package
+                   && upload_has_begun(verifier->home, file)
+               ? FILE_PENDING
+               : state;
 }
 
 /* ---- all files ---- */
@@ -226,7 +247,8 @@ list_files(struct verifier *verifier, struct db *db, struct err *err)
     AUTO_STMT struct stmt row = { .raw = NULL };
     enum err_code code = stmt_open(&row, db, files_sql, err);
     while (code == ERR_OK && stmt_next(&row)) {
-        struct file file = { .is_package = col_i64(&row, 1) != 0,
+        struct file file = { .state = FILE_MISSING,
+                             .is_package = col_i64(&row, 1) != 0,
                              .ended_ms =
                                  col_is_null(&row, 3) ? INT64_MAX : col_i64(&row, 3) };
         if (blob_hash_parse(str_from(col_text(&row, 0)), &file.hash)) {
@@ -236,6 +258,34 @@ list_files(struct verifier *verifier, struct db *db, struct err *err)
         }
     }
     return code == ERR_OK ? db_end(db, err) : code;
+}
+
+static void files_fini(struct verifier *verifier)
+{
+    while (verifier->files.len > 0) {
+        mem_free(vec_pop(&verifier->files).name);
+    }
+    vec_fini(&verifier->files);
+}
+
+/* Asks the home in use about missing artifacts; returns whether a process writes it.
+ * The reader is new because that of a shared home may not see later changes. */
+static bool explain_all(struct verifier *verifier, const char *live)
+{
+    struct store_reader *reader = NULL;
+    for (size_t i = 0; i < verifier->files.len; i++) {
+        struct file *file = &verifier->files.ptr[i];
+        if (file->state != FILE_MISSING || file->is_package) {
+            continue;
+        }
+        if (reader == NULL && store_reader_open(live, &reader, NULL) != ERR_OK) {
+            return false; /* then it excuses no missing file */
+        }
+        file->state = explain_missing(verifier, reader, file);
+    }
+    bool held = reader != NULL && store_reader_is_held(reader);
+    store_reader_close(reader);
+    return held;
 }
 
 static void
@@ -266,22 +316,29 @@ static enum err_code check_files(struct verifier *verifier,
         verifier->names[i] = STRBUF_INIT(TEXT_BYTES_MAX);
     }
     for (size_t i = 0; i < verifier->files.len; i++) {
+        struct file *file = &verifier->files.ptr[i];
+        file->state = code == ERR_OK ? check_file(verifier, file) : FILE_UNCHECKED;
+    }
+    if (verifier->origin == NULL) {
+        (void)explain_all(verifier, verifier->home);
+    }
+    for (size_t i = 0; i < verifier->files.len; i++) {
         const struct file *file = &verifier->files.ptr[i];
-        size_t state = code == ERR_OK ? check_file(verifier, file) : FILE_UNCHECKED;
+        size_t state = file->state;
         if (++verifier->counts[state] <= NAMED_MAX && state < ARRAY_LEN(findings)) {
             strbuf_addf(&verifier->names[state], "%s%s (%.12s)",
                         verifier->counts[state] > 1 ? ", " : "", file->name,
                         file->hash.hex);
         }
-        mem_free(file->name);
     }
-    vec_fini(&verifier->files);
+    files_fini(verifier);
     for (size_t i = 0; i < ARRAY_LEN(findings); i++) {
         report_state(verifier, i, result);
         strbuf_fini(&verifier->names[i]);
     }
     result->files = verifier->counts[FILE_INTACT];
     result->bytes = verifier->bytes;
+    result->pending = verifier->counts[FILE_PENDING];
     result->unchecked = verifier->counts[FILE_UNCHECKED];
     return code;
 }
@@ -292,10 +349,30 @@ enum err_code verify_files(struct store_reader *reader,
                            struct verification *result,
                            struct err *err)
 {
-    struct verifier verifier = {
-        .home = reader->home, .reader = reader, .offloaded = offloaded, .ctx = ctx
-    };
+    struct verifier verifier = { .home = reader->home,
+                                 .offloaded = offloaded,
+                                 .ctx = ctx };
     return check_files(&verifier, &reader->db, result, err);
+}
+
+char *verify_artifact_name(struct store_reader *reader, const char *hash)
+{
+    AUTO_FREE char *sql = NULL;
+    AUTO_STMT struct stmt row = { .raw = NULL };
+    struct blob_hash parsed;
+    char *name = NULL;
+    if (blob_hash_parse(str_from(hash), &parsed)) {
+        sql = mem_printf("SELECT " ARTIFACT_NAME_SQL " FROM " ARTIFACT_TABLES_SQL
+                         " WHERE a.hash = x'%s' LIMIT 1",
+                         parsed.hex);
+    }
+    if (sql != NULL && stmt_open(&row, &reader->db, sql, NULL) == ERR_OK) {
+        while (stmt_next(&row)) {
+            name = mem_printf("%s (%.12s)", col_text(&row, 0), hash);
+        }
+    }
+    IGNORE_ERR(db_end(&reader->db, NULL), "then the hash is its name");
+    return name != NULL ? name : mem_strdup(hash);
 }
 
 /* ---- a backup ---- */
@@ -312,6 +389,73 @@ static enum err_code open_copy(const char *copy, struct db *db, struct err *err)
                          "PRAGMA query_only = 1; PRAGMA trusted_schema = OFF;",
                          err)
                : code;
+}
+
+/* The origin deletes the object of a file that it no longer has. */
+static void drop_if_released(void *ctx, const char *hex, const struct away *away)
+{
+    const struct verifier *verifier = ctx;
+    UNUSED(away);
+    if (!away_find(verifier->origin, hex, NULL)) {
+        away_drop(verifier->home, hex);
+    }
+}
+
+/* Copies the files in that state which the copy lacks; returns how many it still does.
+ */
+static size_t copy_lacking(struct verifier *verifier, enum file_state state)
+{
+    size_t lacking = 0;
+    for (size_t i = 0; i < verifier->files.len; i++) {
+        struct file *file = &verifier->files.ptr[i];
+        if (file->state != state) {
+            continue;
+        }
+        if (!is_present(verifier->home, file)) {
+            copy_again(verifier, file);
+        }
+        file->state = is_present(verifier->home, file) ? FILE_UNCHECKED : state;
+        lacking += file->state == state;
+    }
+    return lacking;
+}
+
+/* Only the origin knows that a file is still expected, so the copy gets a note. */
+static void note_pending(const struct verifier *verifier)
+{
+    static const char cause[] = "it had not arrived when this backup was made";
+    for (size_t i = 0; i < verifier->files.len; i++) {
+        const struct file *file = &verifier->files.ptr[i];
+        AUTO_FREE char *path = file_path(verifier->home, file, CAUSE_SUFFIX);
+        if (file->state == FILE_PENDING && make_parent(path)) {
+            IGNORE_ERR(fsx_write_atomic(path, cause, sizeof cause - 1, 0600, NULL),
+                       "then it is reported as missing");
+        }
+    }
+}
+
+bool verify_complete_backup(const char *copy, const char *origin)
+{
+    struct verifier verifier = { .home = copy, .origin = origin };
+    struct db db = { .raw = NULL };
+    if (open_copy(copy, &db, NULL) == ERR_OK) {
+        IGNORE_ERR(list_files(&verifier, &db, NULL), "verify_backup reports it");
+    }
+    db_close(&db);
+    away_each(copy, drop_if_released, &verifier);
+    bool held =
+        copy_lacking(&verifier, FILE_MISSING) > 0 && explain_all(&verifier, origin);
+    bool current = copy_lacking(&verifier, FILE_REMOVED) == 0;
+    for (unsigned i = 0; current && held && i < ARRIVAL_POLLS
+                         && copy_lacking(&verifier, FILE_PENDING) > 0;
+         i++) {
+        nanosleep(&(struct timespec){ .tv_nsec = ARRIVAL_POLL_MS * 1000000L }, NULL);
+    }
+    if (current) {
+        note_pending(&verifier);
+    }
+    files_fini(&verifier);
+    return current;
 }
 
 enum err_code verify_backup(const char *copy,
@@ -331,6 +475,5 @@ enum err_code verify_backup(const char *copy,
         code = check_files(&verifier, &db, result, err);
     }
     db_close(&db);
-    store_reader_close(verifier.reader);
     return code;
 }

@@ -5,6 +5,7 @@
 #ifndef STORE_VERIFY_VERIFY_H
 #define STORE_VERIFY_VERIFY_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/compiler.h"
@@ -18,6 +19,7 @@ struct verification {
     struct strbuf damage;   /* data is missing or wrong */
     struct strbuf warnings; /* files that may be missing for a harmless reason */
     uint64_t files, bytes;  /* that were found intact */
+    uint64_t pending;       /* files that have not arrived yet */
     uint64_t unchecked;     /* files in the bucket that were not looked at */
 };
 
@@ -36,6 +38,14 @@ enum err_code verify_files(struct store_reader *reader,
                            void *ctx,
                            struct verification *result,
                            struct err *err) MUST_USE;
+
+/* An artifact's run, path and short hash, as findings name it. Owned. */
+char *verify_artifact_name(struct store_reader *reader, const char *hash) MUST_USE;
+
+/* Call right after the database of `origin` was copied: adds the files that it names
+ * and `copy` lacks, and notes those that the origin has not received yet. False: the
+ * origin has removed one meanwhile, so its database must be copied again. */
+bool verify_complete_backup(const char *copy, const char *origin) MUST_USE;
 
 /* Checks the database and the files of `copy`, which was just made of the home `origin`
  * and which nobody else uses; its schema is left as it is. A file that is intact only

@@ -128,6 +128,39 @@ def upload_under_way(lab):
     equal(artifacts_check(lab)["status"], "warn")
 
 
+def file_not_received(lab):
+    """No coordinator holds the copy, yet doctor judges it as the backup did."""
+    finished_home(lab)
+    lab.coordinator()
+    path = blobs(lab.home, "artifacts")[0]
+    os.rename(path, lab.path("aside"))
+    assert "has not received yet" in lab.winnow("backup", "copy").err
+    os.rename(lab.path("aside"), path)
+    assert "missing so far" in lab.winnow("doctor", "--home", "copy", "-o", "json").out
+    assert "had not arrived" in lab.winnow("artifacts", "s", "--home", "copy", "-o", "json").out
+
+
+def files_removed_meanwhile(lab):
+    """Each trial is the best so far, so it removes the file of the one before."""
+    _, endpoint = lab.coordinator()
+    lab.agent(endpoint, "a", "--slots", "2")
+    text = SWEEP.replace("0.4", "0").replace("12", "100").replace("loss={x}", "loss=-{x}")
+    lab.winnow("submit", lab.write("s.yaml", text.replace(
+        "[made.txt]", "[{path: made.txt, keep: best 1}]")))
+    for number in range(10):
+        assert "gone" not in lab.winnow("backup", f"copy{number}").err
+    for number in range(10):
+        lab.winnow("doctor", "--home", f"copy{number}")
+    wait_for("the sweep's end", lambda: lab.state() == "finished")
+
+
+def database_deleted(lab):
+    finished_home(lab)
+    lab.spoiled = True
+    os.remove(os.path.join(lab.home, "store.db"))
+    assert "store.db is missing" in lab.winnow("doctor", "-o", "json", status=1).out
+
+
 def older_schema(lab):
     """A backup before an upgrade can still be read by the release that wrote the home."""
     lab.spoiled = True
@@ -143,4 +176,5 @@ def older_schema(lab):
         equal(len(versions), 1, fixture)
 
 
-main(goes_on, held_by_nobody, damaged_database, damaged_files, upload_under_way, older_schema)
+main(goes_on, held_by_nobody, damaged_database, damaged_files, upload_under_way, older_schema,
+     file_not_received, files_removed_meanwhile, database_deleted)

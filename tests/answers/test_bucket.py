@@ -387,6 +387,35 @@ def doctor_checks_objects(lab):
     assert status == "warn" and "3 files in the bucket were not checked" in detail, detail
 
 
-main(transient_errors, stalled_server, damaged_file, refused_delete, doctor_checks_objects,
+def doctor_checks_server(lab):
+    """With objects to read, and without."""
+    server = serve(lab)
+    for name, command in ("none", "true"), ("one", "printf x >$WINNOW_ARTIFACTS/m"):
+        lab.write("s.yaml", sweep(name, command + "; echo v=1"))
+        lab.winnow("run", "s.yaml", "--artifacts", ADDRESS)
+        for fault, status in (lambda *_: Refused(403, "AccessDenied"), "warn"), (None, "ok"):
+            server.fault = fault
+            row, = [row for row in lab.json("doctor") if row["check"] == "bucket"]
+            equal((row["status"], "AccessDenied" in row["detail"]), (status, status == "warn"))
+
+
+def undo_skips_bad_objects(lab):
+    server = serve(lab)
+    lab.write("s.yaml", sweep("u", "cd $WINNOW_ARTIFACTS; for i in a b c d; do printf $i >$i; done;"
+                                   "echo v=1"))
+    lab.winnow("run", "s.yaml", "--artifacts", ADDRESS)
+    keys = {data: key for key, data in server.objects.items()}
+    server.objects[keys[b"a"]] = b"?"
+    del server.objects[keys[b"d"]]
+    err = lab.winnow("offload", "--undo", status=1).err
+    assert all(text in err for text in ("u/0 a (", "u/0 d (", "brought back 2 files")), err
+    equal(sorted(waiting(lab)), sorted([sha(b"b"), sha(b"c")]))
+    server.objects.update({keys[data]: data for data in (b"a", b"d")})
+    lab.winnow("offload", "--undo")
+    equal((len(waiting(lab)), server.files()), (4, {}))
+
+
+main(doctor_checks_server, undo_skips_bad_objects,
+     transient_errors, stalled_server, damaged_file, refused_delete, doctor_checks_objects,
      run_and_look, over_http, bucket_away, killed, large_file, removed, copies,
      other_server, wrong)

@@ -94,7 +94,10 @@ def check_whole(lab):
 def idle_agent_leaves_results_to_run(lab):
     """`run` has a free agent of its own from the start, and closes with the sweep."""
     leave_results(lab, idle="3s")
+    assert "winnow resume collects" in lab.winnow("backup", "before").err
+    assert "winnow resume collects" in lab.winnow("doctor", "-o", "json").out
     lab.winnow("run", "s.yaml", "--http", "none")
+    assert "undelivered" not in lab.winnow("backup", "after").err
     check_whole(lab)
     equal(left(lab), [])
     equal(glob.glob(lab.path("saved/*/*")), [])
