@@ -422,8 +422,8 @@ static void check_undelivered(struct doctor *doctor)
 /* `why` is the error of where_check_home. */
 static void check_absent_store(struct doctor *doctor, const struct err *why)
 {
-    /* Only a process that has opened the store makes these. */
-    static const char *const traces[] = { "artifacts", "logs", "blobs", "bucket",
+    /* Not `blobs`: a project is packaged before the store is created. */
+    static const char *const traces[] = { "artifacts", "logs", "bucket",
                                           "store.db-wal" };
     if (why->code != ERR_NOTFOUND) {
         report(doctor, "store", why->code == ERR_STATE ? LEVEL_WARN : LEVEL_FAIL, "%s",
