@@ -64,6 +64,7 @@ add_library(agent STATIC
   output.c
   prepare_link.c
   publisher.c
+  recovery.c
   restore.c
   run_files.c
   spool.c

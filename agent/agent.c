@@ -118,6 +118,7 @@ static void on_upkeep(uv_timer_t *timer)
 {
     struct agent *agent = timer->data;
     work_dir_upkeep(agent);
+    recovery_poll(agent);
     publisher_poll(agent->publisher);
 }
 
@@ -444,6 +445,7 @@ void agent_close(struct agent *agent, void (*closed)(void *), void *closed_ctx)
     while (map_u64_next(&agent->trials, &pos, NULL, &value)) {
         agent->closing_parts += trial_close(value) ? 0 : 1;
     }
+    recovery_close(agent);
     agent->closing_parts++;
     preparations_close(&agent->preparer);
     helper_link_destroy(agent->helper);
@@ -584,6 +586,7 @@ static void on_predecessor_gone(struct poll_source *source)
 {
     struct agent *agent = container_of(source, struct agent, predecessor);
     poller_remove(agent->poller, source);
+    recovery_poll(agent);
     trials_go_on(agent);
 }
 

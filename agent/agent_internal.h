@@ -27,6 +27,7 @@
 #include "agent/process/trial_log.h"
 #include "agent/process/work_copy.h"
 #include "agent/publisher.h"
+#include "agent/recovery.h"
 #include "agent/run_files.h"
 #include "agent/spool.h"
 #include "agent/tracking.h"
@@ -38,6 +39,7 @@
 #include "proto/codec.h"
 
 struct agent;
+struct capture;
 struct trial;
 
 /* How many processes the kernel has killed because memory was short. */
@@ -97,6 +99,8 @@ struct trial {
     struct timespec since; /* files of its working directory count from then on */
     bool saw_mend;         /* parts of the work-dir were removed while it ran … */
     bool lost_files;       /* … and its own among them */
+    bool files_cut;        /* the agent had to exit while it captured them */
+    bool marked;           /* see recovery_mark */
     bool spoiled;          /* see work_dir_spoils_end */
     bool has_objective;    /* it has reported that metric */
     bool gone;             /* nothing of its program runs any more */
@@ -193,6 +197,7 @@ struct agent {
     struct poller *poller;
     struct helper_link *helper;
     struct poll_source predecessor; /* fd -1: nothing of an earlier process runs */
+    struct recovery *recovery;      /* NULL: none of its files are left */
     struct scratch_pool *scratch;
     struct trial_env env;
     char *io_buf;           /* OUTPUT_BUF_BYTES, for reading outputs */
@@ -307,6 +312,11 @@ void trial_abandoned(struct trial *trial);
 void artifacts_settle(const struct trial *trial);
 /* Adds lines about files that are missing to the attempt's log. */
 void artifacts_warn(struct trial *trial, struct str lines);
+/* Moves the captured files into the depot. `files` has room for all and receives those
+ * that got there; returns their number. */
+size_t artifacts_deposit(struct agent *agent,
+                         struct capture *capture,
+                         struct agent_file *files);
 /* The program is about to be started. */
 void artifacts_from_now(struct trial *trial);
 /* The program is gone: takes what it left, then calls trial_over, perhaps at once. */

@@ -111,26 +111,38 @@ static void remember(const struct taking *taking, const struct captured *file)
                   file->path, &known);
 }
 
+size_t artifacts_deposit(struct agent *agent,
+                         struct capture *capture,
+                         struct agent_file *files)
+{
+    struct err err = { 0 };
+    size_t len = 0;
+    for (size_t i = 0; i < capture->files.len; i++) {
+        struct captured *file = &capture->files.ptr[i];
+        if (depot_add(agent->depot, &file->hash, file->kept, &err) != ERR_OK) {
+            strbuf_addf(&capture->said, "artifact '%s' %s\n", file->path, err.msg);
+            continue;
+        }
+        mem_free(mem_take(&file->kept));
+        files[len++] = (struct agent_file){ .blob = { file->hash.hex, file->size },
+                                            .path = file->path,
+                                            .time_ms = file->time_ms };
+    }
+    return len;
+}
+
 /* Puts the files into the depot and tells the core. */
 static void hand_over(struct taking *taking)
 {
     struct trial *trial = taking->trial;
     struct capture *capture = &taking->capture;
-    struct err err = { 0 };
     AUTO_FREE struct agent_file *files =
         mem_alloc_array(capture->files.len, sizeof *files);
-    size_t len = 0;
+    size_t len = artifacts_deposit(trial->agent, capture, files);
     for (size_t i = 0; i < capture->files.len; i++) {
-        struct captured *file = &capture->files.ptr[i];
-        if (depot_add(trial->agent->depot, &file->hash, file->kept, &err) != ERR_OK) {
-            strbuf_addf(&capture->said, "artifact '%s' %s\n", file->path, err.msg);
-            continue;
+        if (capture->files.ptr[i].kept == NULL) {
+            remember(taking, &capture->files.ptr[i]);
         }
-        mem_free(mem_take(&file->kept));
-        remember(taking, file);
-        files[len++] = (struct agent_file){ .blob = { file->hash.hex, file->size },
-                                            .path = file->path,
-                                            .time_ms = file->time_ms };
     }
     trial->files_taken += len;
     if (len > 0) {
@@ -177,6 +189,7 @@ static void taking_done(uv_work_t *work, int status)
     struct trial *trial = taking->trial;
     bool at_end = taking->as == NULL;
     trial->takings--;
+    trial->files_cut = atomic_load(&trial->agent->hurry);
     if (!trial->abandoned) {
         hand_over(taking);
         answer(taking);
@@ -272,6 +285,9 @@ void artifacts_settle(const struct trial *trial)
 void artifacts_from_now(struct trial *trial)
 {
     trial->since = file_clock();
+    if (trial->checkpoint_dir != NULL) {
+        recovery_mark(trial);
+    }
 }
 
 void artifacts_end(struct trial *trial)

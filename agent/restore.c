@@ -110,10 +110,14 @@ static enum err_code spool_restore(struct agent *agent, struct err *err)
     leftovers_remove(agent, "logs", &names);
     map_str_fini(&names);
     checkpoint_clean(agent);
-    leftovers_remove(agent, "attempts", &names); /* none of them is needed */
+    agent->recovery = recovery_open(agent);
+    if (agent->recovery == NULL) {
+        leftovers_remove(agent, "attempts", &names); /* none of them is needed */
+    }
     AUTO_FREE char *attempts = fsx_path_join(agent->work_dir, "attempts");
-    if (network_fs_of(attempts) != NULL) {
-        /* A frozen predecessor on another host may wake: share no file with it. */
+    if (agent->recovery != NULL || network_fs_of(attempts) != NULL) {
+        /* Share no file with a predecessor: its files are still to be captured, or it
+         * is frozen on another host and may wake. */
         AUTO_FREE char *all = mem_take(&attempts);
         attempts = mem_printf("%s/boot-%llu", all, (unsigned long long)agent->boot);
         spool_compact(agent->spool);

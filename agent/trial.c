@@ -40,6 +40,7 @@
 
 static void process_close(struct trial *trial)
 {
+    recovery_unmark(trial);
     helper_attempt_close(&trial->process);
     follow_destroy(trial->follow);
     trial->follow = NULL;
@@ -189,6 +190,8 @@ static void tell_exited(struct trial *trial,
         .wall_ms = news->wall_ms,
         .memory = memory,
         .spoiled = trial->spoiled,
+        .files_lost = trial->lost_files || trial->files_cut,
+        .resumable = trial->checkpoint_dir != NULL,
         .ended = { .exit_status = news->exit_code,
                    .signal = news->signal,
                    .checkpoint_changed = saved,
@@ -690,7 +693,7 @@ void trial_start(struct agent *agent, const struct agent_effect *effect)
     map_str_set(&agent->by_name, str_from(trial->name), trial);
     trial->start = effect->as.start;
     if (trial->sweep->spec->run.checkpoint != CHECKPOINT_NONE
-        && agent->predecessor.fd >= 0) {
+        && (agent->predecessor.fd >= 0 || agent->recovery != NULL)) {
         trial->waiting = true;
         return;
     }
@@ -714,7 +717,7 @@ void trials_go_on(struct agent *agent)
     struct trial *trial = NULL;
     /* From the beginning each time: a start that fails may bring others and take them.
      */
-    while ((trial = first_waiting(agent)) != NULL) {
+    while (agent->recovery == NULL && (trial = first_waiting(agent)) != NULL) {
         trial->waiting = false;
         trial_launch(trial, &trial->start);
     }

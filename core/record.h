@@ -67,6 +67,8 @@ enum record_kind {
 
 /* A run's tag that says what its program reported and was not stored, and why. */
 #define TAG_REFUSED "winnow.refused"
+/* Not stored: a restarted agent has reported all files that a lost attempt left. */
+#define TAG_FILES_RECOVERED "winnow.files_recovered"
 /* A sweep's tag: it only repeats this run, so it never is the `last` sweep while there
  * are others. */
 #define TAG_REPRODUCES "winnow.reproduces"
@@ -255,6 +257,7 @@ struct rec_ended {
                            missing: the next attempt must not resume */
     bool stop_undone; /* a rule stopped it, but the trial did not end pruned: it leaves
                          the rungs of that step, to be judged there again */
+    bool files_only;  /* REC_LATE_END: its files arrived, its last reports did not */
     bool has_value;
     double value;
     int64_t step;

@@ -129,6 +129,7 @@ put_ended(const struct rec_ended *ended, struct event_row *row, struct strbuf *b
                  | flag(ended->standby, EVENT_STANDBY)
                  | flag(ended->steps_counted, EVENT_STEPS_COUNTED)
                  | flag(ended->advanced, EVENT_ADVANCED)
+                 | flag(ended->files_only, EVENT_FILES_ONLY)
                  | flag(ended->from_scratch, EVENT_FROM_SCRATCH)
                  | flag(ended->stop_undone, EVENT_STOP_UNDONE);
     for (size_t i = 0; i < ARRAY_LEN(log_flags); i++) {
@@ -576,6 +577,7 @@ static void get_ended(struct stmt *row,
     out->standby = has_flag(row, EVENT_STANDBY);
     out->steps_counted = has_flag(row, EVENT_STEPS_COUNTED);
     out->advanced = has_flag(row, EVENT_ADVANCED);
+    out->files_only = has_flag(row, EVENT_FILES_ONLY);
     out->from_scratch = has_flag(row, EVENT_FROM_SCRATCH);
     out->stop_undone = has_flag(row, EVENT_STOP_UNDONE);
     out->has_value = has_flag(row, EVENT_HAS_VALUE);

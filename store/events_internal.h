@@ -30,6 +30,7 @@ enum event_flags {
     EVENT_ADVANCED = 1u << 25,
     EVENT_FROM_SCRATCH = 1u << 26,
     EVENT_STOP_UNDONE = 1u << 28,
+    EVENT_FILES_ONLY = 1u << 29,
 };
 
 /* The columns that differ by kind. */

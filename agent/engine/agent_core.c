@@ -463,14 +463,6 @@ bool agent_core_deadline(const struct agent_core *core, struct mono *at_out)
 /* ---- step -------------------------------------------------------------------------
  */
 
-/* Nobody will hear of the files of an attempt that reports nothing any more. */
-static void files_refuse(struct agent_core *core, const struct agent_event *event)
-{
-    for (size_t i = 0; event->kind == AGENT_EV_FILES && i < event->as.files.len; i++) {
-        blob_refuse(core, &event->as.files.files[i].blob);
-    }
-}
-
 static void step_restore(struct agent_core *core, const struct agent_event *event)
 {
     if (event->kind == AGENT_EV_RESTORED) {
@@ -484,6 +476,10 @@ static void step_restore(struct agent_core *core, const struct agent_event *even
 static void step_attempt(struct agent_core *core, const struct agent_event *event)
 {
     struct attempt *attempt = map_u64_get(&core->by_serial, event->serial);
+    if (event->kind == AGENT_EV_FILES && event->as.files.of != NULL) {
+        report_recovered(core, &event->as.files);
+        return;
+    }
     if (attempt == NULL) {
         files_refuse(core, event);
         return;

@@ -227,12 +227,14 @@ enum agent_memory {
 };
 
 struct agent_ev_exited {
-    bool unknown;     /* its watcher was killed from outside: nothing below is known */
-    bool term_sent;   /* TERM went to the tree while the program ran */
-    bool kill_sent;   /* KILL did */
-    bool signalled;   /* somebody else signalled all processes around it */
-    bool preempted;   /* … or may have: the batch system has preempted its job */
-    bool spoiled;     /* its directories were removed under it */
+    bool unknown;    /* its watcher was killed from outside: nothing below is known */
+    bool term_sent;  /* TERM went to the tree while the program ran */
+    bool kill_sent;  /* KILL did */
+    bool signalled;  /* somebody else signalled all processes around it */
+    bool preempted;  /* … or may have: the batch system has preempted its job */
+    bool spoiled;    /* its directories were removed under it */
+    bool files_lost; /* what it wrote was removed, or there was no time to capture it */
+    bool resumable;  /* it has a checkpoint directory */
     uint64_t wall_ms; /* that the program ran */
     enum agent_memory memory;
     /* As it is reported: the shell says exit_status (-1 when a signal ended it),
@@ -278,10 +280,19 @@ struct agent_file {
     int64_t time_ms;  /* when it was last changed */
 };
 
+/* An attempt of an earlier agent process, whose files were found. */
+struct agent_recovered {
+    struct attempt_key key;
+    struct run_id run_id;
+    uint64_t boot;
+    bool complete; /* these are all that it left */
+};
+
 struct agent_ev_files {
     const struct agent_file *files;
     size_t len;
     const char *run; /* whose they are: another run's or model's; NULL: the trial's */
+    const struct agent_recovered *of; /* NULL: of the attempt with the event's serial */
 };
 
 struct agent_ev_restored {
@@ -484,6 +495,8 @@ void agent_core_each_log(const struct agent_core *core,
 uint64_t agent_core_reported(const struct agent_core *core, uint64_t serial);
 /* A coordinator is there and has the attempt's entries up to that one on disk. */
 bool agent_core_has_heard(const struct agent_core *core, uint64_t serial, uint64_t seq);
+/* The coordinator has answered the hello. */
+bool agent_core_is_ready(const struct agent_core *core);
 
 /* Asserts the relations between the core's parts; for tests. */
 void agent_core_check(const struct agent_core *core);

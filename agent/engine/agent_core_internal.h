@@ -486,6 +486,8 @@ void report_restore(struct agent_core *core,
 void report_files(struct agent_core *core,
                   struct attempt *attempt,
                   const struct agent_ev_files *ev);
+/* Files of an attempt of an earlier process; they follow its end. */
+void report_recovered(struct agent_core *core, const struct agent_ev_files *ev);
 void log_grew(struct agent_core *core, struct attempt *attempt, uint64_t size);
 void log_ack(struct agent_core *core, struct attempt *attempt, uint64_t offset);
 void log_rewind(struct agent_core *core, struct attempt *attempt);
@@ -498,8 +500,8 @@ void blobs_init(struct agent_core *core);
 void blobs_fini(struct agent_core *core);
 /* The depot has these bytes for the coordinator. */
 void blob_add(struct agent_core *core, const struct agent_blob *from);
-/* The depot has these bytes, and nobody will ask for them. */
-void blob_refuse(struct agent_core *core, const struct agent_blob *blob);
+/* Nobody will hear of the files of an attempt that reports nothing any more. */
+void files_refuse(struct agent_core *core, const struct agent_event *event);
 /* AGENT_EV_BLOB and AGENT_EV_BLOB_HAVE. */
 void blobs_step(struct agent_core *core, const struct agent_event *event);
 /* The session is over: all are to be offered again. */

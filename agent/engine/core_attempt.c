@@ -477,6 +477,21 @@ static char *cause_of_signal(const struct agent_ev_exited *ev)
                : mem_printf("killed by signal %u%s", ev->ended.signal, hint);
 }
 
+/* A preempted attempt counts as lost with its files, so that the coordinator does not
+ * take an older model for the trial's. */
+static void note_lost_files(const struct agent_ev_exited *ev, struct ending *ending)
+{
+    if (ending->ended.end == END_PREEMPTED && ev->resumable) {
+        ending->ended.end = END_LOST;
+        mem_free(ending->cause);
+        ending->cause = mem_strdup("the agent shut down and could not keep its files");
+    } else if (ending->ended.end == END_EXITED && ending->cause == NULL) {
+        ending->cause = mem_strdup("files that it wrote to $WINNOW_ARTIFACTS may be "
+                                   "missing: the agent's work-dir was removed, or the "
+                                   "agent had to exit");
+    }
+}
+
 void on_exited(struct agent_core *core,
                struct attempt *attempt,
                const struct agent_ev_exited *ev)
@@ -513,6 +528,9 @@ void on_exited(struct agent_core *core,
         ending.cause = mem_printf("exit status %d", (int)ended->exit_status);
     }
     log_rules_ended(attempt, &ending);
+    if (ev->files_lost) {
+        note_lost_files(ev, &ending);
+    }
     if (!doubt_begin(core, attempt, ev, &ending)) {
         attempt_over(core, attempt, &ending);
     }

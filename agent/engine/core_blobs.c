@@ -79,10 +79,17 @@ void blob_add(struct agent_core *core, const struct agent_blob *from)
     list_add_tail(&core->blobs_waiting, &blob->node);
 }
 
-void blob_refuse(struct agent_core *core, const struct agent_blob *blob)
+static void blob_refuse(struct agent_core *core, const struct agent_blob *blob)
 {
     if (blob_find(core, blob->hash) == NULL) {
         blob_effect(core, AGENT_FX_BLOB_DROP, blob->hash);
+    }
+}
+
+void files_refuse(struct agent_core *core, const struct agent_event *event)
+{
+    for (size_t i = 0; event->kind == AGENT_EV_FILES && i < event->as.files.len; i++) {
+        blob_refuse(core, &event->as.files.files[i].blob);
     }
 }
 

@@ -359,6 +359,30 @@ void report_files(struct agent_core *core,
     core_arm(core, attempt);
 }
 
+void report_recovered(struct agent_core *core, const struct agent_ev_files *ev)
+{
+    const struct agent_recovered *of = ev->of;
+    struct attempt *attempt = attempt_by_key(core, of->key);
+    uint64_t packed = 0;
+    if (!core_key_pack(of->key, &packed) || (ev->len == 0 && !of->complete)
+        || (attempt != NULL && attempt->state != ATTEMPT_ENDED)) {
+        return;
+    }
+    if (attempt == NULL) {
+        attempt = attempt_create(core, of->key);
+        attempt->boot = of->boot;
+        attempt->run_id = of->run_id;
+        attempt->state = ATTEMPT_ENDED;
+        attempt->launched = true;
+    }
+    attempt->started = true;
+    report_files(core, attempt, ev);
+    if (of->complete) {
+        report_note(core, attempt,
+                    &(struct agent_ev_note){ NOTE_TAG, TAG_FILES_RECOVERED, "true" });
+    }
+}
+
 void report_ended(struct agent_core *core,
                   struct attempt *attempt,
                   const struct ending *ending)
@@ -492,6 +516,11 @@ uint64_t agent_core_reported(const struct agent_core *core, uint64_t serial)
 {
     const struct attempt *attempt = map_u64_get(&core->by_serial, serial);
     return attempt != NULL ? attempt->next_seq - 1 : 0;
+}
+
+bool agent_core_is_ready(const struct agent_core *core)
+{
+    return core->session == SESSION_READY;
 }
 
 bool agent_core_has_heard(const struct agent_core *core, uint64_t serial, uint64_t seq)

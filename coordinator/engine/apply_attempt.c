@@ -421,6 +421,10 @@ apply_late_end(struct engine *engine, const struct record *record, struct err *e
         return err_set(err, ERR_CORRUPT, "attempt %u of trial %u was not given up",
                        record->key.attempt, trial->number);
     }
+    if (record->as.ended.files_only) {
+        joined_files_arrived(trial->joined, record->key.attempt);
+        return ERR_OK;
+    }
     const struct agent *lost_at = joined_delivered(trial->joined, record->key.attempt);
     trial->joined->steps_counted |= record->as.ended.steps_counted;
     if (record->as.ended.advanced) {

@@ -6,11 +6,15 @@
  *
  * Exactly once: while no record says what came of it, the shell is asked again after a
  * restart, and then finds the version that it had made. A sweep that went on and ends
- * anew makes another one only if another trial is the best. Does not know files. */
+ * anew makes another one only if another trial is the best. Also keeps track of files
+ * of lost attempts, without which the model may be an older one. */
 #include "coordinator/engine/engine_model.h"
+
+#include <string.h>
 
 #include "base/mem.h"
 #include "coordinator/engine/apply.h"
+#include "coordinator/engine/retention.h"
 
 /* Of several objectives the first one leads, as in every list of the best. */
 static const struct trial *best_of(const struct sweep *sweep)
@@ -86,4 +90,62 @@ void engine_on_registered(struct engine *engine,
     sweep->registering = false;
     note(engine, sweep, (struct rec_model){ said->trial, said->version }, cause,
          effects);
+}
+
+/* ---- files of lost attempts ---- */
+
+void trial_note_files(const struct trial *trial, const struct rec_notes *notes)
+{
+    for (size_t i = 0; trial->joined != NULL && i < notes->len; i++) {
+        trial->joined->has_files |= notes->notes[i].kind == NOTE_FILE;
+    }
+}
+
+void engine_take_late_files(struct engine *engine,
+                            const struct trial *trial,
+                            const struct report *report,
+                            struct effects *effects)
+{
+    uint32_t attempt = report->key.attempt;
+    if (trial->joined == NULL || !joined_has(trial->joined, attempt)) {
+        return;
+    }
+    AUTO_FREE struct rec_note *files =
+        mem_alloc_array(report->notes.len, sizeof *files);
+    size_t len = 0;
+    bool recovered = false;
+    for (size_t i = 0; i < report->notes.len; i++) {
+        const struct rec_note *one = &report->notes.notes[i];
+        recovered |=
+            one->kind == NOTE_TAG && strcmp(one->name, TAG_FILES_RECOVERED) == 0;
+        if (one->kind == NOTE_FILE) {
+            files[len++] = *one;
+        }
+    }
+    struct record record = { .key = report->key, .run_key = trial->run_key };
+    if (len > 0) {
+        record.kind = REC_NOTES;
+        record.as.notes = (struct rec_notes){ files, len };
+        trial->joined->has_files = true;
+        engine_emit(engine, effects, &record);
+    }
+    if (len > 0 && trial->state == TRIAL_FAILED) {
+        keep_decide(engine, trial, effects);
+    }
+    if (recovered && joined_awaits(trial->joined, attempt)) {
+        record.kind = REC_LATE_END;
+        record.as.ended = (struct rec_ended){ .end = END_LOST, .files_only = true };
+        engine_emit(engine, effects, &record);
+    }
+}
+
+void warn_of_lost_files(const struct trial *trial,
+                        const struct rec_ended *ended,
+                        struct strbuf *cause)
+{
+    const struct joined *joined = trial->joined;
+    if (joined != NULL && ended->has_value
+        && (joined->has_files || trial->sweep->spec->artifacts_len > 0)) {
+        joined_print_lost_files(joined, cause);
+    }
 }

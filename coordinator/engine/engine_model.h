@@ -16,4 +16,19 @@ void engine_on_registered(struct engine *engine,
                           const struct event *event,
                           struct effects *effects);
 
+/* ---- files of lost attempts ---- */
+
+/* Remembers that the trial leaves files, if there are some among the notes. */
+void trial_note_files(const struct trial *trial, const struct rec_notes *notes);
+/* Keeps the files in a report of an attempt that was given up, if the trial's history
+ * still includes it. The store lets none replace a file of a later attempt. */
+void engine_take_late_files(struct engine *engine,
+                            const struct trial *trial,
+                            const struct report *report,
+                            struct effects *effects);
+/* Appends to the cause of an end with a value which attempts' files never arrived. */
+void warn_of_lost_files(const struct trial *trial,
+                        const struct rec_ended *ended,
+                        struct strbuf *cause);
+
 #endif

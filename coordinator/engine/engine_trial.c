@@ -21,6 +21,7 @@
 #include "coordinator/engine/apply_edit.h"
 #include "coordinator/engine/engine_agent.h"
 #include "coordinator/engine/engine_aside.h"
+#include "coordinator/engine/engine_model.h"
 #include "coordinator/engine/engine_posted.h"
 #include "coordinator/engine/engine_promote.h"
 #include "coordinator/engine/engine_stop.h"
@@ -505,6 +506,7 @@ static void end_attempt(struct engine *engine,
     }
     strbuf_adds(&why, no_retry ? "; not tried again, by on_log" : "");
     add_evidence(attempt, &ended, &why);
+    warn_of_lost_files(trial, &ended, &why);
     const struct agent *agent = attempt->agent;
     bool unprepared = ended.unprepared && ended.end == END_FAILED
                       && !others_work(engine, agent, sweep);
@@ -627,6 +629,7 @@ static void take_fresh(struct engine *engine,
         engine_judge(engine, attempt, behind, report->judged, effects);
     }
     if (report->notes.len > fresh.note_from) {
+        trial_note_files(trial, &report->notes);
         keep_notes(engine, trial, report, fresh.note_from,
                    last - (fresh.ended ? 1u : 0u), effects);
     }
@@ -653,6 +656,7 @@ static void take_superseded(struct engine *engine,
                                 report->key.attempt != trial->attempts),
                     effects);
     }
+    engine_take_late_files(engine, trial, report, effects);
     /* A restarted agent makes up an end for an attempt whose exit it did not see. */
     const struct rec_ended *ended = &report->ended;
     bool seen = ended->end != END_LOST || ended->exit_status >= 0 || ended->signal != 0;

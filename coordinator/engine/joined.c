@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/limits.h"
 #include "base/mem.h"
 #include "core/spec/results.h"
 
@@ -147,6 +148,38 @@ void joined_restored(struct joined *joined)
     const struct joined_part *newest = &joined->parts.ptr[joined->parts.len - 1];
     if (newest->delivery == DELIVERY_COMPLETE) {
         set_delivery(joined, newest, DELIVERY_RESTORED);
+    }
+}
+
+/* ---- files ---- */
+
+void joined_files_arrived(struct joined *joined, uint32_t attempt)
+{
+    struct joined_part *part = part_of(joined, attempt);
+    ASSERT(part != NULL);
+    part->files_arrived = true;
+}
+
+bool joined_has(const struct joined *joined, uint32_t attempt)
+{
+    return part_of(joined, attempt) != NULL;
+}
+
+void joined_print_lost_files(const struct joined *joined, struct strbuf *out)
+{
+    AUTO_STRBUF struct strbuf list = STRBUF_INIT(CAUSE_BYTES_MAX / 4);
+    size_t lost = 0;
+    for (size_t i = 0; i < joined->parts.len; i++) {
+        const struct joined_part *part = &joined->parts.ptr[i];
+        if (part->delivery == DELIVERY_PARTIAL && !part->files_arrived && part->any) {
+            strbuf_addf(&list, "%s%u", lost++ > 0 ? ", " : "", part->attempt);
+        }
+    }
+    if (lost > 0) {
+        strbuf_addf(out,
+                    "%sfiles of attempt%s %s were lost: the trial's files may be "
+                    "older or missing",
+                    out->len > 0 ? "; " : "", lost > 1 ? "s" : "", strbuf_cstr(&list));
     }
 }
 

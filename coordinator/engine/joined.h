@@ -54,6 +54,7 @@ struct joined_part {
     uint64_t upto; /* entries that came before it was given up; all: INT64_MAX */
     enum joined_delivery delivery;
     const struct agent *lost_at; /* its loss there used a retry; NULL: it did not */
+    bool files_arrived;          /* although it is DELIVERY_PARTIAL */
     bool any;                    /* a point came; first … last mean something */
     int64_t first_step;          /* least */
     int64_t second_step;         /* the least above it; first_step: there is none */
@@ -76,8 +77,9 @@ struct joined {
     bool strays;          /* an attempt before the first part may still have saved */
     bool from_scratch; /* the checkpoint is unusable until an attempt starts without */
     /* not recorded: */
-    bool let_go; /* engine_promote.c: its files are not needed, and that was said */
-    bool waits;  /* sched.c: queued, waits for the holder … */
+    bool has_files; /* an attempt left some */
+    bool let_go;    /* engine_promote.c: its files are not needed, and that was said */
+    bool waits;     /* sched.c: queued, waits for the holder … */
     struct mono waits_until; /* … so long, then begins elsewhere */
 };
 
@@ -104,6 +106,13 @@ const struct agent *joined_delivered(struct joined *joined, uint32_t attempt);
 void joined_restored(struct joined *joined);
 /* True when some attempt has reported the objective. */
 bool joined_has_points(const struct joined *joined);
+
+/* The files of a part that was given up arrived without that report. */
+void joined_files_arrived(struct joined *joined, uint32_t attempt);
+/* True if the attempt is part of the history. */
+bool joined_has(const struct joined *joined, uint32_t attempt);
+/* Appends "files of attempt 2 were lost …" if the history rests on such attempts. */
+void joined_print_lost_files(const struct joined *joined, struct strbuf *out);
 
 struct joined_point {
     uint32_t attempt;

@@ -42,16 +42,48 @@ static char *logged_source(struct track *t, const char *run_id, const char *name
     return source;
 }
 
+/* Fails if the model that belongs to the trial's value was lost with an attempt, or if
+ * the one that is there is from before the trial started again from scratch. */
+static void check_model_attempt(struct track *t, uint64_t run, const char *path)
+{
+    uint32_t from = joined_range(t->db, run).from;
+    struct stmt *row = stmt_of(t->db, SQL_MODEL_ATTEMPT, run);
+    bind_text(row, path);
+    long long left_by = stmt_i64(row, 0);
+    row = stmt_of(t->db, SQL_VALUE_ATTEMPT, run);
+    bind_i64(row, from);
+    bind_i64(row, END_LOST);
+    long long lost = stmt_i64(row, 0);
+    if (lost > left_by) {
+        db_fail(
+            t->db, ERR_NOTFOUND,
+            "its value is from attempt %lld, which was lost without delivering "
+            "'%.200s'; keep the best model in $WINNOW_CHECKPOINT_DIR and copy it at "
+            "the end",
+            lost, path);
+    } else if (left_by > 0 && left_by < from) {
+        db_fail(
+            t->db, ERR_NOTFOUND,
+            "'%.200s' is from attempt %lld, but attempt %u started from scratch and "
+            "left none",
+            path, left_by, from);
+    }
+}
+
 /* The version's source, owned; NULL and ERR_NOTFOUND: the trial left nothing there. */
 static char *find_source(struct track *t, const struct track_run *run)
 {
     const char *path = track_text(t, "path");
     AUTO_FREE char *place = track_run_place(t, run);
     if (place != NULL && has_files(t, run->run, path)) {
+        check_model_attempt(t, run->run, path);
         return mem_printf("%s/%s", place, path);
     }
     char *source = logged_source(t, run->run_id.hex, path);
     if (source == NULL) {
+        check_model_attempt(t, run->run, path);
+    }
+    if (source == NULL && db_ok(t->db)) {
         db_fail(t->db, ERR_NOTFOUND, "it left no file at '%.200s'", path);
     }
     return source;

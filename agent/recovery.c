@@ -1,0 +1,256 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* recovery.c – see recovery.h. Owns the markers, and what an earlier process left in
+ * attempts/. Does not know whether the coordinator still wants the files. */
+#include "agent/recovery.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "agent/agent_internal.h"
+#include "agent/capture.h"
+#include "base/json.h"
+#include "base/limits.h"
+#include "base/sys/fsx.h"
+#include "base/sys/log.h"
+
+#define MARKER_SUFFIX ".running"
+
+struct recovery {
+    struct agent *agent;
+    VEC(char *) markers;   /* paths; the last one is being worked on */
+    VEC(char *) leftovers; /* paths of everything else in attempts/ */
+    uv_work_t work;
+    bool working;
+    json_t *marker; /* NULL: it is unreadable */
+    struct capture capture;
+    bool complete; /* all that the attempt left was captured */
+};
+
+/* ---- markers ---- */
+
+static char *marker_path(const struct trial *trial)
+{
+    return mem_printf("%s/attempts/%s" MARKER_SUFFIX, trial->agent->work_dir,
+                      trial->name);
+}
+
+void recovery_mark(struct trial *trial)
+{
+    const struct sweep_spec *spec = trial->sweep->spec;
+    AUTO_JSON json_t *marker = json_object();
+    json_t *patterns = json_array();
+    for (size_t i = 0; i < spec->artifacts_len; i++) {
+        json_push(patterns, json_string(spec->artifacts[i].path));
+    }
+    json_put(marker, "patterns", patterns);
+    json_put_str(marker, "run_id", trial->run_id.hex);
+    json_put_i64(marker, "sweep", trial->key.sweep);
+    json_put_i64(marker, "trial", trial->key.trial);
+    json_put_i64(marker, "attempt", trial->key.attempt);
+    json_put_i64(marker, "boot", (int64_t)trial->agent->boot);
+    json_put_str(marker, "artifacts_dir", trial->scratch->artifacts_dir);
+    json_put_str(marker, "work_dir", trial->launch.work_dir);
+    json_put_i64(marker, "since_s", trial->since.tv_sec);
+    json_put_i64(marker, "since_ns", trial->since.tv_nsec);
+    AUTO_FREE char *text = json_dump_line(marker);
+    AUTO_FREE char *path = marker_path(trial);
+    AUTO_FD int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    trial->marked = fd >= 0;
+    if (fd >= 0) {
+        IGNORE_ERR(fsx_write_all(fd, text, strlen(text), NULL),
+                   "then the coordinator reports the files as lost");
+    }
+}
+
+void recovery_unmark(struct trial *trial)
+{
+    if (trial->marked) {
+        AUTO_FREE char *path = marker_path(trial);
+        unlink(path);
+        trial->marked = false;
+    }
+}
+
+static int64_t number_of(const json_t *marker, const char *key)
+{
+    return json_integer_value(json_object_get(marker, key));
+}
+
+static const char *text_or_empty(const json_t *value)
+{
+    return json_is_string(value) ? json_string_value(value) : "";
+}
+
+static const char *text_of(const json_t *marker, const char *key)
+{
+    return text_or_empty(json_object_get(marker, key));
+}
+
+static json_t *marker_read(const char *path)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
+    AUTO_JSON json_t *marker = NULL;
+    bool valid = fsx_read_file(path, &text, NULL) == ERR_OK
+                 && json_parse(text.ptr, text.len, &marker, NULL) == ERR_OK
+                 && run_id_is_valid(text_of(marker, "run_id"));
+    return valid ? json_incref(marker) : NULL;
+}
+
+/* ---- one attempt ---- */
+
+static void capture_run(uv_work_t *work)
+{
+    struct recovery *recovery = container_of(work, struct recovery, work);
+    recovery->marker = marker_read(recovery->markers.ptr[recovery->markers.len - 1]);
+    const json_t *marker = recovery->marker;
+    if (marker == NULL) {
+        return;
+    }
+    const json_t *list = json_object_get(marker, "patterns");
+    size_t len = json_array_size(list);
+    AUTO_FREE const char **patterns = mem_alloc_array(len, sizeof *patterns);
+    for (size_t i = 0; i < len; i++) {
+        patterns[i] = text_or_empty(json_array_get(list, i));
+    }
+    struct capture_filter filter = {
+        .patterns = patterns,
+        .patterns_len = len,
+        .since = { .tv_sec = number_of(marker, "since_s"),
+                   .tv_nsec = number_of(marker, "since_ns") },
+    };
+    const char *artifacts_dir = text_of(marker, "artifacts_dir");
+    const char *work_dir = text_of(marker, "work_dir");
+    /* Copied, not moved: this process may be interrupted too. */
+    AUTO_FD int fd = open(artifacts_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd >= 0) {
+        capture_open(&recovery->capture, fd, "");
+    }
+    if (len > 0) {
+        capture_matching(&recovery->capture, work_dir, &filter);
+    }
+    recovery->complete = fd >= 0 && (len == 0 || fsx_is_dir(work_dir))
+                         && recovery->capture.left_out == 0;
+}
+
+static void deliver(struct recovery *recovery)
+{
+    struct capture *capture = &recovery->capture;
+    const json_t *marker = recovery->marker;
+    AUTO_FREE struct agent_file *files =
+        mem_alloc_array(capture->files.len, sizeof *files);
+    size_t len = artifacts_deposit(recovery->agent, capture, files);
+    struct agent_recovered of = {
+        .key = { .sweep = (uint32_t)number_of(marker, "sweep"),
+                 .trial = (uint32_t)number_of(marker, "trial"),
+                 .attempt = (uint32_t)number_of(marker, "attempt") },
+        .boot = (uint64_t)number_of(marker, "boot"),
+        .complete = recovery->complete && len == capture->files.len,
+    };
+    memcpy(of.run_id.hex, text_of(marker, "run_id"), sizeof of.run_id.hex);
+    log_info("artifacts.recovered", "run=%s attempt=%u files=%zu complete=%s",
+             of.run_id.hex, of.key.attempt, len, of.complete ? "yes" : "no");
+    struct agent_event event = { .kind = AGENT_EV_FILES };
+    event.as.files = (struct agent_ev_files){ .files = files, .len = len, .of = &of };
+    agent_feed(recovery->agent, &event);
+}
+
+static void capture_done(uv_work_t *work, int status)
+{
+    UNUSED(status);
+    struct recovery *recovery = container_of(work, struct recovery, work);
+    struct agent *agent = recovery->agent;
+    bool cancelled = agent->closing || atomic_load(&agent->hurry);
+    if (!cancelled) {
+        AUTO_FREE char *path = vec_pop(&recovery->markers);
+        if (recovery->marker != NULL) {
+            deliver(recovery);
+        }
+        unlink(path);
+    }
+    json_decref(recovery->marker);
+    recovery->marker = NULL;
+    capture_fini(&recovery->capture);
+    recovery->working = false;
+    if (agent->closing) {
+        recovery_close(agent);
+        agent_part_closed(agent);
+    } else {
+        recovery_poll(agent);
+    }
+}
+
+/* ---- all of them ---- */
+
+static void recovery_free(struct recovery *recovery)
+{
+    while (recovery->markers.len > 0) {
+        mem_free(vec_pop(&recovery->markers));
+    }
+    while (recovery->leftovers.len > 0) {
+        mem_free(vec_pop(&recovery->leftovers));
+    }
+    vec_fini(&recovery->markers);
+    vec_fini(&recovery->leftovers);
+    mem_free(recovery);
+}
+
+struct recovery *recovery_open(struct agent *agent)
+{
+    AUTO_FREE char *attempts = fsx_path_join(agent->work_dir, "attempts");
+    DIR *dir = opendir(attempts);
+    if (dir == NULL) {
+        return NULL;
+    }
+    struct recovery *recovery = mem_alloc(sizeof *recovery);
+    recovery->agent = agent;
+    const struct dirent *entry = NULL;
+    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
+    while ((entry = readdir(dir)) != NULL) {
+        if (str_ends(str_from(entry->d_name), STR_LIT(MARKER_SUFFIX))) {
+            vec_push(&recovery->markers, fsx_path_join(attempts, entry->d_name));
+        } else if (entry->d_name[0] != '.') {
+            vec_push(&recovery->leftovers, fsx_path_join(attempts, entry->d_name));
+        }
+    }
+    closedir(dir);
+    if (recovery->markers.len == 0) {
+        recovery_free(recovery);
+        return NULL;
+    }
+    return recovery;
+}
+
+void recovery_poll(struct agent *agent)
+{
+    struct recovery *recovery = agent->recovery;
+    if (recovery == NULL || recovery->working || agent->predecessor.fd >= 0
+        || atomic_load(&agent->hurry) || !agent_core_is_ready(agent->core)) {
+        return;
+    }
+    if (recovery->markers.len > 0) {
+        capture_init(&recovery->capture, depot_new_dir(agent->depot), ++agent->takings,
+                     depot_room(agent->depot), &agent->hurry);
+        recovery->working = true;
+        int rc = uv_queue_work(agent->loop, &recovery->work, capture_run, capture_done);
+        ASSERT(rc == 0);
+        return;
+    }
+    while (recovery->leftovers.len > 0) {
+        tree_remove_later(agent->loop, vec_pop(&recovery->leftovers));
+    }
+    recovery_free(recovery);
+    agent->recovery = NULL;
+    trials_go_on(agent);
+}
+
+void recovery_close(struct agent *agent)
+{
+    if (agent->recovery != NULL && agent->recovery->working) {
+        agent->closing_parts++;
+    } else if (agent->recovery != NULL) {
+        recovery_free(agent->recovery);
+        agent->recovery = NULL;
+    }
+}
