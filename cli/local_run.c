@@ -585,6 +585,7 @@ int local_run_result(const struct where *where,
     } else {
         output_chatter(strbuf_cstr(&out));
     }
+    ending_warn(&ending);
     if (!quiet) {
         ending_next(&ending, &next);
         output_chatter(strbuf_cstr(&next));

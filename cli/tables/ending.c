@@ -198,6 +198,42 @@ enum err_code ending_best(const struct ending *ending,
     return code;
 }
 
+/* ---- warnings -------------------------------------------------------------------- */
+
+static bool cause_has(const json_t *item, const char *words)
+{
+    const char *cause = json_string_value(json_object_get(item, "cause"));
+    return cause != NULL && strstr(cause, words) != NULL;
+}
+
+void ending_warn(const struct ending *ending)
+{
+    const char *id = json_text(ending->sweep, "id");
+    AUTO_JSON json_t *found = NULL;
+    AUTO_JSON json_t *history = NULL;
+    if (look_ask(ending->look, "best", "sweep", id, &found, NULL) == ERR_OK) {
+        const json_t *best = json_is_array(found) ? json_array_get(found, 0) : found;
+        if (cause_has(best, "files ")) {
+            output_say("trial %lld, the best: %s",
+                       (long long)json_integer_value(json_object_get(best, "number")),
+                       json_text(best, "cause"));
+        }
+    }
+    if (look_ask(ending->look, "history", "ref", id, &history, NULL) != ERR_OK) {
+        return;
+    }
+    const json_t *events = json_object_get(history, "events");
+    for (size_t i = json_array_size(events); i-- > 0;) {
+        const json_t *event = json_array_get(events, i);
+        if (strcmp(json_text(event, "kind"), "MODEL") == 0) {
+            if (cause_has(event, "got no version")) {
+                output_say("model %s", json_text(event, "cause"));
+            }
+            return;
+        }
+    }
+}
+
 /* ---- and now? -------------------------------------------------------------------- */
 
 struct proposal {

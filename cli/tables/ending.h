@@ -26,6 +26,9 @@ enum err_code ending_best(const struct ending *ending,
                           bool *found_out,
                           struct strbuf *out,
                           struct err *err) MUST_USE;
+/* Says on standard error if files of the best trial are missing, or if the sweep's
+ * `model` was not registered. */
+void ending_warn(const struct ending *ending);
 /* Appends the three commands that fit how the sweep ended. */
 void ending_next(const struct ending *ending, struct strbuf *out);
 

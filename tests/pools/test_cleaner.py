@@ -52,6 +52,7 @@ def a_running_trial_goes_on(lab):
     agent.wait_err("work_dir.gone")
     finish(lab, runs=3)
     assert "work-dir was removed" in lab.winnow("logs", "s/0").out
+    assert "$WINNOW_ARTIFACTS may be missing" in lab.json("show", "s/0")["cause"]
 
 
 def a_trial_that_misses_its_project_runs_again(lab):
