@@ -46,8 +46,8 @@ const char *network_fs_of(const char *path)
 /* Setting the times always goes to the server. NFS clients drop cached entries when
  * they see that a directory's mtime has changed (nfs(5), "Directory entry caching"),
  * and sshfs drops its cache of a path that it modifies. */
-void network_fs_refresh(const char *directory)
+void network_fs_refresh(const char *path)
 {
-    IGNORE_ERR(utimensat(AT_FDCWD, directory, NULL, 0),
+    IGNORE_ERR(utimensat(AT_FDCWD, path, NULL, 0),
                "a read-only mount stays cached");
 }

@@ -9,8 +9,8 @@
 /* "NFS", "Lustre" and so on for where `path` lies, or would lie; NULL: none of them. */
 const char *network_fs_of(const char *path) MUST_USE;
 
-/* Makes this machine drop what it has cached of the directory's entries. Best effort.
- */
-void network_fs_refresh(const char *directory);
+/* Makes this machine drop what it has cached of a directory's entries or of a file's
+ * size. It sets the modification time. Best effort. */
+void network_fs_refresh(const char *path);
 
 #endif

@@ -35,6 +35,7 @@ static bool read_file(const char *home, const char *name, struct launch *out)
     *out = (struct launch){ .json = NULL };
     if (home_is_shared(home)) {
         network_fs_refresh(home);
+        network_fs_refresh(path); /* a cached size would cut the new text short */
     }
     if (fsx_read_file(path, &text, NULL) != ERR_OK
         || json_parse(strbuf_cstr(&text), text.len, &out->json, NULL) != ERR_OK) {
