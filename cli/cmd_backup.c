@@ -16,8 +16,8 @@
 #include "store/copy.h"
 #include "store/verify/verify.h"
 
-/* Copies of the database, before a home counts as changing too fast. */
-#define DATABASE_TRIES 20
+/* Snapshots of the database, before a home counts as changing too fast. */
+#define SNAPSHOTS_MAX 50
 
 /* Which files are in the home's bucket, not their bytes: both homes read them there. */
 static enum err_code
@@ -39,19 +39,31 @@ copy_directory(const char *home, const char *to, const char *name, struct err *e
     return fsx_exists(from) ? fsx_copy_tree(from, copy, NULL, 0, err) : ERR_OK;
 }
 
-/* Copies the database, and the files that it names and that `to` still lacks. */
+struct homes {
+    const char *origin, *copy;
+};
+
+static bool on_snapshot(void *ctx, struct db *snapshot)
+{
+    const struct homes *homes = ctx;
+    return verify_complete_backup(homes->copy, homes->origin, snapshot);
+}
+
+/* Takes a snapshot of the database, copies the files that it names and that `to` still
+ * lacks, and only then its pages, which may take longer than those files last. */
 static enum err_code
 copy_database(const char *home, const char *to, bool keep_going, struct err *err)
 {
     AUTO_FREE char *db = fsx_path_join(to, "store.db");
-    for (int i = 0; i < DATABASE_TRIES; i++) {
-        enum err_code code = store_copy(home, db, err);
-        if (code != ERR_OK || verify_complete_backup(to, home)) {
+    struct homes homes = { .origin = home, .copy = to };
+    for (int i = 0; i < SNAPSHOTS_MAX; i++) {
+        enum err_code code = store_copy(home, db, on_snapshot, &homes, err);
+        if (code != ERR_AGAIN) {
             return code;
         }
     }
     return keep_going
-               ? ERR_OK
+               ? store_copy(home, db, NULL, NULL, err)
                : err_set(err, ERR_STATE,
                          "'%.100s' removes artifacts faster than they are copied: "
                          "pause its sweeps, or save an incomplete copy with "
@@ -60,7 +72,7 @@ copy_database(const char *home, const char *to, bool keep_going, struct err *err
 }
 
 /* A running home removes artifacts, so most are copied before the database and only the
- * newest after it. Logs only grow, so they come last. The directory `agent` belongs to
+ * newest with it. Logs only grow, so they come last. The directory `agent` belongs to
  * attempts that the copy's agents do not have. */
 static enum err_code
 copy_home(const char *home, const char *to, bool keep_going, struct err *err)

@@ -30,13 +30,22 @@ static enum err_code copy_pages(struct db *from, struct db *to, struct err *err)
                                        sqlite3_errstr(rc));
 }
 
-enum err_code store_copy(const char *home, const char *path, struct err *err)
+enum err_code store_copy(const char *home,
+                         const char *path,
+                         store_copy_fn before,
+                         void *ctx,
+                         struct err *err)
 {
     struct db from = { .raw = NULL };
     struct db to = { .raw = NULL };
     struct source source = { .lock_path = NULL };
     enum err_code code = fsx_write_atomic(path, "", 0, 0600, err);
     code = code == ERR_OK ? source_open(home, &source, &from, err) : code;
+    /* The pages are read in this transaction too; closing ends it. */
+    code = code == ERR_OK ? db_exec(&from, "BEGIN", err) : code;
+    if (code == ERR_OK && before != NULL && !before(ctx, &from)) {
+        code = err_set(err, ERR_AGAIN, "'%s' changed while it was copied", home);
+    }
     code = code == ERR_OK ? db_open(&to, path, false, err) : code;
     code = code == ERR_OK ? copy_pages(&from, &to, err) : code;
     code = code == ERR_OK ? db_exec(&to, renewed, err) : code;

@@ -3,11 +3,23 @@
 #ifndef STORE_COPY_H
 #define STORE_COPY_H
 
+#include <stdbool.h>
+
 #include "base/compiler.h"
 #include "base/err.h"
 
+struct db;
+
+/* Reads the database as it will be copied. False: the copy is not to be made. */
+typedef bool (*store_copy_fn)(void *ctx, struct db *snapshot);
+
 /* Writes the store of `home` as of now to the new file `path`; also while a process
- * writes it, which is not disturbed. The copy is another home by its id. */
-enum err_code store_copy(const char *home, const char *path, struct err *err) MUST_USE;
+ * writes it, which is not disturbed. The copy is another home by its id. `before` may
+ * be NULL; ERR_AGAIN: it returned false. */
+enum err_code store_copy(const char *home,
+                         const char *path,
+                         store_copy_fn before,
+                         void *ctx,
+                         struct err *err) MUST_USE;
 
 #endif

@@ -434,14 +434,10 @@ static void note_pending(const struct verifier *verifier)
     }
 }
 
-bool verify_complete_backup(const char *copy, const char *origin)
+bool verify_complete_backup(const char *copy, const char *origin, struct db *snapshot)
 {
     struct verifier verifier = { .home = copy, .origin = origin };
-    struct db db = { .raw = NULL };
-    if (open_copy(copy, &db, NULL) == ERR_OK) {
-        IGNORE_ERR(list_files(&verifier, &db, NULL), "verify_backup reports it");
-    }
-    db_close(&db);
+    IGNORE_ERR(list_files(&verifier, snapshot, NULL), "verify_backup reports it");
     away_each(copy, drop_if_released, &verifier);
     bool held =
         copy_lacking(&verifier, FILE_MISSING) > 0 && explain_all(&verifier, origin);

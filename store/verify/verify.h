@@ -12,6 +12,7 @@
 #include "base/err.h"
 #include "base/strbuf.h"
 
+struct db;
 struct store_reader;
 
 /* Both texts have one line for each finding. */
@@ -42,10 +43,12 @@ enum err_code verify_files(struct store_reader *reader,
 /* An artifact's run, path and short hash, as findings name it. Owned. */
 char *verify_artifact_name(struct store_reader *reader, const char *hash) MUST_USE;
 
-/* Call right after the database of `origin` was copied: adds the files that it names
- * and `copy` lacks, and notes those that the origin has not received yet. False: the
- * origin has removed one meanwhile, so its database must be copied again. */
-bool verify_complete_backup(const char *copy, const char *origin) MUST_USE;
+/* Adds the files that a snapshot of the origin's database names and `copy` lacks, and
+ * notes those that the origin has not received yet. False: the origin has removed one
+ * meanwhile, so a new snapshot is needed. */
+bool verify_complete_backup(const char *copy,
+                            const char *origin,
+                            struct db *snapshot) MUST_USE;
 
 /* Checks the database and the files of `copy`, which was just made of the home `origin`
  * and which nobody else uses; its schema is left as it is. A file that is intact only
