@@ -49,6 +49,7 @@ def files(lab):
 def finish(lab):
     """Returns what became of the model."""
     lab.write("go", "")
+
     def outcome():
         return [e["cause"] for e in lab.json("explain", "s")["events"] if e["kind"] == "MODEL"]
     return wait_for("the model's outcome", outcome)[0]
