@@ -6,6 +6,7 @@ build; see bench/README.md. Needs root and sshfs.
 usage: bench/homes.py [BUILD_DIR] [--released BUILD_DIR] [--trials N] [--rounds N]
 """
 import argparse
+import itertools
 import os
 import shutil
 import statistics
@@ -80,8 +81,8 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
     parser.add_argument("build", nargs="?", default="build")
     parser.add_argument("--released", help="a build to compare with, on the local disk")
-    parser.add_argument("--trials", type=int, default=5000)
-    parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--trials", type=int, default=2000)
+    parser.add_argument("--rounds", type=int, default=12)
     args = parser.parse_args()
     cases = [("released, local", args.released, False)] * (args.released is not None)
     cases += [("local", args.build, False), ("mount", args.build, True)]
@@ -89,12 +90,16 @@ def main() -> None:
     homes = Homes(folder, args.trials)
     try:
         for measure in (homes.run, homes.coordinator):
-            rounds = [[measure(build, mounted) for _, build, mounted in cases]
-                      for _ in range(args.rounds)]
-            for i, (name, _, _) in enumerate(cases):
+            # A run leaves the disk busy for the next one, so every order gets its turn.
+            orders = itertools.islice(itertools.cycle(itertools.permutations(cases)), args.rounds)
+            rounds = [{name: measure(build, mounted) for name, build, mounted in order}
+                      for order in orders]
+            for name, _, _ in cases:
+                ratios = sorted(row[name] / row[cases[0][0]] for row in rounds)
                 print(f"| {measure.__name__} | {name} | "
-                      f"{statistics.median(row[i] for row in rounds):.0f} trials/s | "
-                      f"{statistics.median(row[i] / row[0] for row in rounds):.2f} |", flush=True)
+                      f"{statistics.median(row[name] for row in rounds):.0f} trials/s | "
+                      f"{statistics.median(ratios):.2f} ({ratios[0]:.2f} to {ratios[-1]:.2f}) |",
+                      flush=True)
     finally:
         homes.nodes.close()
         subprocess.run(["chmod", "-R", "u+w", folder], check=False)
