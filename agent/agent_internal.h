@@ -97,7 +97,7 @@ struct trial {
     unsigned takings; /* of its files, see artifacts.c */
     size_t files_taken;
     struct timespec since; /* files of its working directory count from then on */
-    bool saw_mend;         /* parts of the work-dir were removed while it ran … */
+    bool saw_loss;         /* parts of the work-dir were removed while it ran … */
     bool lost_files;       /* … and its own among them */
     bool files_cut;        /* the agent had to exit while it captured them */
     bool marked;           /* see recovery_mark */
@@ -252,7 +252,7 @@ enum err_code
 work_dir_link(struct agent *agent, char **bin_out, struct err *err) MUST_USE;
 /* Makes the work-dir again if somebody removed it or a part of it. */
 void work_dir_mend(struct agent *agent);
-/* Call twice a second or so: mends under running trials, refreshes claims. */
+/* Call about twice a second: repairs the work-dir of trials, refreshes claims. */
 void work_dir_upkeep(struct agent *agent);
 /* The start has failed: true if removed files explain that, and it may be repeated. */
 bool work_dir_spoils_start(struct trial *trial);

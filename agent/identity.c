@@ -117,7 +117,7 @@ identity_read(const char *path, struct identity *identity, struct err *err)
     return ERR_OK;
 }
 
-/* FUSE and SMB clients may make inode numbers up, anew for each mount. */
+/* FUSE and SMB clients may invent inode numbers, different for each mount. */
 static bool has_stable_inodes(const char *path)
 {
     static const char *const unstable[] = { "FUSE", "SMB", "SMB2", "CIFS", "9p" };

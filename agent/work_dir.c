@@ -134,7 +134,7 @@ static void trials_again(struct agent *agent)
     void *value = NULL;
     while (map_u64_next(&agent->trials, &pos, NULL, &value)) {
         struct trial *trial = value;
-        trial->saw_mend = trial->scratch != NULL;
+        trial->saw_loss = trial->scratch != NULL;
         if (trial->scratch != NULL && is_missing(trial->scratch->params_path)) {
             trial->lost_files = true;
             trial_scratch_renew(trial);
@@ -143,7 +143,7 @@ static void trials_again(struct agent *agent)
 }
 
 /* True if something was missing and has been made again. */
-static bool mend(struct agent *agent)
+static bool repair(struct agent *agent)
 {
     struct err err = { 0 };
     agent->dir_checked_at = clock_mono();
@@ -176,7 +176,7 @@ static bool mend(struct agent *agent)
 void work_dir_mend(struct agent *agent)
 {
     if (mono_diff_ms(clock_mono(), agent->dir_checked_at) >= CHECK_MS) {
-        mend(agent);
+        repair(agent);
     }
 }
 
@@ -205,8 +205,8 @@ static bool cache_was_lost(const struct prepared *prepared)
 bool work_dir_spoils_start(struct trial *trial)
 {
     bool lost =
-        mend(trial->agent) || trial->saw_mend || cache_was_lost(trial->prepared);
-    trial->saw_mend = false;
+        repair(trial->agent) || trial->saw_loss || cache_was_lost(trial->prepared);
+    trial->saw_loss = false;
     trial->lost_files = false;
     return lost;
 }
@@ -215,10 +215,10 @@ bool work_dir_spoils_end(struct trial *trial)
 {
     bool exited_well = trial->end.exit_code == 0 && trial->has_objective;
     if (!exited_well || is_missing(trial->scratch->params_path)) {
-        mend(trial->agent);
+        repair(trial->agent);
     }
     if (!exited_well) {
-        return trial->saw_mend || cache_was_lost(trial->prepared);
+        return trial->saw_loss || cache_was_lost(trial->prepared);
     }
     return trial->lost_files
            && (trial->follow != NULL || trial->sweep->spec->artifacts_len > 0);

@@ -17,7 +17,7 @@
 #include "core/spec/pool_spec.h"
 #include "store/shared_home.h"
 
-/* After this long in the queue, the coordinator's job is left to start by itself. */
+/* After this long in the queue, the coordinator's job is no longer waited for. */
 #define QUEUE_WAIT_MS   60000
 #define POLL_MS         250
 #define STATUS_EVERY_MS 2000
