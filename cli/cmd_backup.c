@@ -11,6 +11,7 @@
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "cli/io/where.h"
+#include "cli/pool/launch.h"
 #include "coordinator/collector.h"
 #include "store/away.h"
 #include "store/copy.h"
@@ -87,6 +88,7 @@ copy_home(const char *home, const char *to, bool keep_going, struct err *err)
         code = copy_bucket(home, to, address, err);
     }
     code = code == ERR_OK ? copy_database(home, to, keep_going, err) : code;
+    code = code == ERR_OK ? launch_copy_all(home, to, err) : code;
     return code == ERR_OK ? copy_directory(home, to, "logs", err) : code;
 }
 

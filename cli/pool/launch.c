@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
+#include "store/journal/directory.h"
 #include "store/shared_home.h"
 
 #define FILE_NAME "launch.json"
@@ -135,6 +136,35 @@ enum err_code launch_record(const char *home,
     enum err_code code = fsx_mkdirs(dir, 0700, err);
     code = code == ERR_OK ? write_file(home, name, launch, err) : code;
     return code == ERR_OK ? launch_write(home, launch, err) : code;
+}
+
+struct copy {
+    const char *home, *to;
+    enum err_code code;
+    struct err *err;
+};
+
+static void copy_launch(void *ctx, const char *dir, const char *sweep_id)
+{
+    struct copy *copy = ctx;
+    AUTO_LAUNCH struct launch launch;
+    UNUSED(dir);
+    if (launch_read_sweep(copy->home, sweep_id, &launch) && copy->code == ERR_OK) {
+        AUTO_FREE char *name = fsx_path_join(SWEEPS_DIR, sweep_id);
+        copy->code = write_file(copy->to, name, &launch, copy->err);
+    }
+}
+
+enum err_code launch_copy_all(const char *home, const char *to, struct err *err)
+{
+    if (!launch_is_any(home)) {
+        return ERR_OK;
+    }
+    AUTO_FREE char *from = fsx_path_join(home, SWEEPS_DIR);
+    AUTO_FREE char *dir = fsx_path_join(to, SWEEPS_DIR);
+    struct copy copy = { home, to, fsx_mkdirs(dir, 0700, err), err };
+    enum err_code code = directory_each(from, copy_launch, &copy, err);
+    return code == ERR_OK ? copy.code : code;
 }
 
 void launch_fini(struct launch *launch)

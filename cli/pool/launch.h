@@ -47,6 +47,10 @@ enum err_code launch_record(const char *home,
                             const struct launch *launch,
                             struct err *err) MUST_USE;
 
+/* Gives a backup the launches of the home's sweeps, without the home's own jobs. */
+enum err_code
+launch_copy_all(const char *home, const char *to, struct err *err) MUST_USE;
+
 void launch_fini(struct launch *launch);
 #define AUTO_LAUNCH CLEANUP(launch_fini)
 
