@@ -200,7 +200,6 @@ static const struct verb verbs[] = {
     { .name = "pool", .fn = cmd_pool, .args = "[add KIND | start NAME | stop NAME | remove NAME] [-- ARG...]",
       .args_max = OPT_ARGS_MAX,
       .options = OPTS(LOOK, OPT_NAME, OPT_SLOTS, POOL_OPTIONS, OPT_IDLE_EXIT, OPT_DRY_RUN),
-      .says = { OPT_SET, "another key of `pools`, as queue=short (repeatable)" },
       .summary = "run agents in jobs of a batch system, as many as trials wait for",
       .text = "Without arguments it lists pools and their jobs, and says what each waits for.\n"
               "A pool asks its site for jobs while trials wait that they could run, and gives\n"
@@ -250,6 +249,7 @@ static const struct verb verbs[] = {
                  "  winnow retry svm --where 'end in [lost, oom] and C > 10' --dry-run\n" },
     { .name = "edit", .fn = cmd_edit, .args = "SWEEP [FILE]", .args_min = 1, .args_max = 2,
       .options = OPTS(LOOK, OPT_SET, OPT_UNSET, OPT_RESUME, OPT_DRY_RUN),
+      .says = { OPT_SET, "change one key, as budget.trials=500 (repeatable)" },
       .summary = "change the file of a sweep: budget, space, run options, …",
       .text = "Takes a whole new sweep file (- is standard input), or changes single keys, named\n"
               "as in the file, with values in YAML: --set 'space.C={float: [0.1, 10]}'. With\n"

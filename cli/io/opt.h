@@ -118,7 +118,8 @@
     X(PARTITIONS, "partitions", 0, "N", "connections to cut or hold (default 4)")      \
     X(FULL_DISK, "full-disk", 0, "SIZE",                                               \
       "fill the file system of --home, of at most SIZE, as 64MiB")                     \
-    X(SET, "set", 0, "KEY=VALUE", "change one key, as budget.trials=500 (repeatable)") \
+    X(SET, "set", 0, "KEY=VALUE",                                                      \
+      "another key of `pools`, as queue=short (repeatable)")                           \
     X(UNSET, "unset", 0, "KEY", "remove one key (repeatable)")                         \
     X(RESUME, "resume", 0, NULL, "a paused or stopped sweep runs again")               \
     X(REVISIONS, "revisions", 0, NULL, "list the versions of its file")                \

@@ -47,6 +47,11 @@ static enum err_code read_pool(const struct opts *opts, char **out, struct err *
         return pool_text(opts, opts->values[OPT_POOL], opts->args + 1,
                          opts->args_len - 1, out, err);
     }
+    if (opt_given(opts, OPT_SET)) {
+        return err_set(err, ERR_USAGE,
+                       "run: --set gives a key of the pool and needs --pool; to change "
+                       "the sweep, edit its file or use winnow edit");
+    }
     return opts->args_len == 1
                ? ERR_OK
                : err_set(err, ERR_USAGE,

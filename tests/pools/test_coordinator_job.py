@@ -30,6 +30,11 @@ def await_coordinator(lab, count):
              and lab.winnow("agents", status=None).status == 0)
 
 
+def check_arrays_are_refused(lab, slurm):
+    assert "set --max-jobs" in lab.winnow(*RUN, "--array=1-2", status=1).err
+    equal(slurm.jobs(), [])
+
+
 def check_start_and_attach(lab, slurm):
     assert "winnow stop s" in lab.winnow(*RUN).err
     equal(coordinator_jobs(slurm, "%C %k"), ["1 lab"], "CPUs and comment")
@@ -79,6 +84,7 @@ def test_jobs(lab):
         check_crash(lab, slurm)
         check_scancel(lab, slurm)
         check_crash_loop_is_bounded(lab, slurm)
+        check_arrays_are_refused(lab, slurm)
     except BaseException:
         print(*lab.lines("home/coordinator.log"), sep="\n")
         raise

@@ -66,6 +66,7 @@ def errors_reach_the_terminal(lab):
     assert "nonsense" in failed.err, failed
     lab.fails("run", "s.yaml", "--coordinator", "job", says="need --detach")
     lab.fails("run", "s.yaml", "--detach", "--coordinator", "job", says="needs a pool")
+    lab.fails("run", "s.yaml", "--set", "objective.goal=max", says="needs --pool")
     lab.fails("run", "s.yaml", "--detach", "--pool", "pbs", says="pass --time")
     lab.fails("run", "s.yaml", "--detach", "--pool", "slurm", status=1, says="winnow move-home")
 
@@ -114,6 +115,18 @@ def each_sweep_remembers_its_pool(lab):
     assert lab.json("trials", "t")[0]["agent"].startswith("agents"), lab.json("trials", "t")
 
 
+def a_backup_remembers_the_pool(lab):
+    run, _ = start_with_pool(lab)
+    lab.winnow("submit", lab.write("t.yaml", grid("t", 1, 1)))
+    lab.winnow("pause", "t")
+    lab.write("go", "")
+    equal(run.wait(), 0)
+    lab.winnow("backup", "copy")
+    assert "continuing in the sweep's pool" in lab.winnow("resume", "t", "--home", "copy").err
+    trial, = lab.json("trials", "t", "--home", "copy")
+    equal((trial["state"], trial["agent"][:6]), ("finished", "agents"))
+
+
 def running_locally_cancels_the_jobs(lab):
     run, agent = start_with_pool(lab)
     run.end()
@@ -126,4 +139,5 @@ def running_locally_cancels_the_jobs(lab):
 
 main(each_sweep_remembers_its_pool, running_locally_cancels_the_jobs,
      returns_attaches_and_finishes, stays_for_a_later_sweep, errors_reach_the_terminal,
-     jobs_outlive_the_terminal, stop_cancels_jobs_without_a_coordinator)
+     jobs_outlive_the_terminal, stop_cancels_jobs_without_a_coordinator,
+     a_backup_remembers_the_pool)
