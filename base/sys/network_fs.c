@@ -48,6 +48,5 @@ const char *network_fs_of(const char *path)
  * and sshfs drops its cache of a path that it modifies. */
 void network_fs_refresh(const char *path)
 {
-    IGNORE_ERR(utimensat(AT_FDCWD, path, NULL, 0),
-               "a read-only mount stays cached");
+    IGNORE_ERR(utimensat(AT_FDCWD, path, NULL, 0), "a read-only mount stays cached");
 }

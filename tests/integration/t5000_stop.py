@@ -142,14 +142,16 @@ def killed_and_resumed(lab):
     script = f"""
 for s in 1 2 3; do
   echo step=$s value=$((50 + (n < 2) * 10 * (n + 1)));
+  [ $n != 1 ] || echo $s >>{lab.path("held")};
   while [ $n = 1 ] && [ -e {hold} ]; do sleep 0.02; done
 done
 if [ $n = 2 ]; then {HANG}; fi"""
     path = lab.write("sweep.yaml", sweep(script, 3, "{pruner: asha, min: 1, eta: 2}"))
-    for _ in range(2):
+    for kills in range(2):
         started = lab.start("run", path, "--slots", "1")
-        wait_for("the second trial", lambda: lab.executing() == 1
-                 and lab.counts()["finished"] == 1)
+        # After a restart the third trial may come first, and must not be the one killed.
+        wait_for("the second trial", lambda: len(lab.lines("held")) > kills
+                 and lab.executing() == 1 and lab.counts()["finished"] == 1)
         started.kill()
     os.remove(hold)
     lab.winnow("run", path, "--slots", "1")
