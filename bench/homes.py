@@ -7,6 +7,7 @@ usage: bench/homes.py [BUILD_DIR] [--released BUILD_DIR] [--trials N] [--rounds 
 """
 import argparse
 import itertools
+import json
 import os
 import shutil
 import statistics
@@ -50,19 +51,21 @@ class Homes:
         self.count += 1
         return os.path.join(self.nodes.shared if mounted else self.folder, f"home{self.count}")
 
-    def rate(self, build: str, *words: str) -> float:
-        began = time.monotonic()
-        process = self.start(build, *words, "-q")
-        process.communicate()
+    def output(self, build: str, *words: str) -> str:
+        process = self.start(build, *words)
+        text = process.communicate()[0]
         assert process.returncode == 0, words
-        return self.trials / (time.monotonic() - began)
+        return text
 
     def run(self, build: str, mounted: bool) -> float:
-        return self.rate(build, "run", "sweep.yaml", "--home", self.new_home(mounted),
-                         "--http", "none", "--slots", SLOTS)
+        began = time.monotonic()
+        self.output(build, "run", "sweep.yaml", "--home", self.new_home(mounted), "--http", "none",
+                    "--slots", SLOTS, "-q")
+        return self.trials / (time.monotonic() - began)
 
     def coordinator(self, build: str, mounted: bool) -> float:
-        """The agent's work-dir is local, so only the store is on the mount."""
+        """The agent's work-dir is local, so only the store is on the mount. The times are the
+        sweep's own, because `--follow` polls only five times a second."""
         home = self.new_home(mounted)
         server = self.start(build, "coordinator", "--home", home, "--http", "none",
                             "--listen", "tcp://127.0.0.1:*")
@@ -70,7 +73,9 @@ class Homes:
         agent = self.start(build, "agent", "--slots", SLOTS, "--work-dir", self.new_home(False),
                            "--connect", server.stdout.readline().split()[1].rstrip(","))
         try:
-            return self.rate(build, "submit", "sweep.yaml", "--home", home, "--follow")
+            self.output(build, "submit", "sweep.yaml", "--home", home, "--follow", "-q")
+            sweep = json.loads(self.output(build, "ls", "--home", home, "-o", "json"))[0]
+            return self.trials * 1000 / float(sweep["end_time"] - sweep["start_time"])
         finally:
             for process in (agent, server):
                 process.terminate()
