@@ -9,7 +9,7 @@ add_subdirectory(tidy)
 add_subdirectory(fuzz)
 # These need the whole program.
 if(TARGET winnow)
-  foreach(folder contract sim fault integration answers serving pools examples python web)
+  foreach(folder contract sim fault integration answers serving pools search examples python web)
     add_subdirectory(${folder})
   endforeach()
   add_subdirectory(models)

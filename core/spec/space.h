@@ -45,6 +45,8 @@ struct param {
     uint32_t grid; /* grid: N points of a float for the grid sampler; 0: not given */
     struct value *items; /* choices, in the file's order */
     size_t items_len;
+    bool has_guess;    /* the user expects good results near `guess` */
+    double guess;      /* a legal internal value */
     struct expr *when; /* active only when this is true; NULL: always */
     uint32_t line;     /* of the file, for messages */
 };

@@ -22,14 +22,14 @@ enum {
 };
 
 static const char *const kinds[] = { "float", "int", "choice" };
-static const char *const param_keys[] = { "float", "int",  "choice",  "scale",
-                                          "step",  "grid", "ordered", "when" };
+static const char *const param_keys[] = { "float", "int",     "choice", "scale", "step",
+                                          "grid",  "ordered", "when",   "guess" };
 
 /* Which keys go with which kind, in the order of enum param_kind. */
-static const char *const kind_keys[PARAM_KIND_NR][5] = {
-    [PARAM_FLOAT] = { "float", "scale", "step", "grid", "when" },
-    [PARAM_INT] = { "int", "scale", "step", "when", NULL },
-    [PARAM_CHOICE] = { "choice", "ordered", "when", NULL, NULL },
+static const char *const kind_keys[PARAM_KIND_NR][6] = {
+    [PARAM_FLOAT] = { "float", "scale", "step", "grid", "when", "guess" },
+    [PARAM_INT] = { "int", "scale", "step", "when", "guess", NULL },
+    [PARAM_CHOICE] = { "choice", "ordered", "when", "guess", NULL, NULL },
 };
 
 /* ---- choices ---- */

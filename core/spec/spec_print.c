@@ -158,6 +158,10 @@ void sweep_spec_print_space(const struct sweep_spec *spec, struct strbuf *out)
         } else {
             put_range(param, out);
         }
+        if (param->has_guess) {
+            strbuf_adds(out, ", guess: ");
+            put_value(space_value(space, i, param->guess), out);
+        }
         if (param->when != NULL) {
             strbuf_adds(out, ", when: ");
             spec_print_text(expr_text(param->when), out);

@@ -104,6 +104,25 @@ static void read_params(struct spec_item item, struct space *space)
     }
 }
 
+static void read_guesses(struct spec_item item, struct space *space)
+{
+    for (size_t i = 0; i < space->len; i++) {
+        struct param *param = &space->params[i];
+        struct spec_item guess = spec_get(spec_at(item, item.node->items[i]), "guess");
+        struct strbuf AUTO_STRBUF list = STRBUF_INIT((size_t)PARAM_VALUE_BYTES_MAX);
+        struct value value = { 0 };
+        struct err problem = { 0 };
+        if (!spec_choice(guess, &list, &value)) {
+            continue;
+        }
+        param->has_guess =
+            space_encode(space, i, value, &param->guess, &problem) == ERR_OK;
+        if (!param->has_guess) {
+            spec_fail(guess, "invalid guess: %s", problem.msg);
+        }
+    }
+}
+
 /* ---- expressions ---- */
 
 static struct expr *read_expr(struct spec_item item, const struct space *space)
@@ -253,6 +272,7 @@ struct space *spec_read_space(struct spec_item item, struct spec_map *file)
     space->old_rules = item.r->old_rules;
     read_params(item, space);
     if (faults->len == before) { /* expressions need parameters that are good */
+        read_guesses(item, space);
         read_conditions(item, space);
         order_params(item, space);
         spec_relate_bounds(item, space);
