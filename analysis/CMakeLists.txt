@@ -7,6 +7,7 @@ add_library(analysis STATIC
   importance.c
   influence.c
   ped.c
+  related.c
   scale.c
   shares.c
   spread.c
