@@ -149,7 +149,7 @@ void json_put(json_t *obj, const char *key, json_t *value)
     ASSERT(failed == 0);
 }
 
-void json_put_str(json_t *obj, const char *key, const char *text)
+json_t *json_utf8(const char *text)
 {
     json_t *value = json_string(text);
     if (value == NULL) {
@@ -158,7 +158,12 @@ void json_put_str(json_t *obj, const char *key, const char *text)
         json_emit_str(str_from(text), &buf);
         value = json_loadb(buf.ptr, buf.len, JSON_DECODE_ANY, NULL);
     }
-    json_put(obj, key, value);
+    return value;
+}
+
+void json_put_str(json_t *obj, const char *key, const char *text)
+{
+    json_put(obj, key, json_utf8(text));
 }
 
 void json_put_i64(json_t *obj, const char *key, int64_t value)

@@ -39,6 +39,8 @@ enum err_code json_parse_within(struct str text,
 /* A number, or one of the strings "NaN", "Infinity", "-Infinity" (JSON has none). New
  * reference, never NULL. */
 json_t *json_f64(double value);
+/* A string in which invalid UTF-8 becomes U+FFFD. New reference. */
+json_t *json_utf8(const char *text);
 /* Reads what json_f64 writes: a number or one of the three strings. */
 enum err_code json_f64_value(const json_t *value, double *out) MUST_USE;
 

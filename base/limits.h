@@ -57,6 +57,10 @@
 #define REVISIONS_MAX 1000
 /* Points tried first. */
 #define ENQUEUE_MAX 100000
+/* Sweeps and files that `import` of a sweep file names; each is read in full. */
+#define IMPORT_SOURCES_MAX 64
+/* Their results as JSON: quoted, and with the sweep file, they fit into one request. */
+#define IMPORT_BYTES_MAX ((size_t)5 * 1024 * 1024)
 /* `forbid` expressions. */
 #define FORBID_MAX 1000
 /* Patterns in `metrics`. */

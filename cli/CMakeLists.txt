@@ -115,9 +115,14 @@ add_library(cli STATIC
   plot/text_cells.c
   plot/trials.c
   plan_simulate.c
-  param_cell.c
-  point_columns.c
-  points_file.c
+  points/import.c
+  points/import_related.c
+  points/import_rows.c
+  points/param_cell.c
+  points/point_columns.c
+  points/points_file.c
+  points/points_for.c
+  points/row_state.c
   progress.c
   project_check.c
   project_send.c
@@ -147,6 +152,7 @@ add_library(cli STATIC
   start/command_draft.c
   start/convert_nni.c
   start/convert_wandb.c
+  start/default_guess.c
   start/draft.c
   start/entry_point.c
   start/find.c

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_plan.c – `winnow plan`: the sweep as it would run, without running it.
  * Owns the summary and the sample commands. Knows spec, space, sampler and command.
- * Does not know homes or coordinators. */
+ * Looks at a home only for the sweeps that the file imports. */
 #include "cli/io/cmd.h"
 
 #include <math.h>
@@ -13,6 +13,7 @@
 #include "base/num.h"
 #include "base/str.h"
 #include "base/times.h"
+#include "base/vec.h"
 #include "cli/file_doubts.h"
 #include "cli/io/output.h"
 #include "cli/io/shell_word.h"
@@ -21,6 +22,8 @@
 #include "cli/spec_file.h"
 #include "coordinator/engine/suggest.h"
 #include "core/spec/command.h"
+#include "core/spec/guess.h"
+#include "core/spec/point.h"
 #include "package/pack.h"
 #include "samplers/cells.h"
 #include "samplers/fresh.h"
@@ -28,21 +31,92 @@
 /* Points shown as the commands they become. */
 #define SAMPLES 3
 
-/* The sampler's first points, as for a sweep that has only the file's own so far. */
-static struct suggest_answer first_points(const struct sweep_spec *spec, uint32_t count)
+/* The points that get trials before the sampler is asked. */
+struct given_points {
+    VEC(double) x;
+    size_t len;
+};
+
+static void given_points_fini(struct given_points *given)
+{
+    vec_fini(&given->x);
+}
+
+static void given_add(struct given_points *given, const double *x, size_t dims)
+{
+    for (size_t i = 0; i < dims; i++) {
+        vec_push(&given->x, x[i]);
+    }
+    given->len++;
+}
+
+static bool
+has_point(const struct space *space, const double *points, size_t len, const double *x)
+{
+    for (size_t k = 0; k < len; k++) {
+        if (point_equals(space, points + k * space->len, x)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* In the order of the engine: the guess, points of related tasks, `enqueue`. */
+static void find_given(const struct spec_file *file,
+                       const struct sweep_spec *spec,
+                       struct given_points *given)
+{
+    const struct space *space = spec->space;
+    const double *guess = sweep_spec_unlisted_guess(spec);
+    AUTO_FREE double *x = mem_alloc_array(space->len, sizeof *x);
+    AUTO_JSON json_t *items = NULL;
+    if (guess != NULL) {
+        given_add(given, guess, space->len);
+    }
+    if (file->imports != NULL) {
+        IGNORE_ERR(json_parse(file->imports, strlen(file->imports), &items, NULL),
+                   "it was just printed");
+    }
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        const json_t *item = json_array_get(items, i);
+        bool related = json_object_get(item, "related") != NULL;
+        bool in_budget = spec->budget.trials == 0
+                         || given->len + spec->enqueued_len < spec->budget.trials;
+        if (related && in_budget
+            && point_from_json(space, json_object_get(item, "params"), x, NULL)
+                   == ERR_OK
+            && !has_point(space, given->x.ptr, given->len, x)
+            && !has_point(space, spec->enqueued, spec->enqueued_len, x)) {
+            given_add(given, x, space->len);
+        }
+    }
+    for (size_t k = 0; k < spec->enqueued_len; k++) {
+        given_add(given, spec->enqueued + k * space->len, space->len);
+    }
+}
+
+/* The sampler's first points, as for a sweep that has only the given ones so far. */
+static struct suggest_answer first_points(const struct sweep_spec *spec,
+                                          const struct given_points *given,
+                                          uint32_t count)
 {
     size_t dims = spec->space->len;
     struct tried tried;
     struct history history;
+    AUTO_FREE double *open = mem_alloc_array(given->len + count, dims * sizeof *open);
     tried_init(&tried, dims);
     history_init(&history, dims);
-    for (size_t i = 0; i < spec->enqueued_len; i++) {
-        tried_add(&tried, spec->enqueued + i * dims, (uint32_t)i);
+    for (size_t i = 0; i < given->len; i++) {
+        tried_add(&tried, given->x.ptr + i * dims, (uint32_t)i);
+        memcpy(open + i * dims, given->x.ptr + i * dims, dims * sizeof *open);
     }
     struct suggest_known known = { .spec = spec,
                                    .history = &history,
                                    .tried = spec->avoid_duplicates ? &tried : NULL };
-    struct fx_suggest ask = { .first = (uint32_t)spec->enqueued_len, .count = count };
+    struct fx_suggest ask = { .first = (uint32_t)given->len,
+                              .count = count,
+                              .open = spec->sampler->learns ? open : NULL,
+                              .open_len = spec->sampler->learns ? given->len : 0 };
     struct suggest_answer answer;
     suggest_find(&known, &ask, &answer);
     history_fini(&history);
@@ -80,17 +154,21 @@ static enum err_code sample_json(const struct sweep_spec *spec,
     return ERR_OK;
 }
 
-static enum err_code
-samples_json(const struct sweep_spec *spec, json_t *samples, struct err *err)
+static enum err_code samples_json(const struct spec_file *file,
+                                  const struct sweep_spec *spec,
+                                  json_t *samples,
+                                  struct err *err)
 {
+    CLEANUP(given_points_fini) struct given_points given = { .len = 0 };
+    find_given(file, spec, &given);
     uint64_t trials = sweep_spec_trials(spec);
     uint32_t count = trials != 0 && trials < SAMPLES ? (uint32_t)trials : SAMPLES;
-    size_t own = spec->enqueued_len < count ? spec->enqueued_len : count;
-    struct suggest_answer more = first_points(spec, count - (uint32_t)own);
+    size_t own = given.len < count ? given.len : count;
+    struct suggest_answer more = first_points(spec, &given, count - (uint32_t)own);
     enum err_code code =
         more.failed ? err_set(err, more.err.code, "%s", more.err.msg) : ERR_OK;
     for (uint32_t i = 0; i < own + more.len && code == ERR_OK; i++) {
-        const double *x = i < own ? spec->enqueued + i * spec->space->len
+        const double *x = i < own ? given.x.ptr + i * spec->space->len
                                   : more.x + (i - own) * spec->space->len;
         json_t *sample = NULL;
         code = sample_json(spec, i, x, &sample, err);
@@ -100,6 +178,65 @@ samples_json(const struct sweep_spec *spec, json_t *samples, struct err *err)
     }
     suggest_answer_fini(&more);
     return code;
+}
+
+/* {params, drawn: names of the parameters without a guess} */
+static json_t *guess_json(const struct sweep_spec *spec)
+{
+    const struct space *space = spec->space;
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
+    json_t *guess = json_object();
+    json_t *drawn = json_array();
+    json_t *params = NULL;
+    space_print_json(space, spec->guess, &text);
+    if (json_parse(strbuf_cstr(&text), text.len, &params, NULL) == ERR_OK) {
+        json_put(guess, "params", params);
+    }
+    for (size_t i = 0; i < space->len; i++) {
+        if (!space->params[i].has_guess && !isnan(spec->guess[i])) {
+            json_push(drawn, json_string(space->params[i].name));
+        }
+    }
+    json_put(guess, "drawn", drawn);
+    return guess;
+}
+
+static void add_guess_line(const struct sweep_spec *spec, struct strbuf *out)
+{
+    if (spec->guess == NULL) {
+        return;
+    }
+    AUTO_JSON json_t *guess = guess_json(spec);
+    const json_t *drawn = json_object_get(guess, "drawn");
+    strbuf_adds(out, sweep_spec_unlisted_guess(spec) != NULL
+                         ? "# guess: trial 0 is "
+                         : "# guess: `enqueue` lists it, so it runs once: ");
+    sweep_spec_print_point(spec->space, spec->guess, out);
+    for (size_t i = 0; i < json_array_size(drawn); i++) {
+        strbuf_addf(out, "%s%s", i == 0 ? "; drawn at random: " : ", ",
+                    json_string_value(json_array_get(drawn, i)));
+    }
+    strbuf_addc(out, '\n');
+}
+
+static void add_import_lines(const struct spec_file *file,
+                             const struct sweep_spec *spec,
+                             struct strbuf *out)
+{
+    bool has_results = false;
+    for (size_t i = 0; i < json_array_size(file->import_lines); i++) {
+        strbuf_adds(out, "# ");
+        output_clean(json_string_value(json_array_get(file->import_lines, i)), out);
+        strbuf_addc(out, '\n');
+    }
+    for (size_t i = 0; i < spec->imports_len; i++) {
+        has_results = has_results || !spec->imports[i].related;
+    }
+    if (has_results) {
+        strbuf_adds(
+            out, "# the sampler's points below are examples: the real ones depend on "
+                 "the imported results\n");
+    }
 }
 
 static void add_count(json_t *plan, const char *key, uint64_t count)
@@ -187,6 +324,9 @@ plan_json(const struct sweep_spec *spec, json_t *samples, const json_t *project)
     json_put(plan, "rungs", plan_rungs(spec));
     json_put(plan, "project", json_deep_copy(project));
     json_put(plan, "samples", samples);
+    if (spec->guess != NULL) {
+        json_put(plan, "guess", guess_json(spec));
+    }
     return plan;
 }
 
@@ -246,7 +386,8 @@ static void add_budget_lines(const struct sweep_spec *spec,
 }
 
 /* A sweep file again: what is not part of it stands in comments. */
-static void print_plan(const struct sweep_spec *spec,
+static void print_plan(const struct spec_file *file,
+                       const struct sweep_spec *spec,
                        const json_t *samples,
                        const json_t *project,
                        struct strbuf *out)
@@ -257,6 +398,8 @@ static void print_plan(const struct sweep_spec *spec,
     add_size_line(spec, points, out);
     add_forbid_line(spec, out);
     add_budget_lines(spec, points, out);
+    add_guess_line(spec, out);
+    add_import_lines(file, spec, out);
     add_project_line(project, out);
     AUTO_JSON json_t *rungs = plan_rungs(spec);
     plan_print_rungs(rungs, out);
@@ -280,11 +423,14 @@ static enum err_code plan_spec(const struct spec_file *file,
 {
     AUTO_JSON json_t *samples = json_array();
     AUTO_JSON json_t *project = project_json(file, spec);
-    enum err_code code = samples_json(spec, samples, err);
+    enum err_code code = samples_json(file, spec, samples, err);
     if (code == ERR_OK && format == OUTPUT_TABLE) {
-        print_plan(spec, samples, project, out);
+        print_plan(file, spec, samples, project, out);
     } else if (code == ERR_OK) {
         AUTO_JSON json_t *json = plan_json(spec, json_incref(samples), project);
+        if (file->import_lines != NULL) {
+            json_put(json, "import", json_incref(file->import_lines));
+        }
         output_object(json, format, out);
     }
     return code;
@@ -328,8 +474,13 @@ static enum err_code plan(const struct opts *opts,
         || file_doubts(&file, spec, true, err) != ERR_OK) {
         return err->code;
     }
-    return simulates(opts) ? plan_simulate(opts, spec, format, out, err)
-                           : plan_spec(&file, spec, format, out, err);
+    if (simulates(opts)) {
+        return plan_simulate(opts, spec, format, out, err);
+    }
+    struct where where;
+    where_resolve(opts, &where);
+    enum err_code code = spec_file_read_imports(&file, spec, &where, true, err);
+    return code == ERR_OK ? plan_spec(&file, spec, format, out, err) : code;
 }
 
 int cmd_plan(const struct opts *opts)

@@ -11,8 +11,8 @@
 #include "base/limits.h"
 #include "base/map.h"
 #include "base/mem.h"
-#include "cli/point_columns.h"
-#include "cli/points_file.h"
+#include "cli/points/point_columns.h"
+#include "cli/points/points_file.h"
 #include "core/spec/point.h"
 
 /* Columns with a meaning of their own, besides the metric's. Of those that say the same

@@ -193,7 +193,13 @@ static void add_assigned(const json_t *event, const json_t *now, struct strbuf *
 static void add_created(const json_t *event, const json_t *now, struct strbuf *out)
 {
     const json_t *sweep = at(now, "sweep");
-    if (is_true(event, "enqueued")) {
+    if (is_true(event, "guess")) {
+        strbuf_adds(out, "created as the guess of the sweep file");
+        add_cause(event, out);
+    } else if (is_true(event, "related")) {
+        strbuf_adds(out, "created from the best points of a related task");
+        add_cause(event, out);
+    } else if (is_true(event, "enqueued")) {
         strbuf_adds(out, is_true(event, "by_user")
                              ? "created by `winnow enqueue`"
                              : "created from `enqueue` of the sweep file");

@@ -8,6 +8,7 @@
 
 #include "cli/io/output.h"
 #include "core/spec/command.h"
+#include "core/spec/guess.h"
 #include "core/spec/spec_doubts.h"
 
 /* As GitHub and `tar czf lab.tar.gz lab` pack it. A command that names the folder knows
@@ -22,6 +23,21 @@ static void doubt_archive(const struct spec_file *file, const struct sweep_spec 
     }
     if (!named) {
         project_source_say_lone(&file->project, file->source);
+    }
+}
+
+void file_warn_guess_off_grid(const struct spec_file *file,
+                              const struct sweep_spec *spec)
+{
+    const double *guess = sweep_spec_unlisted_guess(spec);
+    int32_t i = guess != NULL && spec->sampler->count != NULL
+                    ? point_off_grid(spec->space, guess)
+                    : -1;
+    if (i >= 0) {
+        output_say(
+            "%s:%u: the guess of '%s' is not on its grid, so it runs as one more "
+            "trial before the cells",
+            file->source, spec->space->params[i].line, spec->space->params[i].name);
     }
 }
 
@@ -40,6 +56,7 @@ enum err_code file_doubts(const struct spec_file *file,
     struct spec_doubts doubts;
     spec_find_doubts(file->text, file->text_len, file->source, &doubts);
     doubt_archive(file, spec);
+    file_warn_guess_off_grid(file, spec);
     say(&doubts.hints, doubts.hints.len);
     size_t slips =
         doubts.slips.len < SPEC_FAULTS_MAX ? doubts.slips.len : SPEC_FAULTS_MAX;

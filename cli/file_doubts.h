@@ -14,4 +14,8 @@ enum err_code file_doubts(const struct spec_file *file,
                           bool strict,
                           struct err *err) MUST_USE;
 
+/* One of these: a guess that adds a trial to a grid. */
+void file_warn_guess_off_grid(const struct spec_file *file,
+                              const struct sweep_spec *spec);
+
 #endif

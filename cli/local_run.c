@@ -384,6 +384,7 @@ static void sweep_begin(struct local *local, const char *id, const char *status)
     coordinator_summary(local->coordinator, local->sweep, &summary);
     local->sweep_id = mem_strdup(summary.run_id.hex);
     say_begin(local, status);
+    spec_file_say_imports(local->config->file, status);
     if (strcmp(status, "created") == 0 && local->config->origin == NULL) {
         local->keep_due = true;
     }

@@ -12,6 +12,7 @@
 #include "base/strbuf.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
+#include "cli/points/import.h"
 #include "cli/project_check.h"
 #include "cli/start/convert.h"
 #include "core/spec/spec_read.h"
@@ -203,6 +204,60 @@ spec_file_parse(const struct spec_file *file, struct sweep_spec **out, struct er
     return ERR_OK;
 }
 
+static bool sweep_exists(const struct where *where, const char *name)
+{
+    AUTO_LOOK struct look *look = NULL;
+    AUTO_JSON json_t *shown = NULL;
+    struct err ignored = { 0 };
+    return look_open(where, &look, &ignored) == ERR_OK
+           && look_ask(look, "show", "ref", name, &shown, &ignored) == ERR_OK;
+}
+
+enum err_code spec_file_read_imports(struct spec_file *file,
+                                     const struct sweep_spec *spec,
+                                     const struct where *where,
+                                     bool force_new,
+                                     struct err *err)
+{
+    if (spec->imports_len == 0) {
+        return ERR_OK;
+    }
+    const struct import_target target = { .where = where,
+                                          .spec = spec,
+                                          .directory = file->directory };
+    AUTO_JSON json_t *items = json_array();
+    file->import_lines = json_array();
+    enum err_code code = import_read_all(&target, items, file->import_lines, err);
+    AUTO_FREE char *text = code == ERR_OK ? json_dump_line(items) : NULL;
+    if (code == ERR_OK && strlen(text) > IMPORT_BYTES_MAX) {
+        code = err_set(
+            err, ERR_TOOBIG,
+            "'import' names %zu results, more than fit into one request: import "
+            "a part here and the rest with winnow import",
+            json_array_size(items));
+    }
+    if (code == ERR_OK) {
+        file->imports = mem_take(&text);
+        return ERR_OK;
+    }
+    err_wrap(err, "%s", file->source);
+    if (force_new || !sweep_exists(where, spec->name)) {
+        return code;
+    }
+    file->imports_error = mem_strdup(err->msg);
+    return ERR_OK;
+}
+
+void spec_file_say_imports(const struct spec_file *file, const char *status)
+{
+    if (file == NULL || status == NULL || strcmp(status, "created") != 0) {
+        return;
+    }
+    for (size_t i = 0; i < json_array_size(file->import_lines); i++) {
+        output_say("%s", json_string_value(json_array_get(file->import_lines, i)));
+    }
+}
+
 struct ev_submit spec_file_submit(const struct spec_file *file, bool force_new)
 {
     return (struct ev_submit){
@@ -212,6 +267,8 @@ struct ev_submit spec_file_submit(const struct spec_file *file, bool force_new)
         .mlproject = file->mlproject,
         .directory = file->directory,
         .force_new = force_new,
+        .imports = file->imports,
+        .imports_error = file->imports_error,
     };
 }
 
@@ -222,5 +279,8 @@ void spec_file_fini(struct spec_file *file)
     mem_free(file->directory);
     mem_free(file->mlproject);
     mem_free(file->mlproject_source);
+    mem_free(file->imports);
+    mem_free(file->imports_error);
+    json_decref(file->import_lines);
     project_source_close(&file->project);
 }

@@ -5,6 +5,8 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
+#include "base/json.h"
+#include "cli/io/where.h"
 #include "cli/project_source.h"
 #include "coordinator/engine/event.h"
 #include "core/spec/sweep_spec.h"
@@ -21,6 +23,9 @@ struct spec_file {
     size_t mlproject_len;
     char *mlproject_source;
     struct project_source project; /* folder NULL: not on this machine */
+    /* After spec_file_read_imports: */
+    char *imports, *imports_error; /* as in struct ev_submit */
+    json_t *import_lines;          /* describe what was read */
 };
 
 /* Reads both files; a project from git or an archive is brought here first. ERR_INVALID
@@ -46,6 +51,18 @@ enum err_code spec_file_from_text(const char *text,
 enum err_code spec_file_parse(const struct spec_file *file,
                               struct sweep_spec **out,
                               struct err *err) MUST_USE;
+/* Reads the results that `import` of the file names, for spec_file_submit. They are not
+ * needed to resume a sweep: if one of this name exists and `force_new` is false, an
+ * error is left to the coordinator, which reports it only if it has to create a sweep.
+ */
+enum err_code spec_file_read_imports(struct spec_file *file,
+                                     const struct sweep_spec *spec,
+                                     const struct where *where,
+                                     bool force_new,
+                                     struct err *err) MUST_USE;
+/* Prints what was imported, if `status` of the response to the submission is "created".
+ */
+void spec_file_say_imports(const struct spec_file *file, const char *status);
 /* What coordinator_submit wants; borrowed from the file. */
 struct ev_submit spec_file_submit(const struct spec_file *file, bool force_new);
 void spec_file_fini(struct spec_file *file);

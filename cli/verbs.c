@@ -276,7 +276,8 @@ static const struct verb verbs[] = {
       .example = "  winnow enqueue last lr=0.1 kernel=rbf\n"
                  "  winnow enqueue last --file points.jsonl\n" },
     { .name = "import", .fn = cmd_import, .args = "[SWEEP [FILE]]", .args_max = 2,
-      .options = OPTS(LOOK, OPT_FROM, OPT_MLFLOW, OPT_EXPERIMENT, OPT_ARTIFACTS,
+      .options = OPTS(LOOK, OPT_FROM, OPT_RELATED, OPT_METRIC, OPT_GOAL,
+                      OPT_MLFLOW, OPT_EXPERIMENT, OPT_ARTIFACTS,
                       OPT_DRY_RUN, OPT_QUIET),
       .says = { OPT_ARTIFACTS, "where the files of MLflow's runs are", "DIR" },
       .summary = "give a sweep earlier results to learn from, or copy runs from MLflow",
@@ -290,15 +291,25 @@ static const struct verb verbs[] = {
               "Otherwise it takes results from another sweep with the same objective, or from a\n"
               "file (- is stdin): JSON lines of {\"params\": {…}, \"value\": 0.9}, or a table with a\n"
               "column for each parameter (NAME or params.NAME) and `value`, or the objective under\n"
-              "its own name. What `winnow trials` and `winnow export` write fits, and so do the\n"
-              "tables of Optuna, MLflow, scikit-learn (cv_results_), Ray Tune and spreadsheets:\n"
-              "between commas, semicolons or tabs, with decimal commas if no number has a point.\n"
-              "Optional: `state` or `status`, and `step`. Failed trials and points outside the\n"
-              "sweep's space are counted and left out; if nothing is left, that is an error.\n"
-              "Imported results are no trials and count in no budget.\n\n"
+              "its own name or that of --metric. What `winnow trials` and `winnow export` write\n"
+              "fits, and so do the tables of Optuna, Ax, MLflow, scikit-learn (cv_results_), Ray\n"
+              "Tune and spreadsheets: between commas, semicolons or tabs, with decimal commas if no\n"
+              "number has a point. Optional: `step`, and columns such as `state`, `status`, `error`\n"
+              "or `success`. Failed and unfinished trials and points outside the sweep's space are\n"
+              "counted and left out; if nothing is left, that is an error. Imported results are no\n"
+              "trials and count in no budget.\n"
+              "\n"
+              "The sampler trusts these values, so this is only for continuing the same task. If the\n"
+              "data, the model or the metric differs, pass --related: a few of the best points run\n"
+              "again as trials, and their old values are ignored. The old space may differ.\n"
+              "\n"
+              "To import before the first trial, name the source in the sweep file:\n"
+              "  import: {sweep: OLD}      or      import: {file: old.csv, related: true}\n\n"
               REF_TEXT,
       .example = "  winnow import last old-results.csv\n"
                  "  winnow import wide --from narrow\n"
+                 "  winnow import cifar100 --from cifar10 --related\n"
+                 "  winnow import last cv.csv --related --metric mean_test_score --goal max\n"
               "  winnow import --mlflow mlflow.db --home lab\n" },
     { .name = "ls", .fn = cmd_ls, .options = OPTS(LOOK, LIST_OPTIONS),
       .says = { OPT_QUIET, LIST_QUIET },

@@ -82,6 +82,8 @@ void coordinator_submit(struct coordinator *c,
     call->submit.source = mem_strdup(submit->source);
     call->submit.mlproject = mem_strdup(submit->mlproject);
     call->submit.directory = mem_strdup(submit->directory);
+    call->submit.imports = mem_strdup(submit->imports);
+    call->submit.imports_error = mem_strdup(submit->imports_error);
     call->submit.origin = origin_copy(&submit->origin);
     call_post(c, call);
 }
@@ -171,6 +173,8 @@ void call_destroy(struct call *call)
     text_free(call->submit.text);
     text_free(call->submit.source);
     text_free(call->submit.mlproject);
+    text_free(call->submit.imports);
+    text_free(call->submit.imports_error);
     text_free(call->submit.directory);
     origin_free(&call->submit.origin);
     origin_free(&call->steer.origin);

@@ -274,6 +274,8 @@ static enum err_code on_submit(const struct request *request, struct err *err)
     json_read_opt_str(&r, "source", &submit.source);
     json_read_opt_str(&r, "mlproject", &submit.mlproject);
     json_read_opt_bool(&r, "new", &submit.force_new);
+    json_read_opt_str(&r, "imports", &submit.imports);
+    json_read_opt_str(&r, "imports_error", &submit.imports_error);
     origin_read(&r, request->c->home, &held, &submit.origin);
     enum err_code code = json_reader_end(&r);
     if (code == ERR_OK) {

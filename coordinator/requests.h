@@ -8,7 +8,8 @@
  * MLproject, "directory": absolute folder of the sweep file, "new"?: bool, "project"?,
  * "tags"?} project: hash of the project's package, which must be in HOME/blobs; tags:
  * {NAME: text}, for the sweep's run, those of the file come first. An answer with
- * "project_changed": true goes on with another package. gc       {"dry_run"?: bool}
+ * "project_changed": true goes on with another package. "imports"?, "imports_error"?:
+ * strings, see struct ev_submit. gc       {"dry_run"?: bool}
  * removes packages that no sweep names blob     {"hash", "size", "offset"?} and data:
  * see coordinator/packages.h pause    {"sweep": REF, "cause"?} resume   {"sweep": REF,
  * "cause"?} stop     {"sweep": REF, "cause"?, "drain"?: bool} enqueue  {"sweep": REF,

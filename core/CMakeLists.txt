@@ -49,6 +49,8 @@ add_library(core STATIC
   spec/spec_artifacts.c
   spec/spec_bounds.c
   spec/spec_diff.c
+  spec/guess.c
+  spec/spec_start.c
   spec/spec_doubts.c
   spec/spec_log.c
   spec/spec_model.c

@@ -181,7 +181,9 @@ struct rec_trial_created {
     uint64_t cursor;  /* sampler's cursor after this point */
     uint64_t history; /* rows of the sweep's history that the sampler knew of */
     bool enqueued;    /* came from the file's or user's list, not the sampler */
-    bool by_user;     /* enqueued, and not by the file */
+    bool by_user;     /* enqueued, and not by the file's list */
+    bool guess;       /* enqueued: it is the guess of the file */
+    bool related;     /* enqueued: a good point of the task that record.cause names */
     struct run_id run_id;
     const struct rec_param *params; /* the active parameters as people see them */
     size_t params_len;

@@ -29,6 +29,7 @@ struct study {
                                 enqueued points only */
     VEC(const char *) names; /* metrics of the results, each once */
     VEC(uint32_t) told_at;   /* of each result of the spec: which of `names` it is */
+    const double *guess;     /* of the spec, unless it is among the enqueued points */
     uint64_t cursor;
     struct history history;
     struct tried tried;
@@ -70,6 +71,7 @@ read_sections(struct spec_item root, enum study_goal goal, struct sweep_spec *sp
     spec->space = spec_read_space(space, &map);
     spec_read_search(spec_key(&map, "search"), &sampler_registry_all, spec);
     spec_read_enqueue(spec_key(&map, "enqueue"), spec);
+    spec_read_guess(space, spec);
     spec_map_end(&map);
 }
 
@@ -127,6 +129,7 @@ enum err_code study_create(const char *text,
     }
     struct study *study = mem_alloc(sizeof *study);
     study->spec = spec;
+    study->guess = sweep_spec_unlisted_guess(spec);
     name_results(study);
     history_init_more(&study->history, spec->space->len,
                       (struct history_more){ .objectives = spec->more_len,
@@ -175,6 +178,17 @@ static enum err_code suggest(struct study *study, double *x, struct err *err)
     return spec->sampler->suggest(&request, x, &study->cursor, err);
 }
 
+/* The guess, then the points of `enqueue`; NULL: the sampler chooses this trial. */
+static const double *given_point(const struct study *study, size_t number)
+{
+    const struct sweep_spec *spec = study->spec;
+    if (study->guess != NULL && number == 0) {
+        return study->guess;
+    }
+    size_t at = study->guess != NULL ? number - 1 : number;
+    return at < spec->enqueued_len ? spec->enqueued + at * spec->space->len : NULL;
+}
+
 enum err_code study_ask(struct study *study, uint32_t *trial_out, struct err *err)
 {
     size_t dims = study_params(study);
@@ -184,8 +198,9 @@ enum err_code study_ask(struct study *study, uint32_t *trial_out, struct err *er
     }
     vec_reserve(&study->points, (number + 1) * dims);
     double *x = study->points.ptr + number * dims;
-    if (number < study->spec->enqueued_len) {
-        memcpy(x, study->spec->enqueued + number * dims, dims * sizeof *x);
+    const double *given = given_point(study, number);
+    if (given != NULL) {
+        memcpy(x, given, dims * sizeof *x);
     } else {
         enum err_code code = suggest(study, x, err);
         if (code != ERR_OK) {

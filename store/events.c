@@ -255,7 +255,8 @@ static void put_trial(const struct rec_trial_created *created,
                       struct strbuf *blob)
 {
     row->flags =
-        flag(created->enqueued, EVENT_ENQUEUED) | flag(created->by_user, EVENT_BY_USER);
+        flag(created->enqueued, EVENT_ENQUEUED) | flag(created->by_user, EVENT_BY_USER)
+        | flag(created->guess, EVENT_GUESS) | flag(created->related, EVENT_RELATED);
     row->number = created->cursor;
     row->number2 = created->history;
     blob_put_f64s(blob, created->x, created->x_len);
@@ -537,6 +538,8 @@ static void get_trial(struct stmt *row,
     out->history = col_u64(row, COL_NUMBER2);
     out->enqueued = has_flag(row, EVENT_ENQUEUED);
     out->by_user = has_flag(row, EVENT_BY_USER);
+    out->guess = has_flag(row, EVENT_GUESS);
+    out->related = has_flag(row, EVENT_RELATED);
 }
 
 static void get_prior(struct stmt *row,

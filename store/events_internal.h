@@ -21,6 +21,8 @@ enum event_flags {
     EVENT_BY_AGENT = 1u << 11,
     EVENT_UNPREPARED = 1u << 12,
     EVENT_JUDGED = 1u << 13,
+    EVENT_GUESS = 1u << 15,
+    EVENT_RELATED = 1u << 16,
     EVENT_NO_RETRY = 1u << 20,
     EVENT_EXCLUDE_AGENT = 1u << 21,
     EVENT_FAIL_SWEEP = 1u << 22,

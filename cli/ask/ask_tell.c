@@ -61,6 +61,7 @@ struct ask_tell {
     uint32_t sweep;
     const struct sweep_spec *spec;
     struct map_u64 open; /* trial → struct open_trial */
+    char *status;        /* of the response to the submission */
     char *sweep_id;
     /* what the last steps led to: */
     struct open_trial *assigned;
@@ -743,6 +744,7 @@ open_study(struct ask_tell *study, const struct ev_submit *submit, struct err *e
         return err->code;
     }
     study->sweep_id = mem_strdup(id);
+    study->status = mem_strdup(json_string_value(json_object_get(reply, "status")));
     study->spec = engine_spec(study->engine, study->sweep);
     say_hello(study);
     return ask_tell_commit(study, err);
@@ -767,6 +769,11 @@ enum err_code ask_tell_open(const char *home,
     return ERR_OK;
 }
 
+const char *ask_tell_status(const struct ask_tell *study)
+{
+    return study->status;
+}
+
 void ask_tell_close(struct ask_tell *study)
 {
     if (study == NULL) {
@@ -784,6 +791,7 @@ void ask_tell_close(struct ask_tell *study)
     engine_destroy(study->engine);
     store_close(study->store);
     mem_free(study->sweep_id);
+    mem_free(study->status);
     mem_free(study->reply);
     mem_free(study->x);
     mem_free(study);

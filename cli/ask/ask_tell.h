@@ -26,6 +26,9 @@ enum err_code ask_tell_open(const char *home,
                             struct ask_tell **out,
                             struct err *err) MUST_USE;
 
+/* "created", "resumed" or "finished": what opening it did. Borrowed. */
+const char *ask_tell_status(const struct ask_tell *study);
+
 /* Takes one request and appends its answer as one line. What the answer rests on may
  * not be on disk before ask_tell_commit. */
 void ask_tell_request(struct ask_tell *study,

@@ -11,8 +11,11 @@
 #include "base/mem.h"
 #include "base/sys/clock.h"
 #include "cli/ask/ask_tell.h"
+#include "cli/file_doubts.h"
 #include "cli/io/output.h"
 #include "cli/spec_file.h"
+#include "pruners/registry.h"
+#include "samplers/registry.h"
 
 /* Read at once; also the longest request. */
 #define READ_BYTES ((size_t)256 * 1024)
@@ -99,19 +102,47 @@ static enum err_code serve(struct ask_tell *study, struct lines *lines, struct e
     }
 }
 
+/* Errors in the file itself are reported when it is submitted. */
+static enum err_code
+prepare_start(const struct opts *opts, struct spec_file *file, struct err *err)
+{
+    AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
+    struct where where;
+    const struct sweep_spec_input input = { .text = file->text,
+                                            .text_len = file->text_len,
+                                            .source = file->source,
+                                            .mlproject = file->mlproject,
+                                            .mlproject_len = file->mlproject_len,
+                                            .mlproject_source = file->mlproject_source,
+                                            .samplers = &sampler_registry_all,
+                                            .pruners = &pruner_registry_all,
+                                            .command_optional = true };
+    if (sweep_spec_parse(&input, &spec, err) != ERR_OK) {
+        return ERR_OK;
+    }
+    file_warn_guess_off_grid(file, spec);
+    where_resolve_home(opts, &where);
+    return spec_file_read_imports(file, spec, &where, opt_given(opts, OPT_NEW), err);
+}
+
 static enum err_code
 open_study(const struct opts *opts, struct ask_tell **out, struct err *err)
 {
     AUTO_SPEC_FILE struct spec_file file = { .text = NULL };
     uint8_t random[16];
     enum err_code code = spec_file_read(opts->args[0], &file, err);
+    code = code == ERR_OK ? prepare_start(opts, &file, err) : code;
     if (code != ERR_OK) {
         return code;
     }
     struct ev_submit submit = spec_file_submit(&file, opt_given(opts, OPT_NEW));
     clock_entropy(random, sizeof random);
     submit.run_id = run_id_from_bytes(random);
-    return ask_tell_open(opts->values[OPT_HOME], &submit, out, err);
+    code = ask_tell_open(opts->values[OPT_HOME], &submit, out, err);
+    if (code == ERR_OK) {
+        spec_file_say_imports(&file, ask_tell_status(*out));
+    }
+    return code;
 }
 
 int cmd_ask_tell(const struct opts *opts)

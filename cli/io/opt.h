@@ -106,6 +106,9 @@
     X(METRIC, "metric", 0, "NAME", "this metric instead of the objective")             \
     X(FILE, "file", 0, "FILE", "points as JSON lines, or a table; - is stdin")         \
     X(FROM, "from", 0, "SWEEP", "learn from the results of this sweep")                \
+    X(RELATED, "related", 0, NULL,                                                     \
+      "the results are of another task: try its best points, ignore its values")       \
+    X(GOAL, "goal", 0, "GOAL", "min or max: which values of a related file are best")  \
     X(MLFLOW, "mlflow", 0, "PLACE",                                                    \
       "where MLflow keeps runs: a folder mlruns, a database, a server")                \
     X(EXPERIMENT, "experiment", 0, "NAME", "only this experiment (repeatable)")        \

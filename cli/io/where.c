@@ -538,6 +538,8 @@ enum err_code where_submit(const struct where *where,
     put_if(args, "source", submit->source);
     put_if(args, "mlproject", submit->mlproject);
     put_if(args, "directory", submit->directory);
+    put_if(args, "imports", submit->imports);
+    put_if(args, "imports_error", submit->imports_error);
     json_put_bool(args, "new", submit->force_new);
     where_put_origin(&submit->origin, args);
     return where_request(where, "submit", args, out, err);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "cli/start/default_guess.h"
 #include "cli/start/find.h"
 #include "cli/start/guess.h"
 
@@ -40,13 +41,40 @@ static char *param_name(const struct setting *setting, const char *suffix)
     return name;
 }
 
+/* The parameter's value with which the program does what it does by default; empty: not
+ * known. */
+static struct str default_of(const struct setting *setting)
+{
+    struct str preset = str_from(setting->preset);
+    if (setting->form != FORM_SWITCH) {
+        return preset;
+    }
+    if (setting->off == NULL) {
+        return STR_LIT("false"); /* the switch is not passed */
+    }
+    /* click prints the name of the switch that is the default. */
+    if (finds("^(?i:true)$", preset)
+        || str_eq_c(preset, setting->flag + strspn(setting->flag, "-"))) {
+        return str_from(setting->flag);
+    }
+    if (finds("^(?i:false)$", preset)
+        || str_eq_c(preset, setting->off + strspn(setting->off, "-"))) {
+        return str_from(setting->off);
+    }
+    return STR_LIT("");
+}
+
 static const char *add_param(struct writer *w,
                              const struct setting *setting,
                              const char *suffix,
-                             const char *value)
+                             const char *range,
+                             struct str preset)
 {
     char *AUTO_FREE name = param_name(setting, suffix);
-    return draft_add_param(w->draft, str_from(name), value, note_of(w, setting));
+    struct strbuf AUTO_STRBUF value = STRBUF_INIT(YAML_BYTES_MAX);
+    default_guess_add(range, preset, &value);
+    return draft_add_param(w->draft, str_from(name), strbuf_cstr(&value),
+                           note_of(w, setting));
 }
 
 /* --hidden 64 32: a parameter for each. False: how many there are is not known. */
@@ -71,8 +99,9 @@ static bool write_many(struct writer *w, const struct setting *setting)
         num_format_i64((int64_t)i + 1, suffix + 1);
         guess_number(setting, parts[i], &value);
         draft_add_template(
-            w->draft, draft_keep(w->draft, "{%s}",
-                                 add_param(w, setting, suffix, strbuf_cstr(&value))));
+            w->draft,
+            draft_keep(w->draft, "{%s}",
+                       add_param(w, setting, suffix, strbuf_cstr(&value), parts[i])));
     }
     return len > 0;
 }
@@ -81,7 +110,7 @@ static void
 write_one(struct writer *w, const struct setting *setting, const char *value)
 {
     struct draft *draft = w->draft;
-    const char *name = add_param(w, setting, "", value);
+    const char *name = add_param(w, setting, "", value, default_of(setting));
     switch (setting->form) {
     case FORM_SWITCH:
         draft_add_template(draft, setting->off != NULL
@@ -242,7 +271,8 @@ static void write_plain(struct writer *w, const char *word)
     struct setting number = setting_named(w->settings, str_from(name));
     number.preset = word;
     if (is_number(word) && guess_range(&number, &range).kind == GUESS_SEARCH) {
-        const char *param = add_param(w, &number, "", strbuf_cstr(&range));
+        const char *param =
+            add_param(w, &number, "", strbuf_cstr(&range), str_from(word));
         draft_add_template(w->draft, draft_keep(w->draft, "{%s}", param));
     } else {
         draft_add_word(w->draft, str_from(word));

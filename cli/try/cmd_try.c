@@ -86,6 +86,7 @@ static enum err_code make_text(const struct try_run *run,
     } changes[] = {
         { "budget", "{trials: 1, failures: {first: 1}}", true },
         { "stop", "{pruner: none}", true },
+        { "import", "[]", spec->imports_len > 0 },
         { "run.retry", "{failed: 0}", true },
         { "run.time_limit", TRY_LIMIT, !limits_itself },
         { "run.grace", "2s", spec->run.grace_ms > 2 * MS_PER_S },

@@ -543,7 +543,7 @@ apply_trial_created(struct engine *engine, const struct record *record, struct e
     memcpy(trial->x, created->x, bytes);
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
     vec_push(&sweep->trials, trial);
-    trial->retried = created->by_user;
+    trial->retried = created->by_user && !created->guess && !created->related;
     queue_add_new(trial);
     trial_count(trial, 1);
     if (!created->enqueued) {

@@ -17,6 +17,7 @@
 #include "coordinator/engine/apply.h"
 #include "coordinator/engine/apply_edit.h"
 #include "coordinator/engine/engine_model.h"
+#include "coordinator/engine/engine_points.h"
 #include "coordinator/engine/engine_project.h"
 #include "coordinator/engine/engine_retry.h"
 #include "coordinator/engine/engine_sweep.h"
@@ -24,6 +25,7 @@
 #include "coordinator/engine/runs.h"
 #include "coordinator/engine/sched.h"
 #include "coordinator/engine/standing.h"
+#include "core/spec/guess.h"
 #include "core/spec/space_map.h"
 
 /* An edit under way. */
@@ -145,6 +147,13 @@ static enum err_code check_changes(const struct edit *edit, struct err *err)
         return err_set(err, ERR_STATE,
                        "'run.checkpoint' cannot be edited, because trials could not go "
                        "on from what they have; submit the file with --new");
+    }
+    if (!same_prints(edit, sweep_spec_print_imports)) {
+        return err_set(
+            err, ERR_STATE,
+            "'import' cannot be edited, because it is read when the sweep is "
+            "created; add results with winnow import, or submit the file "
+            "with --new");
     }
     bool grid = enumerates(edit->was) || enumerates(edit->spec);
     if (grid && (edit->space || edit->sampler) && edit->sweep->trials.len > 0) {
@@ -402,12 +411,16 @@ static void carry_out(struct engine *engine,
                outside);
         return;
     }
+    bool new_guess = guess_is_new(edit->was->space, edit->spec->space);
     if (differs) {
         emit_edited(engine, edit, effects);
         recall_if_needs_differ(engine, edit, effects);
     }
     if (runs_again(engine, edit, ev)) {
         run_again(engine, sweep, effects);
+    }
+    if (new_guess) {
+        engine_queue_guess(engine, sweep, effects);
     }
     answer(effects, event->token, edit, differs ? "edited" : "unchanged", outside);
 }

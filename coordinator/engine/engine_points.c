@@ -20,7 +20,10 @@
 #include "coordinator/engine/engine_retry.h"
 #include "coordinator/engine/engine_suggest.h"
 #include "coordinator/engine/engine_sweep.h"
+#include "coordinator/engine/sched.h"
+#include "core/spec/guess.h"
 #include "core/spec/point.h"
+#include "core/spec/space_map.h"
 
 /* ---- to try ---- */
 
@@ -104,14 +107,54 @@ static enum err_code on_enqueue(struct engine *engine,
     return code;
 }
 
+/* ---- the guess ---- */
+
+/* A trial of the sweep is at x, a point of its newest space, and was not cancelled. */
+static bool has_trial_at(const struct sweep *sweep, const double *x)
+{
+    const struct space *space = sweep->spec->space;
+    AUTO_FREE double *mapped = mem_alloc_array(space->len, sizeof *mapped);
+    for (size_t i = 0; i < sweep->trials.len; i++) {
+        const struct trial *trial = sweep->trials.ptr[i];
+        if (trial->state != TRIAL_CANCELLED
+            && space_map_point(trial->revision->spec->space, space, trial->x, mapped)
+            && point_equals(space, mapped, x)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void engine_queue_guess(struct engine *engine,
+                        struct sweep *sweep,
+                        struct effects *effects)
+{
+    const double *guess = sweep_spec_unlisted_guess(sweep->spec);
+    if (guess == NULL || sweep_state_is_final(sweep->state)
+        || sweep_budget_left(sweep) == 0 || sweep->trials.len >= TRIALS_MAX
+        || has_trial_at(sweep, guess)) {
+        return;
+    }
+    struct new_trial made = { .x = guess,
+                              .cursor = sweep->cursor,
+                              .enqueued = true,
+                              .by_user = true,
+                              .guess = true };
+    if (!guess_is_complete(sweep->spec->space, guess)) {
+        made.cause = "parameters without a guess were drawn at random";
+    }
+    engine_create_trial(engine, sweep, made, effects);
+}
+
 /* ---- with results ---- */
 
 struct imported {
     struct map_u64 known; /* hashes of all results that the sweep has from elsewhere */
     size_t taken;
-    size_t repeated; /* it has them already */
-    size_t outside;  /* not a point of the space */
-    size_t no_value; /* without a value, or of a trial that did not end well */
+    size_t repeated;    /* it has them already */
+    size_t outside;     /* not a point of the space */
+    size_t no_value;    /* without a value, or of a trial that did not end well */
+    size_t over_budget; /* points of a related task for which no trial is left */
     char first_outside[ERR_MSG_SIZE]; /* why, of the first of them */
 };
 
@@ -188,6 +231,69 @@ static bool is_known(const struct sweep *sweep,
     return has;
 }
 
+static bool read_imported_point(const struct sweep *sweep,
+                                const json_t *item,
+                                double *x,
+                                struct imported *imported)
+{
+    struct err err = { 0 };
+    if (point_from_json(sweep->spec->space, json_object_get(item, "params"), x, &err)
+        == ERR_OK) {
+        return true;
+    }
+    if (imported->outside++ == 0) {
+        memcpy(imported->first_outside, err.msg, sizeof err.msg);
+    }
+    return false;
+}
+
+/* The name of the related task that the item is a point of; NULL: it is a result. */
+static const char *related_task(const json_t *item)
+{
+    return json_string_value(json_object_get(item, "related"));
+}
+
+/* Points that the file lists and that have no trial yet will get one. */
+static bool is_listed(const struct sweep *sweep, const double *x)
+{
+    const struct sweep_spec *spec = sweep->spec;
+    for (size_t k = sweep->enqueued_used; k < spec->enqueued_len; k++) {
+        if (point_equals(spec->space, x, spec->enqueued + k * spec->space->len)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void queue_related(struct engine *engine,
+                          struct sweep *sweep,
+                          const json_t *item,
+                          double *x,
+                          struct imported *imported,
+                          struct effects *effects)
+{
+    const char *task = related_task(item);
+    if (!read_imported_point(sweep, item, x, imported)) {
+        return;
+    }
+    if (has_trial_at(sweep, x) || is_listed(sweep, x)) {
+        imported->repeated++;
+    } else if (sweep_budget_left(sweep) <= sweep_enqueued_left(sweep)
+               || sweep->trials.len >= TRIALS_MAX) {
+        imported->over_budget++;
+    } else {
+        struct new_trial made = { .x = x,
+                                  .cursor = sweep->cursor,
+                                  .enqueued = true,
+                                  .by_user = true,
+                                  .related = true,
+                                  .cause =
+                                      strlen(task) <= CAUSE_BYTES_MAX ? task : NULL };
+        imported->taken++;
+        engine_create_trial(engine, sweep, made, effects);
+    }
+}
+
 static void import_one(struct engine *engine,
                        struct sweep *sweep,
                        const json_t *item,
@@ -195,7 +301,6 @@ static void import_one(struct engine *engine,
                        struct imported *imported,
                        struct effects *effects)
 {
-    struct err err = { 0 };
     struct rec_result results[RESULTS_MAX];
     struct record record = { .kind = REC_PRIOR,
                              .key = { .sweep = sweep->key },
@@ -205,12 +310,8 @@ static void import_one(struct engine *engine,
     record.as.prior.results_len = read_more(sweep->spec, item, results);
     if (!read_result(item, &record.as.prior)) {
         imported->no_value++;
-    } else if (point_from_json(sweep->spec->space, json_object_get(item, "params"), x,
-                               &err)
-               != ERR_OK) {
-        if (imported->outside++ == 0) {
-            memcpy(imported->first_outside, err.msg, sizeof err.msg);
-        }
+    } else if (!read_imported_point(sweep, item, x, imported)) {
+        return;
     } else if (is_known(sweep, &record.as.prior, &imported->known)) {
         imported->repeated++;
     } else {
@@ -240,8 +341,40 @@ static void reply_imported(const struct sweep *sweep,
                     "already\"",
                     imported->repeated);
     }
+    if (imported->over_budget > 0) {
+        strbuf_addf(&text, ",\"over_budget\":%zu", imported->over_budget);
+    }
     strbuf_addc(&text, '}');
     engine_reply(effects, token, ERR_OK, strbuf_take(&text));
+}
+
+static void import_all(struct engine *engine,
+                       struct sweep *sweep,
+                       const json_t *list,
+                       struct imported *imported,
+                       struct effects *effects)
+{
+    AUTO_FREE double *x = mem_alloc_array(sweep->spec->space->len, sizeof *x);
+    find_known(sweep, &imported->known);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *item = json_array_get(list, i);
+        if (related_task(item) != NULL) {
+            queue_related(engine, sweep, item, x, imported, effects);
+        } else {
+            import_one(engine, sweep, item, x, imported, effects);
+        }
+    }
+    map_u64_fini(&imported->known);
+}
+
+static bool has_only_related(const json_t *list)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (related_task(json_array_get(list, i)) == NULL) {
+            return false;
+        }
+    }
+    return json_array_size(list) > 0;
 }
 
 static enum err_code on_import(struct engine *engine,
@@ -253,22 +386,56 @@ static enum err_code on_import(struct engine *engine,
 {
     const char *sampler = sweep->spec->sampler->name;
     if (sweep_state_is_final(sweep->state)) {
-        return err_set(err, ERR_STATE, "sweep '%s' is %s", sweep->spec->name,
-                       sweep_state_name(sweep->state));
+        return err_set(
+            err, ERR_STATE,
+            "sweep '%s' is %s: to start a new one from earlier results, name "
+            "them under 'import' in its sweep file, or continue this one with "
+            "winnow edit",
+            sweep->spec->name, sweep_state_name(sweep->state));
     }
-    if (!sweep->spec->sampler->learns) {
+    if (sweep->misfit) {
+        return err_set(err, ERR_STATE, "the records of sweep '%s' do not fit together",
+                       sweep->spec->name);
+    }
+    if (!sweep->spec->sampler->learns && !has_only_related(list)) {
         return err_set(err, ERR_STATE, "sampler '%s' does not learn from results",
                        sampler);
     }
     struct imported imported = { .taken = 0 };
-    AUTO_FREE double *x = mem_alloc_array(sweep->spec->space->len, sizeof *x);
-    find_known(sweep, &imported.known);
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        import_one(engine, sweep, json_array_get(list, i), x, &imported, effects);
-    }
+    import_all(engine, sweep, list, &imported, effects);
     reply_imported(sweep, event->token, &imported, effects);
-    map_u64_fini(&imported.known);
     return ERR_OK;
+}
+
+enum err_code engine_read_imports(const struct ev_submit *submit,
+                                  const struct sweep_spec *spec,
+                                  json_t **list_out,
+                                  struct err *err)
+{
+    if (spec->imports_len == 0) {
+        return ERR_OK;
+    }
+    if (submit->imports_error != NULL) {
+        return err_set(err, ERR_INVALID, "%s", submit->imports_error);
+    }
+    if (submit->imports == NULL) {
+        return err_set(err, ERR_INVALID,
+                       "the results that 'import' names were not sent with the sweep "
+                       "file: start it with winnow run, submit or ask-tell");
+    }
+    return json_parse(submit->imports, strlen(submit->imports), list_out, err);
+}
+
+void engine_start_sweep(struct engine *engine,
+                        struct sweep *sweep,
+                        const json_t *imports,
+                        struct effects *effects)
+{
+    struct imported imported = { .taken = 0 };
+    engine_queue_guess(engine, sweep, effects);
+    if (imports != NULL) {
+        import_all(engine, sweep, imports, &imported, effects);
+    }
 }
 
 void engine_on_points(struct engine *engine,

@@ -10,7 +10,9 @@ struct new_trial {
     uint64_t cursor;  /* sampler's, after this point */
     uint64_t history; /* rows the sampler knew of */
     bool enqueued;
-    bool by_user; /* enqueued by a verb, not by the file */
+    bool by_user;        /* enqueued by a verb, not by the file */
+    bool guess, related; /* as in struct rec_trial_created */
+    const char *cause;   /* for the record; may be NULL */
     /* It is the run of that number of a trial; NULL: it is a trial. */
     const struct trial *again;
     uint32_t run;

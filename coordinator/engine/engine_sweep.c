@@ -521,7 +521,15 @@ static void submit_spec(struct engine *engine,
         && submit_finished(engine, same, spec, event, effects)) {
         return;
     }
-    reply_sweep(effects, event, create_sweep(engine, submit, spec, effects), "created");
+    AUTO_JSON json_t *imports = NULL;
+    struct err err = { 0 };
+    if (engine_read_imports(submit, spec, &imports, &err) != ERR_OK) {
+        engine_reply(effects, event->token, err.code, mem_strdup(err.msg));
+        return;
+    }
+    struct sweep *sweep = create_sweep(engine, submit, spec, effects);
+    engine_start_sweep(engine, sweep, imports, effects);
+    reply_sweep(effects, event, sweep, "created");
 }
 
 void engine_on_submit(struct engine *engine,

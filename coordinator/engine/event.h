@@ -88,6 +88,10 @@ struct ev_submit {
     bool command_optional; /* ask-tell: no command, project or bound needed */
     struct origin origin;
     const char *user; /* name of the key of who submits it; NULL: none */
+    /* What `import` of the file names, needed only if a new sweep is made: a JSON array
+     * as for STEER_IMPORT, or why it could not be read. Both may be NULL. */
+    const char *imports;
+    const char *imports_error;
 };
 
 enum steer_verb {
@@ -146,7 +150,8 @@ struct ev_steer {
     const char *cause;        /* "by user", for the record */
     struct steer_retry retry; /* STEER_RETRY */
     /* A JSON array. STEER_ENQUEUE: points to try next, objects of parameters.
-     * STEER_IMPORT: results from elsewhere, {"params", "value", "state"?, "step"?}. */
+     * STEER_IMPORT: results from elsewhere, {"params", "value", "state"?, "step"?},
+     * or points of a related task to try, {"params", "related": its name}. */
     const char *points;
     size_t points_len;
     struct steer_edit edit; /* STEER_EDIT */

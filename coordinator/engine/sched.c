@@ -37,6 +37,7 @@
 #include "coordinator/engine/runs.h"
 #include "coordinator/engine/standing.h"
 #include "coordinator/engine/strikes.h"
+#include "core/spec/guess.h"
 
 /* Most trials asked of a sampler at once, so that one request stays short. */
 #define SUGGEST_MAX 256u
@@ -55,21 +56,25 @@ uint32_t sweep_enqueued_left(const struct sweep *sweep)
     return (uint32_t)(sweep->spec->enqueued_len - sweep->enqueued_used);
 }
 
+uint64_t sweep_budget_left(const struct sweep *sweep)
+{
+    uint64_t budget = sweep->spec->budget.trials;
+    if (budget == 0) {
+        return UINT64_MAX;
+    }
+    uint64_t begun = (uint64_t)sweep->counts[TRIAL_FINISHED]
+                     + sweep->counts[TRIAL_PRUNED] + sweep->counts[TRIAL_QUEUED]
+                     + sweep->counts[TRIAL_RUNNING];
+    return begun < budget ? budget - begun : 0;
+}
+
 uint64_t sweep_wants(const struct engine *engine, const struct sweep *sweep)
 {
     if (sweep->state != SWEEP_RUNNING || sweep_is_over(engine, sweep, NULL)) {
         return 0;
     }
     uint64_t most = sweep->exhausted ? sweep_enqueued_left(sweep) : UINT64_MAX;
-    uint64_t budget = sweep->spec->budget.trials;
-    if (budget == 0) {
-        return most;
-    }
-    uint64_t begun = (uint64_t)sweep->counts[TRIAL_FINISHED]
-                     + sweep->counts[TRIAL_PRUNED] + sweep->counts[TRIAL_QUEUED]
-                     + sweep->counts[TRIAL_RUNNING];
-    uint64_t left = begun < budget ? budget - begun : 0;
-    return left < most ? left : most;
+    return at_most(sweep_budget_left(sweep), most);
 }
 
 bool sweep_below_parallel(const struct sweep *sweep)
@@ -387,6 +392,8 @@ static void create_listed(struct engine *engine,
                                        + sweep->enqueued_used * stride,
                                   .cursor = sweep->cursor,
                                   .enqueued = true };
+        made.guess = sweep->spec->guess != NULL
+                     && point_equals(sweep->spec->space, sweep->spec->guess, made.x);
         engine_create_trial(engine, sweep, made, effects);
     }
 }

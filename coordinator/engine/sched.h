@@ -22,6 +22,8 @@ void engine_forget_sent(const struct attempt *attempt);
 uint64_t sweep_wants(const struct engine *engine, const struct sweep *sweep);
 /* Points that the user listed and that are no trials yet. */
 uint32_t sweep_enqueued_left(const struct sweep *sweep);
+/* Trials that `budget.trials` still allows to be created; UINT64_MAX: it is not set. */
+uint64_t sweep_budget_left(const struct sweep *sweep);
 /* True while new attempts of the sweep may begin, as far as it is concerned. */
 bool sweep_may_run(const struct engine *engine, const struct sweep *sweep);
 /* Less than run.parallel attempts hold a slot. */

@@ -40,6 +40,7 @@ spec_again_text(const struct spec_again *of, char **text_out, struct err *err)
         IGNORE_ERR(spec_text_replace(&text, "notify", NULL, NULL),
                    "it does not say that");
         IGNORE_ERR(spec_text_replace(&text, "model", NULL, NULL), "likewise");
+        IGNORE_ERR(spec_text_replace(&text, "import", NULL, NULL), "likewise");
         *text_out = mem_take(&text);
     }
     return code;

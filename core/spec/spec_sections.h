@@ -49,6 +49,12 @@ void spec_read_search(struct spec_item item,
 /* The points of `enqueue`; likewise. */
 void spec_read_enqueue(struct spec_item item, struct sweep_spec *spec);
 
+/* spec_start.c: makes spec->guess; `item` is the space, and `search` and `tags` were
+ * read before. */
+void spec_read_guess(struct spec_item item, struct sweep_spec *spec);
+/* `import`, after `search`. */
+void spec_read_imports(struct spec_item item, struct sweep_spec *spec);
+
 /* spec_repeats.c: `repeats`; the budget was read before. */
 void spec_read_repeats(struct spec_item item, struct sweep_spec *spec);
 /* Appends its line, if it says something. */

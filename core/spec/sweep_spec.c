@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/yaml.h"
+#include "core/spec/guess.h"
 #include "core/spec/pool_spec.h"
 #include "core/spec/spec_secret.h"
 #include "core/spec/spec_sections.h"
@@ -210,11 +211,13 @@ static void read_all(struct spec_item root,
     spec_read_metrics(spec_key(&file, "metrics"), spec);
     spec_read_log(spec_key(&file, "on_log"), spec);
     spec_read_enqueue(spec_key(&file, "enqueue"), spec);
+    spec_read_imports(spec_key(&file, "import"), spec);
     spec_read_artifacts(spec_key(&file, "artifacts"), spec);
     spec_read_model(spec_key(&file, "model"), spec);
     spec_read_notify(spec_key(&file, "notify"), spec);
     spec_read_pools(spec_key(&file, "pools"), spec);
     spec_read_tags(spec_key(&file, "tags"), spec);
+    spec_read_guess(space, spec);
     if (spec_map_end(&file)) {
         check_bound(root, input, spec);
     }
@@ -311,6 +314,11 @@ void sweep_spec_destroy(struct sweep_spec *spec)
         mem_free(spec->tags[i].key);
         mem_free(spec->tags[i].value);
     }
+    for (size_t i = 0; i < spec->imports_len; i++) {
+        mem_free(spec->imports[i].sweep);
+        mem_free(spec->imports[i].file);
+        mem_free(spec->imports[i].metric);
+    }
     command_destroy(spec->command);
     space_destroy(spec->space);
     mem_free(spec->metrics);
@@ -322,6 +330,8 @@ void sweep_spec_destroy(struct sweep_spec *spec)
     mem_free(spec->pools);
     mem_free(spec->tags);
     mem_free(spec->enqueued);
+    mem_free(spec->guess);
+    mem_free(spec->imports);
     mem_free(spec->sampler_options);
     mem_free(spec->stop_metric);
     stop_rules_fini(&spec->stop);
@@ -349,23 +359,6 @@ void sweep_spec_cleanup(struct sweep_spec **spec)
 
 /* ---- questions ---- */
 
-/* A grid visits the value x of parameter i. */
-static bool is_on_grid(const struct space *space, size_t i, double x)
-{
-    uint64_t low = 0;
-    uint64_t high = space_grid_len(space, i);
-    while (low < high) {
-        uint64_t middle = low + (high - low) / 2;
-        double value = space_grid_at(space, i, middle);
-        if (value == x) {
-            return true;
-        }
-        low = value < x ? middle + 1 : low;
-        high = value < x ? high : middle;
-    }
-    return isnan(x);
-}
-
 /* Enqueued points that the sampler's own would repeat, each counted once. */
 static uint64_t enqueued_repeats(const struct sweep_spec *spec)
 {
@@ -375,11 +368,7 @@ static uint64_t enqueued_repeats(const struct sweep_spec *spec)
     tried_init(&seen, space->len);
     for (size_t k = 0; k < spec->enqueued_len; k++) {
         const double *x = spec->enqueued + k * space->len;
-        bool repeated = !tried_has(&seen, x, 0);
-        for (size_t i = 0; i < space->len && repeated; i++) {
-            repeated = is_on_grid(space, i, x[i]);
-        }
-        repeats += repeated ? 1 : 0;
+        repeats += !tried_has(&seen, x, 0) && point_off_grid(space, x) < 0 ? 1 : 0;
         tried_add_prior(&seen, x);
     }
     tried_fini(&seen);
@@ -394,7 +383,9 @@ static uint64_t trials_counted(const struct sweep_spec *spec)
         return points;
     }
     uint64_t repeats = spec->avoid_duplicates ? enqueued_repeats(spec) : 0;
-    return num_add_sat_u64(points, spec->enqueued_len - repeats);
+    const double *guess = sweep_spec_unlisted_guess(spec);
+    uint64_t extra = guess != NULL && point_off_grid(spec->space, guess) >= 0 ? 1 : 0;
+    return num_add_sat_u64(points, spec->enqueued_len - repeats + extra);
 }
 
 const struct env_source *sweep_spec_env(const struct sweep_spec *spec)

@@ -202,6 +202,19 @@ struct tag {
     char *value;
 };
 
+/* Earlier results that a sweep starts from: of a sweep, or in a file. */
+struct import_source {
+    char *sweep;  /* name or id; NULL: it is a file */
+    char *file;   /* relative to the directory of the sweep file */
+    bool related; /* of another task: its best points are tried, its values ignored */
+    char *metric; /* column of the file that has the values; NULL: the objective's */
+    bool has_goal;
+    enum goal goal; /* by which the points of a related file are ranked */
+};
+
+/* Why the keys of a source do not go together; NULL: they do. */
+const char *import_source_problem(const struct import_source *source);
+
 struct pool_spec;
 
 struct sweep_spec {
@@ -242,6 +255,9 @@ struct sweep_spec {
     size_t pools_len;
     double *enqueued; /* points to try first, enqueued_len rows of space->len */
     size_t enqueued_len;
+    double *guess; /* the point of the parameters' guesses (guess.h); NULL: none */
+    struct import_source *imports;
+    size_t imports_len;
     struct tag *tags;
     size_t tags_len;
 };
@@ -299,9 +315,14 @@ void sweep_spec_cleanup(struct sweep_spec **spec);
  * bytes, and parsing the print gives an equal spec. */
 void sweep_spec_print(const struct sweep_spec *spec, struct strbuf *out);
 
-/* Appends just `space` and `forbid` of that print, or just `enqueue`. */
+/* Appends just `space` and `forbid` of that print, or just `enqueue` or `import`. */
 void sweep_spec_print_space(const struct sweep_spec *spec, struct strbuf *out);
 void sweep_spec_print_enqueue(const struct sweep_spec *spec, struct strbuf *out);
+void sweep_spec_print_imports(const struct sweep_spec *spec, struct strbuf *out);
+
+/* spec->guess, unless `enqueue` lists that point: then it runs once, in its place
+ * there, and this is NULL. */
+const double *sweep_spec_unlisted_guess(const struct sweep_spec *spec);
 
 /* Appends a point's active parameters as `{lr: 0.1, …}`, as `enqueue` takes them. */
 void sweep_spec_print_point(const struct space *space,

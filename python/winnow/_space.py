@@ -10,28 +10,29 @@ Param = dict[str, Any]
 Space = Mapping[str, Any]
 
 
-def log(low: float, high: float, *, when: str | None = None) -> Param:
+def log(low: float, high: float, *, when: str | None = None, guess: float | None = None) -> Param:
     """A number between two positive ones, as likely in each order of magnitude; a whole
     number if both bounds are."""
-    return _numeric(low, high, None, when, "log")
+    return _numeric(low, high, None, when, "log", guess)
 
 
 def uniform(low: float, high: float, *, step: float | None = None,
-            when: str | None = None) -> Param:
+            when: str | None = None, guess: float | None = None) -> Param:
     """A floating-point number from low to high. `when` is a condition on other
-    parameters, as "opt == sgd"."""
-    return _numeric(float(low), float(high), step, when, None)
+    parameters, as "opt == sgd". The first trial is at `guess`."""
+    return _numeric(float(low), float(high), step, when, None, guess)
 
 
-def integers(low: int, high: int, *, step: int | None = None, when: str | None = None) -> Param:
+def integers(low: int, high: int, *, step: int | None = None, when: str | None = None,
+             guess: int | None = None) -> Param:
     """A whole number from low to high, both included."""
-    return _numeric(int(low), int(high), step, when, None)
+    return _numeric(int(low), int(high), step, when, None, guess)
 
 
 def _numeric(low: float, high: float, step: float | None, when: str | None,
-             scale: str | None) -> Param:
+             scale: str | None, guess: float | None) -> Param:
     kind = "int" if isinstance(low, int) and isinstance(high, int) else "float"
-    param: Param = {kind: [low, high], "step": step, "scale": scale, "when": when}
+    param: Param = {kind: [low, high], "step": step, "scale": scale, "when": when, "guess": guess}
     return {key: value for key, value in param.items() if value is not None}
 
 

@@ -128,6 +128,8 @@ static void put_details(json_t *event, struct stmt *row, const struct record *re
     if (record->kind == REC_TRIAL_CREATED) {
         json_put_bool(event, "enqueued", record->as.trial_created.enqueued);
         json_put_bool(event, "by_user", record->as.trial_created.by_user);
+        json_put_bool(event, "guess", record->as.trial_created.guess);
+        json_put_bool(event, "related", record->as.trial_created.related);
     } else if (record->kind == REC_ASSIGNED) {
         put_assigned(event, row, &record->as.assigned);
     } else if (record->kind == REC_STARTED) {

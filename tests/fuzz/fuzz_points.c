@@ -5,8 +5,8 @@
 #include "base/map.h"
 #include "base/str.h"
 #include "base/strbuf.h"
-#include "cli/point_columns.h"
-#include "cli/points_file.h"
+#include "cli/points/point_columns.h"
+#include "cli/points/points_file.h"
 #include "core/spec/point.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
@@ -40,9 +40,13 @@ static void look_at_row(const struct point_columns *columns, const json_t *row)
     AUTO_JSON json_t *params = NULL;
     double x[16];
     double value = 0;
-    const char *state = NULL;
     ASSERT(columns->spec->space->len <= ARRAY_LEN(x));
-    (void)point_columns_end(columns, row, &state);
+    (void)row_states_read(&columns->states, row);
+    for (size_t i = 0; i < columns->spec->space->len; i++) {
+        enum cell_fit fit = point_columns_fit(columns, row, i, &value);
+        ASSERT(fit > FIT_NEAREST
+               || space_snap(columns->spec->space, i, value) == value);
+    }
     if (point_columns_value(columns, row, &value, &err) != ERR_OK) {
         ASSERT(err.msg[0] != '\0');
     }

@@ -59,7 +59,7 @@ def files_are_kept(lab):
     lab.fails("init", "python3", "train.py", says=["'sweep.yaml' is there already", "--force"])
     equal(lab.read("sweep.yaml"), "mine")
     out = lab.winnow("init", "-o", "-", "python3", "train.py").out
-    assert "lr: {float: [0.001, 1], scale: log}" in out, out
+    assert "lr: {float: [0.001, 1], scale: log, guess: 0.1}" in out, out
     equal(lab.read("sweep.yaml"), "mine")
     lab.winnow("init", "--force", "python3", "train.py")
     equal(lab.read("sweep.yaml").replace("sweep.yaml", "FILE"), out)

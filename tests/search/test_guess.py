@@ -1,19 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`guess` of parameters in the sweep file."""
+"""`guess` of parameters: the first trial, and what `winnow init` fills in."""
 
-from lab import main
+import sys
 
+from lab import equal, main
+from study import ask, params_of, write_sweep
 
-def sweep(space, more=""):
-    return f"""sweep: 1
-name: g
-project: {{package: false}}
-command: [sh, -c, "echo loss=1"]
-objective: {{metric: loss, goal: min}}
-space:
-{space}
-{more}
-"""
+SPACE = """{lr: {float: [1e-5, 1], scale: log, guess: 3e-4}, n: {int: [1, 9], guess: 4},
+  opt: {choice: [sgd, adam], guess: adam},
+  momentum: {float: [0, 1], guess: 0.9, when: opt == sgd}}"""
+GUESS = {"lr": 3e-4, "n": 4, "opt": "adam"}
 
 
 def invalid_guesses_are_refused(lab):
@@ -21,8 +17,107 @@ def invalid_guesses_are_refused(lab):
                         ("{int: [0, 9], guess: 2.5}", "'x' must be an integer"),
                         ("{int: [0, 9], step: 3, guess: 4}", "nearest is 3"),
                         ("{choice: [adam, sgd], guess: adan}", "did you mean 'adam'?")):
-        lab.write("s.yaml", sweep(f"  x: {param}", "budget: {trials: 3}"))
-        lab.fails("plan", "s.yaml", says=["s.yaml:7:", "invalid guess", says])
+        file = write_sweep(lab, "s", f"{{x: {param}}}")
+        lab.fails("plan", file, says=["s.yaml:6:", "invalid guess", says])
+    for other in ("{int: [0, 9], guess: 1}", "{int: [0, 5]}"):
+        file = write_sweep(lab, "s", f"{{x: {{int: [0, 9], guess: 7}}, y: {other}}}",
+                           "forbid: [x > y]")
+        lab.fails("plan", file, says="the guess is forbidden by 'x > y'")
 
 
-main(invalid_guesses_are_refused)
+def first_trial_of_every_sampler(lab):
+    for sampler in ("auto", "gp", "tpe", "cmaes", "random", "qmc"):
+        file = write_sweep(lab, sampler, SPACE, f"search: {{sampler: {sampler}}}")
+        asked = ask(lab, file, 3)
+        equal(asked[0], GUESS, sampler)
+        assert GUESS not in asked[1:], asked
+    equal([s["params"] for s in lab.json("plan", file)["samples"]], asked, "plan")
+    assert "# guess: trial 0 is {lr: 0.0003, n: 4, opt: adam}\n" in lab.winnow("plan", file).out
+    assert "the guess of the sweep file" in lab.winnow("explain", "qmc/0").out
+    equal(ask(lab, file, 5).count(GUESS), 1, "after resuming")
+
+
+def partial_guess_is_completed(lab):
+    """Few random points are allowed, and none has the guess unless `kind` is b."""
+    space = """{a: {int: [0, 50]}, b: {int: [0, 50]}, c: {int: [0, 50]}, kind: [u, v, w, b],
+      x: {float: [0, 1], guess: 0.25, when: kind == 'b'}}"""
+    file = write_sweep(lab, "s", space, "sum: {of: [a, b, c], is: 140}")
+    first, = ask(lab, file, 1)
+    equal((first["x"], first["a"] + first["b"] + first["c"]), (0.25, 140), "trial 0")
+    equal(lab.json("plan", file)["guess"], {"params": first, "drawn": ["a", "b", "c", "kind"]},
+          "plan")
+
+
+def beside_enqueue(lab):
+    space = "{x: {float: [0, 1], guess: 0.5}}"
+    for name, listed, expected in (("a", "[{x: 0.1}]", [0.5, 0.1]),
+                                   ("b", "[{x: 0.5}, {x: 0.1}]", [0.5, 0.1]),
+                                   ("c", "[{x: 0.1}, {x: 0.5}]", [0.1, 0.5])):
+        asked = [p["x"] for p in ask(lab, write_sweep(lab, name, space, f"enqueue: {listed}"), 3)]
+        equal(asked[:2], expected, listed)
+        assert asked[2] not in expected, asked
+    assert "the guess" in lab.winnow("explain", "c/1").out
+
+
+def grid_runs_each_cell_once(lab):
+    grid = "search: {sampler: grid}"
+    file = write_sweep(lab, "on", "{x: {float: [0, 1], grid: 3, guess: 0.5}}", grid)
+    equal([p["x"] for p in ask(lab, file, 5)], [0.5, 0, 1], "cells")
+    file = write_sweep(lab, "off", "{x: {float: [0, 1], grid: 3, guess: 0.3}}", grid)
+    done = lab.winnow("run", file, "--http", "none", "--slots", "1")
+    assert "the guess of 'x' is not on its grid" in done.err, done
+    equal([p["x"] for p in params_of(lab, "off")], [0.3, 0, 0.5, 1], "trials")
+    equal(lab.json("plan", file)["trials"], 4, "planned")
+
+
+def reproduction_runs_no_guess(lab):
+    lab.write("old.csv", "x,loss\n0.9,1\n")
+    file = write_sweep(lab, "s", "{x: {float: [0, 1], guess: 0.3}}",
+                       "import: {file: old.csv}\nenqueue: [{x: 0.5}]", trials=2)
+    lab.write("s.yaml", lab.read(file).replace("package: false", "path: p"))
+    lab.write("p/README", "")
+    _, endpoint = lab.coordinator()
+    lab.agent(endpoint, "a")
+    lab.winnow("submit", file, "--follow")
+    lab.winnow("reproduce", "s/1")
+    equal(params_of(lab, "s-1-again"), [{"x": 0.5}], "trials")
+
+
+def edits_queue_new_guesses(lab):
+    file = write_sweep(lab, "s", "{x: {float: [0, 1]}, y: {float: [0, 1]}}",
+                       "enqueue: [{x: 0.1, y: 0.1}]")
+    ask(lab, file, 2)
+    for change, guessed in (("space.x={float: [0, 1], guess: 0.5}", [0.5]),
+                            ("search.seed=3", [0.5]),
+                            ("space.y={float: [0, 2]}", [0.5]),
+                            ("space.x={float: [0, 1], guess: 0.7}", [0.5, 0.7])):
+        lab.winnow("edit", "s", "--set", change)
+        equal([p["x"] for p in params_of(lab, "s")[2:]], guessed, change)
+
+
+def init_takes_real_defaults(lab):
+    lab.write("train.py", """import argparse
+p = argparse.ArgumentParser()
+p.add_argument("--lr", type=float, default=3e-4)
+p.add_argument("--batch-size", type=int, default=48)
+p.add_argument("--weight-decay", type=float, default=0.0)
+p.add_argument("--dropout", type=float)
+p.add_argument("--subsample", type=float, default=0.1)
+p.add_argument("--momentum", type=float, default=0.9)
+p.add_argument("--act", choices=["relu", "gelu"], default="gelu")
+p.add_argument("--nesterov", action="store_true")
+p.add_argument("--bias", action=argparse.BooleanOptionalAction, default=True)
+p.parse_args()
+print("loss=1")
+""")
+    lab.winnow("init", sys.executable, "train.py", "--momentum", "0.8")
+    guess = lab.json("plan", "sweep.yaml")["guess"]
+    equal(guess["drawn"], ["dropout", "subsample"], "no default, and one outside the range")
+    equal({k: v for k, v in guess["params"].items() if k not in guess["drawn"]},
+          {"lr": 3e-4, "batch_size": 48, "weight_decay": 0, "momentum": 0.8, "act": "gelu",
+           "nesterov": False, "bias": "--bias"}, "guesses")
+
+
+main(invalid_guesses_are_refused, first_trial_of_every_sampler, partial_guess_is_completed,
+     beside_enqueue, grid_runs_each_cell_once, reproduction_runs_no_guess,
+     edits_queue_new_guesses, init_takes_real_defaults)

@@ -178,6 +178,11 @@ tell_none(struct replay_check *check, const struct record *record, const char *w
 static void check_enqueued(struct replay_check *check, const struct record *record)
 {
     const struct sweep_spec *spec = check->spec;
+    if (record->as.trial_created.guess && spec->guess == NULL) {
+        tell_none(check, record, "the file has no guess");
+    } else if (record->as.trial_created.guess) {
+        compare_point(check, record, spec->guess);
+    }
     if (record->as.trial_created.by_user) {
         compare_cursor(check, record, check->cursor);
         return; /* the point itself is the user's: there is nothing to derive it from */

@@ -10,7 +10,7 @@
 #include "base/strbuf.h"
 #include "cli/io/csv.h"
 #include "cli/io/output.h"
-#include "cli/param_cell.h"
+#include "cli/points/param_cell.h"
 #include "core/spec/sweep_spec.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"

@@ -101,6 +101,16 @@ static void trials_end_once(void **state)
     study_destroy(study);
 }
 
+static void the_guess_comes_first(void **state)
+{
+    UNUSED(state);
+    struct study *study = create(
+        "space: {a: {int: [1, 99], guess: 7}}\nenqueue: [{a: 3}]", STUDY_MINIMIZE);
+    assert_int_equal(study_int(study, ask(study), "a", -1), 7);
+    assert_int_equal(study_int(study, ask(study), "a", -1), 3);
+    study_destroy(study);
+}
+
 static void a_finite_space_ends(void **state)
 {
     UNUSED(state);
@@ -340,11 +350,17 @@ static void the_little_that_is_allowed_is_found(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(values_come_with_their_types),  TEST(trials_end_once),
-        TEST(a_finite_space_ends),           TEST(imports_are_checked),
-        TEST(bad_texts_are_refused),         TEST(studies_repeat),
-        TEST(several_results_have_a_front),  TEST(imports_have_all_results),
-        TEST(one_objective_may_have_a_name), TEST(the_little_that_is_allowed_is_found),
+        TEST(values_come_with_their_types),
+        TEST(trials_end_once),
+        TEST(the_guess_comes_first),
+        TEST(a_finite_space_ends),
+        TEST(imports_are_checked),
+        TEST(bad_texts_are_refused),
+        TEST(studies_repeat),
+        TEST(several_results_have_a_front),
+        TEST(imports_have_all_results),
+        TEST(one_objective_may_have_a_name),
+        TEST(the_little_that_is_allowed_is_found),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

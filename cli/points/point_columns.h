@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* point_columns.h – what the columns of a user's table are for a sweep: its parameters,
  * its objective, the state of a trial. */
-#ifndef CLI_POINT_COLUMNS_H
-#define CLI_POINT_COLUMNS_H
+#ifndef CLI_POINTS_POINT_COLUMNS_H
+#define CLI_POINTS_POINT_COLUMNS_H
 
 #include "base/err.h"
 #include "base/json.h"
 #include "base/map.h"
-#include "cli/param_cell.h"
-#include "cli/points_file.h"
+#include "cli/points/param_cell.h"
+#include "cli/points/points_file.h"
+#include "cli/points/row_state.h"
 #include "core/spec/sweep_spec.h"
-
-#define POINT_STATES_MAX 3
 
 /* Names are owned; NULL: there is no such column. */
 struct point_columns {
@@ -22,17 +21,23 @@ struct point_columns {
     char *value;        /* of the objective, whatever its name */
     char *metric;       /* has the objective's name; rows must agree with `value` */
     bool metrics;       /* some row has its metrics as an object */
-    char *states[POINT_STATES_MAX]; /* the first that a row has counts */
+    bool metric_named;  /* may be set: the user named it, so `value` is not a substitute
+                         */
+    size_t
+        numbered_len; /* objectives are in values_0, values_1, …, or a list `values` */
+    char *other_values; /* the first of Optuna's values_NAME that is no result */
+    struct row_states states;
     char *step;
     char *run; /* the id of a run or trial, which may come again */
     enum decimal decimal;
 };
 
-/* What is known of a trial's end. */
-enum row_end {
-    ROW_FINISHED,
-    ROW_PRUNED,
-    ROW_OTHER /* it failed, or goes on */
+/* How the cell of a parameter fits its space. */
+enum cell_fit {
+    FIT_EXACT,
+    FIT_NEAREST, /* a number that the parameter does not take */
+    FIT_MISSING,
+    FIT_NONE
 };
 
 /* Adds the names that a table for this sweep may have in its header. */
@@ -53,6 +58,15 @@ enum err_code point_columns_point(const struct point_columns *columns,
                                   const json_t *row,
                                   json_t **params_out,
                                   struct err *err) MUST_USE;
+/* The value of parameter i that is nearest to the row's; *out is only written for
+ * FIT_EXACT and FIT_NEAREST. */
+enum cell_fit point_columns_fit(const struct point_columns *columns,
+                                const json_t *row,
+                                size_t i,
+                                double *out);
+/* ERR_INVALID when the table has no columns that can be the sweep's objectives. */
+enum err_code point_columns_check_values(const struct point_columns *columns,
+                                         struct err *err) MUST_USE;
 /* Whether some row may have the objective. */
 bool point_columns_have_value(const struct point_columns *columns);
 /* The objective, NaN where the row has none. ERR_INVALID: a text that is no number, or
@@ -76,10 +90,6 @@ void point_columns_set_objective(const struct point_columns *columns,
 bool point_columns_step(const struct point_columns *columns,
                         const json_t *row,
                         int64_t *out);
-/* *text_out is borrowed; NULL: the table does not say, which counts as finished. */
-enum row_end point_columns_end(const struct point_columns *columns,
-                               const json_t *row,
-                               const char **text_out);
 /* A cell as the number, truth or text that it looks like, for columns without a
  * parameter; NULL: nothing. New reference. */
 json_t *point_columns_plain(const struct point_columns *columns, const json_t *cell);

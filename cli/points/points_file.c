@@ -2,7 +2,7 @@
 /* points_file.c – rows of a user's file.
  * Owns the bytes while they are read. Knows the formats and tells them apart by what
  * the file holds, since a pipe has no name. Does not know what rows mean. */
-#include "cli/points_file.h"
+#include "cli/points/points_file.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* points_file.h – points and results that the user has in a file. */
-#ifndef CLI_POINTS_FILE_H
-#define CLI_POINTS_FILE_H
+#ifndef CLI_POINTS_POINTS_FILE_H
+#define CLI_POINTS_POINTS_FILE_H
 
 #include "base/err.h"
 #include "base/json.h"
@@ -11,6 +11,7 @@
 struct points_file {
     struct csv_table table; /* rows of JSON have values, those of a table only texts */
     bool is_json;
+    bool is_sweep;    /* the rows are trials of a sweep, of which `state` says it all */
     const char *unit; /* what table.lines counts: "line", "item" of a list, "trial" */
 };
 

@@ -5,7 +5,7 @@
  *
  * A name of the sweep comes before a name of ours: where `agent` or `value` is a
  * parameter, the column of that name is this parameter. */
-#include "cli/point_columns.h"
+#include "cli/points/point_columns.h"
 
 #include <math.h>
 #include <string.h>
@@ -22,19 +22,16 @@
 static const char *const param_heads[] = { "params.", "params_", "param_",
                                            "config/", "config.", "" };
 /* In front of the objective's name. */
-static const char *const metric_heads[] = { "metrics.", "metrics_", "values_",
+static const char *const metric_heads[] = { "metrics.", "metrics_", "values_", "value_",
                                             "values.",  "summary.", "" };
 static const char *const own_names[] = {
-    "value",  "state",    "status", "State",  "Status",  "step",
-    "run_id", "trial_id", "params", "config", "metrics", "summary",
+    "value",    "state",  "status", "State",   "Status",  "step",     "run_id",
+    "trial_id", "params", "config", "metrics", "summary", "values_0", "trial_status",
 };
 /* Members that hold parameters or metrics as an object. */
 static const char *const param_groups[] = { "params", "config" };
 static const char *const metric_groups[] = { "metrics", "summary", "values" };
 
-/* What winnow says of a trial where MLflow has no word for it. */
-#define STATE_TAG    "winnow.state"
-#define STATE_COLUMN "tags.winnow.state"
 /* The metric that `value` is of; `winnow export` writes it. */
 #define OBJECTIVE_COLUMN "objective"
 
@@ -256,21 +253,86 @@ find_metric(const json_t *rows, const struct names *names, struct point_columns 
     }
 }
 
-/* The status of a run does not tell a pruned trial from a cancelled one; the tag that
- * our tracking server adds does, and so does the state that we export. */
 static void find_others(const struct names *names, struct point_columns *out)
 {
     static const char *const value[] = { "value" };
-    static const char *const states[POINT_STATES_MAX] = { STATE_COLUMN, "state",
-                                                          "status" };
     static const char *const step[] = { "step", "training_iteration", "_step" };
     static const char *const run[] = { "run_id", "trial_id" };
     out->value = other_column(names, out, value, ARRAY_LEN(value));
-    for (size_t i = 0; i < POINT_STATES_MAX; i++) {
-        out->states[i] = other_column(names, out, &states[i], 1);
-    }
     out->step = other_column(names, out, step, ARRAY_LEN(step));
     out->run = other_column(names, out, run, ARRAY_LEN(run));
+}
+
+static bool is_result_column(const struct sweep_spec *spec, const char *column)
+{
+    AUTO_FREE char *folded = fold(str_from(column));
+    for (size_t i = 0; i < results_len(spec) * ARRAY_LEN(metric_heads); i++) {
+        AUTO_FREE char *name =
+            mem_printf("%s%s", metric_heads[i % ARRAY_LEN(metric_heads)],
+                       results_at(spec, i / ARRAY_LEN(metric_heads))->metric);
+        AUTO_FREE char *wanted = fold(str_from(name));
+        if (strcmp(folded, wanted) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Optuna numbers the objectives of a study that has several and does not name them. */
+static void
+find_numbered(const json_t *rows, const struct names *names, struct point_columns *out)
+{
+    for (size_t i = 0; i < json_array_size(names->all) && out->other_values == NULL;
+         i++) {
+        const char *name = json_string_value(json_array_get(names->all, i));
+        if (str_starts(str_from(name), STR_LIT("values_")) && !is_param(out, name)
+            && !is_result_column(out->spec, name)) {
+            out->other_values = mem_strdup(name);
+        }
+    }
+    if (point_columns_have_value(out)) {
+        return;
+    }
+    for (bool found = true; found; out->numbered_len += found ? 1 : 0) {
+        AUTO_FREE char *name = mem_printf("values_%zu", out->numbered_len);
+        found = names_find(names, name) != NULL;
+    }
+    for (size_t i = 0; i < json_array_size(rows) && out->numbered_len == 0; i++) {
+        out->numbered_len =
+            json_array_size(json_object_get(json_array_get(rows, i), "values"));
+    }
+}
+
+/* The cell of the i-th objective in a table that numbers them. */
+static const json_t *
+numbered_cell(const struct point_columns *columns, const json_t *row, size_t i)
+{
+    if (i >= columns->numbered_len) {
+        return NULL;
+    }
+    AUTO_FREE char *name = mem_printf("values_%zu", i);
+    const json_t *cell = cell_in(row, name);
+    return cell != NULL ? cell : json_array_get(json_object_get(row, "values"), i);
+}
+
+static enum column_use use_in_table(const void *ctx, const char *name)
+{
+    const struct point_columns *columns = ctx;
+    for (size_t h = 0; param_heads[h][0] != '\0'; h++) {
+        if (str_starts(str_from(name), str_from(param_heads[h]))) {
+            return COLUMN_PARAMETER;
+        }
+    }
+    if (is_param(columns, name)) {
+        return COLUMN_PARAMETER;
+    }
+    return is_result_column(columns->spec, name) ? COLUMN_RESULT : COLUMN_UNUSED;
+}
+
+static enum column_use use_in_sweep(const void *ctx, const char *name)
+{
+    (void)ctx;
+    return strcmp(name, "state") == 0 ? COLUMN_UNUSED : COLUMN_PARAMETER;
 }
 
 /* ---- decimal commas ---- */
@@ -329,6 +391,7 @@ find_decimal(const struct points_file *file, struct point_columns *out, struct e
         }
         look_at_cell(cell_in(row, out->value), line, &commas);
         look_at_cell(cell_in(row, out->metric), line, &commas);
+        look_at_cell(numbered_cell(out, row, 0), line, &commas);
     }
     out->decimal = file->is_json || out->nested != NULL ? DECIMAL_TYPED
                    : commas.commas                      ? DECIMAL_COMMA
@@ -357,6 +420,9 @@ enum err_code point_columns_find(const struct sweep_spec *spec,
     find_nested(file, first, &columns);
     find_metric(file->table.rows, &names, &columns);
     find_others(&names, &columns);
+    find_numbered(file->table.rows, &names, &columns);
+    row_states_find(file->table.rows, file->is_sweep ? use_in_sweep : use_in_table,
+                    &columns, &columns.states);
     names_fini(&names);
     enum err_code code = find_decimal(file, &columns, err);
     if (code != ERR_OK) {
@@ -375,9 +441,8 @@ void point_columns_fini(struct point_columns *columns)
     mem_free(columns->params);
     mem_free(columns->value);
     mem_free(columns->metric);
-    for (size_t i = 0; i < POINT_STATES_MAX; i++) {
-        mem_free(columns->states[i]);
-    }
+    mem_free(columns->other_values);
+    row_states_fini(&columns->states);
     mem_free(columns->step);
     mem_free(columns->run);
     *columns = (struct point_columns){ .spec = NULL };
@@ -409,14 +474,82 @@ static enum err_code read_param(const struct point_columns *columns,
                          space->params[i].name);
 }
 
+/* False: the row has no such column, which differs from an empty cell. */
+static bool find_param_cell(const struct point_columns *columns,
+                            const json_t *row,
+                            size_t i,
+                            const json_t **cell_out)
+{
+    if (columns->nested != NULL) {
+        *cell_out = member_in(json_object_get(row, columns->nested),
+                              columns->spec->space->params[i].name);
+        return *cell_out != NULL;
+    }
+    const char *column = columns->params[i];
+    *cell_out = column != NULL ? json_object_get(row, column) : NULL;
+    return column != NULL;
+}
+
+/* Index of the item that is nearest to the number; -1: some item is no number. */
+static int64_t nearest_item(const struct param *param, double number)
+{
+    int64_t nearest = -1;
+    double least = HUGE_VAL;
+    for (size_t k = 0; k < param->items_len; k++) {
+        double item = 0;
+        if (!value_number(param->items[k], &item)) {
+            return -1;
+        }
+        /* Lists of positive numbers, such as batch sizes, usually grow by factors. */
+        double distance =
+            item > 0 && number > 0 ? fabs(log(item / number)) : fabs(item - number);
+        if (distance < least) {
+            least = distance;
+            nearest = (int64_t)k;
+        }
+    }
+    return nearest;
+}
+
+enum cell_fit point_columns_fit(const struct point_columns *columns,
+                                const json_t *row,
+                                size_t i,
+                                double *out)
+{
+    const struct space *space = columns->spec->space;
+    const json_t *cell = NULL;
+    double value = 0;
+    if (!find_param_cell(columns, row, i, &cell)) {
+        return FIT_MISSING;
+    }
+    if (read_param(columns, i, cell, &value, NULL) == ERR_OK) {
+        *out = value;
+        return FIT_EXACT;
+    }
+    if (is_missing(cell)) {
+        return FIT_MISSING;
+    }
+    AUTO_JSON json_t *plain = point_columns_plain(columns, cell);
+    if (!json_is_number(plain)) {
+        return FIT_NONE;
+    }
+    value = json_number_value(plain);
+    value = space->params[i].kind == PARAM_CHOICE
+                ? (double)nearest_item(&space->params[i], value)
+                : space_snap(space, i, value);
+    if (space->params[i].kind == PARAM_CHOICE && value < 0) {
+        return FIT_NONE;
+    }
+    *out = value;
+    return FIT_NEAREST;
+}
+
 enum err_code point_columns_point(const struct point_columns *columns,
                                   const json_t *row,
                                   json_t **params_out,
                                   struct err *err)
 {
     const struct space *space = columns->spec->space;
-    bool nested = columns->nested != NULL;
-    const json_t *params = nested ? json_object_get(row, columns->nested) : NULL;
     AUTO_FREE double *x = mem_alloc_array(space->len, sizeof *x);
     for (size_t i = 0; i < space->len; i++) {
         x[i] = (double)NAN;
@@ -427,12 +560,8 @@ enum err_code point_columns_point(const struct point_columns *columns,
         if (param->when != NULL && expr_eval(param->when, space, x) != TRUTH_TRUE) {
             continue;
         }
-        const char *column = nested ? param->name : columns->params[i];
-        const json_t *cell = nested           ? member_in(params, column)
-                             : column != NULL ? json_object_get(row, column)
-                                              : NULL;
-        bool given = nested ? cell != NULL : column != NULL;
-        if (!given) { /* an empty cell may mean null, a column that is not there not */
+        const json_t *cell = NULL;
+        if (!find_param_cell(columns, row, i, &cell)) {
             return err_set(
                 err, ERR_INVALID,
                 "the point needs a value for '%s', and nothing here has that "
@@ -501,8 +630,20 @@ static enum err_code read_metric(const struct point_columns *columns,
     if (cell == NULL && group != NULL) {
         cell = member_in(json_object_get(row, group), columns->spec->objective.metric);
     }
+    cell = cell != NULL ? cell : numbered_cell(columns, row, 0);
     return read_value(columns->spec->objective.metric, columns->decimal, cell, out,
                       err);
+}
+
+/* A constraint may be on an objective. SIZE_MAX: the metric is none. */
+static size_t objective_index(const struct sweep_spec *spec, const char *metric)
+{
+    for (size_t i = 0; i < objectives_len(spec); i++) {
+        if (strcmp(results_at(spec, i)->metric, metric) == 0) {
+            return i;
+        }
+    }
+    return SIZE_MAX;
 }
 
 json_t *point_columns_results(const struct point_columns *columns, const json_t *row)
@@ -518,6 +659,9 @@ json_t *point_columns_results(const struct point_columns *columns, const json_t 
             AUTO_FREE char *name = mem_printf("%s%s", metric_heads[h], metric);
             cell = is_param(columns, name) ? NULL : cell_in(row, name);
         }
+        if (cell == NULL) {
+            cell = numbered_cell(columns, row, objective_index(columns->spec, metric));
+        }
         if (read_value(metric, columns->decimal, cell, &value, NULL) == ERR_OK
             && !isnan(value)) {
             results = results != NULL ? results : json_object();
@@ -529,7 +673,37 @@ json_t *point_columns_results(const struct point_columns *columns, const json_t 
 
 bool point_columns_have_value(const struct point_columns *columns)
 {
-    return columns->value != NULL || columns->metric != NULL || columns->metrics;
+    return columns->value != NULL || columns->metric != NULL || columns->metrics
+           || columns->numbered_len > 0;
+}
+
+enum err_code point_columns_check_values(const struct point_columns *columns,
+                                         struct err *err)
+{
+    const char *metric = columns->spec->objective.metric;
+    size_t objectives = objectives_len(columns->spec);
+    if (columns->numbered_len > 0 && columns->numbered_len != objectives) {
+        return err_set(
+            err, ERR_INVALID,
+            "the table has %zu objectives, values_0 to values_%zu, and the sweep "
+            "has %zu: rename the columns to the sweep's metrics, such as '%s'",
+            columns->numbered_len, columns->numbered_len - 1, objectives, metric);
+    }
+    if (point_columns_have_value(columns)) {
+        return ERR_OK;
+    }
+    /* Optuna sorts named objectives by the alphabet, so their order tells nothing. */
+    if (columns->other_values != NULL) {
+        return err_set(err, ERR_INVALID,
+                       "named objectives such as '%s' are matched by name, and none is "
+                       "'values_%s': rename the columns to the sweep's metrics",
+                       columns->other_values, metric);
+    }
+    return err_set(
+        err, ERR_INVALID,
+        "no result has a 'value': expected the objective in a column or member "
+        "of that name, or '%s'; --metric, or 'metric' in a sweep file, names another",
+        metric);
 }
 
 const char *point_columns_objective(const struct point_columns *columns,
@@ -573,7 +747,9 @@ enum err_code point_columns_value(const struct point_columns *columns,
     const char *sought = columns->spec->objective.metric;
     const char *objective = point_columns_objective(columns, row);
     enum err_code code = read_metric(columns, row, &metric, err);
-    if (code == ERR_OK && (objective == NULL || strcmp(objective, sought) == 0)) {
+    if (code == ERR_OK
+        && (objective != NULL ? strcmp(objective, sought) == 0
+                              : !columns->metric_named)) {
         code = read_value("value", columns->decimal, cell_in(row, columns->value),
                           &value, err);
     }
@@ -589,35 +765,6 @@ enum err_code point_columns_value(const struct point_columns *columns,
                    "'value' and '%s' differ, and both may be the objective: leave one "
                    "out",
                    columns->metric != NULL ? columns->metric : sought);
-}
-
-enum row_end point_columns_end(const struct point_columns *columns,
-                               const json_t *row,
-                               const char **text_out)
-{
-    static const char *const finished[] = {
-        "finished",   "complete", "completed",          "ok", "success", "succeeded",
-        "terminated", "done",     "TrialState.COMPLETE"
-    };
-    static const char *const pruned[] = { "pruned", "TrialState.PRUNED" };
-    const json_t *cell = json_object_get(json_object_get(row, "tags"), STATE_TAG);
-    for (size_t i = 0; i < POINT_STATES_MAX && is_missing(cell); i++) {
-        cell = cell_in(row, columns->states[i]);
-    }
-    *text_out = json_string_value(cell);
-    if (is_missing(cell)) {
-        return ROW_FINISHED;
-    }
-    struct str text = str_from(*text_out != NULL ? *text_out : "");
-    for (size_t i = 0; i < ARRAY_LEN(finished); i++) {
-        if (cell_is_word(text, finished[i])) {
-            return ROW_FINISHED;
-        }
-        if (i < ARRAY_LEN(pruned) && cell_is_word(text, pruned[i])) {
-            return ROW_PRUNED;
-        }
-    }
-    return ROW_OTHER;
 }
 
 json_t *point_columns_plain(const struct point_columns *columns, const json_t *cell)

@@ -5,7 +5,7 @@
  * A table does not tell 7 from "007" or from 7.0; the parameter does. So a text is
  * first looked for among the choices as it stands, and is a number or a truth value
  * only where the parameter has such. */
-#include "cli/param_cell.h"
+#include "cli/points/param_cell.h"
 
 #include <math.h>
 #include <string.h>
@@ -88,7 +88,7 @@ bool cell_is_missing(struct str text)
 }
 
 /* Truth as programs write it, and spreadsheets in the language of their user. */
-static bool truth_of(struct str text, bool *out)
+bool cell_truth(struct str text, bool *out)
 {
     static const char *const words[][2] = {
         { "true", "false" },          { "wahr", "falsch" },
@@ -145,7 +145,7 @@ static bool is_meant(struct value item, struct str text, enum decimal decimal)
         return cell_is_missing(text);
     }
     if (item.kind == VALUE_BOOL) {
-        return truth_of(text, &truth) && truth == item.as.boolean;
+        return cell_truth(text, &truth) && truth == item.as.boolean;
     }
     return value_number(item, &wanted)
                ? cell_number(text, decimal, &number) && is_near(number, wanted)

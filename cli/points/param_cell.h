@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* param_cell.h – a parameter's value as tables of other programs have it. */
-#ifndef CLI_PARAM_CELL_H
-#define CLI_PARAM_CELL_H
+#ifndef CLI_POINTS_PARAM_CELL_H
+#define CLI_POINTS_PARAM_CELL_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -33,6 +33,9 @@ bool cell_is_word(struct str text, const char *word);
 
 /* Texts that stand for no value: NaN, NA, null, None. */
 bool cell_is_missing(struct str text);
+
+/* False: the text is neither true nor false, in English or as spreadsheets write it. */
+bool cell_truth(struct str text, bool *out);
 
 /* The internal value of parameter i, from the text of a cell or a value of JSON. A
  * choice is the one that is written so, or else the one that is meant; numbers may have

@@ -1,0 +1,227 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* import.c – a sweep or a file becomes results to learn from, or points to try.
+ * Owns the choice of the objectives by which a source is read. Does not know what
+ * columns mean (point_columns.h); the engine has the last word on what fits. */
+#include "cli/points/import.h"
+
+#include <string.h>
+
+#include "base/limits.h"
+#include "base/mem.h"
+#include "base/sys/fsx.h"
+#include "cli/points/import_related.h"
+#include "cli/points/import_rows.h"
+#include "core/spec/results.h"
+
+/* ---- results to learn from ---- */
+
+/* The first further objective that `values` lacks; NULL: none. */
+static const char *missing_objective(const struct sweep_spec *spec,
+                                     const json_t *values)
+{
+    for (size_t i = 0; i < spec->more_len; i++) {
+        if (json_object_get(values, spec->more[i].metric) == NULL) {
+            return spec->more[i].metric;
+        }
+    }
+    return NULL;
+}
+
+/* Appends the row as {"params", "value", "values"?, "state", "step"?}, or counts it. */
+static void add_result(const struct points_for *points,
+                       size_t at,
+                       const struct row_result *result,
+                       json_t *items,
+                       json_t *report)
+{
+    const struct point_columns *columns = &points->columns;
+    const json_t *row = json_array_get(points->file.table.rows, at);
+    AUTO_JSON json_t *values = point_columns_results(columns, row);
+    const char *missing = missing_objective(points->spec, values);
+    json_t *params = NULL;
+    int64_t step = 0;
+    struct err why = { 0 };
+    if (missing != NULL && !result->pruned) {
+        AUTO_FREE char *reason = mem_printf("it has no value of '%s'", missing);
+        import_row_leave_out(points, at, "no_value", reason, report);
+        return;
+    }
+    if (points_for_check_names(points, row, &why) != ERR_OK
+        || point_columns_point(columns, row, &params, &why) != ERR_OK) {
+        import_row_leave_out(points, at, "outside", why.msg, report);
+        return;
+    }
+    json_t *item = json_object();
+    json_put(item, "params", params);
+    json_put_f64(item, "value", result->value);
+    if (values != NULL) {
+        json_put(item, "values", mem_take(&values));
+    }
+    json_put_str(item, "state", result->pruned ? "pruned" : "finished");
+    if (point_columns_step(columns, row, &step)) {
+        json_put_i64(item, "step", step);
+    }
+    json_push(items, item);
+}
+
+static enum err_code add_results(const struct points_for *points,
+                                 json_t *items,
+                                 json_t *report,
+                                 struct err *err)
+{
+    size_t pruned = 0;
+    for (size_t i = 0; i < points->file.table.lines.len; i++) {
+        struct row_result result;
+        size_t before = json_array_size(items);
+        enum err_code code = import_row_read(points, i, report, &result, err);
+        if (code != ERR_OK) {
+            return code;
+        }
+        if (result.usable) {
+            add_result(points, i, &result, items, report);
+        }
+        pruned += result.pruned && json_array_size(items) > before ? 1 : 0;
+    }
+    if (pruned > 0) {
+        import_report_note(report, "%zu row%s pruned, and not taken as finished",
+                           pruned, pruned == 1 ? " is" : "s are");
+    }
+    return ERR_OK;
+}
+
+/* ---- sources ---- */
+
+/* A source while it is read. */
+struct reading {
+    struct sweep_spec *other; /* of a sweep */
+    char *path;               /* of a file */
+    struct sweep_spec view;   /* the target's spec with the source's objectives; borrows
+                                 all that it points to */
+    struct points_for points;
+};
+
+static void reading_fini(struct reading *reading)
+{
+    points_for_fini(&reading->points);
+    sweep_spec_destroy(reading->other);
+    mem_free(reading->path);
+}
+
+static enum err_code read_sweep(const struct import_target *target,
+                                const struct import_source *source,
+                                struct reading *reading,
+                                struct err *err)
+{
+    AUTO_FREE char *id = NULL;
+    struct sweep_spec *view = &reading->view;
+    enum err_code code =
+        stored_sweep_read(target->where, source->sweep, &reading->other, &id, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    const struct sweep_spec *other = reading->other;
+    if (source->related) {
+        view->objective = other->objective;
+        view->more = other->more;
+        view->more_len = other->more_len;
+        view->constraints = other->constraints;
+        view->constraints_len = other->constraints_len;
+    } else if (strcmp(view->objective.metric, other->objective.metric) != 0) {
+        return err_set(
+            err, ERR_INVALID,
+            "the results of '%s' are its '%s', and '%s' seeks '%s': import it "
+            "as related, or if they are the same, import a table of its trials "
+            "without the column run_id",
+            source->sweep, other->objective.metric, view->name, view->objective.metric);
+    }
+    return points_for_read_sweep(view, target->where, source->sweep, &reading->points,
+                                 err);
+}
+
+static enum err_code read_file(const struct import_target *target,
+                               const struct import_source *source,
+                               struct reading *reading,
+                               struct err *err)
+{
+    struct sweep_spec *view = &reading->view;
+    struct points_for *points = &reading->points;
+    reading->path = target->directory != NULL
+                        ? fsx_path_join(target->directory, source->file)
+                        : mem_strdup(source->file);
+    if (source->metric != NULL) {
+        view->objective.metric = source->metric;
+    }
+    if (source->has_goal) {
+        view->objective.goal = source->goal;
+        view->more_len = 0;
+        view->constraints_len = 0;
+    }
+    enum err_code code = points_for_read_file(view, reading->path, points, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    points->path = source->file;
+    points->columns.metric_named = source->metric != NULL;
+    if (json_array_size(points->file.table.rows) == 0) {
+        return err_set(err, ERR_INVALID, "%s: there is no row in it", source->file);
+    }
+    code = point_columns_check_values(&points->columns, err);
+    return code == ERR_OK ? ERR_OK : err_wrap(err, "%s", source->file);
+}
+
+static void note_numbered_values(const struct point_columns *columns, json_t *report)
+{
+    for (size_t i = 0; i < columns->numbered_len; i++) {
+        import_report_note(report, "values_%zu is taken as '%s'", i,
+                           results_at(columns->spec, i)->metric);
+    }
+}
+
+enum err_code import_read(const struct import_target *target,
+                          const struct import_source *source,
+                          json_t *items,
+                          json_t *report,
+                          struct err *err)
+{
+    CLEANUP(reading_fini) struct reading reading = { .view = *target->spec };
+    enum err_code code = source->sweep != NULL
+                             ? read_sweep(target, source, &reading, err)
+                             : read_file(target, source, &reading, err);
+    if (code == ERR_OK) {
+        code = points_for_find_origins(&reading.points, target->where, target->id, err);
+    }
+    if (code != ERR_OK) {
+        return code;
+    }
+    note_numbered_values(&reading.points.columns, report);
+    const char *task = source->sweep != NULL ? reading.other->name : source->file;
+    return source->related ? import_related(&reading.points, task, items, report, err)
+                           : add_results(&reading.points, items, report, err);
+}
+
+enum err_code import_read_all(const struct import_target *target,
+                              json_t *items,
+                              json_t *lines,
+                              struct err *err)
+{
+    for (size_t i = 0; i < target->spec->imports_len; i++) {
+        const struct import_source *source = &target->spec->imports[i];
+        AUTO_JSON json_t *report = json_object();
+        AUTO_STRBUF struct strbuf line = STRBUF_INIT(JSON_BYTES_MAX);
+        size_t before = json_array_size(items);
+        strbuf_addf(&line, "import of %s '%s'",
+                    source->sweep != NULL ? "sweep" : "file",
+                    source->sweep != NULL ? source->sweep : source->file);
+        enum err_code code = import_read(target, source, items, report, err);
+        import_report_add(report, "imported",
+                          (long long)(json_array_size(items) - before));
+        if (code != ERR_OK || import_report_check(report, err) != ERR_OK) {
+            return err_wrap(err, "%s", strbuf_cstr(&line));
+        }
+        strbuf_adds(&line, ": ");
+        import_report_print(report, &line);
+        json_push(lines, json_utf8(strbuf_cstr(&line)));
+        import_report_details(report, lines);
+    }
+    return ERR_OK;
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* import.h – reads earlier results, for `winnow import` and `import` of a sweep file.
+ */
+#ifndef CLI_POINTS_IMPORT_H
+#define CLI_POINTS_IMPORT_H
+
+#include "base/json.h"
+#include "cli/io/where.h"
+#include "core/spec/sweep_spec.h"
+
+/* The sweep that gets the results. */
+struct import_target {
+    const struct where *where; /* where other sweeps are looked up */
+    const struct sweep_spec *spec;
+    const char *id;        /* NULL: it does not exist yet */
+    const char *directory; /* that paths are relative to; NULL: the working directory */
+};
+
+/* Appends what STEER_IMPORT takes (coordinator/engine/event.h) to the array `items`,
+ * and counts the rows that are left out in `report` (import_rows.h). */
+MUST_USE
+enum err_code import_read(const struct import_target *target,
+                          const struct import_source *source,
+                          json_t *items,
+                          json_t *report,
+                          struct err *err);
+
+/* Reads all sources that the target's file names, each of which must give something.
+ * Appends lines that describe them to the array `lines`. */
+MUST_USE
+enum err_code import_read_all(const struct import_target *target,
+                              json_t *items,
+                              json_t *lines,
+                              struct err *err);
+
+#endif

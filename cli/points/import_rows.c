@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* import_rows.c – rows that have a result, and counts of the others.
+ * Owns the keys and the wording of the report. Does not know points or coordinators. */
+#include "cli/points/import_rows.h"
+
+#include <math.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include "base/limits.h"
+#include "base/mem.h"
+
+/* Why rows were left out, in the order in which it is printed. */
+static const char *const reasons[][2] = {
+    { "first_outside", "the first outside" },
+    { "first_no_value", "the first without a value" },
+    { "first_repeated", "the first repeated" },
+};
+
+/* Keys of the report for rows that are left out by their state: {column: count}. */
+static const struct {
+    const char *key, *text;
+} marks[ROW_END_NR] = {
+    [ROW_UNKNOWN] = { "unknown_state", "with an unknown state in" },
+    [ROW_RUNNING] = { "unfinished", "marked as not finished by" },
+    [ROW_FAILED] = { "failed", "marked as failed by" },
+};
+
+/* ---- the report ---- */
+
+static const char *text_in(const json_t *object, const char *key)
+{
+    return json_string_value(json_object_get(object, key));
+}
+
+long long import_report_count(const json_t *report, const char *key)
+{
+    return json_integer_value(json_object_get(report, key));
+}
+
+void import_report_add(json_t *report, const char *key, long long count)
+{
+    json_put_i64(report, key, import_report_count(report, key) + count);
+}
+
+void import_report_note(json_t *report, const char *fmt, ...)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
+    va_list args;
+    va_start(args, fmt);
+    strbuf_addv(&text, fmt, args);
+    va_end(args);
+    if (json_object_get(report, "notes") == NULL) {
+        json_put(report, "notes", json_array());
+    }
+    json_push(json_object_get(report, "notes"), json_utf8(strbuf_cstr(&text)));
+}
+
+static void copy_key(const json_t *from, const char *key, json_t *to)
+{
+    json_t *value = json_object_get(from, key);
+    if (value != NULL && !json_is_null(value)) {
+        json_put(to, key, json_incref(value));
+    }
+}
+
+void import_report_merge(json_t *report, const json_t *response)
+{
+    static const char *const counts[] = { "imported", "outside", "no_value",
+                                          "repeated" };
+    copy_key(response, "id", report);
+    copy_key(response, "name", report);
+    copy_key(response, "state", report);
+    for (size_t i = 0; i < ARRAY_LEN(counts); i++) {
+        import_report_add(report, counts[i], import_report_count(response, counts[i]));
+    }
+    copy_key(response, "over_budget", report);
+    for (size_t i = 0; i < ARRAY_LEN(reasons); i++) {
+        if (json_object_get(report, reasons[i][0]) == NULL) {
+            copy_key(response, reasons[i][0], report);
+        }
+    }
+}
+
+static void print_left_out(const json_t *report, struct strbuf *out)
+{
+    long long repeated = import_report_count(report, "repeated");
+    long long over_budget = import_report_count(report, "over_budget");
+    strbuf_addf(out, "%lld outside the space, %lld without a value",
+                import_report_count(report, "outside"),
+                import_report_count(report, "no_value"));
+    if (repeated > 0) {
+        strbuf_addf(out, ", %lld repeated", repeated);
+    }
+    if (over_budget > 0) {
+        strbuf_addf(out, ", %lld beyond budget.trials", over_budget);
+    }
+}
+
+void import_report_print(const json_t *report, struct strbuf *out)
+{
+    long long imported = import_report_count(report, "imported");
+    if (json_object_get(report, "related") != NULL) {
+        strbuf_addf(out, "%lld point%s queued of %lld ranked, ", imported,
+                    imported == 1 ? "" : "s", import_report_count(report, "related"));
+    } else {
+        strbuf_addf(out, "%lld imported, ", imported);
+    }
+    print_left_out(report, out);
+}
+
+void import_report_details(const json_t *report, json_t *lines)
+{
+    if (json_object_get(report, "notes") != NULL) {
+        json_array_extend(lines, json_object_get(report, "notes"));
+    }
+    for (size_t end = ROW_END_NR - 1; end >= ROW_UNKNOWN; end--) {
+        json_t *columns = json_object_get(report, marks[end].key);
+        const char *column = NULL;
+        json_t *count = NULL;
+        json_object_foreach(columns, column, count)
+        {
+            long long rows = json_integer_value(count);
+            AUTO_FREE char *line =
+                mem_printf("left out %lld row%s %s '%s'", rows, rows == 1 ? "" : "s",
+                           marks[end].text, column);
+            json_push(lines, json_utf8(line));
+        }
+    }
+    for (size_t i = 0; i < ARRAY_LEN(reasons); i++) {
+        const char *first = text_in(report, reasons[i][0]);
+        if (first != NULL) {
+            AUTO_FREE char *line = mem_printf("%s: %s", reasons[i][1], first);
+            json_push(lines, json_utf8(line));
+        }
+    }
+}
+
+/* Otherwise the search would start from scratch, and nobody would notice. */
+enum err_code import_report_check(const json_t *report, struct err *err)
+{
+    AUTO_STRBUF struct strbuf counts = STRBUF_INIT(ERR_MSG_SIZE);
+    const char *first = NULL;
+    if (import_report_count(report, "imported") > 0) {
+        return ERR_OK;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(reasons) && first == NULL; i++) {
+        first = text_in(report, reasons[i][0]);
+    }
+    print_left_out(report, &counts);
+    return err_set(err, ERR_INVALID, "nothing was imported: %s%s%s",
+                   strbuf_cstr(&counts), first != NULL ? "; " : "",
+                   first != NULL ? first : "");
+}
+
+/* ---- rows ---- */
+
+void import_row_leave_out(const struct points_for *points,
+                          size_t row,
+                          const char *key,
+                          const char *reason,
+                          json_t *report)
+{
+    AUTO_FREE char *first = mem_printf("first_%s", key);
+    AUTO_FREE char *text = mem_printf("%s %zu: %s", points->file.unit,
+                                      points->file.table.lines.ptr[row], reason);
+    import_report_add(report, key, 1);
+    if (json_object_get(report, first) == NULL) {
+        json_put(report, first, json_utf8(text));
+    }
+}
+
+static void leave_out_by_state(const struct points_for *points,
+                               size_t row,
+                               struct row_state state,
+                               json_t *report)
+{
+    const char *key = marks[state.end].key;
+    AUTO_FREE char *cell = json_is_string(state.cell)
+                               ? mem_strdup(json_string_value(state.cell))
+                               : json_dump_line(state.cell);
+    bool is_status = cell_is_word(str_from(state.column), "status");
+    AUTO_FREE char *reason =
+        mem_printf("its %s is '%.60s'", is_status ? "state" : state.column, cell);
+    if (json_object_get(report, key) == NULL) {
+        json_put(report, key, json_object());
+    }
+    import_report_add(json_object_get(report, key), state.column, 1);
+    import_row_leave_out(points, row, "no_value", reason, report);
+}
+
+static void
+leave_out_without_value(const struct points_for *points, size_t row, json_t *report)
+{
+    const json_t *cells = json_array_get(points->file.table.rows, row);
+    const char *sought = points->spec->objective.metric;
+    const char *objective = point_columns_objective(&points->columns, cells);
+    bool other = objective != NULL && strcmp(objective, sought) != 0;
+    AUTO_FREE char *text =
+        other ? mem_printf("its value is of '%s', not of '%s'", objective, sought)
+              : mem_strdup("it has no value");
+    import_row_leave_out(points, row, "no_value", text, report);
+}
+
+enum err_code import_row_read(const struct points_for *points,
+                              size_t row,
+                              json_t *report,
+                              struct row_result *out,
+                              struct err *err)
+{
+    const json_t *cells = json_array_get(points->file.table.rows, row);
+    struct row_state state = row_states_read(&points->columns.states, cells);
+    *out = (struct row_result){ .pruned = state.end == ROW_PRUNED };
+    if (points->repeats[row] != NULL) {
+        import_row_leave_out(points, row, "repeated", points->repeats[row], report);
+        return ERR_OK;
+    }
+    if (state.end > ROW_PRUNED) {
+        leave_out_by_state(points, row, state, report);
+        return ERR_OK;
+    }
+    if (point_columns_value(&points->columns, cells, &out->value, err) != ERR_OK) {
+        return err_wrap(err, "%s: %s %zu (result %zu)", points->path, points->file.unit,
+                        points->file.table.lines.ptr[row], row + 1);
+    }
+    out->usable = !isnan(out->value);
+    if (!out->usable) {
+        leave_out_without_value(points, row, report);
+    }
+    return ERR_OK;
+}

@@ -1,0 +1,50 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Sweep files for the tests of guesses and imports, and `winnow ask-tell` to run them."""
+
+import json
+import subprocess
+
+from lab import DEADLINE_S, WINNOW
+
+
+def write_sweep(lab, name, space, more="", trials=20, objective="objective: {metric: loss}"):
+    return lab.write(f"{name}.yaml", f"""sweep: 1
+name: {name}
+project: {{package: false}}
+command: [sh, -c, "echo loss=1"]
+{objective}
+space: {space}
+budget: {{trials: {trials}}}
+{more}
+""")
+
+
+def ask_tell(lab, file, requests, *words):
+    """The responses, and what was printed on stderr."""
+    done = subprocess.run([WINNOW, "ask-tell", file, "--home", lab.home, *words],
+                          input="".join(json.dumps(r) + "\n" for r in requests),
+                          capture_output=True, text=True, cwd=lab.folder, env=lab.env,
+                          timeout=DEADLINE_S)
+    assert done.returncode == 0, done.stderr
+    return [json.loads(line) for line in done.stdout.splitlines()], done.stderr
+
+
+def ask(lab, file, count, *words):
+    """Parameters of the next trials, which stay open."""
+    responses, _ = ask_tell(lab, file, [{"ask": True}] * count, *words)
+    return [r["params"] for r in responses if "params" in r]
+
+
+def record(lab, name, space, results, objective="objective: {metric: loss}", more=""):
+    """A finished sweep of these (params, keys of the tell request)."""
+    points = json.dumps([params for params, _ in results])
+    file = write_sweep(lab, name, space, f"enqueue: {points}\n{more}", len(results), objective)
+    requests = []
+    for number, (_, told) in enumerate(results):
+        requests += [{"ask": True}, {"tell": number, **told}]
+    responses, _ = ask_tell(lab, file, requests)
+    assert not [r for r in responses if "error" in r], responses
+
+
+def params_of(lab, sweep):
+    return [trial["params"] for trial in lab.json("trials", sweep)]
