@@ -1,13 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 # What the trials of a sweep tell together, pure.
 add_library(analysis STATIC
+  anova.c
+  basis.c
+  extrapolate.c
   failures.c
   forecast.c
   forest.c
   importance.c
   influence.c
   ped.c
+  regression.c
   related.c
+  residuals.c
   scale.c
   shares.c
   spread.c

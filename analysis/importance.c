@@ -2,10 +2,12 @@
 /* importance.c – see importance.h. */
 #include "analysis/importance.h"
 
+#include <assert.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "analysis/anova.h"
 #include "analysis/forest.h"
 #include "analysis/ped.h"
 #include "base/mem.h"
@@ -17,6 +19,13 @@
 #define PAIRED_MAX 5
 /* Groups of trials with parameters of their own that may take as long as all trials. */
 #define GROUPS_WHOLE 2
+/* A parameter is important if its interval lies above this share, and if it was judged
+ * on so many trials. */
+#define IMPORTANT_SHARE  0.01
+#define IMPORTANT_TRIALS 12
+/* Parameters in a headline, and the share that their intervals lie above. */
+#define HEADLINE_SHARE 0.03
+#define HEADLINE_MAX   3
 
 const char *verdict_name(enum verdict verdict)
 {
@@ -158,7 +167,8 @@ static void find_pairs(struct importance *importance,
 static void put_shares(struct importance *importance,
                        const struct trials_table *table,
                        const struct share *shares,
-                       const bool *group)
+                       const bool *group,
+                       bool whole)
 {
     for (size_t p = 0; p < importance->len; p++) {
         struct weight *weight = &importance->weights[p];
@@ -167,6 +177,9 @@ static void put_shares(struct importance *importance,
             weight->trials = table->rows.len;
             weight->verdict = f < 0 ? VERDICT_FIXED : VERDICT_SEEN;
             weight->share = f < 0 ? (struct share){ 0 } : shares[f];
+        }
+        if (whole && f >= 0) {
+            weight->overall = shares[f];
         }
     }
 }
@@ -186,7 +199,86 @@ static void put_verdict(struct importance *importance,
     }
 }
 
-/* A forest of the trials that have all `params`; says something of those in `group`. */
+/* One model of a table, for the parameters in `group`. */
+struct fitting {
+    struct trials_table table;
+    const bool *group;
+    bool whole; /* the group is that of the parameters that all trials have */
+    size_t part;
+};
+
+static void
+set_rest(struct importance *importance, const struct share *shares, size_t len)
+{
+    importance->rest = 1;
+    for (size_t f = 0; f < len; f++) {
+        importance->rest -= shares[f].mean;
+    }
+}
+
+static enum verdict fit_forest(struct importance *importance, struct fitting *fitting)
+{
+    struct trials_table *table = &fitting->table;
+    size_t factors = table->rows.factors_len;
+    struct forest forest;
+    AUTO_FREE struct share *shares = mem_alloc_array(factors, sizeof *shares);
+    forest_grow(&forest, &table->rows, fitting->part);
+    double variance = shares_of_factors(&forest, shares);
+    bool seen = variance > 0 && forest.foretold > FORETOLD_MIN;
+    put_shares(importance, table, shares, fitting->group, fitting->whole);
+    if (seen && fitting->whole) {
+        set_rest(importance, shares, factors);
+        find_pairs(importance, &forest, table, shares, variance);
+    }
+    forest_fini(&forest);
+    return seen ? VERDICT_SEEN : VERDICT_UNSEEN;
+}
+
+static enum verdict fit_anova(struct importance *importance, struct fitting *fitting)
+{
+    static_assert(ANOVA_PAIRS_MAX <= PAIRS_MAX, "all pairs fit");
+    const struct trials_table *table = &fitting->table;
+    struct anova anova;
+    anova_fit(&anova, table, NULL, fitting->part);
+    bool seen = anova.explained > FORETOLD_MIN;
+    put_shares(importance, table, anova.shares, fitting->group, fitting->whole);
+    if (seen && fitting->whole) {
+        set_rest(importance, anova.shares, anova.len);
+        for (size_t i = 0; i < anova.pairs_len; i++) {
+            const struct anova_pair *pair = &anova.pairs[i];
+            importance->pairs[importance->pairs_len++] =
+                (struct weight_of_pair){ { table->params[pair->factors[0]],
+                                           table->params[pair->factors[1]] },
+                                         pair->share };
+            importance->rest -= pair->share;
+        }
+        qsort(importance->pairs, anova.pairs_len, sizeof *importance->pairs,
+              compare_pairs);
+    }
+    anova_fini(&anova);
+    return seen ? VERDICT_SEEN : VERDICT_UNSEEN;
+}
+
+/* Where the model of all trials did not include a group's parameters, their overall
+ * shares follow from how much of the trials' variance lies within the group. */
+static void estimate_overall(struct importance *importance,
+                             const struct fitting *fitting)
+{
+    const struct trials_table *table = &fitting->table;
+    double ratio = importance->spread > 0 ? table->scale / importance->spread : 1;
+    double part = fmin(
+        ratio * ratio * (double)table->rows.len / (double)importance->counted.len, 1);
+    for (size_t p = 0; p < importance->len; p++) {
+        struct weight *weight = &importance->weights[p];
+        const struct share *share = &weight->share;
+        if (fitting->group[p] && weight->overall.high == 0) {
+            weight->overall = (struct share){ part * share->mean, part * share->low,
+                                              part * share->high, part * share->least };
+        }
+    }
+}
+
+/* A model of the trials that have all `params`; judges those in `group`. */
 static void judge(struct importance *importance,
                   const struct trials *trials,
                   const size_t *params,
@@ -194,35 +286,28 @@ static void judge(struct importance *importance,
                   const bool *group,
                   size_t part)
 {
-    struct trials_table table;
-    trials_table_init(&table, trials, &importance->counted, params, params_len);
-    size_t factors = table.rows.factors_len;
-    enum verdict verdict = verdict_of(&table);
-    if (verdict == VERDICT_SEEN) {
-        struct forest forest;
-        AUTO_FREE struct share *shares = mem_alloc_array(factors, sizeof *shares);
-        forest_grow(&forest, &table.rows, part);
-        double variance = shares_of_factors(&forest, shares);
-        put_shares(importance, &table, shares, group);
-        bool whole = !importance->weights[params[0]].some && group[params[0]];
-        if (whole) {
-            importance->foretold = forest.foretold;
-        }
-        if (variance <= 0 || forest.foretold <= FORETOLD_MIN) {
-            verdict = VERDICT_UNSEEN;
-        } else if (whole) {
-            importance->rest = 1;
-            for (size_t f = 0; f < factors; f++) {
-                importance->rest -= shares[f].mean;
-            }
-            find_pairs(importance, &forest, &table, shares, variance);
-        }
-        forest_fini(&forest);
+    struct fitting fitting = {
+        .group = group,
+        .whole = !importance->weights[params[0]].some && group[params[0]],
+        .part = part,
+    };
+    struct trials_table *table = &fitting.table;
+    trials_table_init(table, trials, &importance->counted, params, params_len);
+    enum verdict verdict = verdict_of(table);
+    if (verdict == VERDICT_SEEN && anova_suits(table)) {
+        trials_table_add_conditional(table, trials);
+        verdict = fit_anova(importance, &fitting);
+    } else if (verdict == VERDICT_SEEN) {
+        verdict = fit_forest(importance, &fitting);
     }
     if (verdict != VERDICT_SEEN) {
-        put_verdict(importance, verdict, table.rows.len, group);
+        put_verdict(importance, verdict, table->rows.len, group);
+    } else if (fitting.whole) {
+        importance->spread = table->scale;
+    } else {
+        estimate_overall(importance, &fitting);
     }
-    trials_table_fini(&table);
+    trials_table_fini(table);
 }
 
 /* Whether the same counted trials have both parameters. */
@@ -263,7 +348,7 @@ static size_t find_groups(const struct importance *importance,
     return groups;
 }
 
-static void grow_forests(struct importance *importance, const struct trials *trials)
+static void fit_models(struct importance *importance, const struct trials *trials)
 {
     size_t len = importance->len;
     AUTO_FREE size_t *params = mem_alloc_array(len + 1, sizeof *params);
@@ -330,6 +415,48 @@ static void find_fast(struct importance *importance, const struct trials *trials
     }
 }
 
+/* The important parameter with the largest overall share that has no place yet. */
+static struct weight *next_in_headline(const struct importance *importance)
+{
+    struct weight *next = NULL;
+    for (size_t i = 0; i < importance->len; i++) {
+        struct weight *weight = &importance->weights[i];
+        if (weight->important && weight->headline == 0
+            && weight->overall.low >= HEADLINE_SHARE
+            && (next == NULL || weight->overall.mean > next->overall.mean)) {
+            next = weight;
+        }
+    }
+    return next;
+}
+
+/* The only place that decides what may be announced. There is a headline if the
+ * interval of its first parameter lies above those of all that it leaves out. */
+static void find_headline(struct importance *importance)
+{
+    struct weight *weights = importance->weights;
+    double lead = 0;
+    bool supported = true;
+    for (size_t i = 0; i < importance->len; i++) {
+        weights[i].important = weights[i].share.least >= IMPORTANT_SHARE
+                               && weights[i].trials >= IMPORTANT_TRIALS;
+    }
+    for (size_t place = 1; place <= HEADLINE_MAX; place++) {
+        struct weight *next = next_in_headline(importance);
+        if (next != NULL) {
+            next->headline = place;
+            lead = place == 1 ? next->overall.low : lead;
+        }
+    }
+    for (size_t i = 0; i < importance->len; i++) {
+        supported =
+            supported && (weights[i].headline > 0 || weights[i].overall.high < lead);
+    }
+    for (size_t i = 0; i < importance->len && !supported; i++) {
+        weights[i].headline = 0;
+    }
+}
+
 void importance_find(struct importance *importance,
                      const struct trials *trials,
                      bool fast)
@@ -348,9 +475,10 @@ void importance_find(struct importance *importance,
     if (fast) {
         find_fast(importance, trials);
     } else {
-        grow_forests(importance, trials);
+        fit_models(importance, trials);
     }
     qsort(importance->weights, len, sizeof *importance->weights, compare_weights);
+    find_headline(importance);
 }
 
 void importance_fini(struct importance *importance)

@@ -30,9 +30,12 @@ const char *verdict_name(enum verdict verdict);
 struct weight {
     size_t param;
     enum verdict verdict;
-    struct share share; /* VERDICT_SEEN; `low` and `high` only of a forest */
-    size_t trials;      /* that were looked at */
-    bool some;          /* only some trials have it */
+    struct share share;   /* VERDICT_SEEN; `low` and `high` not with `fast` */
+    struct share overall; /* the same of the whole space, also if `some` */
+    size_t trials;        /* that were looked at */
+    bool some;            /* only some trials have it */
+    bool important;       /* its interval rules out that it has next to no effect */
+    size_t headline;      /* its place in "what matters most", from 1; 0: none */
 };
 
 struct weight_of_pair {
@@ -49,8 +52,9 @@ struct importance {
     /* Of the parameters that all trials have; largest first. */
     struct weight_of_pair pairs[PAIRS_MAX];
     size_t pairs_len;
-    double rest;     /* what neither these parameters nor the pairs account for */
-    double foretold; /* as of struct forest */
+    double rest; /* what neither these parameters nor the pairs account for */
+    /* private: */
+    double spread; /* standard deviation of the trials' values */
 };
 
 /* `fast`: PED-ANOVA, without pairs and rest. */

@@ -5,6 +5,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "analysis/anova.h"
 #include "analysis/forest.h"
 #include "analysis/spread.h"
 #include "base/assert.h"
@@ -41,6 +42,33 @@ static void cells_of_choices(struct influence_axis *axis,
     }
 }
 
+/* The boundary between two values of an integer or stepped number that is nearest to a
+ * place. */
+static double nearest_boundary(const struct scale *scale, double place)
+{
+    double step = scale->space->params[scale->param].step;
+    double half = step > 0 ? step / 2 : 0.5;
+    double value = scale_value(scale, place);
+    double below = scale_place(scale, value - half);
+    double above = scale_place(scale, value + half);
+    return place - below < above - place ? below : above;
+}
+
+/* Equal parts of the scale that cut no value in two. On a logarithmic scale a small
+ * integer covers several parts, which become one cell. */
+static void cells_between_values(struct influence_axis *axis, const struct scale *scale)
+{
+    for (size_t i = 1; i <= INFLUENCE_CELLS_MAX; i++) {
+        double edge = nearest_boundary(scale, (double)i / INFLUENCE_CELLS_MAX);
+        double middle = (axis->edges[axis->cells] + edge) / 2;
+        if (edge > axis->edges[axis->cells] + 1e-9) {
+            axis->values[axis->cells++] = scale_value(scale, middle);
+            axis->edges[axis->cells] = edge;
+        }
+    }
+    axis->edges[axis->cells] = 1;
+}
+
 static void
 axis_init(struct influence_axis *axis, const struct trials_table *table, size_t f)
 {
@@ -51,6 +79,10 @@ axis_init(struct influence_axis *axis, const struct trials_table *table, size_t 
         return;
     }
     bool each = scale->levels > 0 && scale->levels <= INFLUENCE_CELLS_MAX;
+    if (!each && scale->levels > 0 && scale->rank_of == NULL) {
+        cells_between_values(axis, scale);
+        return;
+    }
     axis->cells = each ? (size_t)scale->levels : INFLUENCE_CELLS_MAX;
     for (size_t i = 1; i <= axis->cells; i++) {
         axis->edges[i] = (double)i / (double)axis->cells;
@@ -139,8 +171,11 @@ add_tree(struct influence *effect, const struct spread *spread, const size_t *of
     mem_free(overlaps[1]);
 }
 
-static void
-find_means(struct influence *effect, struct trials_table *table, const size_t *factors)
+/* Each sets the means in the units of the table, and returns the part of the trials'
+ * variance that its model accounts for. */
+static double forest_means(struct influence *effect,
+                           struct trials_table *table,
+                           const size_t *factors)
 {
     struct forest forest;
     forest_grow(&forest, &table->rows, 1);
@@ -150,13 +185,50 @@ find_means(struct influence *effect, struct trials_table *table, const size_t *f
         add_tree(effect, &spread, factors);
         spread_fini(&spread);
     }
+    forest_fini(&forest);
+    return forest.foretold;
+}
+
+static double anova_means(struct influence *effect,
+                          const struct trials_table *table,
+                          const size_t *factors)
+{
+    struct anova anova;
+    ASSERT(effect->axes_len <= 2);
+    anova_fit(&anova, table, effect->axes_len == 2 ? factors : NULL, 1);
+    for (size_t i = 0; i < effect->cells; i++) {
+        double places[2];
+        size_t rest = i;
+        for (size_t a = effect->axes_len; a-- > 0;) {
+            const struct influence_axis *axis = &effect->axes[a];
+            places[a] = scale_place(&table->scales[factors[a]],
+                                    axis->values[rest % axis->cells]);
+            rest /= axis->cells;
+        }
+        effect->means[i] = anova_mean_at(&anova, factors, places, effect->axes_len);
+    }
+    anova_fini(&anova);
+    return anova.explained;
+}
+
+static void find_means(struct influence *effect,
+                       const struct trials *trials,
+                       struct trials_table *table,
+                       const size_t *factors)
+{
+    double explained = 0;
+    if (anova_suits(table)) {
+        trials_table_add_conditional(table, trials);
+        explained = anova_means(effect, table, factors);
+    } else {
+        explained = forest_means(effect, table, factors);
+    }
     for (size_t i = 0; i < effect->cells; i++) {
         effect->means[i] = table->mean + table->scale * effect->means[i];
     }
-    if (forest.foretold <= FORETOLD_MIN) {
+    if (explained <= FORETOLD_MIN) {
         effect->verdict = VERDICT_UNSEEN;
     }
-    forest_fini(&forest);
 }
 
 /* The cell that a place lies in; that of a choice that is not shown is `cells`. */
@@ -271,7 +343,7 @@ void influence_find(struct influence *effect,
         effect->means = mem_alloc_array(effect->cells, sizeof *effect->means);
         effect->trials = mem_alloc_array(effect->cells, sizeof *effect->trials);
         count_cells(effect, &table, factors);
-        find_means(effect, &table, factors);
+        find_means(effect, trials, &table, factors);
     }
     trials_table_fini(&table);
     counted_fini(&counted);

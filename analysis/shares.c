@@ -164,6 +164,7 @@ share_of(const struct alone *alone, size_t f, double own, double others)
     }
     qsort(shares, FOREST_TREES, sizeof *shares, compare_numbers);
     share.low = shares[(FOREST_TREES - 1) / 20];
+    share.least = share.low;
     share.high = shares[FOREST_TREES - 1 - (FOREST_TREES - 1) / 20];
     return share;
 }

@@ -13,9 +13,10 @@
 #include "analysis/forest.h"
 
 /* `low` and `high`: the share if the effect were as strong as single trees say, without
- * the most extreme tenth of them. */
+ * the most extreme tenth of them, or a credible interval (anova.h). */
 struct share {
     double mean, low, high;
+    double least; /* at most `low`: a bound that is safe enough for announcing it */
 };
 
 /* Of each factor alone. Gives the variance of the forest; if that is 0, nothing is set.

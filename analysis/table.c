@@ -13,7 +13,8 @@
 #define DIVERGED_RANGES 20
 /* Samplers crowd at the best, and then the range of all values is small. The first ones
  * are spread over the space. */
-#define FIRST_TRIALS 20
+#define FIRST_TRIALS    20
+#define COVERAGE_POINTS ((size_t)500)
 
 static void swap(double *a, double *b)
 {
@@ -66,8 +67,9 @@ quartiles_of(const struct counted *counted, size_t len, const double *values)
 }
 
 /* Keeps the rows whose values are in proportion. */
-static void drop_diverged(struct counted *counted, const double *values)
+static void drop_diverged(struct counted *counted, const struct trials *trials)
 {
+    const double *values = trials->values;
     size_t len = counted->len;
     if (len == 0) {
         return;
@@ -85,9 +87,12 @@ static void drop_diverged(struct counted *counted, const double *values)
         double value = values[counted->rows[i]];
         if (value >= all.low - reach && value <= all.high + reach) {
             counted->rows[counted->len++] = counted->rows[i];
+        } else if (trials->states[counted->rows[i]] == TRIAL_FINISHED) {
+            counted->diverged++;
+        } else {
+            counted->unfinished++;
         }
     }
-    counted->diverged += len - counted->len;
 }
 
 struct counted count_trials(const struct trials *trials)
@@ -95,7 +100,9 @@ struct counted count_trials(const struct trials *trials)
     struct counted counted = { .rows =
                                    mem_alloc_array(trials->len + 1, sizeof(uint32_t)) };
     for (size_t i = 0; i < trials->len; i++) {
-        if (trials->states[i] != TRIAL_FINISHED || isnan(trials->values[i])) {
+        bool forecast = trials->states[i] == TRIAL_PRUNED && trials->stopped != NULL;
+        if ((trials->states[i] != TRIAL_FINISHED && !forecast)
+            || isnan(trials->values[i])) {
             counted.unfinished++;
         } else if (isinf(trials->values[i])) {
             counted.diverged++;
@@ -103,8 +110,9 @@ struct counted count_trials(const struct trials *trials)
             counted.rows[counted.len++] = (uint32_t)i;
         }
     }
-    drop_diverged(&counted, trials->values);
-    counted.all = counted.len;
+    drop_diverged(&counted, trials);
+    counted.all = counted.len + trials->unsampled;
+    counted.unfinished -= trials->unsampled;
     return counted;
 }
 
@@ -113,9 +121,6 @@ void counted_thin(struct counted *counted, const struct trials *trials)
     const double *values = trials->values;
     uint32_t *rows = counted->rows;
     size_t all = counted->len;
-    if (all <= COUNTED_MAX) {
-        return;
-    }
     uint32_t least = rows[0];
     uint32_t greatest = rows[0];
     for (size_t i = 1; i < all; i++) {
@@ -124,6 +129,9 @@ void counted_thin(struct counted *counted, const struct trials *trials)
     }
     counted->ends[0] = least;
     counted->ends[1] = greatest;
+    if (all <= COUNTED_MAX) {
+        return;
+    }
     /* Any row of each part, because a grid repeats itself. */
     struct rng rng = rng_stream(0, all, str_from("counted"), RNG_ORDER);
     for (size_t part = 0; part < COUNTED_MAX; part++) {
@@ -196,8 +204,8 @@ take_factor(struct trials_table *table, const struct trials *trials, size_t para
     double seen[2] = { (double)NAN, (double)NAN };
     for (size_t i = 0; i < len; i++) {
         double value = trials->x[table->trials[i] * width + param];
-        seen[0] = !(value >= seen[0]) ? value : seen[0];
-        seen[1] = !(value <= seen[1]) ? value : seen[1];
+        seen[0] = fmin(seen[0], value);
+        seen[1] = fmax(seen[1], value);
     }
     if (!(seen[0] < seen[1])) {
         return;
@@ -209,11 +217,14 @@ take_factor(struct trials_table *table, const struct trials *trials, size_t para
     float *x = table->x + f * len;
     scale_init(scale, trials->space, param, seen);
     for (size_t i = 0; i < len; i++) {
-        double place = scale_place(scale, trials->x[table->trials[i] * width + param]);
-        x[i] = isnan(place) ? 0 : (float)place; /* was linear once, and not above 0 */
+        double value = trials->x[table->trials[i] * width + param];
+        double place = scale_place(scale, value);
+        /* A value without a place: the scale was linear once, and it is not above 0. */
+        x[i] = isnan(place) && !isnan(value) ? 0 : (float)place;
     }
     table->factors[f] = (struct factor){ .x = x, .choices = scale->choices };
     table->params[f] = param;
+    table->coverage[f] = 1;
     table->rows.factors_len++;
 }
 
@@ -223,17 +234,70 @@ void trials_table_init(struct trials_table *table,
                        const size_t *params,
                        size_t params_len)
 {
-    *table = (struct trials_table){ .mean = 0 };
+    size_t most = trials->space->len;
+    *table = (struct trials_table){ .maximize = trials->maximize,
+                                    .stopped = trials->stopped };
     take_rows(table, trials, counted, params, params_len);
     take_values(table, trials);
-    table->params = mem_alloc_array(params_len + 1, sizeof *table->params);
-    table->scales = mem_alloc_array(params_len + 1, sizeof *table->scales);
-    table->factors = mem_alloc_array(params_len + 1, sizeof *table->factors);
-    table->x = mem_alloc_array(params_len * table->rows.len + 1, sizeof *table->x);
+    table->params = mem_alloc_array(most + 1, sizeof *table->params);
+    table->coverage = mem_alloc_array(most + 1, sizeof *table->coverage);
+    table->scales = mem_alloc_array(most + 1, sizeof *table->scales);
+    table->factors = mem_alloc_array(most + 1, sizeof *table->factors);
+    table->x = mem_alloc_array(most * table->rows.len + 1, sizeof *table->x);
     table->rows.factors = table->factors;
     table->rows.coarse = counted->all > counted->len;
     for (size_t i = 0; i < params_len; i++) {
         take_factor(table, trials, params[i]);
+    }
+    table->complete = table->rows.factors_len;
+}
+
+/* Sets the coverage of conditional factors, from random points of the space at which
+ * all complete factors are active. */
+static void estimate_coverage(struct trials_table *table, const struct space *space)
+{
+    AUTO_FREE double *points =
+        mem_alloc_array(COVERAGE_POINTS * space->len, sizeof *points);
+    struct rng rng = rng_stream(0, 0, str_from("coverage"), RNG_ORDER);
+    for (size_t p = 0; p < space->len; p++) {
+        struct scale scale;
+        scale_init(&scale, space, p, (const double[]){ (double)NAN, (double)NAN });
+        for (size_t i = 0; i < COVERAGE_POINTS; i++) {
+            double place = scale.choices > 0 ? (double)rng_below(&rng, scale.choices)
+                                             : rng_uniform(&rng);
+            points[i * space->len + p] =
+                space_snap(space, p, scale_value(&scale, place));
+        }
+        scale_fini(&scale);
+    }
+    double inside = 1; /* counts one point with all factors, so that no coverage is 0 */
+    for (size_t i = 0; i < COVERAGE_POINTS; i++) {
+        double *x = points + i * space->len;
+        size_t f = 0;
+        space_prune(space, x);
+        while (f < table->complete && !isnan(x[table->params[f]])) {
+            f++;
+        }
+        inside += f == table->complete ? 1 : 0;
+        for (size_t g = f; f == table->complete && g < table->rows.factors_len; g++) {
+            table->coverage[g] += isnan(x[table->params[g]]) ? 0 : 1;
+        }
+    }
+    for (size_t f = table->complete; f < table->rows.factors_len; f++) {
+        table->coverage[f] /= inside;
+    }
+}
+
+void trials_table_add_conditional(struct trials_table *table,
+                                  const struct trials *trials)
+{
+    for (size_t p = 0; p < trials->space->len; p++) {
+        if (trials->space->params[p].when != NULL && trials_table_find(table, p) < 0) {
+            take_factor(table, trials, p);
+        }
+    }
+    if (table->rows.factors_len > table->complete) {
+        estimate_coverage(table, trials->space);
     }
 }
 
@@ -244,6 +308,7 @@ void trials_table_fini(struct trials_table *table)
     }
     rows_fini(&table->rows);
     mem_free(table->params);
+    mem_free(table->coverage);
     mem_free(table->scales);
     mem_free(table->factors);
     mem_free(table->trials);

@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "analysis/extrapolate.h"
 #include "analysis/scale.h"
 #include "analysis/tree.h"
 #include "core/spec/space.h"
@@ -20,15 +21,21 @@ struct trials {
     const double *values;  /* NaN: none */
     const double *x;       /* a row of space->len internal values for each; NaN: none */
     bool maximize;
+    /* For each trial, or NULL. With it pruned trials count too, and `values` has their
+     * forecasts. */
+    const struct extrapolation *stopped;
+    /* Trials that would count, but were left out of a sample: their values are NaN. */
+    size_t unsampled;
 };
 
-/* Trials that count: finished, with a value that is not out of all proportion. */
+/* Trials that count: finished or with a forecast, and with a value that is not out of
+ * all proportion. */
 struct counted {
     uint32_t *rows; /* ascending; owned */
     size_t len;
     size_t all;       /* len, or more: the rows are some of so many … */
     uint32_t ends[2]; /* … and these the least and the greatest, maybe not among them */
-    size_t unfinished; /* not counted: pruned, failed, cancelled, running, queued */
+    size_t unfinished; /* not counted: no final value, and no usable forecast */
     size_t diverged;   /* not counted: finished with an infinite or far greater value */
 };
 struct counted count_trials(const struct trials *trials);
@@ -47,6 +54,12 @@ struct trials_table {
     size_t *params;       /* of the space, one for each factor */
     struct scale *scales; /* likewise */
     uint32_t *trials;     /* the row of each trial in `struct trials` */
+    /* The first so many factors have a value in each row. The others are NaN where
+     * their parameter is inactive, which a forest cannot use. */
+    size_t complete;
+    double *coverage; /* of each factor: the part of the space where it is active */
+    bool maximize;
+    const struct extrapolation *stopped; /* as of `struct trials` */
     /* private: */
     struct factor *factors;
     float *x;
@@ -60,6 +73,9 @@ void trials_table_init(struct trials_table *table,
                        const struct counted *counted,
                        const size_t *params,
                        size_t params_len);
+/* Adds the conditional parameters that only some of the table's trials have. */
+void trials_table_add_conditional(struct trials_table *table,
+                                  const struct trials *trials);
 void trials_table_fini(struct trials_table *table);
 
 /* The factor of a parameter, or -1. */

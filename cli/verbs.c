@@ -354,12 +354,13 @@ static const struct verb verbs[] = {
                  "  winnow best last --prefer 'latency < 20'\n"
                  "  winnow best last -o json\n" },
     { .name = "importance", .fn = cmd_importance, .args = "[SWEEP [PARAMETER [PARAMETER]]]",
-      .args_max = 3, .options = OPTS(LOOK, OPT_FAST),
+      .args_max = 3, .options = OPTS(LOOK, OPT_FAST, OPT_METRIC),
       .summary = "say which parameters matter, and what one or two of them do",
       .text = "Importance is a parameter's share of all that moves the result in the space, other\n"
-              "parameters averaged out; `about` is what nine of ten trees of the forest say. What\n"
-              "two parameters do only together stands below. Parameters that only some trials\n"
-              "have are judged among these.\n"
+              "parameters averaged out; `about` is its 90 % interval. Interactions of two\n"
+              "parameters are listed below. Parameters that only some trials have are judged\n"
+              "among these. Stopped trials count with a forecast of their final value. Each\n"
+              "objective gets its own result; --metric selects one.\n"
               "\n"
               "With PARAMETER it lists the mean result along its values, or over those of two;\n"
               "where `trials` is 0 it is a guess.\n"

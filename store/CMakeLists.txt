@@ -56,6 +56,7 @@ add_library(store STATIC
   move_home.c
   names.c
   point_table.c
+  query/outcomes.c
   query/query.c
   query/query_agents.c
   query/query_artifacts.c

@@ -12,6 +12,8 @@
 
 /* Pairs with less are left to -o json. */
 #define PAIR_SHARE_MIN 0.02
+/* A smaller share misleads nobody, even if it is chance. */
+#define UNCERTAIN_SHARE_MIN 0.1
 
 static const struct output_column share_columns[] = {
     { "parameter", "parameter", OUTPUT_TEXT },
@@ -23,6 +25,7 @@ static const struct output_column share_columns[] = {
 static const struct output_column row_columns[] = {
     { "parameter", "parameter", OUTPUT_TEXT },
     { "importance", "importance", OUTPUT_TEXT },
+    { "by_objective.*", "", OUTPUT_TEXT },
 };
 
 static const struct output_column effect_columns[] = {
@@ -62,6 +65,10 @@ static void put_note(json_t *row, const json_t *from)
         json_put_str(row, "note", reason);
     } else if (some != NULL) {
         json_put_str(row, "note", some);
+    } else if (json_object_get(from, "low") != NULL
+               && json_object_get(from, "important") == NULL
+               && number(from, "importance") >= UNCERTAIN_SHARE_MIN) {
+        json_put_str(row, "note", "uncertain: may have no effect");
     }
 }
 
@@ -134,6 +141,10 @@ static void print_counts(const json_t *answer, struct strbuf *out)
     if (sample > 0) {
         strbuf_addf(out, ", %d of them were looked at", sample);
     }
+    if (number(answer, "stopped") > 0) {
+        strbuf_addf(out, "; %d were stopped early and count with a forecast",
+                    (int)number(answer, "stopped"));
+    }
     if (number(answer, "unfinished") > 0) {
         strbuf_addf(out, "; %d did not finish", (int)number(answer, "unfinished"));
     }
@@ -148,7 +159,22 @@ static void print_counts(const json_t *answer, struct strbuf *out)
     }
 }
 
-static int print_importance(const json_t *answer, enum output_format format)
+static void print_shares(const json_t *answer, bool named, struct strbuf *out)
+{
+    AUTO_JSON json_t *rows = rows_of(answer);
+    add_pairs(rows, answer);
+    add_rest(rows, answer);
+    if (named) {
+        strbuf_adds(out, "objective ");
+        output_clean(json_text(answer, "metric"), out);
+        strbuf_adds(out, ":\n");
+    }
+    output_rows(rows, share_columns, ARRAY_LEN(share_columns), OUTPUT_TABLE,
+                output_width(), out);
+    print_counts(answer, out);
+}
+
+static int print_importance(const json_t *answer, bool named, enum output_format format)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(ANSWER_BYTES_MAX);
     if (format != OUTPUT_TABLE) {
@@ -156,12 +182,14 @@ static int print_importance(const json_t *answer, enum output_format format)
                     ARRAY_LEN(row_columns), format, 0, &out);
         return output_flush_as(&out, format);
     }
-    AUTO_JSON json_t *rows = rows_of(answer);
-    add_pairs(rows, answer);
-    add_rest(rows, answer);
-    output_rows(rows, share_columns, ARRAY_LEN(share_columns), format, output_width(),
-                &out);
-    print_counts(answer, &out);
+    const json_t *results = json_object_get(answer, "objectives");
+    if (results == NULL) {
+        print_shares(answer, named, &out);
+    }
+    for (size_t i = 0; i < json_array_size(results); i++) {
+        strbuf_adds(&out, i > 0 ? "\n" : "");
+        print_shares(json_array_get(results, i), true, &out);
+    }
     return output_flush(&out);
 }
 
@@ -199,6 +227,14 @@ static int print_effects(const json_t *answer, enum output_format format)
     if (reason[0] != '\0') {
         output_say("%s (%d trials)", reason, (int)number(answer, "trials"));
     }
+    if (number(answer, "objective_count") > 1) {
+        output_say("means of '%s'; --metric selects another objective",
+                   json_text(answer, "metric"));
+    }
+    if (number(answer, "stopped") > 0) {
+        output_say("%d of the %d trials were stopped early and count with a forecast",
+                   (int)number(answer, "stopped"), (int)number(answer, "trials"));
+    }
     output_rows(rows, effect_columns, ARRAY_LEN(effect_columns), format, output_width(),
                 &out);
     return output_flush_as(&out, format);
@@ -218,6 +254,10 @@ int cmd_importance(const struct opts *opts)
     if (opts->args_len > 2) {
         json_put_str(args, "with", opts->args[2]);
     }
+    bool named = opt_given(opts, OPT_METRIC);
+    if (named) {
+        json_put_str(args, "metric", opts->values[OPT_METRIC]);
+    }
     if (!effects && opt_given(opts, OPT_FAST)) {
         json_put_str(args, "method", "fast");
     }
@@ -226,5 +266,6 @@ int cmd_importance(const struct opts *opts)
         != ERR_OK) {
         return output_fail(&err);
     }
-    return effects ? print_effects(answer, format) : print_importance(answer, format);
+    return effects ? print_effects(answer, format)
+                   : print_importance(answer, named, format);
 }

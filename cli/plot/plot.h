@@ -49,6 +49,7 @@ struct trials {
     json_t *json;
     size_t len;
     const json_t *number, *state, *value; /* arrays */
+    const json_t *forecast, *missed;      /* arrays, or NULL */
     bool maximize;
 };
 enum err_code trials_ask(const struct plot *plot,
@@ -58,9 +59,12 @@ enum err_code trials_ask(const struct plot *plot,
                          struct err *err) MUST_USE;
 void trials_fini(struct trials *trials);
 #define AUTO_TRIALS CLEANUP(trials_fini)
-/* NaN: none. */
+/* Of a stopped trial the forecast of its final value, if the plot is by parameters and
+ * there is one. NaN: none. */
 double trials_value(const struct trials *trials, size_t i);
 bool trials_is(const struct trials *trials, size_t i, const char *state);
+bool trials_has_forecast(const struct trials *trials, size_t i);
+bool trials_misses(const struct trials *trials, size_t i); /* a constraint */
 /* A number of an array, NaN for null and others. */
 double number_at(const json_t *array, size_t i);
 

@@ -44,30 +44,60 @@ void plot_bar(const struct plot *plot, const struct bar *bar)
 
 /* ---- importance ---- */
 
+/* A share that may be chance gets a light bar and a question mark. */
+static void draw_share(const struct plot *plot, const json_t *row, size_t name_cells)
+{
+    const json_t *estimate = json_object_get(row, "importance");
+    double share = fmin(fmax(json_number_value(estimate), 0), 1);
+    bool important = json_is_true(json_object_get(row, "important"));
+    AUTO_FREE char *text = json_is_number(estimate)
+                               ? mem_printf("%5.1f %%%s", 100 * share,
+                                            important || share < 0.01 ? "" : " ?")
+                               : mem_strdup(json_text(row, "reason"));
+    plot_bar(plot,
+             &(struct bar){ .name = json_text(row, "parameter"),
+                            .name_cells = name_cells,
+                            .full = important ? share : 0,
+                            .light = share,
+                            .text = text,
+                            .text_cells =
+                                json_is_number(estimate) ? TEXT_CELLS : strlen(text) });
+}
+
+static void draw_shares(const struct plot *plot, const json_t *result)
+{
+    const json_t *rows = json_object_get(result, "parameters");
+    size_t width = names_width(rows, "parameter");
+    plot_say(plot, INK_STRONG, "importance of each parameter for %s",
+             json_text(result, "metric"));
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        draw_share(plot, json_array_get(rows, i), width);
+    }
+}
+
 enum err_code plot_importance(struct plot *plot, struct err *err)
 {
+    AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *answer = NULL;
-    enum err_code code =
-        look_ask(plot->look, "importance", "sweep", plot_sweep(plot, 0), &answer, err);
+    json_put_str(args, "sweep", plot_sweep(plot, 0));
+    if (plot->metric != NULL) {
+        json_put_str(args, "metric", plot->metric);
+    }
+    enum err_code code = look_query(plot->look, "importance", args, &answer, err);
     if (code != ERR_OK) {
         return code;
     }
+    const json_t *results = json_object_get(answer, "objectives");
+    if (results == NULL) {
+        draw_shares(plot, answer);
+    }
+    for (size_t i = 0; i < json_array_size(results); i++) {
+        draw_shares(plot, json_array_get(results, i));
+    }
+    plot_say(plot, INK_FAINT, "? uncertain: may have no effect");
     const json_t *rows = json_object_get(answer, "parameters");
-    size_t width = names_width(rows, "parameter");
-    plot_say(plot, INK_STRONG, "importance of each parameter");
     for (size_t i = 0; i < json_array_size(rows); i++) {
-        const json_t *row = json_array_get(rows, i);
-        double share = json_number_value(json_object_get(row, "importance"));
-        char text[NUM_TEXT_SIZE];
-        IGNORE_ERR(snprintf(text, sizeof text, "%5.1f %%", 100 * share) < 0, "it fits");
-        plot_bar(plot, &(struct bar){ .name = json_text(row, "parameter"),
-                                      .name_cells = width,
-                                      .full = share < 0   ? 0
-                                              : share > 1 ? 1
-                                                          : share,
-                                      .text = text,
-                                      .text_cells = TEXT_CELLS });
-        json_push(plot->rows, json_deep_copy(row));
+        json_push(plot->rows, json_deep_copy(json_array_get(rows, i)));
     }
     return ERR_OK;
 }

@@ -24,6 +24,7 @@ struct contour {
     struct param_axis x, y;
     struct chart chart;
     double *weights, *sums; /* of each cell: number and ranks of the trials there */
+    bool missed;            /* some trial misses a constraint */
 };
 
 struct ranked {
@@ -53,9 +54,10 @@ static void count(struct contour *c, size_t trial, double rank)
     c->sums[at] += rank;
 }
 
-/* Puts each finished trial into its cell by its rank, 1 the best and 0 the worst, so
- * that one very bad value does not make all others alike. One that was stopped early
- * counts as the worst: its value is of another step. Gives the best trial. */
+/* Puts each trial into its cell by its rank, 1 the best and 0 the worst, so that one
+ * very bad value does not make all others alike. A stopped trial is ranked by its
+ * forecast. It counts as the worst if it has none, as does a trial that misses a
+ * constraint. Returns the best finished trial. */
 static size_t collect(struct contour *c)
 {
     struct ranked *ranked = mem_alloc_array(c->trials->len + 1, sizeof *ranked);
@@ -65,19 +67,25 @@ static size_t collect(struct contour *c)
         if (isnan(param_axis_at(&c->x, i)) || isnan(param_axis_at(&c->y, i))) {
             continue;
         }
-        if (trials_is(c->trials, i, "pruned")) {
+        c->missed = c->missed || trials_misses(c->trials, i);
+        bool stopped = trials_is(c->trials, i, "pruned");
+        if (trials_misses(c->trials, i)
+            || (stopped && !trials_has_forecast(c->trials, i))) {
             count(c, i, 0);
-        } else if (!isnan(value) && trials_is(c->trials, i, "finished")) {
+        } else if (!isnan(value) && (stopped || trials_is(c->trials, i, "finished"))) {
             ranked[n++] = (struct ranked){ c->trials->maximize ? -value : value, i };
         }
     }
     qsort(ranked, n, sizeof *ranked, by_value);
+    size_t best = SIZE_MAX;
     size_t same = 0; /* the first with this value: equal ones have equal ranks */
     for (size_t i = 0; i < n; i++) {
         same = ranked[i].value == ranked[same].value ? same : i;
         count(c, ranked[i].trial, 1 - (double)same / (double)n);
+        if (best == SIZE_MAX && trials_is(c->trials, ranked[i].trial, "finished")) {
+            best = ranked[i].trial;
+        }
     }
-    size_t best = n > 0 ? ranked[0].trial : SIZE_MAX;
     mem_free(ranked);
     return best;
 }
@@ -146,6 +154,9 @@ static void add_row(const struct plot *plot, const struct contour *c, size_t i)
     json_put(row, "x", json_incref(json_array_get(c->x.x, i)));
     json_put(row, "y", json_incref(json_array_get(c->y.x, i)));
     json_put(row, "value", json_incref(json_array_get(c->trials->value, i)));
+    if (trials_has_forecast(c->trials, i)) {
+        json_put_f64(row, "forecast", trials_value(c->trials, i));
+    }
 }
 
 static void draw_points(const struct plot *plot, struct contour *c, size_t best)
@@ -160,8 +171,8 @@ static void draw_points(const struct plot *plot, struct contour *c, size_t best)
         bool failed = trials_is(c->trials, i, "failed");
         if (c->trials->len <= MARKS_MAX
             && (failed || !isnan(trials_value(c->trials, i)))) {
-            chart_mark(&c->chart, x, y, failed ? 'x' : 'o',
-                       failed ? INK_BAD : INK_PLAIN);
+            const char *mark = failed ? "x" : trials_misses(c->trials, i) ? "!" : "o";
+            chart_mark(&c->chart, x, y, *mark, failed ? INK_BAD : INK_PLAIN);
         }
     }
     if (best != SIZE_MAX) {
@@ -184,13 +195,17 @@ static void draw(const struct plot *plot, struct contour *c)
              c->y.scale.log ? ", log" : "");
     chart_print(&c->chart, plot->out);
     if (best == SIZE_MAX) {
-        plot_say(plot, INK_FAINT, "no finished trial has both");
+        plot_say(plot, INK_FAINT, "no finished trial has both%s",
+                 c->trials->missed != NULL ? " and meets all constraints" : "");
     } else {
         plot_say(plot, INK_FAINT, "worse %s%s%s%s better  * best, %.6g at trial %lld",
                  shade_text(plot->style, 1), shade_text(plot->style, 2),
                  shade_text(plot->style, 3), shade_text(plot->style, 4),
                  trials_value(c->trials, best),
                  (long long)number_at(c->trials->number, best));
+    }
+    if (c->missed) {
+        plot_say(plot, INK_FAINT, "! misses a constraint, and counts as the worst");
     }
     mem_free(c->weights);
     mem_free(c->sums);

@@ -15,18 +15,19 @@ struct history {
     double *best; /* owned; so far, NaN: none yet */
     double last_best;
     size_t last_at;
+    bool missed; /* some trial misses a constraint */
 };
 
 static void read_best(struct history *h)
 {
     double best = (double)NAN;
-    const json_t *missed = json_object_get(h->trials.json, "missed");
     h->best = mem_alloc_array(h->trials.len + 1, sizeof *h->best);
     for (size_t i = 0; i < h->trials.len; i++) {
         double value = trials_value(&h->trials, i);
         bool better = h->trials.maximize ? value > best : value < best;
-        bool counts = trials_is(&h->trials, i, "finished")
-                      && !json_is_true(json_array_get(missed, i));
+        bool counts =
+            trials_is(&h->trials, i, "finished") && !trials_misses(&h->trials, i);
+        h->missed = h->missed || trials_misses(&h->trials, i);
         if (counts && !isnan(value) && (isnan(best) || better)) {
             best = value;
             h->last_at = i;
@@ -112,8 +113,9 @@ say_best(const struct plot *plot, const struct history *h, char mark, enum ink i
     char lead[] = { mark, ' ', '\0' };
     int64_t trials = json_integer_value(json_object_get(h->trials.json, "trials"));
     if (isnan(h->last_best)) {
-        plot_say(plot, ink, "%s%s: no finished trial among %lld", mark != 0 ? lead : "",
-                 name, (long long)trials);
+        plot_say(plot, ink, "%s%s: no finished trial among %lld%s",
+                 mark != 0 ? lead : "", name, (long long)trials,
+                 h->missed ? " meets all constraints" : "");
         return;
     }
     AUTO_FREE char *what =

@@ -31,6 +31,9 @@ static void add_rows(const struct plot *plot,
         json_put(row, "state", json_incref(json_array_get(trials->state, i)));
         json_put(row, "x", json_incref(json_array_get(axis->x, i)));
         json_put(row, "value", json_incref(json_array_get(trials->value, i)));
+        if (trials_has_forecast(trials, i)) {
+            json_put_f64(row, "forecast", trials_value(trials, i));
+        }
     }
 }
 

@@ -32,11 +32,20 @@ enum err_code trials_ask(const struct plot *plot,
             json_push(names, json_string(plot->args[i]));
         }
     }
+    if (points) {
+        json_put_i64(args, "forecast", 1);
+    }
     enum err_code code = look_query(plot->look, "columns", args, &out->json, err);
+    if (code == ERR_USAGE && points) { /* an older coordinator has no forecasts */
+        IGNORE_ERR(json_object_del(args, "forecast"), "it is there");
+        code = look_query(plot->look, "columns", args, &out->json, err);
+    }
     if (code == ERR_OK) {
         out->number = json_object_get(out->json, "number");
         out->state = json_object_get(out->json, "state");
         out->value = json_object_get(out->json, "value");
+        out->forecast = json_object_get(out->json, "forecast");
+        out->missed = json_object_get(out->json, "missed");
         out->len = json_array_size(out->number);
         out->maximize = strcmp(json_text(out->json, "goal"), "max") == 0;
     }
@@ -55,9 +64,20 @@ double number_at(const json_t *array, size_t i)
     return json_is_number(value) ? json_number_value(value) : (double)NAN;
 }
 
+bool trials_has_forecast(const struct trials *trials, size_t i)
+{
+    return !isnan(number_at(trials->forecast, i));
+}
+
+bool trials_misses(const struct trials *trials, size_t i)
+{
+    return json_is_true(json_array_get(trials->missed, i));
+}
+
 double trials_value(const struct trials *trials, size_t i)
 {
-    return number_at(trials->value, i);
+    return number_at(trials_has_forecast(trials, i) ? trials->forecast : trials->value,
+                     i);
 }
 
 bool trials_is(const struct trials *trials, size_t i, const char *state)
@@ -125,6 +145,8 @@ void draw_trial(
         chart_mark(chart, x, edge, trials->maximize ? 'v' : '^', INK_FAINT);
     } else if (!trials_is(trials, i, "finished")) {
         chart_mark(chart, x, value, '.', INK_FAINT);
+    } else if (trials_misses(trials, i)) {
+        chart_mark(chart, x, value, '!', INK_FAINT);
     } else if (dense) {
         chart_crowd(chart, x, value, INK_PLAIN);
     } else {
@@ -141,15 +163,21 @@ void plot_legend(const struct plot *plot,
     size_t failed = 0;
     size_t open = 0;
     bool beyond = false;
+    bool missed = false;
+    bool forecasts = false;
     for (size_t i = 0; i < trials->len; i++) {
         bool ended = trials_is(trials, i, "finished");
         double value = trials_value(trials, i);
         beyond = beyond || (trials->maximize ? value < y->low : value > y->high);
+        missed = missed || (ended && trials_misses(trials, i));
+        forecasts = forecasts || trials_has_forecast(trials, i);
         failed += trials_is(trials, i, "failed") ? 1 : 0;
         open += !ended && !isnan(trials_value(trials, i)) ? 1 : 0;
     }
     strbuf_adds(&text, "o finished");
     strbuf_adds(&text, open > 0 ? "  . stopped or running" : "");
+    strbuf_adds(&text, forecasts ? " (forecast)" : "");
+    strbuf_adds(&text, missed ? "  ! misses a constraint" : "");
     strbuf_adds(&text, failed > 0 ? "  x failed" : "");
     strbuf_adds(&text, beyond ? trials->maximize ? "  v worse" : "  ^ worse" : "");
     plot_say(plot, INK_FAINT, "%s%s", strbuf_cstr(&text), more);

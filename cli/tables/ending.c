@@ -17,8 +17,6 @@
 #define LINE_BYTES ((size_t)64 * 1024)
 /* Importance of so many values of parameters is found within 100 ms. */
 #define VALUES_MAX 20000
-/* Parameters that are named. */
-#define NAMED 2
 /* Digits of a sweep's id that name it. */
 #define ID_DIGITS 8
 
@@ -98,6 +96,40 @@ static enum err_code add_both(const struct ending *ending,
     return code;
 }
 
+/* The row of an importance result that has this place in the headline, or NULL. */
+static const json_t *headline_row(const json_t *result, int64_t place)
+{
+    const json_t *rows = json_object_get(result, "parameters");
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        if (json_integer_value(json_object_get(row, "headline")) == place) {
+            return row;
+        }
+    }
+    return NULL;
+}
+
+static void add_headline(const json_t *result, bool named, struct strbuf *out)
+{
+    if (headline_row(result, 1) == NULL) {
+        return;
+    }
+    strbuf_adds(out, named ? "what matters most for " : "what matters most");
+    output_clean(named ? json_text(result, "metric") : "", out);
+    const json_t *row = NULL;
+    for (int64_t place = 1; (row = headline_row(result, place)) != NULL; place++) {
+        const char *when = json_text(row, "when");
+        strbuf_adds(out, place == 1 ? ": " : ", ");
+        output_clean(json_text(row, "parameter"), out);
+        strbuf_addf(out, " (%.0f %%%s",
+                    100 * json_number_value(json_object_get(row, "importance")),
+                    when[0] != '\0' ? " when " : "");
+        output_clean(when, out);
+        strbuf_addc(out, ')');
+    }
+    strbuf_addc(out, '\n');
+}
+
 /* "what matters most: lr (61 %), depth (20 %)", if that is known and quickly found. */
 static void
 add_importance(const struct ending *ending, const json_t *best, struct strbuf *out)
@@ -113,19 +145,12 @@ add_importance(const struct ending *ending, const json_t *best, struct strbuf *o
         || look_query(ending->look, "importance", args, &found, NULL) != ERR_OK) {
         return;
     }
-    const json_t *shares = json_object_get(found, "parameters");
-    for (size_t i = 0; i < json_array_size(shares) && i < NAMED; i++) {
-        const json_t *item = json_array_get(shares, i);
-        double share = json_number_value(json_object_get(item, "importance"));
-        if (!(share > 0)) {
-            break;
-        }
-        strbuf_adds(out, i == 0 ? "what matters most: " : ", ");
-        output_clean(json_text(item, "parameter"), out);
-        strbuf_addf(out, " (%.0f %%)", 100 * share);
+    const json_t *results = json_object_get(found, "objectives");
+    if (results == NULL) {
+        add_headline(found, false, out);
     }
-    if (out->len > 0 && out->ptr[out->len - 1] != '\n') {
-        strbuf_addc(out, '\n');
+    for (size_t i = 0; i < json_array_size(results); i++) {
+        add_headline(json_array_get(results, i), true, out);
     }
 }
 

@@ -50,7 +50,9 @@ read_ended(const json_t *columns, const struct objective *objective, size_t *len
             strcmp(state, "finished") == 0
             || (strcmp(state, "pruned") == 0 && objective_keeps_best(objective));
         const json_t *value = json_array_get(values, i);
-        bool has_value = counts && json_is_number(value);
+        bool missed =
+            json_is_true(json_array_get(json_object_get(columns, "missed"), i));
+        bool has_value = counts && !missed && json_is_number(value);
         int64_t start_ms = json_integer_value(json_array_get(starts, i));
         list[(*len)++] = (struct ended){
             .time_ms = time_ms,

@@ -160,8 +160,8 @@ read_runs(struct store_reader *reader, uint64_t sweep_run, struct columns *out)
     }
 }
 
-/* Row of a trial's number; numbers are ascending and mostly without gaps. */
-static size_t row_of(const struct columns *columns, uint32_t number)
+/* Numbers are ascending and mostly without gaps. */
+size_t columns_row(const struct columns *columns, uint32_t number)
 {
     size_t low = 0;
     size_t high = columns->rows;
@@ -185,7 +185,7 @@ take_point(struct stmt *row, const struct mapping *mapping, const struct columns
     size_t len = 0;
     const void *data = col_blob(row, COL_DATA, &len);
     struct blob_reader in = { .ptr = data, .len = len };
-    size_t at = row_of(out, col_u32(row, COL_TRIAL));
+    size_t at = columns_row(out, col_u32(row, COL_TRIAL));
     if (mapping->to == NULL || at == out->rows) {
         return;
     }
@@ -406,7 +406,7 @@ follow_runs(struct store_reader *reader, struct stmt *changed, struct columns *c
         if (!stmt_next(row)) { /* an event of the sweep itself */
             continue;
         }
-        size_t at = row_of(columns, col_u32(row, COL_NUMBER));
+        size_t at = columns_row(columns, col_u32(row, COL_NUMBER));
         if (at == columns->rows) {
             if (columns->rows == columns->room) {
                 make_room(columns, 2 * columns->room);

@@ -44,8 +44,6 @@ struct columns columns_read_some(struct store_reader *reader,
                                  uint64_t sweep_run,
                                  columns_wanted_fn wanted,
                                  void *ctx);
-/* For it: the trials that analyses look at. */
-void columns_want_counted(void *ctx, const struct columns *columns, bool *wanted_out);
 /* The same without points and space, which take most of the time. */
 struct columns columns_read_runs(struct store_reader *reader, uint64_t sweep_run);
 /* Adds what changed behind that event to columns that columns_read gave. False: the
@@ -57,6 +55,9 @@ bool columns_follow(struct store_reader *reader,
 void columns_fini(struct columns *columns);
 #define AUTO_COLUMNS CLEANUP(columns_fini)
 
+/* The row of the trial with that number; `rows` if there is none. */
+size_t columns_row(const struct columns *columns, uint32_t number);
+
 /* A value as JSON has it, lists too; null for NaN. New reference. */
 json_t *columns_value(const struct space *space, size_t i, double x) MUST_USE;
 
@@ -66,11 +67,5 @@ bool columns_trials(struct store_reader *reader,
                     uint64_t sweep_run,
                     const struct columns *columns,
                     struct trials *out) MUST_USE;
-
-/* Names of the parameters that matter most, at most so many of them. New reference. */
-json_t *columns_important(struct store_reader *reader,
-                          uint64_t sweep_run,
-                          const struct columns *columns,
-                          size_t most) MUST_USE;
 
 #endif

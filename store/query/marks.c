@@ -98,6 +98,16 @@ static uint8_t *marks_of(const struct judged *judged, const struct columns *colu
     return marks;
 }
 
+bool *marks_missed(const struct judged *judged, const struct columns *columns)
+{
+    bool *missed = mem_alloc_array(columns->rows + 1, sizeof *missed);
+    uint8_t *AUTO_FREE marks = judged != NULL ? marks_of(judged, columns) : NULL;
+    for (size_t i = 0; marks != NULL && i < columns->rows; i++) {
+        missed[i] = (marks[i] & MARK_MISSED) != 0;
+    }
+    return missed;
+}
+
 void marks_thin(const struct judged *judged,
                 const struct columns *columns,
                 size_t max,

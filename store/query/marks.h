@@ -17,6 +17,9 @@ void marks_put_rows(const struct judged *judged, json_t *rows);
 
 /* For plots `judged` may be NULL, where one objective judges alone. */
 
+/* For each row, whether it misses a constraint. The caller frees the array. */
+bool *marks_missed(const struct judged *judged, const struct columns *columns) MUST_USE;
+
 /* thin(), in which the front stays, and whatever was best so far of the trials that
  * keep the constraints. */
 void marks_thin(const struct judged *judged,

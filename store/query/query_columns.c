@@ -11,7 +11,8 @@
  * `missed` and `front` say it of each row (marks.h). With `points` 0 the parameters are
  * left out, which is faster; with `params`, an array of names, `x` has values of these
  * alone. With `important` the answer has a member of that name, so many parameters that
- * matter most, and `x` has their values too. */
+ * matter most (outcomes.h), and `x` has their values too. With `forecast` 1 an array of
+ * that name has the final values that stopped trials would have reached. */
 #include "store/query/columns.h"
 
 #include <math.h>
@@ -21,6 +22,7 @@
 #include "core/states.h"
 #include "store/query/kept.h"
 #include "store/query/marks.h"
+#include "store/query/outcomes.h"
 
 static void push_number(json_t *array, double value)
 {
@@ -142,30 +144,25 @@ void put_objective(struct store_reader *reader, json_t *object, uint64_t sweep_r
 }
 
 struct wanted {
-    const struct judged *judged;
+    struct outcome_source source;
     size_t limit;     /* of rows */
     size_t important; /* parameters */
 };
 
 static void want(void *ctx, const struct columns *columns, bool *wanted_out)
 {
-    const struct wanted *wanted = ctx;
-    marks_thin(wanted->judged, columns, wanted->limit, wanted_out);
+    struct wanted *wanted = ctx;
+    marks_thin(wanted->source.judged, columns, wanted->limit, wanted_out);
     if (wanted->important > 0) {
-        columns_want_counted(NULL, columns, wanted_out);
+        outcomes_want(&wanted->source, columns, wanted_out);
     }
 }
 
 /* Member `important`, and the names of all parameters whose values are asked for. */
-static json_t *put_important(struct store_reader *reader,
-                             uint64_t sweep_run,
-                             const struct columns *columns,
-                             const struct wanted *wanted,
-                             const json_t *names,
-                             json_t *result)
+static json_t *
+put_important(const struct wanted *wanted, const json_t *names, json_t *result)
 {
-    json_t *important =
-        columns_important(reader, sweep_run, columns, wanted->important);
+    json_t *important = outcomes_important(&wanted->source, wanted->important);
     json_t *all = json_copy(important);
     for (size_t i = 0; i < json_array_size(names); i++) {
         json_push(all, json_incref(json_array_get(names, i)));
@@ -174,16 +171,35 @@ static json_t *put_important(struct store_reader *reader,
     return all;
 }
 
+static void
+put_forecasts(const struct outcome_source *source, const bool *keep, json_t *result)
+{
+    AUTO_OUTCOMES struct outcomes outcomes = { .metric = NULL };
+    if (!outcomes_read(source, 0, keep, &outcomes)) {
+        return;
+    }
+    const struct trials *trials = &outcomes.trials;
+    json_t *forecasts = put_array(result, "forecast");
+    for (size_t i = 0; i < trials->len; i++) {
+        if (keep[i]) {
+            bool stopped = trials->states[i] == TRIAL_PRUNED;
+            push_number(forecasts, stopped ? trials->values[i] : (double)NAN);
+        }
+    }
+}
+
 json_t *query_columns(struct store_reader *reader, struct json_reader *args)
 {
     const char *text = json_read_str(args, "sweep");
     int64_t limit = INT64_MAX;
     int64_t points = 1;
     int64_t important = 0;
+    int64_t forecast = 0;
     const json_t *names = NULL;
     json_read_opt_i64(args, "limit", &limit);
     json_read_opt_i64(args, "points", &points);
     json_read_opt_i64(args, "important", &important);
+    json_read_opt_i64(args, "forecast", &forecast);
     json_read_opt_array(args, "params", &names);
     if (limit < 1) {
         json_reader_fail(args, ERR_USAGE, "'limit' must be at least 1");
@@ -193,7 +209,7 @@ json_t *query_columns(struct store_reader *reader, struct json_reader *args)
     AUTO_COLUMNS struct columns own = { .rows = 0 };
     AUTO_JUDGED struct judged own_judged = { .spec = NULL };
     const struct judged *judged = kept_judged(reader, sweep.run, &own_judged);
-    struct wanted wanted = { .judged = judged,
+    struct wanted wanted = { .source = { reader, sweep.run, judged, NULL },
                              .limit = (size_t)limit,
                              .important =
                                  important > 0 && points != 0 ? (size_t)important : 0 };
@@ -211,9 +227,13 @@ json_t *query_columns(struct store_reader *reader, struct json_reader *args)
     json_put_i64(result, "trials", (int64_t)columns->rows);
     json_put_i64(result, "rows", (int64_t)put_runs(columns, keep, result));
     marks_put_columns(judged, columns, keep, result);
+    wanted.source.columns = columns;
+    if (forecast != 0 && points != 0) {
+        put_forecasts(&wanted.source, keep, result);
+    }
     AUTO_JSON json_t *all = NULL;
     if (wanted.important > 0) {
-        all = put_important(reader, sweep.run, columns, &wanted, names, result);
+        all = put_important(&wanted, names, result);
         names = all;
     }
     put_points(columns, keep, names, result);

@@ -4,8 +4,9 @@
  *     {"metric": "loss", "goal": "min", "trials": 5000, "curves": [{"number": 17,
  * "state": "finished", "final": 0.1, "rank": 1, "step": [1, …], "value": [0.9, …]}, …]}
  *
- * The best trials come first, by rank; then others, evenly from all that began. Long
- * curves are thinned so that extremes stay. */
+ * The best trials come first, by rank; then others, evenly from all that began. Trials
+ * that did not finish or miss a constraint have no rank. Long curves are thinned so
+ * that extremes stay. */
 #include "store/query/columns.h"
 
 #include <math.h>
@@ -15,6 +16,8 @@
 #include "base/mem.h"
 #include "base/vec.h"
 #include "core/states.h"
+#include "store/query/kept.h"
+#include "store/query/marks.h"
 #include "store/query/thin.h"
 #include "store/store_internal.h"
 #include "store/track/search.h"
@@ -107,15 +110,19 @@ static void put_curve(struct store_reader *reader,
 
 static void put_curves(struct store_reader *reader,
                        const struct columns *columns,
-                       bool maximize,
-                       int64_t key,
+                       const bool *missed,
                        size_t limit,
-                       json_t *curves)
+                       json_t *result)
 {
+    bool maximize = strcmp(json_text(result, "goal"), "max") == 0;
+    int64_t key = search_name(&reader->db, json_text(result, "metric"));
+    json_t *curves = put_array(result, "curves");
     AUTO_VEC candidates all = { 0 };
     for (size_t i = 0; i < columns->rows; i++) {
         if (columns->attempts[i] > 0) {
-            vec_push(&all, ((struct candidate){ i, rank_value(columns, i, maximize) }));
+            double value =
+                missed[i] ? (double)INFINITY : rank_value(columns, i, maximize);
+            vec_push(&all, ((struct candidate){ i, value }));
         }
     }
     if (all.len == 0) {
@@ -148,13 +155,13 @@ json_t *query_curves(struct store_reader *reader, struct json_reader *args)
     AUTO_COLUMNS struct columns columns = columns_read_runs(reader, sweep.run);
     json_t *result = json_object();
     put_objective(reader, result, sweep.run);
-    bool maximize = strcmp(json_text(result, "goal"), "max") == 0;
     if (metric != NULL) {
         json_put_str(result, "metric", metric);
     }
-    int64_t key = search_name(&reader->db, json_text(result, "metric"));
     json_put_i64(result, "trials", (int64_t)columns.rows);
-    put_curves(reader, &columns, maximize, key, (size_t)limit,
-               put_array(result, "curves"));
+    AUTO_JUDGED struct judged own = { .spec = NULL };
+    AUTO_FREE bool *missed =
+        marks_missed(kept_judged(reader, sweep.run, &own), &columns);
+    put_curves(reader, &columns, missed, (size_t)limit, result);
     return result;
 }

@@ -2,8 +2,12 @@
 /* query_importance.c – `importance`: which parameters of a sweep matter; `effects`:
  * what one or two of them do.
  *
- *     {"method": "forest", "trials": 140, "counted": 88, "unfinished": 48, "diverged":
- * 4, "rest": 0.01, "parameters": [{"parameter": "lr", "importance": 0.6, …}, …]}
+ *     {"method": "forest", "metric": "loss", "trials": 140, "counted": 120,
+ *      "stopped": 32, "unfinished": 16, "diverged": 4, "rest": 0.01,
+ *      "parameters": [{"parameter": "lr", "importance": 0.6, …}, …]}
+ *
+ * With several objectives and no argument `metric` that is the result for the first
+ * one, and `objectives` has such a result for each.
  *
  *     {"trials": 88, "axes": [{"parameter": "lr", "scale": "log", "values": […]}],
  *      "mean": […], "count": […], "points": {"number": […], "value": […], "x": [[…]]}}
@@ -19,7 +23,9 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "core/spec/expr.h"
-#include "store/query/columns.h"
+#include "core/states.h"
+#include "store/query/kept.h"
+#include "store/query/outcomes.h"
 
 /* Points of an answer; of more trials some, and always the best and the worst. */
 #define POINTS_MAX 2000
@@ -47,24 +53,6 @@ bool columns_trials(struct store_reader *reader,
                             .maximize =
                                 sweep_objective(reader, sweep_run).goal == GOAL_MAX };
     return true;
-}
-
-void columns_want_counted(void *ctx, const struct columns *columns, bool *wanted_out)
-{
-    const struct trials trials = { .space = columns->space,
-                                   .len = columns->rows,
-                                   .states = columns->states,
-                                   .values = columns->values };
-    struct counted counted = count_trials(&trials);
-    UNUSED(ctx);
-    counted_thin(&counted, &trials);
-    for (size_t i = 0; i < counted.len; i++) {
-        wanted_out[counted.rows[i]] = true;
-    }
-    for (size_t i = 0; i < 2 && counted.len < counted.all; i++) {
-        wanted_out[counted.ends[i]] = true;
-    }
-    counted_fini(&counted);
 }
 
 /* `with`: what the parameter does only together with others. */
@@ -109,6 +97,12 @@ weight_json(const struct weight *weight, const struct space *space, bool fast)
     if (!seen) {
         json_put_str(row, "reason", verdict_name(weight->verdict));
     }
+    if (weight->important) {
+        json_put_bool(row, "important", true);
+    }
+    if (weight->headline > 0) {
+        json_put_i64(row, "headline", (int64_t)weight->headline);
+    }
     return row;
 }
 
@@ -123,26 +117,63 @@ static bool read_method(struct json_reader *args)
     return strcmp(method, "fast") == 0;
 }
 
-json_t *query_importance(struct store_reader *reader, struct json_reader *args)
+/* The index of the objective with that metric; 0 for NULL. Fails the connection if
+ * there is none. */
+static size_t find_objective(const struct outcome_source *source, const char *metric)
 {
-    const char *text = json_read_str(args, "sweep");
-    bool fast = read_method(args);
-    AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
-    AUTO_COLUMNS struct columns columns =
-        columns_read_some(reader, sweep.run, columns_want_counted, NULL);
+    AUTO_JSON json_t *first = json_object();
+    AUTO_STRBUF struct strbuf names = STRBUF_INIT(SIZE_MAX / 2);
+    if (metric == NULL) {
+        return 0;
+    }
+    put_objective(source->reader, first, source->sweep_run);
+    for (size_t i = 0; i < outcomes_objectives(source); i++) {
+        const char *name = i == 0 ? json_text(first, "metric")
+                                  : results_at(source->judged->spec, i)->metric;
+        if (strcmp(name, metric) == 0) {
+            return i;
+        }
+        strbuf_addf(&names, "%s'%s'", i > 0 ? " or " : "", name);
+    }
+    if (db_ok(&source->reader->db)) {
+        db_fail(&source->reader->db, ERR_NOTFOUND,
+                "the sweep has no objective '%s'; use %s", metric, strbuf_cstr(&names));
+    }
+    return 0;
+}
+
+/* `stopped`: how many of these rows have a forecast instead of a final value. */
+static void put_stopped(json_t *result,
+                        const struct trials *trials,
+                        const uint32_t *rows,
+                        size_t len)
+{
+    int64_t stopped = 0;
+    for (size_t i = 0; i < len; i++) {
+        stopped += trials->states[rows[i]] == TRIAL_PRUNED ? 1 : 0;
+    }
+    json_put_i64(result, "stopped", stopped);
+}
+
+static json_t *
+importance_json(const struct outcome_source *source, size_t objective, bool fast)
+{
     json_t *result = json_object();
-    struct trials trials;
-    if (!db_ok(&reader->db) || !columns_trials(reader, sweep.run, &columns, &trials)) {
+    AUTO_OUTCOMES struct outcomes outcomes = { .metric = NULL };
+    if (!outcomes_read(source, objective, NULL, &outcomes)) {
         return result;
     }
+    const struct trials *trials = &outcomes.trials;
     struct importance found;
-    importance_find(&found, &trials, fast);
+    importance_find(&found, trials, fast);
     json_put_str(result, "method", fast ? "fast" : "forest");
-    json_put_i64(result, "trials", (int64_t)trials.len);
+    json_put_str(result, "metric", outcomes.metric);
+    json_put_i64(result, "trials", (int64_t)trials->len);
     json_put_i64(result, "counted", (int64_t)found.counted.all);
     if (found.counted.len < found.counted.all) {
         json_put_i64(result, "sample", (int64_t)found.counted.len);
     }
+    put_stopped(result, trials, found.counted.rows, found.counted.len);
     json_put_i64(result, "unfinished", (int64_t)found.counted.unfinished);
     json_put_i64(result, "diverged", (int64_t)found.counted.diverged);
     if (!fast && found.rest > 0) {
@@ -150,31 +181,70 @@ json_t *query_importance(struct store_reader *reader, struct json_reader *args)
     }
     json_t *rows = put_array(result, "parameters");
     for (size_t i = 0; i < found.len; i++) {
-        json_t *row = weight_json(&found.weights[i], trials.space, fast);
-        put_pairs(row, &found, trials.space, found.weights[i].param);
+        json_t *row = weight_json(&found.weights[i], trials->space, fast);
+        put_pairs(row, &found, trials->space, found.weights[i].param);
+        if (outcomes_objectives(source) > 1) {
+            json_put_str(row, "metric", outcomes.metric);
+        }
         json_push(rows, row);
     }
     importance_fini(&found);
     return result;
 }
 
-json_t *columns_important(struct store_reader *reader,
-                          uint64_t sweep_run,
-                          const struct columns *columns,
-                          size_t most)
+/* Adds `by_objective` to a parameter's row: its share in each of the results. */
+static void put_by_objective(json_t *row, const json_t *results)
 {
-    struct trials trials;
-    struct importance found;
-    json_t *names = json_array();
-    if (db_ok(&reader->db) && columns_trials(reader, sweep_run, columns, &trials)) {
-        importance_find(&found, &trials, false);
-        for (size_t i = 0; i < found.len && i < most; i++) {
-            json_push(names,
-                      json_string(trials.space->params[found.weights[i].param].name));
+    json_t *shares = json_object();
+    json_put(row, "by_objective", shares);
+    for (size_t k = 0; k < json_array_size(results); k++) {
+        const json_t *result = json_array_get(results, k);
+        const json_t *others = json_object_get(result, "parameters");
+        for (size_t i = 0; i < json_array_size(others); i++) {
+            const json_t *other = json_array_get(others, i);
+            if (strcmp(json_text(other, "parameter"), json_text(row, "parameter"))
+                == 0) {
+                json_put(shares, json_text(result, "metric"),
+                         json_incref(json_object_get(other, "importance")));
+            }
         }
-        importance_fini(&found);
     }
-    return names;
+}
+
+static void
+add_objectives(json_t *first, const struct outcome_source *source, bool fast)
+{
+    json_t *results = json_array();
+    json_push(results, json_deep_copy(first));
+    for (size_t k = 1; k < outcomes_objectives(source); k++) {
+        json_push(results, importance_json(source, k, fast));
+    }
+    const json_t *rows = json_object_get(first, "parameters");
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        put_by_objective(json_array_get(rows, i), results);
+    }
+    json_put(first, "objectives", results);
+}
+
+json_t *query_importance(struct store_reader *reader, struct json_reader *args)
+{
+    const char *text = json_read_str(args, "sweep");
+    const char *metric = NULL;
+    bool fast = read_method(args);
+    json_read_opt_str(args, "metric", &metric);
+    AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
+    AUTO_JUDGED struct judged own = { .spec = NULL };
+    struct outcome_source source = { .reader = reader,
+                                     .sweep_run = sweep.run,
+                                     .judged = kept_judged(reader, sweep.run, &own) };
+    AUTO_COLUMNS struct columns columns =
+        columns_read_some(reader, sweep.run, outcomes_want, &source);
+    source.columns = &columns;
+    json_t *result = importance_json(&source, find_objective(&source, metric), fast);
+    if (metric == NULL && outcomes_objectives(&source) > 1) {
+        add_objectives(result, &source, fast);
+    }
+    return result;
 }
 
 /* ---- effects ---- */
@@ -203,12 +273,14 @@ put_axes(json_t *result, const struct influence *effect, const struct space *spa
 static void put_points(json_t *result,
                        const struct influence *effect,
                        const struct columns *columns,
+                       const double *outcomes,
                        const size_t params[2])
 {
     json_t *points = json_object();
     json_t *numbers = put_array(points, "number");
     json_t *values = put_array(points, "value");
     json_t *x = put_array(points, "x");
+    json_t *stopped = put_array(points, "stopped");
     size_t least = 0;
     size_t most = 0;
     ASSERT(effect->axes_len <= 2);
@@ -217,9 +289,9 @@ static void put_points(json_t *result,
         json_push(x, json_array());
     }
     for (size_t i = 0; i < effect->rows_len; i++) {
-        double value = columns->values[effect->rows[i]];
-        least = value < columns->values[effect->rows[least]] ? i : least;
-        most = value > columns->values[effect->rows[most]] ? i : most;
+        double value = outcomes[effect->rows[i]];
+        least = value < outcomes[effect->rows[least]] ? i : least;
+        most = value > outcomes[effect->rows[most]] ? i : most;
     }
     for (size_t i = 0; i < effect->rows_len; i++) {
         size_t row = effect->rows[i];
@@ -227,7 +299,8 @@ static void put_points(json_t *result,
             continue;
         }
         json_push(numbers, json_integer(columns->numbers[row]));
-        json_push(values, json_real(columns->values[row]));
+        json_push(values, json_real(outcomes[row]));
+        json_push(stopped, json_boolean(columns->states[row] == TRIAL_PRUNED));
         for (size_t a = 0; a < effect->axes_len; a++) {
             double at = columns->x[row * columns->space->len + params[a]];
             json_push(json_array_get(x, a),
@@ -263,16 +336,24 @@ json_t *query_effects(struct store_reader *reader, struct json_reader *args)
     const char *text = json_read_str(args, "sweep");
     const char *names[2] = { json_read_str(args, "parameter"), NULL };
     json_read_opt_str(args, "with", &names[1]);
+    const char *metric = NULL;
+    json_read_opt_str(args, "metric", &metric);
     AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
+    AUTO_JUDGED struct judged own = { .spec = NULL };
+    struct outcome_source source = { .reader = reader,
+                                     .sweep_run = sweep.run,
+                                     .judged = kept_judged(reader, sweep.run, &own) };
     AUTO_COLUMNS struct columns columns =
-        columns_read_some(reader, sweep.run, columns_want_counted, NULL);
+        columns_read_some(reader, sweep.run, outcomes_want, &source);
+    source.columns = &columns;
     json_t *result = json_object();
-    struct trials trials;
+    AUTO_OUTCOMES struct outcomes outcomes = { .metric = NULL };
     size_t params[2] = { 0, 0 };
     size_t len = names[1] != NULL ? 2 : 1;
-    if (!db_ok(&reader->db) || !columns_trials(reader, sweep.run, &columns, &trials)) {
+    if (!outcomes_read(&source, find_objective(&source, metric), NULL, &outcomes)) {
         return result;
     }
+    const struct trials trials = outcomes.trials;
     for (size_t i = 0; i < len; i++) {
         if (!find_param(reader, trials.space, names[i], &params[i])) {
             return result;
@@ -282,6 +363,9 @@ json_t *query_effects(struct store_reader *reader, struct json_reader *args)
     struct influence effect;
     influence_find(&effect, &trials, params, len);
     json_put_i64(result, "trials", (int64_t)effect.rows_len);
+    put_stopped(result, &trials, effect.rows, effect.rows_len);
+    json_put_str(result, "metric", outcomes.metric);
+    json_put_i64(result, "objective_count", (int64_t)outcomes_objectives(&source));
     if (effect.verdict != VERDICT_SEEN) {
         json_put_str(result, "reason", verdict_name(effect.verdict));
     }
@@ -292,7 +376,7 @@ json_t *query_effects(struct store_reader *reader, struct json_reader *args)
         json_push(means, json_real(effect.means[i]));
         json_push(counts, json_integer(effect.trials[i]));
     }
-    put_points(result, &effect, &columns, params);
+    put_points(result, &effect, &columns, trials.values, params);
     influence_fini(&effect);
     return result;
 }
