@@ -215,9 +215,11 @@ static struct block *add_block(struct model *model,
                                size_t variants)
 {
     struct block *block = &model->blocks[model->len++];
-    *block = (struct block){
-        .len = terms, .variants_len = variants, .shapes_len = 1, .prior = 1
-    };
+    *block = (struct block){ .len = terms,
+                             .variants_len = variants,
+                             .rows = design->values,
+                             .shapes_len = 1,
+                             .prior = 1 };
     block->columns =
         mem_alloc_array(variants * terms * design->rows + 1, sizeof(double));
     block->shapes[0][0] = 4;
@@ -252,6 +254,7 @@ static void add_bias(struct model *model,
                    : basis->unordered || basis->len < BIAS_TERMS ? basis->len
                                                                  : BIAS_TERMS;
     struct block *block = add_block(model, design, terms, ARRAY_LEN(bias_powers));
+    block->rows = design->rows;
     for (size_t k = 0; k < terms && basis != NULL; k++) {
         block->shapes[0][k] = term_variance(basis, k, 1);
     }

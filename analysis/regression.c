@@ -43,21 +43,33 @@ struct schur {
     double moments[BLOCK_TERMS_MAX];
 };
 
+static inline double short_dot(const double *a, const double *b, size_t len)
+{
+    double sum = 0;
+    for (size_t i = 0; i < len; i++) {
+        sum += a[i] * b[i];
+    }
+    return sum;
+}
+
 /* Independent sums let the compiler use vectors without reordering additions. */
 static double dot(const double *a, const double *b, size_t len)
 {
-    double sums[4] = { 0 };
+    double sums[8] = { 0 };
     size_t i = 0;
-    for (; i + 4 <= len; i += 4) {
+    for (; i + 8 <= len; i += 8) {
         sums[0] += a[i] * b[i];
         sums[1] += a[i + 1] * b[i + 1];
         sums[2] += a[i + 2] * b[i + 2];
         sums[3] += a[i + 3] * b[i + 3];
+        sums[4] += a[i + 4] * b[i + 4];
+        sums[5] += a[i + 5] * b[i + 5];
+        sums[6] += a[i + 6] * b[i + 6];
+        sums[7] += a[i + 7] * b[i + 7];
     }
-    for (; i < len; i++) {
-        sums[0] += a[i] * b[i];
-    }
-    return (sums[0] + sums[2]) + (sums[1] + sums[3]);
+    return ((sums[0] + sums[2]) + (sums[4] + sums[6]))
+           + ((sums[1] + sums[3]) + (sums[5] + sums[7]))
+           + short_dot(a + i, b + i, len - i);
 }
 
 struct regression *regression_create(const double *y, size_t rows, size_t stride)
@@ -90,13 +102,15 @@ static const double *column_of(const struct regression *r, size_t t)
 static void fill_gram_row(struct regression *r, size_t t)
 {
     const double *column = column_of(r, t);
-    for (size_t i = 0; i < r->rows; i++) {
+    size_t rows = r->terms[t].block->rows < r->rows ? r->terms[t].block->rows : r->rows;
+    for (size_t i = 0; i < rows; i++) {
         r->weighted[i] = r->weights[i] * column[i];
     }
     for (size_t u = 0; u <= t; u++) {
-        r->gram[t][u] = dot(r->weighted, column_of(r, u), r->rows);
+        size_t other = r->terms[u].block->rows;
+        r->gram[t][u] = dot(r->weighted, column_of(r, u), other < rows ? other : rows);
     }
-    r->moments[t] = dot(r->weighted, r->y, r->rows);
+    r->moments[t] = dot(r->weighted, r->y, rows);
 }
 
 /* Columns [from, to) of row t of the factor, all left of the diagonal. */
@@ -179,10 +193,11 @@ static double log_evidence(const struct schur *schur, const double *variances)
     for (size_t k = 0; k < schur->len; k++) {
         double *row = factor[k];
         for (size_t j = 0; j < k; j++) {
-            row[j] = (schur->gram[k][j] - dot(row, factor[j], j)) / factor[j][j];
+            row[j] = (schur->gram[k][j] - short_dot(row, factor[j], j)) / factor[j][j];
         }
-        row[k] = sqrt(fmax(schur->gram[k][k] - dot(row, row, k), 0) + 1 / variances[k]);
-        solved[k] = (schur->moments[k] - dot(row, solved, k)) / row[k];
+        row[k] = sqrt(fmax(schur->gram[k][k] - short_dot(row, row, k), 0)
+                      + 1 / variances[k]);
+        solved[k] = (schur->moments[k] - short_dot(row, solved, k)) / row[k];
         squares += solved[k] * solved[k];
         determinant *= row[k] * sqrt(variances[k]);
     }

@@ -21,6 +21,7 @@ struct block {
      * uses one of its variants, which are equally likely. */
     double *columns;
     size_t variants_len;
+    size_t rows; /* the columns are 0 from this row on */
     /* Candidates for the terms' prior variances, up to a common factor. */
     double shapes[BLOCK_SHAPES_MAX][BLOCK_TERMS_MAX];
     size_t shapes_len;
