@@ -257,10 +257,54 @@ static void test_edited(void **state)
     golden_set_fini(&set);
 }
 
+/* All trials but the first ten lie near the minimum of a, where c decides. */
+static void test_concentrated(void **state)
+{
+    (void)state;
+    struct golden_set set = made(40);
+    for (size_t i = 0; i < 40; i++) {
+        double *x = set.x + 3 * i;
+        x[0] = i < 10 ? ((double)i + 0.5) / 10 : 0.45 + 0.1 * x[0];
+        set.values[i] = 4 * (x[0] - 0.5) * (x[0] - 0.5) + 0.04 * x[2];
+    }
+    struct importance importance;
+    importance_find(&importance, &set.trials, false);
+    const struct weight *a = weight_of(&importance, set.spec->space, "a");
+    assert_near(a->share.mean, 0.893, 0.02);
+    assert_int_equal(a->headline, 1);
+    assert_int_equal(weight_of(&importance, set.spec->space, "c")->headline, 2);
+    assert_false(weight_of(&importance, set.spec->space, "b")->important);
+    importance_fini(&importance);
+    golden_set_fini(&set);
+}
+
+/* b changes whenever a does, so the trials cannot tell which of them has the effect. */
+static void test_confounded(void **state)
+{
+    (void)state;
+    struct golden_set set =
+        golden_made("  a: {choice: [x, y]}\n  b: {choice: [x, y]}\n", 20);
+    struct rng rng = rng_stream(1, 4, str_from("confounded"), RNG_TEST);
+    for (size_t i = 0; i < 20; i++) {
+        set.x[2 * i] = set.x[2 * i + 1] = (double)(i % 2);
+        set.values[i] = set.x[2 * i] + 0.1 * rng_normal(&rng);
+    }
+    struct importance importance;
+    importance_find(&importance, &set.trials, false);
+    for (size_t i = 0; i < importance.len; i++) {
+        assert_false(importance.weights[i].important);
+        assert_int_equal(importance.weights[i].headline, 0);
+    }
+    importance_fini(&importance);
+    golden_set_fini(&set);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = { TEST(test_truth),    TEST(test_little),
-                                        TEST(test_constant), TEST(test_diverged),
-                                        TEST(test_many),     TEST(test_edited) };
+    const struct CMUnitTest tests[] = {
+        TEST(test_truth),        TEST(test_little),    TEST(test_constant),
+        TEST(test_diverged),     TEST(test_many),      TEST(test_edited),
+        TEST(test_concentrated), TEST(test_confounded)
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

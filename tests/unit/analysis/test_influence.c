@@ -117,9 +117,31 @@ static void test_little(void **state)
     golden_set_fini(&set);
 }
 
+/* Small integers cover several equal parts of a logarithmic scale. */
+static void test_integers_once(void **state)
+{
+    (void)state;
+    struct golden_set set = golden_made("  k: {int: [1, 1000], scale: log}\n", 20);
+    for (size_t i = 0; i < 20; i++) {
+        set.x[i] = i < 4 ? 1 : (double)(i * i);
+        set.values[i] = log(set.x[i]);
+    }
+    size_t param = 0;
+    struct influence effect;
+    influence_find(&effect, &set.trials, &param, 1);
+    assert_near(effect.axes[0].values[0], 1, 0);
+    assert_int_equal(effect.trials[0], 4);
+    for (size_t i = 1; i < effect.cells; i++) {
+        assert_true(effect.axes[0].values[i] > effect.axes[0].values[i - 1]);
+    }
+    assert_true(effect.axes[0].values[effect.cells - 1] > 850);
+    influence_fini(&effect);
+    golden_set_fini(&set);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = { TEST(test_curves), TEST(test_map),
-                                        TEST(test_little) };
+                                        TEST(test_little), TEST(test_integers_once) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
