@@ -21,19 +21,25 @@
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
 #define LOOK_AGAIN_MS  300
+/* A run has diverged when it is worse than its trial's first by so many times the
+ * largest first value of all trials. */
+#define DIVERGED_FACTOR 20.0
 
 static const struct output_column columns[] = {
     { "trial", "trial", OUTPUT_TEXT },     { "value", "value", OUTPUT_TEXT },
     { "interval", "±", OUTPUT_TEXT },      { "runs", "runs", OUTPUT_TEXT },
     { "first", "first run", OUTPUT_TEXT }, { "params.*", "", OUTPUT_TEXT },
-    { "verdict", "", OUTPUT_TEXT },
+    { "verdict", "", OUTPUT_TEXT },        { "failed", "failed", OUTPUT_RARE },
 };
 
 /* One of the best trials. */
 struct rival {
     json_t *trial; /* `show` of it, owned */
-    struct run_summary runs;
     double first;
+    double values[RUNS_MAX]; /* of the further runs with a finite result */
+    struct run_summary runs; /* of these */
+    uint32_t lost;     /* further runs that failed, or whose result is not finite */
+    uint32_t diverged; /* of `values`; they stay in the mean */
 };
 
 struct confirm {
@@ -47,23 +53,28 @@ struct confirm {
 static bool read_rival(struct rival *rival)
 {
     const json_t *list = json_object_get(rival->trial, "runs_list");
-    double values[RUNS_MAX];
     size_t len = 0;
     bool open = false;
+    rival->lost = 0;
     rival->first = json_number_value(json_object_get(rival->trial, "value"));
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *run = json_array_get(list, i);
         const char *state = json_text(run, "state");
-        double value = json_number_value(json_object_get(run, "value"));
+        bool finished = strcmp(state, "finished") == 0;
+        double value = (double)NAN;
+        IGNORE_ERR(json_f64_value(json_object_get(run, "value"), &value),
+                   "then it has none");
         open = open || strcmp(state, "queued") == 0 || strcmp(state, "running") == 0;
         if (i == 0) {
             rival->first = value;
-        } else if (strcmp(state, "finished") == 0 && len < RUNS_MAX) {
-            values[len++] = value;
+        } else if (finished && isfinite(value) && len < RUNS_MAX) {
+            rival->values[len++] = value;
+        } else if (finished || strcmp(state, "failed") == 0) {
+            rival->lost++;
         }
     }
     const struct repeat_rules mean = { .most = RUNS_MAX };
-    rival->runs = runs_summarize(&mean, values, len);
+    rival->runs = runs_summarize(&mean, rival->values, len);
     return open;
 }
 
@@ -125,14 +136,65 @@ static double loss_of(const struct confirm *confirm, const struct rival *rival)
     return isnan(value) ? (double)INFINITY : confirm->maximize ? -value : value;
 }
 
+static uint32_t failed_of(const struct rival *rival)
+{
+    return rival->lost + rival->diverged;
+}
+
+/* As for `repeats`: more of its runs failed than gave a result. */
+static bool is_unreliable(const struct rival *rival)
+{
+    return failed_of(rival) > rival->runs.len - rival->diverged;
+}
+
+static bool has_identical_runs(const struct rival *rival)
+{
+    bool identical = rival->runs.len > 1;
+    for (size_t i = 1; i < rival->runs.len; i++) {
+        identical = identical && rival->values[i] == rival->values[0];
+    }
+    return identical;
+}
+
+static void count_diverged(struct confirm *confirm)
+{
+    double scale = 0;
+    for (size_t i = 0; i < confirm->len; i++) {
+        scale = fmax(scale, fabs(confirm->rivals[i].first));
+    }
+    for (size_t i = 0; i < confirm->len && scale > 0; i++) {
+        struct rival *rival = &confirm->rivals[i];
+        for (size_t k = 0; k < rival->runs.len; k++) {
+            double worse =
+                (confirm->maximize ? -1 : 1) * (rival->values[k] - rival->first);
+            rival->diverged += worse > DIVERGED_FACTOR * scale;
+        }
+    }
+}
+
+static bool ranks_before(const struct confirm *confirm,
+                         const struct rival *a,
+                         const struct rival *b)
+{
+    return is_unreliable(a) != is_unreliable(b)
+               ? is_unreliable(b)
+               : loss_of(confirm, a) < loss_of(confirm, b);
+}
+
 static void rank(struct confirm *confirm)
 {
+    count_diverged(confirm);
     for (size_t i = 0; i < confirm->len; i++) {
         struct rival rival = confirm->rivals[i];
         size_t at = i;
-        run_noise_add(&confirm->noise, &rival.runs);
-        for (; at > 0
-               && loss_of(confirm, &rival) < loss_of(confirm, &confirm->rivals[at - 1]);
+        if (has_identical_runs(&rival)) { /* without the rounding error of a mean */
+            rival.runs.value = rival.values[0];
+            rival.runs.spread = 0;
+        }
+        if (rival.diverged == 0) {
+            run_noise_add(&confirm->noise, &rival.runs);
+        }
+        for (; at > 0 && ranks_before(confirm, &rival, &confirm->rivals[at - 1]);
              at--) {
             confirm->rivals[at] = confirm->rivals[at - 1];
         }
@@ -140,12 +202,22 @@ static void rank(struct confirm *confirm)
     }
 }
 
-/* The winner is better, and luck does not explain it. */
+/* The winner is better, and luck does not explain it. One run tells nothing of that. */
 static bool is_beaten(const struct confirm *confirm, const struct rival *rival)
 {
     const struct rival *winner = &confirm->rivals[0];
-    return loss_of(confirm, rival) - loss_of(confirm, winner)
-           > run_noise_margin(&confirm->noise, winner->runs.len, rival->runs.len);
+    return winner->runs.len > 1 && rival->runs.len > 1
+           && loss_of(confirm, rival) - loss_of(confirm, winner) > run_noise_margin(
+                  &confirm->noise, winner->runs.len, rival->runs.len);
+}
+
+static const char *verdict_of(const struct confirm *confirm, size_t i)
+{
+    const struct rival *rival = &confirm->rivals[i];
+    return is_unreliable(rival)        ? "mostly fails"
+           : i == 0                    ? "best"
+           : is_beaten(confirm, rival) ? "worse"
+                                       : "not told apart";
 }
 
 static json_t *make_row(const struct confirm *confirm, size_t i)
@@ -157,33 +229,76 @@ static json_t *make_row(const struct confirm *confirm, size_t i)
     if (rival->runs.len > 0) {
         json_put_f64(row, "value", rival->runs.value);
     }
-    if (isfinite(interval)) {
+    if (isfinite(interval) && rival->diverged == 0) {
         json_put_f64(row, "interval", interval);
     }
     json_put_i64(row, "runs", rival->runs.len);
     json_put_f64(row, "first", rival->first);
     json_put(row, "params", json_incref(json_object_get(rival->trial, "params")));
-    json_put_str(row, "verdict",
-                 i == 0                      ? "best"
-                 : is_beaten(confirm, rival) ? "worse"
-                                             : "not told apart");
+    json_put_str(row, "verdict", verdict_of(confirm, i));
+    json_put_i64(row, "failed", failed_of(rival));
     return row;
+}
+
+static uint32_t number_of(const json_t *trial)
+{
+    return (uint32_t)json_integer_value(json_object_get(trial, "number"));
+}
+
+static void say_warnings(const struct confirm *confirm)
+{
+    size_t identical = 0;
+    size_t repeated = 0;
+    for (size_t i = 0; i < confirm->len; i++) {
+        const struct rival *rival = &confirm->rivals[i];
+        identical += has_identical_runs(rival);
+        repeated += rival->runs.len > 1;
+        if (failed_of(rival) > 0) {
+            output_say("trial %u: %u of %u further runs failed or diverged (winnow "
+                       "show %.8s/%u)",
+                       number_of(rival->trial), failed_of(rival),
+                       rival->runs.len + rival->lost,
+                       json_text(rival->trial, "sweep_id"), number_of(rival->trial));
+        }
+    }
+    if (identical > 0 && identical == repeated) {
+        output_say(
+            "all runs of each trial gave the same value. If the program uses random "
+            "numbers, its seed is fixed and this does not test luck: pass it "
+            "$WINNOW_SEED, or {seed} if no parameter has that name");
+    } else if (confirm->len > 0 && has_identical_runs(&confirm->rivals[0])) {
+        output_say(
+            "all runs of trial %u gave the same value, so its own noise is unknown",
+            number_of(confirm->rivals[0].trial));
+    }
 }
 
 static void say_winner(const struct confirm *confirm)
 {
-    size_t rivals = 0;
-    long long winner =
-        json_integer_value(json_object_get(confirm->rivals[0].trial, "number"));
+    const struct rival *winner = &confirm->rivals[0];
+    uint32_t number = number_of(winner->trial);
+    size_t open = 0;
+    size_t unreliable = 0;
     for (size_t i = 1; i < confirm->len; i++) {
-        rivals += is_beaten(confirm, &confirm->rivals[i]) ? 0 : 1;
+        const struct rival *rival = &confirm->rivals[i];
+        unreliable += is_unreliable(rival);
+        open += !is_unreliable(rival) && !is_beaten(confirm, rival);
     }
-    if (rivals == 0) {
-        output_say("trial %lld is the best of them, beyond luck", winner);
-    } else {
-        output_say("trial %lld leads, but %zu other%s may be as good: more --repeats "
+    bool identical = has_identical_runs(winner);
+    if (is_unreliable(winner) || winner->runs.len == 0) {
+        output_say("no trial is confirmed: most runs of each gave no result");
+    } else if (open > 0 && !identical) {
+        output_say("trial %u leads, but %zu other%s may be as good: more --repeats "
                    "tell, or choose among them by something else",
-                   winner, rivals, rivals == 1 ? "" : "s");
+                   number, open, open == 1 ? "" : "s");
+    } else if (failed_of(winner) > 0) {
+        output_say("trial %u leads, but only in the runs that gave a result", number);
+    } else if (unreliable > 0) {
+        output_say("trial %u leads among the trials whose runs mostly succeed", number);
+    } else if (identical) {
+        output_say("trial %u leads in these runs", number);
+    } else {
+        output_say("trial %u is the best of them, beyond luck", number);
     }
 }
 
@@ -197,15 +312,11 @@ static int print(struct confirm *confirm, enum output_format format)
     }
     output_rows(rows, columns, ARRAY_LEN(columns), format, 0, &out);
     int status = output_flush_as(&out, format);
+    say_warnings(confirm);
     if (format == OUTPUT_TABLE && confirm->len > 1) {
         say_winner(confirm);
     }
     return status;
-}
-
-static uint32_t number_of(const json_t *trial)
-{
-    return (uint32_t)json_integer_value(json_object_get(trial, "number"));
 }
 
 /* The trial with the best value comes last, unless it is among them: what looks like

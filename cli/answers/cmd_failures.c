@@ -51,12 +51,15 @@ static void print_cause(const json_t *cause, struct strbuf *out)
     } else if (json_array_size(trials) > 2) {
         strbuf_adds(out, "    no common cause seen\n");
     }
-    strbuf_adds(out, json_array_size(trials) == 1 ? "    trial" : "    trials");
-    for (size_t i = 0; i < json_array_size(trials); i++) {
-        strbuf_addf(out, "%s %lld", i > 0 ? "," : "",
-                    (long long)json_integer_value(json_array_get(trials, i)));
+    const json_t *repeats = json_object_get(cause, "repeats");
+    const json_t *named = repeats != NULL ? repeats : trials;
+    strbuf_addf(out, "    %s%s", repeats != NULL ? "repeated run" : "trial",
+                json_array_size(named) == 1 ? "" : "s");
+    for (size_t i = 0; i < json_array_size(named); i++) {
+        strbuf_adds(out, i > 0 ? ", " : " ");
+        output_cell(json_array_get(named, i), out);
     }
-    bool more = count(cause, "count") > (long long)json_array_size(trials);
+    bool more = count(cause, "count") > (long long)json_array_size(named);
     strbuf_adds(out, more ? ", …\n" : "\n");
 }
 

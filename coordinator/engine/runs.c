@@ -185,6 +185,10 @@ static void conclude(struct engine *engine,
         to->results = results;
         to->results_len = tell_results(trial, results);
         print_why(trial, tale->total, &tale->runs, &why);
+        if (tale->failed > 0) {
+            strbuf_addf(&why, "%s%u of %u runs failed", why.len > 0 ? "; " : "",
+                        tale->failed, tale->total);
+        }
     }
     record.cause = why.len > 0 ? strbuf_cstr(&why) : NULL;
     engine_emit(engine, effects, &record);

@@ -6,6 +6,10 @@
  *      "words": "…", "trials": [3, …], "rule": {"text": "batch >= 128 and depth >= 8",
  *      "trials": 12, "failed": 12, "others": 68, "others_failed": 0}}]}
  *
+ * Further runs of trials (`repeats`, `confirm`) have causes of their own, with
+ * `repeats`, the first of them as "7.2"; `count` is of runs there, and `failed_runs`
+ * their sum.
+ *
  * Values out of all proportion are a cause too, "diverged". Where very many got
  * through, a rule has a `sample`: so many of them were looked at, and `trials` and
  * `others` follow from it; numbers of failed trials are always counted. Knows logs and
@@ -22,6 +26,7 @@
 #include "base/rng.h"
 #include "base/vec.h"
 #include "core/last_words.h"
+#include "core/repeat.h"
 #include "core/states.h"
 #include "store/query/columns.h"
 
@@ -36,7 +41,7 @@
 #define CAUSES_MAX  50
 #define NUMBERS_MAX 20
 
-/* Columns of SQL_TRIALS_FAILED. */
+/* Columns of SQL_TRIALS_FAILED; SQL_REPEATS_FAILED has the last two as well. */
 enum {
     COL_RUN,
     COL_NUMBER,
@@ -45,16 +50,20 @@ enum {
     COL_CAUSE,
     COL_END,
     COL_EXIT_STATUS,
+    COL_REPEAT,
+    COL_STATE,
 };
 
 struct cause {
-    char *text, *words; /* of its first trial; owned */
-    VEC(uint32_t) rows;
+    char *text, *words;         /* of its first trial; owned */
+    VEC(uint32_t) rows;         /* of its trials, ascending, each once */
+    VEC(struct run_of) repeats; /* empty: the trials themselves failed */
 };
 
 struct causes {
     VEC(struct cause) list;
     struct map_str by_key; /* to the place in the list, from 1 on */
+    size_t logs_read;
 };
 
 static void causes_fini(struct causes *causes)
@@ -64,6 +73,7 @@ static void causes_fini(struct causes *causes)
         mem_free(cause->text);
         mem_free(cause->words);
         vec_fini(&cause->rows);
+        vec_fini(&cause->repeats);
     }
     vec_fini(&causes->list);
     map_str_fini(&causes->by_key);
@@ -84,11 +94,11 @@ static void add_without_digits(const char *text, struct strbuf *key)
     }
 }
 
-static void add_row(struct causes *causes,
-                    struct str key,
-                    const char *text,
-                    const char *words,
-                    size_t row)
+static struct cause *add_row(struct causes *causes,
+                             struct str key,
+                             const char *text,
+                             const char *words,
+                             size_t row)
 {
     size_t place = (size_t)(uintptr_t)map_str_get(&causes->by_key, key);
     if (place == 0) {
@@ -99,7 +109,10 @@ static void add_row(struct causes *causes,
         map_str_set(&causes->by_key, key, (void *)(uintptr_t)place);
     }
     struct cause *cause = &causes->list.ptr[place - 1];
-    vec_push(&cause->rows, (uint32_t)row);
+    if (cause->rows.len == 0 || cause->rows.ptr[cause->rows.len - 1] != row) {
+        vec_push(&cause->rows, (uint32_t)row);
+    }
+    return cause;
 }
 
 /* An end that says all by itself has no use for a program's last words. */
@@ -108,45 +121,72 @@ static bool says_all(uint32_t end)
     return end == END_OOM || end == END_TIMEOUT;
 }
 
-static void read_failed(struct store_reader *reader,
-                        uint64_t sweep_run,
-                        const struct columns *columns,
-                        struct causes *causes)
+/* Adds the trial or further run of the statement's row, which is row `at` of the
+ * columns. */
+static struct cause *add_failed(struct store_reader *reader,
+                                struct stmt *row,
+                                bool is_repeat,
+                                size_t at,
+                                struct causes *causes)
 {
     AUTO_STRBUF struct strbuf tail = STRBUF_INIT(LOG_WORDS_BYTES);
     AUTO_STRBUF struct strbuf words = STRBUF_INIT(LAST_WORDS_BYTES_MAX * 4);
     AUTO_STRBUF struct strbuf key = STRBUF_INIT((size_t)64 * 1024);
-    struct stmt *row = stmt_of(&reader->db, SQL_TRIALS_FAILED, sweep_run);
+    uint32_t end = col_u32(row, COL_END);
+    const char *text = col_text(row, COL_CAUSE);
+    struct run_id run_id = { "" };
+    if (is_repeat && col_u32(row, COL_STATE) == TRIAL_FINISHED) {
+        return add_row(causes, STR_LIT("infinite"), "diverged: infinite", "", at);
+    }
+    text = text != NULL ? text : "no cause given";
+    /* The log of a trial that failed by its further runs is that of a good run. */
+    bool by_repeats = str_ends(str_from(text), STR_LIT(" runs failed"));
+    if (!says_all(end) && !by_repeats && causes->logs_read < LOGS_READ_MAX
+        && col_uuid(row, COL_UUID, run_id.hex)) {
+        log_put_end(reader, &run_id, col_u64(row, COL_RUN), col_u32(row, COL_ATTEMPTS),
+                    &tail);
+        last_words(strbuf_str(&tail), &words);
+        causes->logs_read++;
+    }
+    strbuf_addf(&key, "%d %u %lld ", is_repeat, (unsigned)end,
+                (long long)col_i64(row, COL_EXIT_STATUS));
+    if (!says_all(end)) {
+        add_without_digits(text, &key);
+        add_without_digits(strbuf_cstr(&words), &key);
+    }
+    return add_row(causes, strbuf_str(&key), text, strbuf_cstr(&words), at);
+}
+
+/* Moves *at to the row of the statement's trial; false when the columns have none. */
+static bool seek_trial(struct stmt *row, const struct columns *columns, size_t *at)
+{
+    while (*at < columns->rows && columns->numbers[*at] < col_u32(row, COL_NUMBER)) {
+        (*at)++;
+    }
+    return *at < columns->rows;
+}
+
+static void read_failed(struct store_reader *reader,
+                        struct stmt *row,
+                        bool is_repeat,
+                        const struct columns *columns,
+                        struct causes *causes)
+{
     size_t at = 0;
-    size_t read = 0;
     while (stmt_next(row)) {
-        uint32_t end = col_u32(row, COL_END);
-        const char *text = col_text(row, COL_CAUSE);
-        struct run_id run_id = { "" };
-        strbuf_reset(&tail);
-        strbuf_reset(&words);
-        strbuf_reset(&key);
-        while (at < columns->rows && columns->numbers[at] < col_u32(row, COL_NUMBER)) {
-            at++;
-        }
-        if (!says_all(end) && read < LOGS_READ_MAX
-            && col_uuid(row, COL_UUID, run_id.hex)) {
-            log_put_end(reader, &run_id, col_u64(row, COL_RUN),
-                        col_u32(row, COL_ATTEMPTS), &tail);
-            last_words(strbuf_str(&tail), &words);
-            read++;
-        }
-        text = text != NULL ? text : "no cause given";
-        strbuf_addf(&key, "%u %lld ", (unsigned)end,
-                    (long long)col_i64(row, COL_EXIT_STATUS));
-        if (!says_all(end)) {
-            add_without_digits(text, &key);
-            add_without_digits(strbuf_cstr(&words), &key);
-        }
-        if (at < columns->rows) {
-            add_row(causes, strbuf_str(&key), text, strbuf_cstr(&words), at);
+        struct cause *cause = seek_trial(row, columns, &at)
+                                  ? add_failed(reader, row, is_repeat, at, causes)
+                                  : NULL;
+        if (cause != NULL && is_repeat) {
+            struct run_of run = { columns->numbers[at], col_u32(row, COL_REPEAT) };
+            vec_push(&cause->repeats, run);
         }
     }
+}
+
+static size_t cause_count(const struct cause *cause)
+{
+    return cause->repeats.len > 0 ? cause->repeats.len : cause->rows.len;
 }
 
 /* What became of the trials, as far as that is known without their points. */
@@ -154,6 +194,8 @@ struct ends {
     VEC(uint32_t) through;  /* rows of all that got through, or of some */
     VEC(uint32_t) diverged; /* finished, but they do not count because of their value */
     size_t through_all;
+    struct db *db; /* with sweep_run: where `want` finds further runs */
+    uint64_t sweep_run;
 };
 
 static void ends_fini(struct ends *ends)
@@ -221,14 +263,23 @@ static void want(void *ctx, const struct columns *columns, bool *wanted_out)
     for (size_t i = 0; i < ends->diverged.len; i++) {
         wanted_out[ends->diverged.ptr[i]] = true;
     }
+    struct stmt *row = stmt_of(ends->db, SQL_REPEATS_FAILED, ends->sweep_run);
+    for (size_t at = 0; stmt_next(row);) {
+        if (seek_trial(row, columns, &at)) {
+            wanted_out[at] = true;
+        }
+    }
 }
 
 static int most_first(const void *a, const void *b)
 {
     const struct cause *p = a;
     const struct cause *q = b;
-    if (p->rows.len != q->rows.len) {
-        return p->rows.len > q->rows.len ? -1 : 1;
+    if ((p->repeats.len > 0) != (q->repeats.len > 0)) {
+        return p->repeats.len > 0 ? 1 : -1;
+    }
+    if (cause_count(p) != cause_count(q)) {
+        return cause_count(p) > cause_count(q) ? -1 : 1;
     }
     return p->rows.ptr[0] < q->rows.ptr[0] ? -1 : 1;
 }
@@ -267,6 +318,13 @@ trait_value(const struct columns *columns, size_t row, size_t trait, bool *choic
     return x;
 }
 
+static int by_row(const void *a, const void *b)
+{
+    uint32_t x = *(const uint32_t *)a;
+    uint32_t y = *(const uint32_t *)b;
+    return (x > y) - (x < y);
+}
+
 static void sample_init(struct sample *sample,
                         const struct columns *columns,
                         const struct cause *cause,
@@ -278,7 +336,12 @@ static void sample_init(struct sample *sample,
         vec_push(&sample->rows, cause->rows.ptr[i]);
     }
     for (size_t i = 0; i < through_len; i++) {
-        vec_push(&sample->rows, through[i]);
+        /* A trial may have finished although further runs of it failed. */
+        if (bsearch(&through[i], cause->rows.ptr, cause->rows.len, sizeof *through,
+                    by_row)
+            == NULL) {
+            vec_push(&sample->rows, through[i]);
+        }
     }
     size_t len = sample->rows.len;
     sample->failed = mem_alloc_array(len, sizeof *sample->failed);
@@ -386,10 +449,16 @@ static json_t *cause_json(const struct cause *cause, const struct columns *colum
     if (cause->words[0] != '\0') {
         json_put_str(row, "words", cause->words);
     }
-    json_put_i64(row, "count", (int64_t)cause->rows.len);
+    json_put_i64(row, "count", (int64_t)cause_count(cause));
     json_t *numbers = put_array(row, "trials");
     for (size_t i = 0; i < cause->rows.len && i < NUMBERS_MAX; i++) {
         json_push(numbers, json_integer(columns->numbers[cause->rows.ptr[i]]));
+    }
+    json_t *repeats = cause->repeats.len > 0 ? put_array(row, "repeats") : NULL;
+    for (size_t i = 0; i < cause->repeats.len && i < NUMBERS_MAX; i++) {
+        const struct run_of *run = &cause->repeats.ptr[i];
+        AUTO_FREE char *name = mem_printf("%u.%u", run->trial, run->run);
+        json_push(repeats, json_string(name));
     }
     return row;
 }
@@ -401,10 +470,12 @@ static void put_causes(struct store_reader *reader,
                        json_t *result)
 {
     size_t failed = 0;
+    size_t failed_runs = 0;
     json_t *rows = json_array();
     for (size_t i = 0; i < causes->list.len; i++) {
         const struct cause *cause = &causes->list.ptr[i];
-        failed += cause->rows.len;
+        failed += cause->repeats.len == 0 ? cause->rows.len : 0;
+        failed_runs += cause->repeats.len;
         if (i >= CAUSES_MAX) {
             continue;
         }
@@ -420,13 +491,16 @@ static void put_causes(struct store_reader *reader,
     json_put_i64(result, "failed", (int64_t)failed);
     json_put_i64(result, "through", (int64_t)ends->through_all);
     json_put(result, "causes", rows);
+    if (failed_runs > 0) {
+        json_put_i64(result, "failed_runs", (int64_t)failed_runs);
+    }
 }
 
 json_t *query_failures(struct store_reader *reader, struct json_reader *args)
 {
     const char *text = json_read_str(args, "sweep");
     AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
-    struct ends CLEANUP(ends_fini) ends = { .through_all = 0 };
+    struct ends CLEANUP(ends_fini) ends = { .db = &reader->db, .sweep_run = sweep.run };
     AUTO_COLUMNS struct columns columns =
         columns_read_some(reader, sweep.run, want, &ends);
     json_t *result = json_object();
@@ -436,7 +510,10 @@ json_t *query_failures(struct store_reader *reader, struct json_reader *args)
     }
     struct causes causes = { 0 };
     find_ends(&columns, &ends);
-    read_failed(reader, sweep.run, &columns, &causes);
+    read_failed(reader, stmt_of(&reader->db, SQL_TRIALS_FAILED, sweep.run), false,
+                &columns, &causes);
+    read_failed(reader, stmt_of(&reader->db, SQL_REPEATS_FAILED, sweep.run), true,
+                &columns, &causes);
     for (size_t i = 0; i < ends.diverged.len; i++) {
         add_row(&causes, str_from("diverged"),
                 "diverged: infinite, or far from all other results", "",
