@@ -19,3 +19,12 @@ add_library(analysis STATIC
   table.c
   tree.c)
 target_link_libraries(analysis PUBLIC core)
+
+# Conclusions about the best trial; they use the samplers' Gaussian process.
+add_library(findings STATIC
+  findings/bounds.c
+  findings/limits.c
+  findings/noise.c
+  findings/ranges.c
+  findings/surrogate.c)
+target_link_libraries(findings PUBLIC analysis samplers)

@@ -14,8 +14,13 @@
 #include <string.h>
 
 #include "base/compiler.h"
+#include "core/spec/logscale.h"
 
 #define NEXT 5u /* results that the best one is compared with */
+/* Chances of a better result when the best one is in a corner of the space or perfect,
+ * and when the next five equal it. */
+#define CHANCE_CORNERED 0.02
+#define CHANCE_PLATEAU  0.1
 
 struct experience {
     double chance;
@@ -72,13 +77,10 @@ static size_t recency(const struct forecast_basis *basis)
 
 /* Errors that were never below 0 will not be, nor shares, which are sought as negative
  * losses, above 1. */
-static double within_bounds(const struct forecast_basis *basis, double reach)
+static double least_possible(const struct forecast_basis *basis)
 {
     double best = basis->best[0].loss;
-    double least = best >= 0.0                       ? 0.0
-                   : best >= -1.0 && !basis->above_0 ? -1.0
-                                                     : -HUGE_VAL;
-    return reach < least ? least : reach;
+    return best >= 0.0 ? 0.0 : best >= -1.0 && !basis->above_0 ? -1.0 : -HUGE_VAL;
 }
 
 bool forecast_make(const struct forecast_basis *basis, struct forecast *forecast_out)
@@ -101,22 +103,46 @@ bool forecast_make(const struct forecast_basis *basis, struct forecast *forecast
     }
     const struct experience *like = &experiences[row].of[recency(basis)];
     *forecast_out = (struct forecast){
-        .chance = like->chance,
-        .reach = within_bounds(basis, best - like->reach * apart),
+        .chance = best == least_possible(basis) ? CHANCE_CORNERED
+                  : apart == 0                  ? CHANCE_PLATEAU
+                                                : like->chance,
+        .reach = fmax(least_possible(basis), best - like->reach * apart),
     };
     return true;
+}
+
+void forecast_correct(struct forecast *forecast,
+                      const struct forecast_basis *basis,
+                      bool cornered,
+                      double noise)
+{
+    double best = basis->best[0].loss;
+    double beyond = 1 - FORECAST_PERCENT / 100.0;
+    if (cornered) {
+        forecast->chance = fmin(forecast->chance, CHANCE_CORNERED);
+        forecast->reach = fmax(forecast->reach, best - 2 * noise);
+    } else if (noise > 0 && forecast->chance > beyond && forecast->reach < best) {
+        /* Gains are taken to be exponential, with the tail that `reach` states. */
+        double rate =
+            logscale_log(forecast->chance / beyond) / (best - forecast->reach);
+        forecast->chance *= logscale_exp(-rate * noise);
+        forecast->reach = fmax(least_possible(basis), forecast->reach - noise / 2);
+    }
+}
+
+json_t *forecast_to_json(const struct forecast *forecast, bool maximize)
+{
+    json_t *object = json_object();
+    json_put_i64(object, "trials", FORECAST_TRIALS);
+    json_put_f64(object, "chance", nearbyint(100 * forecast->chance) / 100);
+    json_put_f64(object, "reach", maximize ? -forecast->reach : forecast->reach);
+    json_put_i64(object, "percent", FORECAST_PERCENT);
+    return object;
 }
 
 json_t *forecast_json(const struct forecast_basis *basis, bool maximize)
 {
     struct forecast forecast;
-    if (!forecast_make(basis, &forecast)) {
-        return NULL;
-    }
-    json_t *object = json_object();
-    json_put_i64(object, "trials", FORECAST_TRIALS);
-    json_put_f64(object, "chance", forecast.chance);
-    json_put_f64(object, "reach", maximize ? -forecast.reach : forecast.reach);
-    json_put_i64(object, "percent", FORECAST_PERCENT);
-    return object;
+    return forecast_make(basis, &forecast) ? forecast_to_json(&forecast, maximize)
+                                           : NULL;
 }

@@ -42,8 +42,19 @@ void forecast_add(struct forecast_basis *basis, double loss);
 /* False: too few trials, or results that say nothing, as infinite ones. */
 bool forecast_make(const struct forecast_basis *basis, struct forecast *forecast_out);
 
-/* The same as {trials, chance, reach, percent}, with `reach` as the metric has it;
- * NULL: there is none. New reference. */
+/* Corrects a forecast for what only the points reveal. `cornered`: the space has no
+ * better point than the best one. `noise`: the deviation of one result, or 0; a gain
+ * below it does not count as better. */
+void forecast_correct(struct forecast *forecast,
+                      const struct forecast_basis *basis,
+                      bool cornered,
+                      double noise);
+
+/* A forecast as {trials, chance, reach, percent}, with `reach` as the metric has it.
+ * New reference. */
+json_t *forecast_to_json(const struct forecast *forecast, bool maximize) MUST_USE;
+
+/* The same of an uncorrected forecast; NULL: there is none. */
 json_t *forecast_json(const struct forecast_basis *basis, bool maximize) MUST_USE;
 
 #endif

@@ -45,6 +45,9 @@ add_library(cli STATIC
   cmd_points.c
   pool/cmd_pool.c
   cmd_replay.c
+  follow_up/changes.c
+  follow_up/cmd_init_from.c
+  follow_up/comments.c
   again/cmd_confirm.c
   again/cmd_reproduce.c
   cmd_retry.c

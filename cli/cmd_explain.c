@@ -32,6 +32,23 @@ static enum err_code ask_engine(const struct where *where,
                : r.code;
 }
 
+/* Adds `findings` to a sweep. Their forecast allows for bounds and noise, so it
+ * replaces the sweep's own. */
+static void put_findings(struct look *look, json_t *sweep)
+{
+    json_t *findings = NULL;
+    if (strcmp(json_text(sweep, "kind"), "sweep") != 0
+        || look_ask(look, "findings", "sweep", json_text(sweep, "id"), &findings, NULL)
+               != ERR_OK) {
+        return;
+    }
+    json_t *forecast = json_object_get(findings, "forecast");
+    if (forecast != NULL) {
+        json_put(sweep, "forecast", json_incref(forecast));
+    }
+    json_put(sweep, "findings", findings);
+}
+
 static enum err_code
 explain(const struct opts *opts, json_t **found_out, struct err *err)
 {
@@ -52,6 +69,7 @@ explain(const struct opts *opts, json_t **found_out, struct err *err)
         output_say("%s; the sweep continues when it runs", job);
     }
     json_put(found, "now", now);
+    put_findings(look, found);
     *found_out = json_incref(found);
     return ERR_OK;
 }

@@ -16,6 +16,7 @@
 #include "cli/io/pages.h"
 #include "cli/io/where.h"
 #include "cli/pool/waiting.h"
+#include "cli/tables/ending.h"
 #include "cli/tables/list.h"
 #include "core/states.h"
 
@@ -368,6 +369,21 @@ static void put_distances(json_t *trials)
     }
 }
 
+/* Prints on standard error what qualifies the best trial. */
+static void
+say_findings(struct look *look, const struct opts *opts, enum output_format format)
+{
+    AUTO_JSON json_t *findings = NULL;
+    if (format != OUTPUT_TABLE || opt_given(opts, OPT_PREFER)
+        || look_ask(look, "findings", "sweep", arg_or_last(opts), &findings, NULL)
+               != ERR_OK) {
+        return;
+    }
+    AUTO_STRBUF struct strbuf notes = STRBUF_INIT(ANSWER_BYTES_MAX);
+    ending_notes(findings, output_width(), &notes);
+    output_chatter(strbuf_cstr(&notes));
+}
+
 static int best_list(const struct opts *opts, json_t *args)
 {
     AUTO_LOOK struct look *look = NULL;
@@ -388,7 +404,9 @@ static int best_list(const struct opts *opts, json_t *args)
     if (json_object_get(json_array_get(trials, 0), "expected") == NULL) {
         put_distances(trials); /* else they are not in the order of values */
     }
-    return print_rows(opts, format, trials, &best_view);
+    int status = print_rows(opts, format, trials, &best_view);
+    say_findings(look, opts, format);
+    return status;
 }
 
 /* Says so when noise may have made another trial the best one. */
@@ -427,10 +445,13 @@ static int best_found(const struct opts *opts, const json_t *args)
         output_say("no trial holds all constraints; this one misses them least");
     }
     if (json_is_array(best)) {
-        return print_rows(opts, format, best, &best_view);
+        int status = print_rows(opts, format, best, &best_view);
+        say_findings(look, opts, format);
+        return status;
     }
     output_object(best, format, &out);
     int status = output_flush_as(&out, format);
+    say_findings(look, opts, format);
     if (format == OUTPUT_TABLE && !opt_given(opts, OPT_EXPECTED)) {
         say_luck(look, arg_or_last(opts), best);
     }

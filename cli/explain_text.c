@@ -465,13 +465,30 @@ static void add_rate(const json_t *sweep, struct strbuf *out)
 
 void explain_forecast(const json_t *forecast, const json_t *best, struct strbuf *out)
 {
-    strbuf_addf(
-        out,
-        "%lld more trials: %.0f %% chance of a better one; %lld %% that the best "
-        "stays between %.4g and %.4g\n",
-        int_at(forecast, "trials"), 100 * json_number_value(at(forecast, "chance")),
-        int_at(forecast, "percent"), json_number_value(best),
-        json_number_value(at(forecast, "reach")));
+    strbuf_addf(out, "%lld more trials: %.0f %% chance of a better one",
+                int_at(forecast, "trials"),
+                100 * json_number_value(at(forecast, "chance")));
+    if (at(forecast, "noise") != NULL) {
+        strbuf_adds(out, ", by more than the noise");
+    }
+    if (is_true(forecast, "on_bounds")) {
+        strbuf_adds(out, ", as the best is on the bounds of the space\n");
+        return;
+    }
+    strbuf_addf(out, "; %lld %% that the best stays between %.4g and %.4g\n",
+                int_at(forecast, "percent"), json_number_value(best),
+                json_number_value(at(forecast, "reach")));
+}
+
+static void add_findings(const json_t *found, struct strbuf *out)
+{
+    const json_t *notes = at(at(found, "findings"), "notes");
+    for (size_t i = 0; i < json_array_size(notes); i++) {
+        const json_t *note = json_array_get(notes, i);
+        add_label(text_at(note, "kind"), out);
+        output_clean(text_at(note, "text"), out);
+        strbuf_addc(out, '\n');
+    }
 }
 
 static void add_forecast(const json_t *found, const json_t *sweep, struct strbuf *out)
@@ -544,6 +561,7 @@ static void add_sweep(const json_t *found, struct strbuf *out)
     add_budget(at(sweep, "budget"), out);
     add_failures(at(sweep, "failures"), out);
     add_rate(sweep, out);
+    add_findings(found, out);
     add_forecast(found, sweep, out);
     add_agents(at(now, "agents"), out);
     add_not_notified(at(now, "notify"), out);

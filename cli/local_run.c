@@ -558,6 +558,7 @@ int local_run_result(const struct where *where,
 {
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *sweep = NULL;
+    AUTO_JSON json_t *findings = NULL;
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     AUTO_STRBUF struct strbuf next = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     struct err err = { 0 };
@@ -569,14 +570,18 @@ int local_run_result(const struct where *where,
         || json_get_str(sweep, "state", "", &state, &err) != ERR_OK) {
         return output_fail(&err);
     }
+    IGNORE_ERR(look_ask(look, "findings", "sweep", sweep_id, &findings, NULL),
+               "an older coordinator has none");
     struct ending ending = { .look = look,
                              .where = where,
                              .sweep = sweep,
+                             .findings = findings,
                              .width = output_width(),
                              .has_plot = verbs_find("plot") != NULL };
     if (ending_best(&ending, &found, &out, &err) != ERR_OK) {
         return output_fail(&err);
     }
+    ending_notes(findings, ending.width, &out);
     say_state(sweep, state);
     if (!found) {
         output_say("no trial has a value yet");

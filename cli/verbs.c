@@ -51,10 +51,18 @@ static const struct verb verbs[] = {
               "Values given with COMMAND are used instead of the defaults. COMMAND can also be an\n"
               "MLproject file, or a folder with one, and an entry point.\n"
               "\n"
+              "With --from instead of COMMAND it writes the sweep that follows SWEEP: ranges are\n"
+              "widened where the best value is on a bound and narrowed where the results allow,\n"
+              "parameters without effect are fixed, and the best trial is the guess. If\n"
+              "sweep.yaml exists, the file is named after the new sweep.\n"
+              "\n"
               "  -o, --output FILE      write FILE instead; - is standard output\n"
-              "  --force                replace a file that is there\n",
+              "  --force                replace a file that is there\n"
+              "  --from SWEEP           follow that sweep; also takes --home, --connect and --key\n"
+              "  --name NAME            with --from: name of the new sweep (default SWEEP-2)\n",
       .example = "  winnow init python train.py --data digits\n"
-                 "  winnow init -o lab.yaml ./train\n" },
+                 "  winnow init -o lab.yaml ./train\n"
+                 "  winnow init --from last -o next.yaml\n" },
     { .name = "convert", .fn = cmd_convert, .args = "FILE", .args_min = 1, .args_max = 1,
       .summary = "print a sweep file made of a W&B or NNI one",
       .text = "FILE is the sweep.yaml of W&B, or the search_space.json or config.yml of NNI; - is\n"
@@ -210,7 +218,8 @@ static const struct verb verbs[] = {
                  "  winnow pool add slurm --dry-run\n"
                  "  winnow pool\n" },
     { .name = "confirm", .fn = cmd_confirm, .args = "SWEEP", .args_min = 1, .args_max = 1,
-      .options = OPTS(LOOK, OPT_TOP, OPT_REPEATS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_QUIET),
+      .options = OPTS(LOOK, OPT_TOP, OPT_REPEATS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_HTTP,
+                      OPT_QUIET),
       .says = { OPT_TOP, "so many of the best trials (default 5)" },
       .summary = "run the best trials again, and say whether the winner is one by luck",
       .text = "Each has runs with seeds of their own until it has so many besides its first one,\n"

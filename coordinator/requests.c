@@ -720,6 +720,7 @@ static enum err_code on_blob(const struct request *request, struct err *err)
     X(results, on_query)                                                               \
     X(effects, on_query)                                                               \
     X(failures, on_query)                                                              \
+    X(findings, on_query)                                                              \
     X(curves, on_query)                                                                \
     X(timeline, on_query)                                                              \
     X(names, on_query)                                                                 \

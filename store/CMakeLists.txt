@@ -66,6 +66,8 @@ add_library(store STATIC
   query/query_expected.c
   query/query_failure.c
   query/query_failures.c
+  query/query_findings.c
+  query/findings_text.c
   query/query_history.c
   query/query_importance.c
   query/query_log.c
@@ -117,4 +119,4 @@ add_library(store STATIC
   track/track_search.c
   wal_room.c
   "${CMAKE_CURRENT_BINARY_DIR}/migrations.c")
-target_link_libraries(store PUBLIC analysis samplers core base base_sys PRIVATE PkgConfig::sqlite PkgConfig::zlib)
+target_link_libraries(store PUBLIC findings analysis samplers core base base_sys PRIVATE PkgConfig::sqlite PkgConfig::zlib)

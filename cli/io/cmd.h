@@ -7,6 +7,9 @@
 #include "cli/io/opt.h"
 
 int cmd_init(const struct opts *opts);
+/* `init --from`, and whether the words after `init` ask for it. */
+int cmd_init_from(const struct opts *opts);
+bool init_has_from(char *const *words);
 int cmd_convert(const struct opts *opts);
 int cmd_run(const struct opts *opts);
 int cmd_plan(const struct opts *opts);

@@ -175,8 +175,8 @@ static enum err_code read_sweep(struct paper *paper, const char *ref, struct err
 
 static enum err_code read_report(struct paper *paper, const char *ref, struct err *err)
 {
-    static const char *const parts[] = { "best", "results", "columns", "importance",
-                                         "failures" };
+    static const char *const parts[] = { "best",       "results",  "columns",
+                                         "importance", "failures", "findings" };
     enum err_code code = read_sweep(paper, ref, err);
     if (code != ERR_OK) {
         return code;

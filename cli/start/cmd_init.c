@@ -419,6 +419,9 @@ static enum err_code make(struct init *init, struct err *err)
 
 int cmd_init(const struct opts *opts)
 {
+    if (init_has_from(opts->raw_argv)) {
+        return cmd_init_from(opts);
+    }
     struct err err = { 0 };
     struct init init = { .file = "sweep.yaml",
                          .help = STRBUF_INIT(2 * HELP_BYTES_MAX),

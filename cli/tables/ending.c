@@ -223,6 +223,30 @@ enum err_code ending_best(const struct ending *ending,
     return code;
 }
 
+/* Breaks the line between words and indents its continuation. */
+static void add_wrapped(struct str text, size_t width, struct strbuf *out)
+{
+    struct str word;
+    size_t used = 0;
+    while (str_split_next(&text, ' ', &word)) {
+        bool breaks = width > 0 && used > 0 && used + 1 + display_width(word) > width;
+        strbuf_adds(out, breaks ? "\n  " : used > 0 ? " " : "");
+        strbuf_add_str(out, word);
+        used = (breaks ? 2 : used + (used > 0)) + display_width(word);
+    }
+    strbuf_addc(out, '\n');
+}
+
+void ending_notes(const json_t *findings, size_t width, struct strbuf *out)
+{
+    const json_t *notes = json_object_get(findings, "notes");
+    for (size_t i = 0; i < json_array_size(notes); i++) {
+        AUTO_STRBUF struct strbuf text = STRBUF_INIT(LINE_BYTES);
+        output_clean(json_text(json_array_get(notes, i), "text"), &text);
+        add_wrapped(strbuf_str(&text), width, out);
+    }
+}
+
 /* ---- warnings -------------------------------------------------------------------- */
 
 static bool cause_has(const json_t *item, const char *words)
@@ -293,16 +317,21 @@ static int64_t best_trial(const struct ending *ending)
                : -1;
 }
 
-/* Another trial is expected to be better, because results are noisy. */
-static bool may_be_lucky(const struct ending *ending, int64_t best)
+static bool may_be_lucky(const struct ending *ending)
 {
-    AUTO_JSON json_t *args = json_object();
-    AUTO_JSON json_t *likely = NULL;
-    json_put_str(args, "sweep", json_text(ending->sweep, "id"));
-    json_put_bool(args, "expected", true);
-    return look_query(ending->look, "best", args, &likely, NULL) == ERR_OK
-           && json_object_get(likely, "expected") != NULL
-           && json_integer_value(json_object_get(likely, "number")) != best;
+    const json_t *lead = json_object_get(ending->findings, "lead");
+    return json_is_true(json_object_get(lead, "within_noise"));
+}
+
+static bool needs_wider_range(const struct ending *ending)
+{
+    const json_t *bounds = json_object_get(ending->findings, "bounds");
+    bool needs = false;
+    for (size_t i = 0; i < json_array_size(bounds); i++) {
+        needs = needs
+                || json_is_false(json_object_get(json_array_get(bounds, i), "natural"));
+    }
+    return needs;
 }
 
 #define PROPOSALS 3
@@ -330,8 +359,11 @@ static void propose(const struct ending *ending, struct proposal out[PROPOSALS])
         out[0] = ending->has_plot
                      ? (struct proposal){ "plot history", -1, "how the best was found" }
                      : (struct proposal){ "best -k 10", -1, "what came close" };
-        out[1] = why;
-        out[2] = may_be_lucky(ending, best)
+        out[1] = needs_wider_range(ending)
+                     ? (struct proposal){ "init --from", -1,
+                                          "write a sweep with wider ranges" }
+                     : why;
+        out[2] = may_be_lucky(ending)
                      ? (struct proposal){ "confirm", -1, "was the best one lucky?" }
                  : ending->where->connect == NULL
                      ? (struct proposal){ "reproduce", best, "run the best once more" }

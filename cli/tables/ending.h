@@ -15,9 +15,10 @@
 struct ending {
     struct look *look;
     const struct where *where;
-    const json_t *sweep; /* as `show` gives it */
-    size_t width;        /* of the screen; 0: there is none */
-    bool has_plot;       /* this program draws plots */
+    const json_t *sweep;    /* as `show` gives it */
+    const json_t *findings; /* the response to `findings`; NULL: there is none */
+    size_t width;           /* of the screen; 0: there is none */
+    bool has_plot;          /* this program draws plots */
 };
 
 /* Appends the best trials and the parameters that matter; nothing when no trial has a
@@ -26,6 +27,8 @@ enum err_code ending_best(const struct ending *ending,
                           bool *found_out,
                           struct strbuf *out,
                           struct err *err) MUST_USE;
+/* Appends the notes of a response to `findings`, wrapped to that width (0: none). */
+void ending_notes(const json_t *findings, size_t width, struct strbuf *out);
 /* Says on standard error if files of the best trial are missing, or if the sweep's
  * `model` was not registered. */
 void ending_warn(const struct ending *ending);

@@ -28,6 +28,7 @@ static const struct v1_route routes[] = {
       "several objectives of all trials, the front first" },
     { "GET", "sweeps/{sweep}/effects", "effects", "what one or two parameters do" },
     { "GET", "sweeps/{sweep}/failures", "failures", "what failed trials have in common" },
+    { "GET", "sweeps/{sweep}/findings", "findings", "bounds, noise, the gain over the guess, and the forecast" },
     { "GET", "sweeps/{sweep}/summary", "summary", "its state, counts of trials and best value: cheap to ask often" },
     { "GET", "sweeps/{sweep}/progress", "progress", "how far it is, with running trials" },
     { "GET", "sweeps/{sweep}/revisions", "revisions", "the versions of its file" },

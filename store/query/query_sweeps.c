@@ -186,6 +186,17 @@ static bool goes_on_alike(struct stmt *of)
            && (cause == NULL || strcmp(cause, sweep_end_text(SWEEP_END_TRIED)) != 0);
 }
 
+bool sweep_has_forecast(struct store_reader *reader, uint64_t run)
+{
+    struct stmt *row = stmt_of(&reader->db, SQL_SWEEP_ONE, run);
+    bool alike = false;
+    if (stmt_next(row)) {
+        alike = goes_on_alike(row);
+        stmt_end(row);
+    }
+    return alike;
+}
+
 static void put_counts(struct store_reader *reader, json_t *sweep, struct stmt *of)
 {
     uint64_t run = col_u64(of, COL_RUN);

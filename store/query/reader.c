@@ -48,6 +48,7 @@ static const struct verb {
     { "results", query_results },
     { "effects", query_effects },
     { "failures", query_failures },
+    { "findings", query_findings },
 };
 
 static const char reader_pragmas[] = "PRAGMA query_only = 1;"

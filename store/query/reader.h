@@ -82,6 +82,7 @@ json_t *query_deleted(struct store_reader *reader, struct json_reader *args);
 json_t *query_effects(struct store_reader *reader, struct json_reader *args);
 json_t *query_events(struct store_reader *reader, struct json_reader *args);
 json_t *query_failures(struct store_reader *reader, struct json_reader *args);
+json_t *query_findings(struct store_reader *reader, struct json_reader *args);
 json_t *query_history(struct store_reader *reader, struct json_reader *args);
 json_t *query_results(struct store_reader *reader, struct json_reader *args);
 json_t *query_importance(struct store_reader *reader, struct json_reader *args);
@@ -194,6 +195,9 @@ void push_trials_measured(struct store_reader *reader, struct stmt *row, json_t 
 void push_runs(struct store_reader *reader, struct stmt *row, json_t *array);
 /* Goal and reading of the sweep's objective, without its name. */
 struct objective sweep_objective(struct store_reader *reader, uint64_t run);
+
+/* Whether further trials of the sweep would be like those so far. */
+bool sweep_has_forecast(struct store_reader *reader, uint64_t run);
 
 /* So many trials of the sweep with this key, the best first; new reference. */
 json_t *best_trials(struct store_reader *reader, uint64_t sweep, int64_t count);

@@ -3,6 +3,7 @@ add_unit_test(analysis_influence test_influence.c golden.c LIBS spec_rig analysi
 add_unit_test(analysis_extrapolate test_extrapolate.c LIBS analysis m)
 add_unit_test(analysis_failures test_failures.c golden.c LIBS spec_rig analysis)
 add_unit_test(analysis_importance test_importance.c golden.c LIBS spec_rig analysis)
+add_unit_test(analysis_findings test_findings.c LIBS spec_rig findings m)
 add_unit_test(analysis_forecast test_forecast.c LIBS analysis m)
 add_unit_test(analysis_ped test_ped.c golden.c LIBS spec_rig analysis)
 add_unit_test(analysis_related test_related.c LIBS spec_rig analysis m)

@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { useAct } from "../act";
 import { post } from "../api";
-import { digits, span } from "../format";
+import { span } from "../format";
 import { Heading } from "../heading";
 import type { Sweep } from "../types";
 import { Edit } from "./edit";
@@ -63,10 +63,6 @@ export function Header({ sweep }: { sweep: Sweep }): JSX.Element {
       </span>
       {said}
       {sweep.cause === undefined || state === "running" ? null : <p class="quiet">{sweep.cause}</p>}
-      {sweep.forecast === undefined ? null : <p class="quiet">
-        {sweep.forecast.trials} more trials: {Math.round(100 * sweep.forecast.chance)} % chance of a
-        better one; {sweep.forecast.percent} % that the best stays
-        between {digits(sweep.best)} and {digits(sweep.forecast.reach)}</p>}
       {edits ? <Edit sweep={sweep} onClose={() => {
         setEdits(false);
       }} /> : null}

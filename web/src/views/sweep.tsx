@@ -11,6 +11,7 @@ import { columnsOf, differs } from "../sweep/columns";
 import type { Column, Columns, ColumnsAnswer } from "../sweep/columns";
 import { Failures } from "../sweep/failures";
 import { Filter } from "../sweep/filter";
+import { Findings } from "../sweep/findings";
 import { Front } from "../sweep/front";
 import { History } from "../sweep/history";
 import { Matters } from "../sweep/matters";
@@ -124,6 +125,7 @@ export function SweepView({ path }: { path: string[] }): JSX.Element {
     <>
       <Header sweep={sweep} />
       <Best sweep={sweep} />
+      {stands ? <Findings sweep={sweep} /> : null}
       {stands ? <Matters sweep={sweep} /> : <div class="matters">&nbsp;</div>}
       <Plots {...{ sweep, step, columns, params }} />
       {stands ? <Failures sweep={sweep} /> : null}

@@ -1,0 +1,182 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* noise.c – see noise.h.
+ * Owns the tests that keep a deterministic program from being called noisy. Does not
+ * know how the model is fitted. */
+#include "analysis/findings/noise.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+#include "analysis/findings/surrogate.h"
+#include "base/mem.h"
+#include "core/states.h"
+
+/* The likelihood ratio, in nats, by which a model with noise must beat one without. */
+#define EVIDENCE_MIN 3.0
+/* Good trials differ from their nearest neighbours by at least this share of the fitted
+ * noise. If they differ less, the model has only failed to fit a kink or a cliff. */
+#define NEIGHBOUR_SHARE_MIN 0.5
+/* The same holds for one of so many closest pairs of all trials. */
+#define CLOSEST_PAIRS 4u
+/* The median of the absolute difference of two standard normal numbers. */
+#define MEDIAN_DIFFERENCE 0.9539
+/* Groups of duplicates that are pooled: noise is often greater far from the best. */
+#define DUPLICATES_FREEDOM 10u
+
+const char *noise_source_name(enum noise_source source)
+{
+    static const char *const names[NOISE_SOURCE_NR] = { "unknown", "repeats",
+                                                        "duplicates", "estimated" };
+    return names[source];
+}
+
+bool trials_agree(const struct trials *trials, size_t a, size_t b, size_t except)
+{
+    const double *x = trials_point(trials, a);
+    const double *y = trials_point(trials, b);
+    for (size_t p = 0; p < trials->space->len; p++) {
+        if (p != except && x[p] != y[p] && !(isnan(x[p]) && isnan(y[p]))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static struct noise measured(enum noise_source source, const struct run_noise *runs)
+{
+    return (struct noise){ .source = source,
+                           .deviation = sqrt(runs->squares / runs->freedom),
+                           .freedom = runs->freedom };
+}
+
+struct keyed {
+    double key, value;
+};
+
+static int by_key(const void *a, const void *b)
+{
+    const struct keyed *p = a;
+    const struct keyed *q = b;
+    if (p->key != q->key) {
+        return p->key < q->key ? -1 : 1;
+    }
+    return (p->value > q->value) - (p->value < q->value);
+}
+
+static bool has_result(const struct trials *trials, size_t row)
+{
+    return trials->states[row] == TRIAL_FINISHED && isfinite(trials->values[row]);
+}
+
+/* Pools the trials that share a point, from the best points on. */
+static struct run_noise pool_duplicates(const struct trials *trials)
+{
+    const struct repeat_rules mean = { .most = RUNS_MAX };
+    struct keyed *AUTO_FREE order = mem_alloc_array(trials->len + 1, sizeof *order);
+    double *AUTO_FREE values = mem_alloc_array(trials->len + 1, sizeof *values);
+    bool *AUTO_FREE pooled = mem_alloc_array(trials->len + 1, sizeof *pooled);
+    struct run_noise noise = { .freedom = 0 };
+    size_t len = 0;
+    for (size_t row = 0; row < trials->len; row++) {
+        if (has_result(trials, row)) {
+            order[len++] = (struct keyed){ trials_loss(trials, row), (double)row };
+        }
+    }
+    qsort(order, len, sizeof *order, by_key);
+    for (size_t i = 0; i < len && noise.freedom < DUPLICATES_FREEDOM; i++) {
+        size_t same = 0;
+        for (size_t k = i; k < len && (k > i || !pooled[i]); k++) {
+            if (trials_agree(trials, (size_t)order[i].value, (size_t)order[k].value,
+                             SIZE_MAX)) {
+                values[same++] = order[k].key - order[i].key;
+                pooled[k] = true;
+            }
+        }
+        const struct run_summary runs = runs_summarize(&mean, values, same);
+        run_noise_add(&noise, &runs);
+    }
+    return noise;
+}
+
+/* The noise by the differences between the trials that the model expects to be best and
+ * their nearest neighbours. Slopes add to it. */
+static double neighbour_noise(const struct surrogate *model)
+{
+    struct keyed pairs[SURROGATE_TRIALS_MAX] = { { 0, 0 } };
+    for (size_t i = 0; i < model->len; i++) {
+        double least = HUGE_VAL;
+        for (size_t k = 0; k < model->len; k++) {
+            double far = k != i ? process_distance(&model->process, &model->seen, i, k)
+                                : HUGE_VAL;
+            if (far < least) {
+                least = far;
+                pairs[i].value = fabs(model->losses[i] - model->losses[k]);
+            }
+        }
+        pairs[i].key =
+            surrogate_at(model, trials_point(model->trials, model->rows[i])).mean;
+    }
+    qsort(pairs, model->len, sizeof *pairs, by_key);
+    size_t good = model->len / 2;
+    for (size_t i = 0; i < good; i++) {
+        pairs[i].key = pairs[i].value;
+    }
+    qsort(pairs, good, sizeof *pairs, by_key);
+    return pairs[good / 2].value / MEDIAN_DIFFERENCE;
+}
+
+/* The largest difference of results among the closest pairs of trials. It vanishes with
+ * their distance if the program is deterministic, however rough the objective is. */
+static double closest_difference(const struct surrogate *model)
+{
+    size_t len = 0;
+    struct keyed *AUTO_FREE pairs =
+        mem_alloc_array(model->len * model->len / 2, sizeof *pairs);
+    for (size_t i = 0; i < model->len; i++) {
+        for (size_t k = 0; k < i; k++) {
+            pairs[len++] =
+                (struct keyed){ process_distance(&model->process, &model->seen, i, k),
+                                fabs(model->losses[i] - model->losses[k]) };
+        }
+    }
+    qsort(pairs, len, sizeof *pairs, by_key);
+    double largest = 0;
+    for (size_t i = 0; i < CLOSEST_PAIRS; i++) {
+        largest = fmax(largest, pairs[i].value);
+    }
+    return largest;
+}
+
+static struct noise estimate(const struct trials *trials, size_t best)
+{
+    struct surrogate *AUTO_SURROGATE model =
+        surrogate_create(trials, best, SURROGATE_LOCAL);
+    if (model == NULL) {
+        return (struct noise){ .source = NOISE_UNKNOWN };
+    }
+    double fitted = surrogate_noise(model);
+    if (neighbour_noise(model) < NEIGHBOUR_SHARE_MIN * fitted
+        || closest_difference(model) < NEIGHBOUR_SHARE_MIN * fitted
+        || surrogate_noise_evidence(model) < EVIDENCE_MIN) {
+        return (struct noise){ .source = NOISE_UNKNOWN };
+    }
+    return (struct noise){ .source = NOISE_ESTIMATED, .deviation = fitted };
+}
+
+struct noise
+noise_find(const struct trials *trials, size_t best, const struct run_noise *repeats)
+{
+    if (repeats->freedom > 0) {
+        return measured(NOISE_REPEATS, repeats);
+    }
+    const struct run_noise duplicates = pool_duplicates(trials);
+    return duplicates.freedom > 0 ? measured(NOISE_DUPLICATES, &duplicates)
+                                  : estimate(trials, best);
+}
+
+double noise_margin(const struct noise *noise, uint32_t a_runs, uint32_t b_runs)
+{
+    /* Student's t at 95 %, as run_noise_margin approximates it. */
+    double t = noise->freedom > 0 ? 2.0 + 4.0 / noise->freedom : 2.0;
+    return t * noise->deviation * sqrt(1.0 / a_runs + 1.0 / b_runs);
+}

@@ -1,0 +1,216 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ranges.c – see ranges.h.
+ * Owns the margins. A part of a range is dropped only when two independent judges
+ * agree: the model finds no point there that might reach the best, and several trials
+ * were there, none of them among the best. */
+#include "analysis/findings/ranges.h"
+
+#include <math.h>
+#include <string.h>
+
+#include "analysis/findings/limits.h"
+#include "analysis/findings/surrogate.h"
+#include "base/mem.h"
+#include "base/rng.h"
+
+#define CANDIDATES 2000u
+/* A point is plausible when it reaches the best within so many deviations. */
+#define DEVIATIONS 2.5
+/* It may miss it by this share of the results' deviation: the model is too sure of the
+ * floor of a narrow valley, along which a much better point may lie. */
+#define TOLERANCE 0.2
+/* Shares of the range: added on each side, and the least that is worth dropping. */
+#define MARGIN_SHARE 0.08
+#define DROP_SHARE   0.12
+/* Trials that must lie in a part that is dropped, and the best ones that must not. */
+#define WITNESSES_MIN 3u
+#define KEPT_BEST     5u
+/* Shares of the results' deviation: the most by which a flat parameter moves the model
+ * of all trials and that of the good ones, and the noise in which an effect may hide.
+ */
+#define FLAT_SHARE       0.02
+#define FLAT_SHARE_GOOD  0.2
+#define FLAT_NOISE_SHARE 0.3
+/* Results that are needed for each parameter before one is called flat. */
+#define FLAT_TRIALS_EACH 4u
+
+/* Places on the scale of a parameter. */
+struct span {
+    double low, high;
+};
+
+struct survey {
+    const struct surrogate *model; /* its trials are sorted, the best first */
+    struct scale *scales;
+    struct span *spans;
+    size_t len;
+};
+
+static const double *point_at(const struct survey *survey, size_t i)
+{
+    return trials_point(survey->model->trials, survey->model->rows[i]);
+}
+
+static void cover(struct survey *survey, const double *x)
+{
+    for (size_t p = 0; p < survey->len; p++) {
+        double place = scale_place(&survey->scales[p], x[p]);
+        survey->spans[p].low = fmin(survey->spans[p].low, place);
+        survey->spans[p].high = fmax(survey->spans[p].high, place);
+    }
+}
+
+static double draw_value(const struct scale *scale, struct rng *rng)
+{
+    return scale->choices > 0 ? (double)rng_below(rng, scale->choices)
+                              : scale_value(scale, rng_uniform(rng));
+}
+
+/* A good trial with some or all parameters drawn again. */
+static void draw_candidate(const struct survey *survey, struct rng *rng, double *x)
+{
+    size_t parents = survey->model->len / 4;
+    const double *parent = point_at(survey, rng_below(rng, parents));
+    double share = fmin(1, 1.5 * rng_uniform(rng));
+    for (size_t p = 0; p < survey->len; p++) {
+        bool keeps = !isnan(parent[p]) && rng_uniform(rng) >= share;
+        x[p] = keeps ? parent[p] : draw_value(&survey->scales[p], rng);
+    }
+    space_prune(survey->model->trials->space, x);
+}
+
+static void cover_plausible(struct survey *survey)
+{
+    const struct surrogate *model = survey->model;
+    double *AUTO_FREE x = mem_alloc_array(survey->len, sizeof *x);
+    struct rng rng = rng_stream(0, model->len, STR_LIT("ranges"), RNG_CANDIDATES);
+    double target = HUGE_VAL;
+    for (size_t i = 0; i < model->len; i++) {
+        struct expected at = surrogate_at(model, point_at(survey, i));
+        target = fmin(target, at.mean + at.deviation);
+    }
+    for (size_t i = 0; i < KEPT_BEST || i < model->len / 5; i++) {
+        cover(survey, point_at(survey, i));
+    }
+    for (size_t i = 0; i < CANDIDATES; i++) {
+        draw_candidate(survey, &rng, x);
+        struct expected at = surrogate_at(model, x);
+        if (at.mean - DEVIATIONS * at.deviation <= target + TOLERANCE) {
+            cover(survey, x);
+        }
+    }
+}
+
+/* Trials with a place from `from` to `to`. */
+static size_t
+witnesses(const struct survey *survey, size_t param, double from, double to)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < survey->model->len; i++) {
+        double place = scale_place(&survey->scales[param], point_at(survey, i)[param]);
+        count += place >= from && place <= to;
+    }
+    return count;
+}
+
+static void narrow(const struct survey *survey, size_t param, struct range *range)
+{
+    const struct scale *scale = &survey->scales[param];
+    const struct param *p = &scale->space->params[param];
+    double low = survey->spans[param].low - MARGIN_SHARE;
+    double high = survey->spans[param].high + MARGIN_SHARE;
+    if (!(low < high)) {
+        return; /* no plausible point has the parameter */
+    }
+    if (low >= DROP_SHARE && witnesses(survey, param, 0, low) >= WITNESSES_MIN) {
+        range->low = limits_number(p, scale_value(scale, low));
+    }
+    if (1 - high >= DROP_SHARE && witnesses(survey, param, high, 1) >= WITNESSES_MIN) {
+        range->high = limits_number(p, scale_value(scale, high));
+    }
+}
+
+/* Trials cover the range, or have every item. */
+static bool is_explored(const struct survey *survey, size_t param)
+{
+    uint32_t choices = survey->scales[param].choices;
+    for (uint32_t i = 0; i < choices; i++) {
+        if (witnesses(survey, param, i, i) < WITNESSES_MIN) {
+            return false;
+        }
+    }
+    return choices > 0
+           || (witnesses(survey, param, 0, 0.34) >= WITNESSES_MIN
+               && witnesses(survey, param, 0.66, 1) >= WITNESSES_MIN);
+}
+
+/* Whether drawing the parameter again changes no prediction by more than `share` of the
+ * results' deviation, or half the noise. */
+static bool is_ignored(const struct survey *survey,
+                       const struct surrogate *model,
+                       size_t param,
+                       double share)
+{
+    double *AUTO_FREE x = mem_alloc_array(survey->len, sizeof *x);
+    struct rng rng = rng_stream(0, param, STR_LIT("flat"), RNG_CANDIDATES);
+    double change_max = fmax(share, sqrt(model->process.noise) / 2);
+    bool ignored = true;
+    for (size_t i = 0; i < model->len && ignored; i++) {
+        memcpy(x, trials_point(model->trials, model->rows[i]), survey->len * sizeof *x);
+        double own = surrogate_at(model, x).mean;
+        x[param] =
+            isnan(x[param]) ? x[param] : draw_value(&survey->scales[param], &rng);
+        ignored = fabs(surrogate_at(model, x).mean - own) < change_max;
+    }
+    return ignored;
+}
+
+/* Next to a region in which training diverges every other effect looks small, so a
+ * model of the good trials alone has to agree. */
+static bool
+is_flat(const struct survey *survey, const struct surrogate *good, size_t param)
+{
+    const struct surrogate *model = survey->model;
+    return good != NULL && model->len >= FLAT_TRIALS_EACH * model->dims
+           && sqrt(model->process.noise) < FLAT_NOISE_SHARE
+           && is_explored(survey, param) && is_ignored(survey, model, param, FLAT_SHARE)
+           && is_ignored(survey, good, param, FLAT_SHARE_GOOD);
+}
+
+void ranges_find(const struct trials *trials, size_t best, struct range *ranges_out)
+{
+    const struct space *space = trials->space;
+    const double none[2] = { (double)NAN, (double)NAN };
+    for (size_t p = 0; p < space->len; p++) {
+        bool ordered = limits_apply(space, p);
+        ranges_out[p] = (struct range){
+            .low = ordered ? limits_bound(&space->params[p], SIDE_LOWER) : (double)NAN,
+            .high = ordered ? limits_bound(&space->params[p], SIDE_UPPER) : (double)NAN,
+        };
+    }
+    struct surrogate *AUTO_SURROGATE model =
+        surrogate_create(trials, best, SURROGATE_GLOBAL);
+    if (model == NULL || model->len < RANGES_TRIALS_MIN) {
+        return;
+    }
+    struct surrogate *AUTO_SURROGATE good =
+        surrogate_create(trials, best, SURROGATE_GOOD);
+    struct scale *AUTO_FREE scales = mem_alloc_array(space->len, sizeof *scales);
+    struct span *AUTO_FREE spans = mem_alloc_array(space->len, sizeof *spans);
+    struct survey survey = { model, scales, spans, space->len };
+    for (size_t p = 0; p < space->len; p++) {
+        scale_init(&scales[p], space, p, none);
+        spans[p] = (struct span){ HUGE_VAL, -HUGE_VAL };
+    }
+    cover(&survey, trials_point(trials, best));
+    cover_plausible(&survey);
+    for (size_t p = 0; p < space->len; p++) {
+        ranges_out[p].flat = is_flat(&survey, good, p);
+        if (limits_apply(space, p)) {
+            narrow(&survey, p, &ranges_out[p]);
+        }
+    }
+    for (size_t p = 0; p < space->len; p++) {
+        scale_fini(&scales[p]);
+    }
+}

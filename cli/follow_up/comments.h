@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* comments.h – comments for a sweep file whose sections were written again. */
+#ifndef CLI_FOLLOW_UP_COMMENTS_H
+#define CLI_FOLLOW_UP_COMMENTS_H
+
+#include "base/err.h"
+#include "base/json.h"
+#include "base/strbuf.h"
+
+/* Appends `text` with comments above its keys: those of `original` that it has lost,
+ * and then `notes`. That is an object of strings with one or more lines, by top-level
+ * key or by "space.NAME". */
+enum err_code comments_add(const char *text,
+                           const char *original,
+                           const json_t *notes,
+                           struct strbuf *out,
+                           struct err *err) MUST_USE;
+
+#endif

@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* findings_text.c – see findings_text.h. Owns the wording. Computes nothing. */
+#include "store/query/findings_text.h"
+
+#include <math.h>
+#include <string.h>
+
+#include "base/json_reader.h"
+#include "base/strbuf.h"
+
+#define NOTE_BYTES_MAX ((size_t)16 * 1024)
+
+typedef void (*print_fn)(const json_t *findings,
+                         const json_t *part,
+                         struct strbuf *out);
+
+static double number_at(const json_t *object, const char *key)
+{
+    double number = (double)NAN;
+    IGNORE_ERR(json_f64_value(json_object_get(object, key), &number), "then it is NaN");
+    return number;
+}
+
+static bool is_set(const json_t *object, const char *key)
+{
+    return json_is_true(json_object_get(object, key));
+}
+
+static void print_bound(const json_t *findings, const json_t *bound, struct strbuf *out)
+{
+    const char *name = json_text(bound, "parameter");
+    const char *side = json_text(bound, "side");
+    UNUSED(findings);
+    if (json_object_get(bound, "objective") != NULL) {
+        strbuf_addf(out, "for %s, ", json_text(bound, "objective"));
+    }
+    if (is_set(bound, "exact")) {
+        strbuf_addf(out, "the best %s is on its %s bound, %g", name, side,
+                    number_at(bound, "bound"));
+    } else {
+        strbuf_addf(out,
+                    "the best %s, %g, is near its %s bound, %g, and results improve "
+                    "towards it",
+                    name, number_at(bound, "value"), side, number_at(bound, "bound"));
+    }
+    strbuf_adds(out, is_set(bound, "natural")
+                         ? ", which is a natural limit"
+                         : ": a wider range may give better results");
+}
+
+/* An estimate cannot tell noise from a rough objective, so it is worded as a doubt. */
+static void print_noise(const json_t *findings, struct strbuf *out)
+{
+    const json_t *noise = json_object_get(findings, "noise");
+    const char *source = json_text(noise, "source");
+    bool estimated = strcmp(source, "estimated") == 0;
+    strbuf_addf(out, "%s within the noise (±%.2g a run, %s)",
+                estimated ? "may be" : "is", number_at(noise, "deviation"),
+                estimated ? "estimated from similar trials"
+                : strcmp(source, "repeats") == 0
+                    ? "measured by repeats"
+                    : "measured by trials with equal parameters");
+}
+
+static void print_lead(const json_t *findings, const json_t *lead, struct strbuf *out)
+{
+    if (is_set(lead, "within_noise")) {
+        strbuf_addf(out, "the lead of trial %.0f over trial %.0f, %.2g, ",
+                    number_at(findings, "trial"), number_at(lead, "over"),
+                    number_at(lead, "by"));
+        print_noise(findings, out);
+    }
+}
+
+static void print_runs(const json_t *findings, const json_t *runs, struct strbuf *out)
+{
+    strbuf_addf(
+        out,
+        "%.0f of %.0f runs of trial %.0f, the best, failed or diverged; its value "
+        "does not show that",
+        number_at(runs, "failed"), number_at(runs, "total"),
+        number_at(findings, "trial"));
+}
+
+static void print_gain(const json_t *findings, const json_t *guess, struct strbuf *out)
+{
+    double value = number_at(guess, "value");
+    double gain = number_at(guess, "gain");
+    if (gain == 0) {
+        strbuf_adds(out, "is as good as the best trial");
+        return;
+    }
+    strbuf_addf(out, "gave %g; trial %.0f is better by %.3g", value,
+                number_at(findings, "trial"), gain);
+    if (value != 0 && gain <= 10 * fabs(value)) {
+        double percent = 100 * gain / fabs(value);
+        strbuf_addf(out, percent < 10 ? " (%.2g %%)" : " (%.0f %%)", percent);
+    }
+    if (is_set(guess, "within_noise")) {
+        strbuf_adds(out, ", which ");
+        print_noise(findings, out);
+    }
+}
+
+static void print_guess(const json_t *findings, const json_t *guess, struct strbuf *out)
+{
+    static const char *const outcomes[][2] = {
+        { "best", "is the best trial: the search found nothing better" },
+        { "front", "is on the Pareto front" },
+        { "infeasible", "misses a constraint" },
+        { "pruned", "was stopped early, so the gain over it is unknown" },
+        { "failed", "failed, so the gain over it is unknown" },
+        { "diverged", "diverged, so the gain over it is unknown" },
+        { "open", "has no result, so the gain over it is unknown" },
+    };
+    const char *outcome = json_text(guess, "outcome");
+    const json_t *drawn = json_object_get(guess, "drawn");
+    strbuf_addf(out, "the guess (trial %.0f", number_at(guess, "trial"));
+    for (size_t i = 0; i < json_array_size(drawn); i++) {
+        strbuf_addf(out, "%s%s", i > 0 ? ", " : ", with the sampler's choice of ",
+                    json_string_value(json_array_get(drawn, i)));
+    }
+    strbuf_adds(out, ") ");
+    for (size_t i = 0; i < ARRAY_LEN(outcomes); i++) {
+        strbuf_adds(out, strcmp(outcomes[i][0], outcome) == 0 ? outcomes[i][1] : "");
+    }
+    if (strcmp(outcome, "dominated") == 0) {
+        strbuf_addf(out,
+                    "is dominated: trial %.0f is at least as good in all objectives",
+                    number_at(guess, "by"));
+    } else if (strcmp(outcome, "compared") == 0) {
+        print_gain(findings, guess, out);
+    }
+}
+
+static void
+add_note(json_t *findings, const char *kind, const json_t *part, print_fn print)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(NOTE_BYTES_MAX);
+    if (part != NULL) {
+        print(findings, part, &text);
+    }
+    if (text.len > 0) {
+        json_t *note = json_object();
+        json_put_str(note, "kind", kind);
+        json_put_str(note, "text", strbuf_cstr(&text));
+        json_push(json_object_get(findings, "notes"), note);
+    }
+}
+
+void findings_put_notes(json_t *findings)
+{
+    const json_t *bounds = json_object_get(findings, "bounds");
+    json_put(findings, "notes", json_array());
+    add_note(findings, "guess", json_object_get(findings, "guess"), print_guess);
+    add_note(findings, "runs", json_object_get(findings, "runs"), print_runs);
+    add_note(findings, "noise", json_object_get(findings, "lead"), print_lead);
+    for (size_t i = 0; i < json_array_size(bounds); i++) {
+        add_note(findings, "bound", json_array_get(bounds, i), print_bound);
+    }
+}

@@ -1,0 +1,534 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* query_findings.c – `findings`: what qualifies the best trial of a sweep. docs/json.md
+ * describes the response.
+ *
+ * Owns which trials are looked at: at most a few hundred, however long the sweep is.
+ * Knows how columns, constraints and repeats become the input of analysis/findings/. */
+#include "store/query/reader.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "analysis/findings/bounds.h"
+#include "analysis/findings/noise.h"
+#include "analysis/findings/ranges.h"
+#include "analysis/findings/surrogate.h"
+#include "analysis/forecast.h"
+#include "base/mem.h"
+#include "core/spec/guess.h"
+#include "store/query/columns.h"
+#include "store/query/findings_text.h"
+#include "store/track/judged.h"
+
+/* The sample has so many of the best trials, of the first ones (which include the
+ * guess), of the latest, and of all, evenly. */
+#define SAMPLE_BEST   32u
+#define SAMPLE_FIRST  32u
+#define SAMPLE_LATEST 100u
+#define SAMPLE_EVEN   200u
+/* Repeats of further trials are pooled until they have so many degrees of freedom. */
+#define POOLED_FREEDOM 8u
+/* A spread below this share of the value is the rounding error of a mean. */
+#define ROUNDING_SHARE 1e-12
+#define NO_ROW         SIZE_MAX
+
+struct inquiry {
+    struct store_reader *reader;
+    struct objective objective;
+    struct judged judged; /* spec NULL: one objective and no constraint */
+    struct columns columns;
+    size_t best[SAMPLE_BEST]; /* rows of the columns, in the order of `winnow best` */
+    size_t best_len;
+    /* The sample. Its values are those of one result at a time: select_result. */
+    struct trials trials;
+    size_t *rows; /* of the columns, ascending */
+    uint8_t *states;
+    double *values, *x;
+    const struct judged_trial **results; /* NULL entries: the trial has none */
+    struct noise noise;
+};
+
+static void inquiry_fini(struct inquiry *inquiry)
+{
+    judged_fini(&inquiry->judged);
+    columns_fini(&inquiry->columns);
+    mem_free(inquiry->rows);
+    mem_free(inquiry->states);
+    mem_free(inquiry->values);
+    mem_free(inquiry->x);
+    mem_free(inquiry->results);
+}
+
+/* ---- the sample ---- */
+
+static int by_number(const void *a, const void *b)
+{
+    uint32_t x = *(const uint32_t *)a;
+    uint32_t y = *(const uint32_t *)b;
+    return (x > y) - (x < y);
+}
+
+static int by_row(const void *a, const void *b)
+{
+    size_t x = *(const size_t *)a;
+    size_t y = *(const size_t *)b;
+    return (x > y) - (x < y);
+}
+
+static size_t row_of(const struct columns *columns, const struct judged_trial *trial)
+{
+    uint32_t number = (uint32_t)trial->number;
+    const uint32_t *found =
+        bsearch(&number, columns->numbers, columns->rows, sizeof number, by_number);
+    return found != NULL ? (size_t)(found - columns->numbers) : NO_ROW;
+}
+
+/* Where a row of the columns is in the sample. */
+static size_t sampled(const struct inquiry *inquiry, size_t row)
+{
+    const size_t *found =
+        bsearch(&row, inquiry->rows, inquiry->trials.len, sizeof row, by_row);
+    return found != NULL ? (size_t)(found - inquiry->rows) : NO_ROW;
+}
+
+static void rank_state(struct inquiry *inquiry,
+                       const struct columns *columns,
+                       enum trial_state state)
+{
+    const double *values = columns->values;
+    for (size_t row = 0; row < columns->rows; row++) {
+        size_t at = inquiry->best_len;
+        if (columns->states[row] != state || isnan(values[row])) {
+            continue;
+        }
+        for (; at > 0; at--) {
+            size_t other = inquiry->best[at - 1];
+            if (!objective_better(&inquiry->objective, values[row], values[other])
+                && !(values[row] == values[other] && row < other)) {
+                break;
+            }
+            if (at < SAMPLE_BEST) {
+                inquiry->best[at] = other;
+            }
+        }
+        if (at < SAMPLE_BEST) {
+            inquiry->best[at] = row;
+            inquiry->best_len += inquiry->best_len < SAMPLE_BEST;
+        }
+    }
+}
+
+/* Trials that miss a constraint are not among the best. */
+static void rank_trials(struct inquiry *inquiry, const struct columns *columns)
+{
+    const struct judged *judged = &inquiry->judged;
+    inquiry->best_len = 0;
+    for (size_t i = 0; i < judged->trials.len && inquiry->best_len < SAMPLE_BEST; i++) {
+        size_t row = row_of(columns, &judged->trials.ptr[i]);
+        if (judged->trials.ptr[i].missed == 0.0 && row != NO_ROW) {
+            inquiry->best[inquiry->best_len++] = row;
+        }
+    }
+    if (judged->spec == NULL) {
+        rank_state(inquiry, columns, TRIAL_FINISHED);
+        if (inquiry->best_len == 0 || objective_keeps_best(&inquiry->objective)) {
+            rank_state(inquiry, columns, TRIAL_PRUNED);
+        }
+    }
+}
+
+/* The row of the trial on the front that is best in one objective. */
+static size_t
+best_in(const struct inquiry *inquiry, const struct columns *columns, size_t objective)
+{
+    const struct judged *judged = &inquiry->judged;
+    const struct judged_trial *best = judged->trials.ptr;
+    if (objective == 0) {
+        return inquiry->best[0];
+    }
+    for (size_t i = 1; i < judged->front; i++) {
+        const struct judged_trial *trial = &judged->trials.ptr[i];
+        best = trial->losses[objective] < best->losses[objective] ? trial : best;
+    }
+    size_t row = row_of(columns, best);
+    return row != NO_ROW ? row : inquiry->best[0];
+}
+
+static size_t objectives_of(const struct inquiry *inquiry)
+{
+    return inquiry->judged.spec != NULL ? objectives_len(inquiry->judged.spec) : 1;
+}
+
+static void want_sample(void *ctx, const struct columns *columns, bool *wanted_out)
+{
+    struct inquiry *inquiry = ctx;
+    size_t rows = columns->rows;
+    rank_trials(inquiry, columns);
+    for (size_t i = 0; i < inquiry->best_len; i++) {
+        wanted_out[inquiry->best[i]] = true;
+    }
+    for (size_t k = 1; k < objectives_of(inquiry) && inquiry->best_len > 0; k++) {
+        wanted_out[best_in(inquiry, columns, k)] = true;
+    }
+    /* Multiples of the golden ratio do not fall in step with the period of a grid. */
+    for (size_t i = 0; i < SAMPLE_EVEN && rows > 0; i++) {
+        wanted_out[(size_t)(fmod((double)i * 0.6180339887498949, 1) * (double)rows)] =
+            true;
+    }
+    bool all = rows <= SAMPLE_FIRST + SAMPLE_LATEST + SAMPLE_EVEN;
+    for (size_t row = 0; row < rows; row++) {
+        wanted_out[row] =
+            wanted_out[row] || all || row < SAMPLE_FIRST || row + SAMPLE_LATEST >= rows;
+    }
+}
+
+static void select_result(struct inquiry *inquiry, size_t result)
+{
+    const struct objective *objective =
+        result > 0 ? results_at(inquiry->judged.spec, result) : &inquiry->objective;
+    inquiry->trials.maximize = objective->goal == GOAL_MAX;
+    for (size_t i = 0; i < inquiry->trials.len; i++) {
+        const struct judged_trial *trial = inquiry->results[i];
+        inquiry->values[i] = result == 0     ? inquiry->columns.values[inquiry->rows[i]]
+                             : trial != NULL ? trial->results[result]
+                                             : (double)NAN;
+    }
+}
+
+static void take_sample(struct inquiry *inquiry)
+{
+    const struct columns *columns = &inquiry->columns;
+    size_t width = columns->space->len;
+    size_t len = 0;
+    bool *AUTO_FREE wanted = mem_alloc_array(columns->rows + 1, sizeof *wanted);
+    want_sample(inquiry, columns, wanted);
+    for (size_t row = 0; row < columns->rows; row++) {
+        len += wanted[row];
+    }
+    inquiry->rows = mem_alloc_array(len + 1, sizeof *inquiry->rows);
+    inquiry->states = mem_alloc_array(len + 1, sizeof *inquiry->states);
+    inquiry->values = mem_alloc_array(len + 1, sizeof *inquiry->values);
+    inquiry->x = mem_alloc_array(len * width + 1, sizeof *inquiry->x);
+    inquiry->results = mem_alloc_array(len + 1, sizeof(void *));
+    inquiry->trials = (struct trials){ .space = columns->space,
+                                       .states = inquiry->states,
+                                       .values = inquiry->values,
+                                       .x = inquiry->x };
+    for (size_t row = 0; row < columns->rows; row++) {
+        if (wanted[row]) {
+            size_t at = inquiry->trials.len++;
+            inquiry->rows[at] = row;
+            inquiry->states[at] = columns->states[row];
+            memcpy(inquiry->x + at * width, columns->x + row * width,
+                   width * sizeof(double));
+        }
+    }
+    for (size_t i = 0; i < inquiry->judged.trials.len; i++) {
+        const struct judged_trial *trial = &inquiry->judged.trials.ptr[i];
+        size_t at = sampled(inquiry, row_of(columns, trial));
+        if (at != NO_ROW) {
+            inquiry->results[at] = trial;
+        }
+    }
+    select_result(inquiry, 0);
+}
+
+/* ---- noise ---- */
+
+struct repeats {
+    struct run_summary runs; /* that finished */
+    uint32_t total, failed;  /* that ended; `failed` includes the diverged */
+};
+
+static struct repeats read_repeats(const struct inquiry *inquiry, size_t row)
+{
+    const struct repeat_rules mean = { .most = RUNS_MAX };
+    struct repeats repeats = { .total = 0 };
+    double values[RUNS_MAX] = { inquiry->columns.values[row] };
+    size_t len = 0;
+    struct stmt *run =
+        stmt_of(&inquiry->reader->db, SQL_RUNS_OF_TRIAL, inquiry->columns.runs[row]);
+    while (stmt_next(run)) {
+        bool finished = col_u32(run, 1) == TRIAL_FINISHED;
+        if (finished && isfinite(col_f64(run, 2)) && len < RUNS_MAX) {
+            values[len++] = col_f64(run, 2);
+        } else if (finished || col_u32(run, 1) == TRIAL_FAILED) {
+            repeats.failed++;
+        }
+    }
+    repeats.total = (uint32_t)len + repeats.failed;
+    repeats.runs = runs_summarize(&mean, values, len > 0 ? len : 1);
+    if (repeats.runs.spread <= ROUNDING_SHARE * fabs(repeats.runs.value)) {
+        repeats.runs.spread = 0;
+    }
+    return repeats;
+}
+
+static void put_noise(struct inquiry *inquiry, json_t *result)
+{
+    struct run_noise pooled = { .freedom = 0 };
+    for (size_t i = 0;
+         i < inquiry->best_len && (i < 2 || pooled.freedom < POOLED_FREEDOM); i++) {
+        const struct repeats repeats = read_repeats(inquiry, inquiry->best[i]);
+        run_noise_add(&pooled, &repeats.runs);
+    }
+    inquiry->noise =
+        noise_find(&inquiry->trials, sampled(inquiry, inquiry->best[0]), &pooled);
+    if (inquiry->noise.source != NOISE_UNKNOWN) {
+        json_t *noise = json_object();
+        json_put_str(noise, "source", noise_source_name(inquiry->noise.source));
+        json_put_f64(noise, "deviation", inquiry->noise.deviation);
+        json_put(result, "noise", noise);
+    }
+}
+
+static double margin_to(const struct inquiry *inquiry, size_t row)
+{
+    return noise_margin(&inquiry->noise,
+                        read_repeats(inquiry, inquiry->best[0]).runs.len,
+                        read_repeats(inquiry, row).runs.len);
+}
+
+static double gap_to(const struct inquiry *inquiry, size_t row)
+{
+    return fabs(inquiry->columns.values[row]
+                - inquiry->columns.values[inquiry->best[0]]);
+}
+
+/* Over the next best trial with another point. */
+static void put_lead(const struct inquiry *inquiry, json_t *result)
+{
+    size_t best = sampled(inquiry, inquiry->best[0]);
+    for (size_t i = 1; i < inquiry->best_len; i++) {
+        size_t row = inquiry->best[i];
+        if (!trials_agree(&inquiry->trials, best, sampled(inquiry, row), SIZE_MAX)) {
+            json_t *lead = json_object();
+            json_put_i64(lead, "over", inquiry->columns.numbers[row]);
+            json_put_f64(lead, "by", gap_to(inquiry, row));
+            json_put_bool(lead, "within_noise",
+                          gap_to(inquiry, row) < margin_to(inquiry, row));
+            json_put(result, "lead", lead);
+            return;
+        }
+    }
+}
+
+static void put_runs(const struct inquiry *inquiry, json_t *result)
+{
+    const struct repeats repeats = read_repeats(inquiry, inquiry->best[0]);
+    if (repeats.failed > 0) {
+        json_t *runs = json_object();
+        json_put_i64(runs, "total", repeats.total);
+        json_put_i64(runs, "failed", repeats.failed);
+        json_put(result, "runs", runs);
+    }
+}
+
+/* ---- the guess ---- */
+
+static const char *
+judge_on_front(const struct inquiry *inquiry, size_t at, json_t *guess)
+{
+    const struct judged *judged = &inquiry->judged;
+    for (size_t i = 0; i < judged->front; i++) {
+        const struct judged_trial *trial = &judged->trials.ptr[i];
+        if (results_beat(judged->spec, trial->results, inquiry->results[at]->results)) {
+            json_put_i64(guess, "by", trial->number);
+            return "dominated";
+        }
+    }
+    return "front";
+}
+
+/* The best of n noisy trials is lucky by about sqrt(2 ln n) deviations. The margin of
+ * two trials covers half of that. */
+static double luck_of_best(const struct inquiry *inquiry)
+{
+    return inquiry->noise.deviation
+           * sqrt(log((double)inquiry->columns.rows) / 2
+                  / read_repeats(inquiry, inquiry->best[0]).runs.len);
+}
+
+/* Returns the outcome, and adds what belongs to it. */
+static const char *judge_guess(const struct inquiry *inquiry, size_t at, json_t *guess)
+{
+    size_t row = inquiry->rows[at];
+    uint8_t state = inquiry->states[at];
+    bool several = objectives_of(inquiry) > 1;
+    if (state != TRIAL_FINISHED && row != inquiry->best[0]) {
+        return state == TRIAL_PRUNED   ? "pruned"
+               : state == TRIAL_FAILED ? "failed"
+                                       : "open";
+    }
+    if (!isfinite(inquiry->values[at])) {
+        return "diverged";
+    }
+    json_put_f64(guess, "value", inquiry->values[at]);
+    if (inquiry->judged.spec != NULL
+        && (inquiry->results[at] == NULL || inquiry->results[at]->missed != 0.0)) {
+        return "infeasible";
+    }
+    if (several || row == inquiry->best[0]) {
+        return several ? judge_on_front(inquiry, at, guess) : "best";
+    }
+    double gain = gap_to(inquiry, row);
+    json_put_f64(guess, "gain", gain);
+    json_put_bool(guess, "within_noise",
+                  gain < margin_to(inquiry, row) + luck_of_best(inquiry));
+    return "compared";
+}
+
+static void put_guess(const struct inquiry *inquiry, json_t *result)
+{
+    const struct trials *trials = &inquiry->trials;
+    const struct space *space = trials->space;
+    size_t at = 0;
+    while (at < trials->len && !guess_matches(space, trials_point(trials, at))) {
+        at++;
+    }
+    if (at == trials->len) {
+        return;
+    }
+    json_t *guess = json_object();
+    json_put_i64(guess, "trial", inquiry->columns.numbers[inquiry->rows[at]]);
+    json_put_str(guess, "outcome", judge_guess(inquiry, at, guess));
+    json_t *drawn = put_array(guess, "drawn");
+    for (size_t p = 0; p < space->len; p++) {
+        if (!space->params[p].has_guess && !isnan(trials_point(trials, at)[p])
+            && space_cardinality(space, p) != 1) {
+            json_push(drawn, json_string(space->params[p].name));
+        }
+    }
+    json_put(result, "guess", guess);
+}
+
+/* ---- bounds, forecast and ranges ---- */
+
+/* Appends those of one objective; true when its best trial is cornered. */
+static bool push_bounds(struct inquiry *inquiry, size_t objective, json_t *list)
+{
+    size_t best = sampled(inquiry, best_in(inquiry, &inquiry->columns, objective));
+    select_result(inquiry, objective);
+    struct bounds bounds = bounds_find(&inquiry->trials, best);
+    for (size_t i = 0; i < bounds.len; i++) {
+        const struct bound *bound = &bounds.all[i];
+        const struct param *param = &inquiry->trials.space->params[bound->param];
+        double x = trials_point(&inquiry->trials, best)[bound->param];
+        json_t *item = json_object();
+        json_put_str(item, "parameter", param->name);
+        json_put_str(item, "side", side_name(bound->side));
+        json_put_f64(item, "bound", limits_bound(param, bound->side));
+        json_put_f64(item, "value", limits_number(param, x));
+        json_put_bool(item, "exact", bound->exact);
+        json_put_bool(item, "natural", bound->natural);
+        if (objectives_of(inquiry) > 1) {
+            json_put_str(item, "objective",
+                         results_at(inquiry->judged.spec, objective)->metric);
+        }
+        json_push(list, item);
+    }
+    bounds_fini(&bounds);
+    return bounds.cornered;
+}
+
+static void put_forecast(const struct inquiry *inquiry, bool cornered, json_t *result)
+{
+    const struct columns *columns = &inquiry->columns;
+    bool maximize = inquiry->objective.goal == GOAL_MAX;
+    struct forecast_basis basis = { .done = 0 };
+    struct forecast forecast;
+    for (size_t row = 0; row < columns->rows; row++) {
+        if (columns->states[row] == TRIAL_FINISHED) {
+            forecast_add(&basis,
+                         maximize ? -columns->values[row] : columns->values[row]);
+        } else if (columns->states[row] == TRIAL_PRUNED) {
+            forecast_add(&basis, (double)NAN);
+        }
+    }
+    if (!forecast_make(&basis, &forecast)) {
+        return;
+    }
+    forecast_correct(&forecast, &basis, cornered, inquiry->noise.deviation);
+    json_t *object = forecast_to_json(&forecast, maximize);
+    if (inquiry->noise.deviation > 0) {
+        json_put_f64(object, "noise", inquiry->noise.deviation);
+    }
+    if (cornered) {
+        json_put_bool(object, "on_bounds", true);
+    }
+    json_put(result, "forecast", object);
+}
+
+/* A parameter is flat when it is in all results. With several of them the best
+ * trade-off may lie anywhere, so no range is narrowed. */
+static void put_ranges(struct inquiry *inquiry, json_t *result)
+{
+    const struct space *space = inquiry->trials.space;
+    const struct sweep_spec *spec = inquiry->judged.spec;
+    struct range *AUTO_FREE ranges = mem_alloc_array(space->len + 1, sizeof *ranges);
+    bool *AUTO_FREE matters = mem_alloc_array(space->len + 1, sizeof *matters);
+    for (size_t k = 0; k < (spec != NULL ? results_len(spec) : 1); k++) {
+        select_result(inquiry, k);
+        ranges_find(&inquiry->trials, sampled(inquiry, inquiry->best[0]), ranges);
+        for (size_t p = 0; p < space->len; p++) {
+            matters[p] = matters[p] || !ranges[p].flat;
+        }
+    }
+    json_t *all = json_object();
+    for (size_t p = 0; p < space->len; p++) {
+        json_t *range = json_object();
+        json_put_bool(range, "flat", !matters[p]);
+        if (spec == NULL && !isnan(ranges[p].low)) {
+            json_put_f64(range, "low", ranges[p].low);
+            json_put_f64(range, "high", ranges[p].high);
+        }
+        json_put(all, space->params[p].name, range);
+    }
+    json_put(result, "ranges", all);
+}
+
+static void put_findings(struct inquiry *inquiry, uint64_t sweep_run, json_t *result)
+{
+    bool cornered = false;
+    json_put_i64(result, "trial", inquiry->columns.numbers[inquiry->best[0]]);
+    if (objectives_of(inquiry) == 1) {
+        put_noise(inquiry, result);
+        put_lead(inquiry, result);
+        put_runs(inquiry, result);
+    }
+    put_guess(inquiry, result);
+    for (size_t k = 0; k < objectives_of(inquiry); k++) {
+        cornered = push_bounds(inquiry, k, json_object_get(result, "bounds"));
+    }
+    if (inquiry->judged.spec == NULL
+        && sweep_has_forecast(inquiry->reader, sweep_run)) {
+        put_forecast(inquiry, cornered, result);
+    }
+}
+
+json_t *query_findings(struct store_reader *reader, struct json_reader *args)
+{
+    const char *text = json_read_str(args, "sweep");
+    bool ranges = false;
+    json_read_opt_bool(args, "ranges", &ranges);
+    AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
+    struct inquiry CLEANUP(inquiry_fini)
+        inquiry = { .reader = reader, .objective = sweep_objective(reader, sweep.run) };
+    json_t *result = json_object();
+    json_put(result, "bounds", json_array());
+    (void)judged_read(&reader->db, sweep.run, &inquiry.judged);
+    inquiry.columns = columns_read_some(reader, sweep.run, want_sample, &inquiry);
+    if (db_ok(&reader->db) && inquiry.columns.space != NULL) {
+        take_sample(&inquiry);
+    }
+    if (db_ok(&reader->db) && inquiry.trials.len > 0 && inquiry.best_len > 0
+        && isfinite(inquiry.columns.values[inquiry.best[0]])) {
+        put_findings(&inquiry, sweep.run, result);
+        if (ranges) {
+            put_ranges(&inquiry, result);
+        }
+    }
+    findings_put_notes(result);
+    return result;
+}

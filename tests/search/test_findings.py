@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What qualifies the best trial: bounds, noise, failed runs, and the gain over the guess."""
+
+import json
+
+from lab import equal, main
+
+
+def run(lab, name, program, space, more="search: {sampler: grid}", goal="min"):
+    """Runs a sweep of an awk program, in which r is the number of the run."""
+    program = f'BEGIN {{{{ r = ENVIRON["WINNOW_REPEAT"]; {program} }}}}'
+    file = lab.write(f"{name}.yaml", f"""sweep: 1
+name: {name}
+project: {{package: false}}
+command: [awk, {json.dumps(program)}]
+objective: {{metric: y, goal: {goal}}}
+space: {space}
+{more}
+""")
+    return lab.winnow("run", file, "--slots", "1", "--http", "none")
+
+
+def says(text, *parts):
+    for part in parts:
+        assert part in text, f"no {part!r} in:\n{text}"
+
+
+def bounds(lab):
+    result = run(lab, "edge", 'print "y=" 2 - {lr}', "{lr: {float: [0.01, 1], scale: log, "
+                 "guess: 0.01}}", "budget: {trials: 20}\nsearch: {sampler: random}", "max")
+    note = "the best lr is on its lower bound, 0.01: a wider range"
+    says(result.out, note, "the guess (trial 0) is the best trial")
+    says(result.err, "winnow init --from edge")
+    says(lab.winnow("best", "edge").err, note)
+    found = lab.json("explain", "edge")
+    equal((found["forecast"]["chance"], found["forecast"]["reach"]), (0.02, 1.99))
+    assert "noise" not in found["findings"], found
+
+    result = run(lab, "limit", 'print "y=" {dropout} + 0 * {width}',
+                 "{dropout: [0.2, 0.1, 0.0], width: [8, 16, 32]}")
+    says(result.out, "the best dropout is on its lower bound, 0, which is a natural limit")
+    assert "wider" not in result.out + result.err and "best width" not in result.out, result
+
+
+def noise_and_guess(lab):
+    program = 'print "y=" ({x} - 2)^2 / 100 + r / 10'
+    result = run(lab, "noisy", program, "{x: {int: [1, 3], guess: 1}}",
+                 "search: {sampler: grid}\nrepeats: 3")
+    says(result.out, "gave 0.21; trial 1 is better by 0.01 (4.8 %), which is within the noise",
+         "is within the noise (±0.1 a run, measured by repeats)")
+    result = run(lab, "exact", 'print "y=" 0.1 + ({x} - 2)^2', "{x: {int: [1, 3], guess: 1}}",
+                 "search: {sampler: grid}\nrepeats: 3")
+    says(result.out, "trial 1 is better by 1 (91 %)\n")
+    assert "noise" not in result.out, result
+    said = lab.winnow("confirm", "exact", "-k", "2", "--repeats", "2", "--http", "none").err
+    says(said, "gave the same value")
+    assert "beyond luck" not in said, said
+    result = run(lab, "broken", 'if ({x} == 1) exit 1; print "y=" {x}',
+                 "{x: {int: [1, 2], guess: 1}, z: [a, b]}")
+    says(result.out, "the guess (trial 0, with the sampler's choice of z) failed")
+
+
+def failed_runs(lab):
+    program = ('if ({x} == 1 && r == 2) exit 3; '
+               'print "y=" ({x} == 1 && r > 3 ? "nan" : {x} + r / 100)')
+    result = run(lab, "flaky", program, "{x: [1, 2, 3]}", "search: {sampler: grid}\nrepeats: 3")
+    says(result.out, "1 of 3 runs of trial 0, the best, failed")
+    equal(lab.json("best", "flaky")["cause"], "1 of 3 runs failed")
+    equal([(row["cause"], row["count"], row["repeats"]) for row in lab.json("failures", "flaky")],
+          [("exit status 3", 1, ["0.2"])])
+    result = lab.winnow("confirm", "flaky", "-k", "2", "--repeats", "3", "--http", "none",
+                        "-o", "json")
+    equal([(row["trial"], row["failed"], row["verdict"]) for row in json.loads(result.out)],
+          [(1, 0, "best"), (0, 3, "mostly fails")])
+    says(result.err, "trial 0: 3 of 4 further runs failed or diverged")
+
+
+main(bounds, noise_and_guess, failed_runs)

@@ -1,0 +1,80 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`winnow init --from SWEEP`: the file that follows a sweep."""
+
+import re
+
+from lab import equal, main
+
+FIRST = """# my own words
+sweep: 1
+name: fit
+project: {package: false}
+command: [awk, 'BEGIN {{ print "loss=" (log({lr}) + 1)^2 / 10 + 20 * ({x} - 0.25)^2 + {dropout} + 0 * {idle} }}']
+objective: {metric: loss}
+space:
+  # above lr
+  lr: {float: [0.001, 0.1], scale: log}
+  x:
+    float: [0, 1]  # beside x
+  dropout: [0.0, 0.25, 0.5]
+  idle: {int: [1, 9]}
+search: {sampler: qmc, seed: 1}
+enqueue: [{lr: 0.1, x: 0.26, dropout: 0.0, idle: 5}]
+budget: {trials: 40}  # enough
+"""
+
+
+def run(lab, file):
+    return lab.winnow("run", file, "--slots", "2", "--http", "none")
+
+
+def changes(lab):
+    run(lab, lab.write("sweep.yaml", FIRST))
+    said = lab.winnow("init", "--from", "fit").err
+    assert "fit-2.yaml for sweep fit-2: lr widened, x narrowed" in said, said
+    text = lab.read("fit-2.yaml")
+    for part in ("# my own words", "  # above lr\n", "  # beside x\n  # narrowed", "# enough",
+                 "1.0], scale: log, guess: 0.1}", "which is a natural limit",
+                 "no effect in fit\n  idle: {choice: [5]}"):
+        assert part in text, f"no {part!r} in:\n{text}"
+    low, high = map(float, re.search(r"\n  x: {float: \[(.*), (.*)\]", text).groups())
+    assert low <= 0.25 < high < 0.8, text
+    lab.fails("init", "--from", "fit", says="--force")
+
+
+def restrictions_and_earlier_results(lab):
+    """Conditions, relations and two objectives survive, and the file runs from elsewhere."""
+    lab.write("old/f.sh", 'echo "loss=$((20 - $1 - $2)) size=$1"\n')
+    run(lab, lab.write("old/s.yaml", """sweep: 1
+name: two-7
+command: sh f.sh {a} {b}
+objectives: [{metric: loss, goal: min}, {metric: size, goal: min}]
+space:
+  a: {int: [2, 5]}
+  b: {int: [1, a]}
+  kind: [plain, "odd: #1"]
+  depth: {choice: [1, 2, 4], ordered: true, when: kind == 'plain'}
+forbid: [a + b > 9]
+budget: {trials: 10}
+"""))
+    lab.winnow("init", "--from", "last", "-o", "next.yaml")
+    text = lab.read("next.yaml")
+    assert "nothing is narrowed or fixed" in text and "a: {int: [1, " in text, text
+    lab.winnow("plan", "next.yaml")
+    run(lab, "next.yaml")
+    equal(lab.json("trials", "two-8")[0]["params"], lab.json("best", "two-7")[0]["params"])
+    assert lab.json("show", "two-7")["id"] in text, text
+
+
+def no_results(lab):
+    lab.winnow("run", lab.write("s.yaml", """sweep: 1
+name: none
+command: "false {x}"
+objective: {metric: loss}
+space: {x: [a]}
+search: {sampler: grid}
+"""), "--http", "none", status=None)
+    lab.fails("init", "--from", "none", status=1, says="has no best trial")
+
+
+main(changes, restrictions_and_earlier_results, no_results)
