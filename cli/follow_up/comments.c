@@ -48,7 +48,9 @@ static size_t comment_start(struct str line)
         if (quote == '"' && c == '\\') {
             i++;
         } else if (quote != '\0') {
-            quote = c == quote ? '\0' : quote;
+            if (c == quote) {
+                quote = '\0';
+            }
         } else if (c == '#' && after_space) {
             return i;
         } else if ((c == '"' || c == '\'')

@@ -359,10 +359,11 @@ static void propose(const struct ending *ending, struct proposal out[PROPOSALS])
         out[0] = ending->has_plot
                      ? (struct proposal){ "plot history", -1, "how the best was found" }
                      : (struct proposal){ "best -k 10", -1, "what came close" };
-        out[1] = needs_wider_range(ending)
-                     ? (struct proposal){ "init --from", -1,
-                                          "write a sweep with wider ranges" }
-                     : why;
+        if (needs_wider_range(ending)) {
+            out[0] = (struct proposal){ "init --from", -1,
+                                        "write a sweep with wider ranges" };
+        }
+        out[1] = why;
         out[2] = may_be_lucky(ending)
                      ? (struct proposal){ "confirm", -1, "was the best one lucky?" }
                  : ending->where->connect == NULL

@@ -38,10 +38,8 @@ static void print_bound(const json_t *findings, const json_t *bound, struct strb
         strbuf_addf(out, "the best %s is on its %s bound, %g", name, side,
                     number_at(bound, "bound"));
     } else {
-        strbuf_addf(out,
-                    "the best %s, %g, is near its %s bound, %g, and results improve "
-                    "towards it",
-                    name, number_at(bound, "value"), side, number_at(bound, "bound"));
+        strbuf_addf(out, "the best %s, %g, is near its %s bound, %g", name,
+                    number_at(bound, "value"), side, number_at(bound, "bound"));
     }
     strbuf_adds(out, is_set(bound, "natural")
                          ? ", which is a natural limit"

@@ -71,7 +71,7 @@ static void only_real_bounds_count(void **state)
 {
     struct sweep sweep;
     UNUSED(state);
-    for (uint64_t seed = 0; seed < 2 * SEEDS; seed++) {
+    for (uint64_t seed = 0; seed / 2 < SEEDS; seed++) {
         bool outside = seed % 2 == 0;
         sweep_init(&sweep, seed, outside ? 1.3 : 0.4, seed < SEEDS ? 0 : 0.01);
         struct bounds bounds = bounds_find(&sweep.trials, sweep.best);
