@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "base/num.h"
 #include "cli/start/find.h"
 
 enum {
@@ -83,12 +84,24 @@ static bool is_trap(struct str args)
     return finds("\\btype *= *bool\\b", args);
 }
 
+/* People write a default into the help string, and forget it when they change the real
+ * one. Then the call has both numbers. */
+static bool help_is_outdated(const char *preset, struct str args, struct str declared)
+{
+    double in_help = 0;
+    double real = 0;
+    struct str help = str_sub(args, str_find(args, STR_LIT("help")), SIZE_MAX);
+    return num_parse_f64(str_from(preset), &in_help) == ERR_OK
+           && num_parse_f64(declared, &real) == ERR_OK && in_help != real
+           && str_find(help, str_from(preset)) < help.len;
+}
+
 static void describe(struct settings *owner, struct setting *setting, struct str args)
 {
     struct pattern_match match;
-    if (setting->preset == NULL
-        && find("\\bdefault *= *(?<value>" LITERAL ") *(?:,|\\)|\\n|$)", args,
-                &match)) {
+    if (find("\\bdefault *= *(?<value>" LITERAL ") *(?:,|\\)|\\n|$)", args, &match)
+        && (setting->preset == NULL
+            || help_is_outdated(setting->preset, args, match.groups[0]))) {
         setting_set_preset(owner, setting, match.groups[0]);
     }
     if (setting->type == SETTING_ANY

@@ -99,7 +99,7 @@ def init_takes_real_defaults(lab):
     lab.write("train.py", """import argparse
 p = argparse.ArgumentParser()
 p.add_argument("--lr", type=float, default=3e-4)
-p.add_argument("--batch-size", type=int, default=48)
+p.add_argument("--batch-size", type=int, default=48, help="outdated (default: 64)")
 p.add_argument("--weight-decay", type=float, default=0.0)
 p.add_argument("--dropout", type=float)
 p.add_argument("--subsample", type=float, default=0.1)
