@@ -51,6 +51,9 @@
     "traceback stacktrace fail failed failure failreason failurereason "               \
     "failuremessage abandoned abandonedreason crashed diverged oom timedout aborted "  \
     "killed "
+/* Anywhere in a longer name, as in `train_failed` or `last_error`. */
+#define ERROR_PARTS     " error exception failed failure crash crashed diverged oom nan "
+#define SUCCESS_PARTS   " success succeeded successful successfully ok "
 #define EXIT_CODE_NAMES " exitcode exitstatus returncode retcode rc errorcode "
 
 enum state_kind {
@@ -72,6 +75,8 @@ struct state_column {
     size_t known;       /* of these, words of states … */
     size_t finished;    /* … of which these mean finished */
     size_t flags;       /* true, false, yes, no, 0 or 1 */
+    size_t trues;       /* of these, true, yes or 1 */
+    size_t numbers;     /* other than 0 and 1 */
     bool clear_failure; /* some cell is one of CLEAR_FAILURE_WORDS */
 };
 
@@ -198,7 +203,7 @@ static enum row_end error_end(const struct state_column *column, const json_t *c
     bool flag = false;
     double number = 0;
     if (read_flag(cell, &flag)) {
-        bool is_metric = read_number(cell, &number) && column->flags < column->cells;
+        bool is_metric = read_number(cell, &number) && column->numbers > 0;
         return flag && !is_metric ? ROW_FAILED : ROW_FINISHED;
     }
     return is_message(cell) ? ROW_FAILED : ROW_FINISHED;
@@ -228,7 +233,8 @@ static enum row_end cell_end(const struct state_column *column, const json_t *ce
     case KIND_SOME_WORDS:
         return end == ROW_UNKNOWN ? ROW_FINISHED : end;
     case KIND_SUCCESS:
-        return read_flag(cell, &flag) && flag ? ROW_FINISHED : ROW_FAILED;
+        return (read_flag(cell, &flag) && flag) || end == ROW_FINISHED ? ROW_FINISHED
+                                                                       : ROW_FAILED;
     case KIND_PRUNED:
         return read_flag(cell, &flag) && flag ? ROW_PRUNED : ROW_FINISHED;
     case KIND_ERROR:
@@ -278,10 +284,37 @@ static bool name_is(const char *name, const char *prefixes, const char *names)
     return list_has(names, strbuf_cstr(&rest));
 }
 
+static bool name_has(const char *name, const char *words)
+{
+    AUTO_STRBUF struct strbuf word = STRBUF_INIT(NAME_BYTES_MAX);
+    while (next_word(&name, &word)) {
+        if (list_has(words, strbuf_cstr(&word))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A setting such as `stop_on_error` has a similar name, but marks all rows alike. */
+static enum state_kind kind_by_part_of_name(const struct state_column *column,
+                                            size_t rows_len)
+{
+    size_t marked = column->cells - column->flags + column->trues;
+    if (column->numbers > 0 || marked == 0 || marked == rows_len) {
+        return KIND_NONE;
+    }
+    if (name_has(column->name, ERROR_PARTS)) {
+        return KIND_ERROR;
+    }
+    return column->flags == column->cells && name_has(column->name, SUCCESS_PARTS)
+               ? KIND_SUCCESS
+               : KIND_NONE;
+}
+
 static enum state_kind kind_by_name(const struct state_column *column)
 {
     const char *name = column->name;
-    bool has_flags = column->flags == column->cells;
+    bool has_flags = column->flags > 0 && column->numbers == 0;
     if (name_is(name, PREFIX_WORDS, EXIT_CODE_NAMES)) {
         return KIND_EXIT_CODE;
     }
@@ -311,6 +344,9 @@ kind_of(const struct state_column *column, enum column_use use, size_t rows_len)
         return KIND_NONE;
     }
     enum state_kind kind = use == COLUMN_UNUSED ? kind_by_name(column) : KIND_NONE;
+    if (kind == KIND_NONE && use == COLUMN_UNUSED) {
+        kind = kind_by_part_of_name(column, rows_len);
+    }
     bool marks_some = column->known == column->cells && column->cells < rows_len;
     if (kind == KIND_NONE && column->known > column->finished
         && (column->clear_failure || column->finished > 0 || marks_some)) {
@@ -361,7 +397,11 @@ static void count_cell(struct finder *finder,
     column->cells++;
     column->known += end != ROW_UNKNOWN ? 1 : 0;
     column->finished += end == ROW_FINISHED ? 1 : 0;
-    column->flags += read_flag(cell, &flag) ? 1 : 0;
+    bool is_flag = read_flag(cell, &flag);
+    double number = 0;
+    column->flags += is_flag ? 1 : 0;
+    column->trues += is_flag && flag ? 1 : 0;
+    column->numbers += !is_flag && read_number(cell, &number) ? 1 : 0;
     column->clear_failure =
         column->clear_failure
         || (end == ROW_FAILED && list_has(CLEAR_FAILURE_WORDS, word));
