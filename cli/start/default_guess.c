@@ -42,7 +42,7 @@ static char *without_spaces(struct str text)
 
 static bool is_default(struct value item, struct str preset)
 {
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(PARAM_VALUE_BYTES_MAX);
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT((size_t)PARAM_VALUE_BYTES_MAX);
     double number = 0;
     double wanted = 0;
     if (item.kind != VALUE_BOOL && value_number(item, &number)) {
