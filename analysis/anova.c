@@ -37,6 +37,10 @@
 #define REVISION_MAX  30 /* standard deviations; beyond it a curve began diverged */
 #define INTERVAL_TAIL 0.05
 
+/* If no effect is certain, three quarters of the draws must explain this part of the
+ * trials' variance; less is often chance. */
+#define EXPLAINED_MIN 0.1
+
 /* Prior probabilities that an effect is present. */
 #define PRIOR_EFFECT 0.5
 #define PRIOR_PAIR   0.1
@@ -608,6 +612,7 @@ static void sample_posterior(struct anova *anova,
     AUTO_FREE double *explained = mem_alloc_array(all, sizeof *explained);
     struct draws draws = { .capacity = all, .shares = shares, .explained = explained };
     anova->mean = 0;
+    anova->seen = false;
     memset(anova->shares, 0, anova->len * sizeof *anova->shares);
     for (size_t f = 0; f < anova->len; f++) {
         memset(anova->curves[f], 0, anova->bases[f].cells * sizeof(double));
@@ -624,10 +629,11 @@ static void sample_posterior(struct anova *anova,
         qsort(sorted, all, sizeof *sorted, compare_doubles);
         share->low = fmin(sorted[tail], share->mean);
         share->least = fmin(sorted[0], share->mean);
+        anova->seen = anova->seen || share->least > 0;
         share->high = fmax(sorted[all - 1 - tail], share->mean);
     }
-    qsort(explained, trusted, sizeof *explained, compare_doubles);
-    anova->explained = explained[trusted / 2];
+    qsort(explained, all, sizeof *explained, compare_doubles);
+    anova->seen = anova->seen || explained[all / 4] > EXPLAINED_MIN;
 }
 
 void anova_fit(struct anova *anova,

@@ -36,7 +36,7 @@ struct anova {
     struct share *shares; /* of each factor, with 90 % credible intervals; owned */
     struct anova_pair pairs[ANOVA_PAIRS_MAX];
     size_t pairs_len;
-    double explained; /* part of the trials' variance, that the fit accounts for */
+    bool seen; /* the effects are more than chance */
     /* private: */
     struct basis *bases;
     double mean;

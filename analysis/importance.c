@@ -240,7 +240,7 @@ static enum verdict fit_anova(struct importance *importance, struct fitting *fit
     const struct trials_table *table = &fitting->table;
     struct anova anova;
     anova_fit(&anova, table, NULL, fitting->part);
-    bool seen = anova.explained > FORETOLD_MIN;
+    bool seen = anova.seen;
     put_shares(importance, table, anova.shares, fitting->group, fitting->whole);
     if (seen && fitting->whole) {
         set_rest(importance, anova.shares, anova.len);

@@ -171,11 +171,11 @@ add_tree(struct influence *effect, const struct spread *spread, const size_t *of
     mem_free(overlaps[1]);
 }
 
-/* Each sets the means in the units of the table, and returns the part of the trials'
- * variance that its model accounts for. */
-static double forest_means(struct influence *effect,
-                           struct trials_table *table,
-                           const size_t *factors)
+/* Each sets the means in the units of the table, and returns whether its model sees
+ * more than chance. */
+static bool forest_means(struct influence *effect,
+                         struct trials_table *table,
+                         const size_t *factors)
 {
     struct forest forest;
     forest_grow(&forest, &table->rows, 1);
@@ -186,12 +186,12 @@ static double forest_means(struct influence *effect,
         spread_fini(&spread);
     }
     forest_fini(&forest);
-    return forest.foretold;
+    return forest.foretold > FORETOLD_MIN;
 }
 
-static double anova_means(struct influence *effect,
-                          const struct trials_table *table,
-                          const size_t *factors)
+static bool anova_means(struct influence *effect,
+                        const struct trials_table *table,
+                        const size_t *factors)
 {
     struct anova anova;
     ASSERT(effect->axes_len <= 2);
@@ -208,7 +208,7 @@ static double anova_means(struct influence *effect,
         effect->means[i] = anova_mean_at(&anova, factors, places, effect->axes_len);
     }
     anova_fini(&anova);
-    return anova.explained;
+    return anova.seen;
 }
 
 static void find_means(struct influence *effect,
@@ -216,17 +216,17 @@ static void find_means(struct influence *effect,
                        struct trials_table *table,
                        const size_t *factors)
 {
-    double explained = 0;
+    bool seen = false;
     if (anova_suits(table)) {
         trials_table_add_conditional(table, trials);
-        explained = anova_means(effect, table, factors);
+        seen = anova_means(effect, table, factors);
     } else {
-        explained = forest_means(effect, table, factors);
+        seen = forest_means(effect, table, factors);
     }
     for (size_t i = 0; i < effect->cells; i++) {
         effect->means[i] = table->mean + table->scale * effect->means[i];
     }
-    if (explained <= FORETOLD_MIN) {
+    if (!seen) {
         effect->verdict = VERDICT_UNSEEN;
     }
 }
