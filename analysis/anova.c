@@ -19,6 +19,7 @@
 #include <string.h>
 
 #include "analysis/residuals.h"
+#include "base/assert.h"
 #include "base/mem.h"
 
 /* Of more trials a sample is used. */
@@ -663,6 +664,7 @@ void anova_fit(struct anova *anova,
     while (anova->pairs_len < ANOVA_PAIRS_MAX && next_pair(anova, table, next)) {
         add_pair(&model, &design, anova, next);
     }
+    ASSERT(design.rows > 0 && len > 0 && part > 0);
     size_t draws = CHAIN_CELLS / design.rows / len / part;
     draws = draws < DRAWS_MIN ? DRAWS_MIN : draws > DRAWS_MAX ? DRAWS_MAX : draws;
     sample_posterior(anova, &model, &design, CHAINS, draws);

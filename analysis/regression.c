@@ -9,6 +9,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/mem.h"
 
 /* Active terms; a block that does not fit stays inactive. */
@@ -245,6 +246,7 @@ void regression_update(struct regression *regression,
     struct schur schur;
     double logs[CANDIDATES + 1];
     size_t priors = AMPLITUDES * block->shapes_len;
+    ASSERT(priors > 0);
     size_t inactive = priors * block->variants_len;
     for (size_t v = 0; v < block->variants_len; v++) {
         block->variant = v;
