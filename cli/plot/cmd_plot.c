@@ -25,15 +25,16 @@ static const struct kind {
     const char *name;
     plot_fn fn;
     enum plot_takes takes;
+    bool has_metric;
 } kinds[] = {
-    { "history", plot_history, PLOT_SWEEPS },
-    { "importance", plot_importance, PLOT_SWEEP },
-    { "slice", plot_slice, PLOT_PARAMS },
-    { "contour", plot_contour, PLOT_PARAMS },
-    { "front", plot_front, PLOT_SWEEP },
-    { "curves", plot_curves, PLOT_SWEEP },
-    { "rungs", plot_rungs, PLOT_SWEEP },
-    { "timeline", plot_timeline, PLOT_SWEEP },
+    { "history", plot_history, PLOT_SWEEPS, true },
+    { "importance", plot_importance, PLOT_SWEEP, true },
+    { "slice", plot_slice, PLOT_PARAMS, true },
+    { "contour", plot_contour, PLOT_PARAMS, true },
+    { "front", plot_front, PLOT_SWEEP, true },
+    { "curves", plot_curves, PLOT_SWEEP, true },
+    { "rungs", plot_rungs, PLOT_SWEEP, false },
+    { "timeline", plot_timeline, PLOT_SWEEP, false },
 };
 
 const char *plot_kind(size_t i)
@@ -174,6 +175,12 @@ int cmd_plot(const struct opts *opts)
     if (kind->takes == PLOT_SWEEP && opts->args_len > 2) {
         IGNORE_ERR(err_set(&err, ERR_USAGE, "plot %s takes one sweep", kind->name),
                    "told below");
+        return output_fail(&err);
+    }
+    if (!kind->has_metric && opt_given(opts, OPT_METRIC)) {
+        IGNORE_ERR(err_set(&err, ERR_USAGE,
+                           "plot %s draws no metric: leave out --metric", kind->name),
+                   "printed below");
         return output_fail(&err);
     }
     if (look_open(&where, &look, &err) != ERR_OK) {

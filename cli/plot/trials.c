@@ -10,6 +10,20 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 
+/* The response has values of the first objective only. */
+static enum err_code
+check_metric(const struct plot *plot, const json_t *response, struct err *err)
+{
+    const char *objective = json_text(response, "metric");
+    if (plot->metric == NULL || strcmp(plot->metric, objective) == 0) {
+        return ERR_OK;
+    }
+    return err_set(err, ERR_USAGE,
+                   "this plot draws only '%s', the first objective of '%s', not '%s': "
+                   "leave out --metric, or use plot curves, front or importance",
+                   objective, json_text(response, "sweep"), plot->metric);
+}
+
 enum err_code trials_ask(const struct plot *plot,
                          const char *sweep,
                          bool points,
@@ -49,7 +63,7 @@ enum err_code trials_ask(const struct plot *plot,
         out->len = json_array_size(out->number);
         out->maximize = strcmp(json_text(out->json, "goal"), "max") == 0;
     }
-    return code;
+    return code == ERR_OK ? check_metric(plot, out->json, err) : code;
 }
 
 void trials_fini(struct trials *trials)

@@ -58,6 +58,12 @@ budget: {trials: 16}
            for row in lab.json("importance", "two")], [("a", "error", 0), ("b", "error", 1)])
     equal(lab.json("importance", "two", "--metric", "latency")[0]["parameter"], "b")
     lab.fails("importance", "two", "--metric", "size", says=["use 'error' or 'latency'"])
+    for kind in ("history", "slice", "contour"):
+        lab.fails("plot", kind, "two", "--metric", "latency", says="draws only 'error'")
+    equal(lab.json("plot", "history", "two", "--metric", "error"),
+          lab.json("plot", "history", "two"))
+    lab.fails("plot", "timeline", "two", "--metric", "latency", says="draws no metric")
+    lab.winnow("plot", "front", "two", "--metric", "latency")
 
 
 def constraints(lab):
