@@ -64,11 +64,66 @@ static void add_result(const struct points_for *points,
     json_push(items, item);
 }
 
+/* Whether a column, or a member of the row's object of parameters, is marked as a
+ * parameter and is none of the sweep's. A column without a prefix may be anything. */
+static bool is_foreign_param(const struct point_columns *columns, const char *name)
+{
+    const struct space *space = columns->spec->space;
+    if (columns->nested != NULL) {
+        return space_find(space, name) < 0;
+    }
+    for (size_t i = 0; i < space->len; i++) {
+        if (columns->params[i] != NULL && strcmp(columns->params[i], name) == 0) {
+            return false;
+        }
+    }
+    return columns->prefix[0] != '\0'
+           && str_starts(str_from(name), str_from(columns->prefix));
+}
+
+/* Results that depend on a parameter which the sweep lacks mislead the sampler. `seen`
+ * has the first value of each such parameter, or null once it has been reported. */
+static void warn_of_foreign_params(const struct point_columns *columns,
+                                   json_t *row,
+                                   json_t *seen,
+                                   json_t *report)
+{
+    json_t *cells =
+        columns->nested != NULL ? json_object_get(row, columns->nested) : row;
+    const char *name = NULL;
+    json_t *cell = NULL;
+    json_object_foreach(cells, name, cell)
+    {
+        const json_t *first = json_object_get(seen, name);
+        const char *text = json_string_value(cell);
+        if (json_is_null(first) || json_is_null(cell) || json_is_object(cell)
+            || (text != NULL && cell_is_missing(str_from(text)))
+            || !is_foreign_param(columns, name)) {
+            continue;
+        }
+        AUTO_JSON json_t *value = point_columns_plain(columns, cell);
+        if (first == NULL) {
+            json_put(seen, name, mem_take(&value));
+        } else if (json_is_number(first) && json_is_number(value)
+                       ? json_number_value(first) != json_number_value(value)
+                       : json_equal(first, value) == 0) {
+            json_put(seen, name, json_null());
+            import_report_note(
+                report,
+                "warning: '%s' varies but is no parameter of this sweep, "
+                "so the sampler takes its effect for noise: add it to the "
+                "space, or import with --related ('related: true')",
+                name);
+        }
+    }
+}
+
 static enum err_code add_results(const struct points_for *points,
                                  json_t *items,
                                  json_t *report,
                                  struct err *err)
 {
+    AUTO_JSON json_t *seen = json_object();
     size_t pruned = 0;
     for (size_t i = 0; i < points->file.table.lines.len; i++) {
         struct row_result result;
@@ -80,7 +135,12 @@ static enum err_code add_results(const struct points_for *points,
         if (result.usable) {
             add_result(points, i, &result, items, report);
         }
-        pruned += result.pruned && json_array_size(items) > before ? 1 : 0;
+        if (json_array_size(items) > before) {
+            pruned += result.pruned ? 1 : 0;
+            warn_of_foreign_params(&points->columns,
+                                   json_array_get(points->file.table.rows, i), seen,
+                                   report);
+        }
     }
     if (pruned > 0) {
         import_report_note(report, "%zu row%s pruned, and not taken as finished",

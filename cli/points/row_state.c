@@ -120,6 +120,9 @@ static void cell_word(const json_t *cell, char word[WORD_SIZE])
 {
     const char *text = json_is_string(cell) ? json_string_value(cell) : "";
     size_t len = 0;
+    if (strstr(text, "out of memory") != NULL || strstr(text, "OutOfMemory") != NULL) {
+        text = "oom"; /* frameworks report it within a longer message */
+    }
     text += strspn(text, " <");
     bool may_be_enum = is_upper(text[0]);
     for (; *text != '\0' && strchr(":(", *text) == NULL && len < WORD_SIZE; text++) {

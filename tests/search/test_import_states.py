@@ -19,6 +19,7 @@ COLUMNS = (
     ("result.status", ["ok"], ["fail"], ["new"]),
     ("how it went", ["fine"], ["diverged"], []),
     ("note", [""], ["error"], []),
+    ("note", ["", "second try"], ["CUDA out of memory", "torch.OutOfMemoryError: 2 GiB"], []),
     ("error", ["", "None", "False"], ["CUDA out of memory", "True"], []),
     ("error_file", [""], ["/tmp/t/error.txt"], []),
     ("success", ["True", "1"], ["False", "0", "timeout"], []),
@@ -81,4 +82,18 @@ def objectives_of_optuna(lab):
         lab.fails("import", "two", lab.write("t", table), says=says)
 
 
-main(columns_of_any_name, several_columns, objectives_of_optuna)
+def parameters_that_the_sweep_lacks(lab):
+    ask_tell(lab, write_sweep(lab, "s", X), [])
+    for table, varied in (
+            ("params.x,params.y,params.z,t,loss\n0.1,1,5,1,1\n0.2,2,5.0,2,2\n0.3,3,,3,3\n",
+             ["params.y"]),
+            ("params_x,params_depth,value\n0.1,3,4\n0.2,4,5\n", ["params_depth"]),
+            ('[{"config": {"x": 0.1, "y": 1}, "loss": 6},'
+             ' {"config": {"x": 0.2, "y": 2}, "loss": 7}]', ["y"]),
+            ("params.x,params.y,loss\n0.1,1,8\n0.2,1,9\n7,2,9\n", [])):
+        notes = lab.json("import", "s", lab.write("t", table)).get("notes", [])
+        equal([note.split("'")[1] for note in notes if "--related" in note], varied, table)
+
+
+main(columns_of_any_name, several_columns, objectives_of_optuna,
+     parameters_that_the_sweep_lacks)
