@@ -234,7 +234,7 @@ name_setting(struct writer *w, const char *word, const char *next)
 {
     struct str flag = str_from(word);
     flag.len = str_chr(flag, '=');
-    struct setting *setting = settings_find(w->settings, flag);
+    struct setting *setting = settings_resolve(w->settings, flag);
     if (setting == NULL) {
         struct setting fresh = setting_named(w->settings, flag);
         bool takes_next = next != NULL && !is_flag(next);
@@ -312,6 +312,13 @@ static size_t write_given(struct writer *w, char *const *words)
         draft_add_word(w->draft, str_from(words[0])); /* who gives it wants it */
         return 1;
     }
+    if (given.last_given != words && !given.appends) {
+        /* A later occurrence overrides it, so a parameter here would have no effect. */
+        for (size_t i = 0; i < len; i++) {
+            draft_add_word(w->draft, str_from(words[i]));
+        }
+        return len;
+    }
     given.preset = settings_keep(w->settings, strbuf_str(&value));
     write_setting(w, &given);
     return len;
@@ -325,6 +332,7 @@ static void mark_given(struct writer *w, char *const *words)
         if (names_setting(words[0])) {
             struct setting *setting = name_setting(w, words[0], words[1]);
             setting->given = true;
+            setting->last_given = words;
             len = value_words(setting, words);
         }
         words += len;

@@ -427,6 +427,9 @@ struct guess guess_range(const struct setting *setting, struct strbuf *value)
     if (setting->many) {
         return guess; /* guess_number is for each */
     }
+    if (setting->no_effect && setting->off == NULL) {
+        return leave("has no effect: it sets what is the default");
+    }
     if (setting->trap) {
         return leave("type=bool takes every word for true, `False` too");
     }

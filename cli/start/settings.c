@@ -53,6 +53,30 @@ struct setting *settings_find(const struct settings *settings, struct str flag)
     return NULL;
 }
 
+struct setting *settings_resolve(const struct settings *settings, struct str flag)
+{
+    char *AUTO_FREE quoted = mem_printf("\"%.*s\"", STR_ARG(flag));
+    bool is_long = flag.len > 2 && str_starts(flag, STR_LIT("--"));
+    struct setting *found = settings_find(settings, flag);
+    size_t matches = 0;
+    if (found != NULL) {
+        return found;
+    }
+    for (size_t i = 0; i < settings->list.len; i++) {
+        struct setting *known = &settings->list.ptr[i];
+        if (known->aliases != NULL && strstr(known->aliases, quoted) != NULL) {
+            return known;
+        }
+        if (is_long && known->abbreviates
+            && (str_starts(str_from(known->flag), flag)
+                || str_starts(str_from(known->off), flag))) {
+            found = known;
+            matches++;
+        }
+    }
+    return matches == 1 ? found : NULL;
+}
+
 struct setting *settings_add(struct settings *settings, const struct setting *setting)
 {
     struct setting *known = settings_find(settings, str_from(setting->flag));

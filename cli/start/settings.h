@@ -40,6 +40,8 @@ struct setting {
     const char *metavar; /* what stands for the value: "LR" */
     const char *about;   /* what the help says of it */
     const char *preset;  /* its default; NULL: not known, or none */
+    const char *aliases; /* all its flags, quoted: "-b", "--batch"; NULL: not known */
+    char *const *last_given; /* its last place in the user's command; NULL: none */
     const char *choices[SETTING_CHOICES_MAX];
     size_t choices_len;
     enum setting_type type;
@@ -47,6 +49,9 @@ struct setting {
     double low, high; /* bounds; NAN: not told */
     bool trap;        /* takes "False" for true, so it cannot be searched */
     bool many;        /* several values, each a word of its own */
+    bool appends;     /* every occurrence counts, not only the last */
+    bool abbreviates; /* a unique prefix of its flag is accepted */
+    bool no_effect;   /* a switch that sets what is the default anyway */
     bool required;
     bool given; /* stands in the user's command, with `preset` as its value */
 };
@@ -70,6 +75,8 @@ struct setting setting_named(struct settings *settings, struct str flag);
 struct setting *settings_add(struct settings *settings, const struct setting *setting);
 /* By its flag or its `off`; NULL: none. */
 struct setting *settings_find(const struct settings *settings, struct str flag);
+/* The same, or else by an alias or an abbreviation, as the program would. */
+struct setting *settings_resolve(const struct settings *settings, struct str flag);
 
 /* The parts of "[64, 32]", "(0.9, 0.999)", "64,32" or "a b", trimmed and without
  * quotes. Gives how many there are, at most `max`. */

@@ -96,14 +96,103 @@ static bool help_is_outdated(const char *preset, struct str args, struct str dec
            && str_find(help, str_from(preset)) < help.len;
 }
 
-static void describe(struct settings *owner, struct setting *setting, struct str args)
+/* The attribute in which argparse stores the option. */
+static char *dest_of(const struct setting *setting, struct str args)
 {
     struct pattern_match match;
-    if (find("\\bdefault *= *(?<value>" LITERAL ") *(?:,|\\)|\\n|$)", args, &match)
-        && (setting->preset == NULL
-            || help_is_outdated(setting->preset, args, match.groups[0]))) {
-        setting_set_preset(owner, setting, match.groups[0]);
+    if (find("\\bdest *= *[\"'](?<name>\\w+)", args, &match)) {
+        return mem_strndup(match.groups[0].ptr, match.groups[0].len);
     }
+    char *dest = mem_strdup(setting->flag + strspn(setting->flag, "-"));
+    replace_char(dest, '-', '_');
+    return dest;
+}
+
+/* The line up to byte `at`. */
+static struct str line_before(struct str source, size_t at)
+{
+    size_t start = at;
+    while (start > 0 && source.ptr[start - 1] != '\n') {
+        start--;
+    }
+    return str_sub(source, start, at - start);
+}
+
+/* What follows `dest=` in the last set_defaults() that has it; `otherwise` if none has.
+ */
+static struct str
+last_set_default(struct str source, const char *dest, struct str otherwise)
+{
+    const struct str call = STR_LIT(".set_defaults(");
+    struct str value = otherwise;
+    for (size_t at = 0; (at = str_find(source, call)) < source.len;) {
+        bool is_comment = finds("^\\s*#", line_before(source, at));
+        source = str_sub(source, at + call.len, SIZE_MAX);
+        struct str args = str_sub(rest_of_call(source, 0), 0, CALL_BYTES);
+        struct pattern_match match = { .end = 0 };
+        while (!is_comment && match.end < args.len
+               && find_from("\\b(?<name>\\w+) *= *", args, match.end, &match)) {
+            if (str_eq_c(match.groups[0], dest)) {
+                value = str_sub(args, match.end, SIZE_MAX);
+            }
+        }
+    }
+    return value;
+}
+
+/* Empty: there is none, or it is computed. Of `default=` and set_defaults(), argparse
+ * takes the later one. `args` is a part of `source`. */
+static struct str
+find_default(struct str source, const struct setting *setting, struct str args)
+{
+    char *AUTO_FREE dest = dest_of(setting, args);
+    struct pattern_match match;
+    struct str value = STR_LIT("");
+    if (find("\\bdefault *= *", args, &match)) {
+        value = str_sub(args, match.end, SIZE_MAX);
+        source = str_sub(source, (size_t)(args.ptr - source.ptr), SIZE_MAX);
+    }
+    value = last_set_default(source, dest, value);
+    return find("^(?<value>" LITERAL ") *(?:,|\\)|\\n|$)", value, &match)
+               ? match.groups[0]
+               : STR_LIT("");
+}
+
+/* All flags of the declaration. `args` is the part of `source` after one of them. */
+static const char *
+find_aliases(struct settings *owner, struct str source, struct str args)
+{
+    size_t at = (size_t)(args.ptr - source.ptr);
+    size_t start = at;
+    struct pattern_match match;
+    while (start > 0 && at - start < HEAD_BYTES && source.ptr[start - 1] != '(') {
+        start--;
+    }
+    if (!find("^(?:\\s*[\"']-[\\w-]+[\"']\\s*,?)+", str_sub(source, start, HEAD_BYTES),
+              &match)
+        || start + match.end < at) {
+        return NULL;
+    }
+    char *AUTO_FREE flags = mem_strndup(match.whole.ptr, match.whole.len);
+    replace_char(flags, '\'', '"');
+    return settings_keep(owner, str_from(flags));
+}
+
+static void describe(struct settings *owner,
+                     struct setting *setting,
+                     struct str source,
+                     struct str args)
+{
+    struct pattern_match match;
+    struct str preset = find_default(source, setting, args);
+    if (setting->preset == NULL || help_is_outdated(setting->preset, args, preset)) {
+        setting_set_preset(owner, setting, preset);
+    }
+    setting->aliases = find_aliases(owner, source, args);
+    setting->appends =
+        finds("action *= *[\"'](?:append|extend)|multiple *= *True", args);
+    setting->no_effect = (str_eq_c(preset, "True") && finds("store_true", args))
+                         || (str_eq_c(preset, "False") && finds("store_false", args));
     if (setting->type == SETTING_ANY
         && find("\\btype *= *(?:click\\.|pathlib\\.|argparse\\.)?[\"']?(?<type>\\w+)",
                 args, &match)) {
@@ -136,14 +225,25 @@ static bool find_declared(struct str source, const char *flag, struct str *args_
     return false;
 }
 
+static bool contains(struct str source, const char *text)
+{
+    return str_find(source, str_from(text)) < source.len;
+}
+
 void source_describe(struct str source, struct settings *settings)
 {
+    /* An option that the help hides may look like an abbreviation of another. */
+    bool abbreviates = contains(source, "add_argument(")
+                       && !contains(source, "allow_abbrev=False")
+                       && !contains(source, "help=argparse.SUPPRESS")
+                       && !contains(source, "help=SUPPRESS");
     for (size_t i = 0; i < settings->list.len; i++) {
         struct setting *setting = &settings->list.ptr[i];
         struct str args = { 0 };
         if (setting->form != FORM_PLAIN
             && find_declared(source, setting->flag, &args)) {
-            describe(settings, setting, args);
+            describe(settings, setting, source, args);
+            setting->abbreviates = abbreviates;
         }
     }
 }
@@ -188,7 +288,7 @@ bool source_takes_options(struct str source)
         "getopt", "docopt", "tyro",  "CLI",     "Args",       "$1",
     };
     for (size_t i = 0; i < ARRAY_LEN(words); i++) {
-        if (str_find(source, str_from(words[i])) < source.len) {
+        if (contains(source, words[i])) {
             return true;
         }
     }

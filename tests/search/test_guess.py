@@ -118,6 +118,31 @@ print("loss=1")
            "nesterov": False, "bias": "--bias"}, "guesses")
 
 
+def init_writes_no_parameter_without_effect(lab):
+    lab.write("train.py", """import argparse
+p = argparse.ArgumentParser()
+p.set_defaults(lr=0.7, momentum=0.8)
+p.add_argument("--lr", type=float, default=0.01)
+p.add_argument("--momentum", type=float)
+p.add_argument("--batch-size", type=int, default=32)
+p.add_argument("--weight-decay", "--wd", type=float, default=1e-4)
+p.add_argument("--dropout", dest="p", type=float, default=0.1)
+p.add_argument("--hidden", type=int, action="append")
+p.add_argument("--use-bn", action="store_true")
+p.set_defaults(p=0.3, use_bn=True)
+# p.set_defaults(p=0.2)
+p.parse_args()
+print("loss=1")
+""")
+    defaults = {"lr": 0.01, "momentum": 0.8, "batch_size": 32, "weight_decay": 1e-4, "dropout": 0.3}
+    for words, given in (
+            ("--hidden 64 --hidden 16", {"hidden": 64, "hidden_2": 16}),
+            ("--lr=0.5 --batch 48 --lr 0.02 --wd 0.001 --hidden 8",
+             {"lr": 0.02, "batch_size": 48, "weight_decay": 0.001, "hidden": 8})):
+        lab.winnow("init", "--force", sys.executable, "train.py", *words.split())
+        equal(lab.json("plan", "sweep.yaml")["guess"]["params"], {**defaults, **given}, words)
+
+
 main(invalid_guesses_are_refused, first_trial_of_every_sampler, partial_guess_is_completed,
      beside_enqueue, grid_runs_each_cell_once, reproduction_runs_no_guess,
-     edits_queue_new_guesses, init_takes_real_defaults)
+     edits_queue_new_guesses, init_takes_real_defaults, init_writes_no_parameter_without_effect)
