@@ -313,6 +313,12 @@ static void change_param(struct follow_up *next, size_t p)
     AUTO_STRBUF struct strbuf note = STRBUF_INIT(YAML_BYTES_MAX);
     AUTO_FREE char *key = mem_printf("space.%s", param->name);
     struct err refusal = { 0 };
+    if (next->guesses && isnan(change->guess)
+        && json_object_get(json_object_get(next->best, "params"), param->name)
+               != NULL) {
+        strbuf_adds(&note,
+                    "no guess: an edit has excluded its value in the best trial\n");
+    }
     if (change_alters_range(change) && try_space(next, p + 1, &refusal) != ERR_OK) {
         strbuf_adds(&note,
                     "unchanged, because another range would not fit this file: ");

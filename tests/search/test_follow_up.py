@@ -40,6 +40,10 @@ def changes(lab):
     low, high = map(float, re.search(r"\n  x: {float: \[(.*), (.*)\]", text).groups())
     assert low <= 0.25 < high < 0.8, text
     lab.fails("init", "--from", "fit", says="--force")
+    assert "no guess" not in text, text
+    lab.winnow("edit", "fit", "--set", "space.idle={int: [20, 30]}", "--set", "enqueue=[]")
+    text = lab.winnow("init", "--from", "fit", "-o", "-").out
+    assert text.count("no guess: an edit has excluded its value") == 1, text
 
 
 def restrictions_and_earlier_results(lab):
