@@ -22,6 +22,10 @@
 #define MEDIAN_DIFFERENCE 0.9539
 /* Groups of duplicates that are pooled: noise is often greater far from the best. */
 #define DUPLICATES_FREEDOM 10u
+/* A trial is erratic when its spread is so many times that of the steadier ones. With
+ * few degrees of freedom theirs may be tiny by chance: the factor for one of them. */
+#define ERRATIC_FACTOR     10.0
+#define ERRATIC_FACTOR_ONE 200.0
 
 const char *noise_source_name(enum noise_source source)
 {
@@ -172,6 +176,59 @@ noise_find(const struct trials *trials, size_t best, const struct run_noise *rep
     const struct run_noise duplicates = pool_duplicates(trials);
     return duplicates.freedom > 0 ? measured(NOISE_DUPLICATES, &duplicates)
                                   : estimate(trials, best);
+}
+
+/* `freedom`: that of all trials. Identical runs are a standard only as the majority. */
+static double spread_max(const struct run_noise *steady, uint32_t freedom)
+{
+    if (steady->squares == 0) {
+        return steady->freedom > 2 && 2 * steady->freedom > freedom ? 0 : HUGE_VAL;
+    }
+    double known = steady->freedom;
+    return fmax(ERRATIC_FACTOR, ERRATIC_FACTOR_ONE / (known * known))
+           * sqrt(steady->squares / known);
+}
+
+struct noise_pool noise_pool_make(const struct run_summary *trials, size_t len)
+{
+    struct keyed *AUTO_FREE order = mem_alloc_array(len + 1, sizeof *order);
+    struct noise_pool pool = { .spread_max = HUGE_VAL };
+    uint32_t freedom = 0;
+    size_t repeated = 0;
+    for (size_t i = 0; i < len; i++) {
+        if (trials[i].len > 1 && isfinite(trials[i].spread)) {
+            order[repeated++] = (struct keyed){ trials[i].spread, (double)i };
+            freedom += trials[i].len - 1;
+        }
+    }
+    qsort(order, repeated, sizeof *order, by_key);
+    for (size_t i = 0; i < repeated && order[i].key <= pool.spread_max; i++) {
+        run_noise_add(&pool.steady, &trials[(size_t)order[i].value]);
+        pool.spread_max = fmax(order[i].key, spread_max(&pool.steady, freedom));
+    }
+    return pool;
+}
+
+bool noise_is_erratic(const struct noise_pool *pool, const struct run_summary *runs)
+{
+    return runs->len > 1 && runs->spread > pool->spread_max;
+}
+
+struct noise noise_between(const struct noise *usual,
+                           const struct noise_pool *pool,
+                           const struct run_summary *a,
+                           const struct run_summary *b)
+{
+    if (!noise_is_erratic(pool, a) && !noise_is_erratic(pool, b)) {
+        return *usual;
+    }
+    double of_a = noise_is_erratic(pool, a) ? a->spread : usual->deviation;
+    double of_b = noise_is_erratic(pool, b) ? b->spread : usual->deviation;
+    /* Weighted so that noise_margin is that of Welch's test. */
+    double variance = (of_a * of_a * b->len + of_b * of_b * a->len) / (a->len + b->len);
+    return (struct noise){ .source = NOISE_REPEATS,
+                           .deviation = sqrt(variance),
+                           .freedom = (of_a > of_b ? a : b)->len - 1 };
 }
 
 double noise_margin(const struct noise *noise, uint32_t a_runs, uint32_t b_runs)

@@ -29,6 +29,22 @@ noise_find(const struct trials *trials, size_t best, const struct run_noise *rep
 /* Two means of so many runs that differ by less may be in the other order. */
 double noise_margin(const struct noise *noise, uint32_t a_runs, uint32_t b_runs);
 
+/* The noise of several trials, without the erratic ones: those whose runs differ far
+ * more than the others', as when one run has collapsed. */
+struct noise_pool {
+    struct run_noise steady;
+    double spread_max; /* of a trial that is not erratic */
+};
+
+struct noise_pool noise_pool_make(const struct run_summary *trials, size_t len);
+bool noise_is_erratic(const struct noise_pool *pool, const struct run_summary *runs);
+
+/* The noise for comparing two trials: `usual`, but an erratic one brings its own. */
+struct noise noise_between(const struct noise *usual,
+                           const struct noise_pool *pool,
+                           const struct run_summary *a,
+                           const struct run_summary *b);
+
 /* Whether two trials have the same values in all parameters but `except` (SIZE_MAX:
  * none). */
 bool trials_agree(const struct trials *trials, size_t a, size_t b, size_t except);

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "analysis/findings/noise.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "cli/io/cmd.h"
@@ -18,11 +19,12 @@
 #include "cli/io/where.h"
 #include "cli/run/resume.h"
 #include "core/repeat.h"
+#include "core/spec/results.h"
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
 #define LOOK_AGAIN_MS  300
 /* A run has diverged when it is worse than its trial's first by so many times the
- * largest first value of all trials. */
+ * largest first value of all trials, and the median size of their further values. */
 #define DIVERGED_FACTOR 20.0
 
 static const struct output_column columns[] = {
@@ -40,12 +42,16 @@ struct rival {
     struct run_summary runs; /* of these */
     uint32_t lost;     /* further runs that failed, or whose result is not finite */
     uint32_t diverged; /* of `values`; they stay in the mean */
+    double missed; /* results_missed of the trial, by which `winnow best` ranks it */
+    uint32_t runs_missed; /* further runs that miss a constraint */
 };
 
 struct confirm {
     struct rival rivals[RUNS_MAX];
     size_t len;
-    struct run_noise noise; /* of all of them */
+    struct noise_pool pool;  /* of those without a diverged run */
+    struct sweep_spec *spec; /* owned; NULL: one objective and no constraint */
+    json_int_t edit_time;    /* of the last edit of the program; 0: none */
     bool maximize;
 };
 
@@ -104,6 +110,76 @@ static enum err_code look_at(struct look *look,
     return ERR_OK;
 }
 
+/* `shown` is `show` of a trial or of one run. */
+static double missed_by(const struct sweep_spec *spec, const json_t *shown)
+{
+    double results[RESULTS_MAX] = { 0 };
+    for (size_t i = objectives_len(spec); i < results_len(spec); i++) {
+        const struct objective *of = results_at(spec, i);
+        bool first =
+            results_find(spec, (struct result_of){ of->metric, objective_reads(of) })
+            == 0;
+        const json_t *value =
+            first ? json_object_get(shown, "value")
+                  : json_object_get(json_object_get(shown, "values"), of->metric);
+        results[i] = (double)NAN;
+        IGNORE_ERR(json_f64_value(value, &results[i]), "then it is not known");
+    }
+    return results_missed(spec, results);
+}
+
+static enum err_code read_misses(struct look *look,
+                                 const struct sweep_spec *spec,
+                                 struct rival *rival,
+                                 struct err *err)
+{
+    const json_t *list = json_object_get(rival->trial, "runs_list");
+    rival->missed = missed_by(spec, rival->trial);
+    for (size_t i = 1; i < json_array_size(list) && spec->constraints_len > 0; i++) {
+        const json_t *run = json_array_get(list, i);
+        AUTO_JSON json_t *shown = NULL;
+        if (strcmp(json_text(run, "state"), "finished") != 0) {
+            continue;
+        }
+        enum err_code code =
+            look_ask(look, "show", "ref", json_text(run, "run_id"), &shown, err);
+        if (code != ERR_OK) {
+            return code;
+        }
+        rival->runs_missed += missed_by(spec, shown) > 0;
+    }
+    return ERR_OK;
+}
+
+/* `changed` lists the keys that an edit changed. */
+static bool changes_program(const char *changed)
+{
+    static const char *const keys[] = { "command", "project" };
+    for (const char *at = changed; *at != '\0'; at += strspn(at, ", ")) {
+        for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
+            if (strncmp(at, keys[i], strlen(keys[i])) == 0) {
+                return true;
+            }
+        }
+        at += strcspn(at, ", ");
+    }
+    return false;
+}
+
+static json_int_t last_program_edit(const json_t *revisions)
+{
+    json_int_t time = 0;
+    for (size_t i = 1; i < json_array_size(revisions); i++) {
+        const json_t *revision = json_array_get(revisions, i);
+        const char *before = json_text(json_array_get(revisions, i - 1), "project");
+        if (changes_program(json_text(revision, "changed"))
+            || strcmp(json_text(revision, "project"), before) != 0) {
+            time = json_integer_value(json_object_get(revision, "time"));
+        }
+    }
+    return time;
+}
+
 static enum err_code read_all(const struct where *where,
                               const json_t *answer,
                               struct confirm *confirm,
@@ -112,11 +188,18 @@ static enum err_code read_all(const struct where *where,
     const struct timespec pause = { .tv_nsec = LOOK_AGAIN_MS * 1000000L };
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *sweep = NULL;
+    AUTO_JSON json_t *revisions = NULL;
     bool open = true;
     enum err_code code = look_open(where, &look, err);
     if (code == ERR_OK) {
         code = look_ask(look, "show", "ref", json_text(answer, "id"), &sweep, err);
     }
+    if (code == ERR_OK) {
+        code = look_ask(look, "revisions", "sweep", json_text(answer, "id"), &revisions,
+                        err);
+    }
+    confirm->edit_time = last_program_edit(revisions);
+    confirm->spec = sweep_spec_results(json_text(sweep, "text"));
     confirm->maximize = strcmp(json_text(sweep, "goal"), "max") == 0;
     while (code == ERR_OK && open) {
         code = look_at(look, answer, confirm, &open, err);
@@ -124,6 +207,10 @@ static enum err_code read_all(const struct where *where,
         if (code == ERR_OK && open) {
             nanosleep(&pause, NULL);
         }
+    }
+    for (size_t i = 0; code == ERR_OK && confirm->spec != NULL && i < confirm->len;
+         i++) {
+        code = read_misses(look, confirm->spec, &confirm->rivals[i], err);
     }
     return code;
 }
@@ -156,18 +243,32 @@ static bool has_identical_runs(const struct rival *rival)
     return identical;
 }
 
+/* The size of a healthy value. First values alone may all be near 0 by luck. */
+static double scale_of(const struct confirm *confirm)
+{
+    const struct repeat_rules median = { .most = RUNS_MAX, .median = true };
+    double sizes[RUNS_MAX * RUNS_MAX + 1] = { 0 };
+    size_t len = 1; /* the 0 keeps the median low when exactly half have diverged */
+    double first = 0;
+    for (size_t i = 0; i < confirm->len; i++) {
+        const struct rival *rival = &confirm->rivals[i];
+        first = isfinite(rival->first) ? fmax(first, fabs(rival->first)) : first;
+        for (size_t k = 0; k < rival->runs.len; k++) {
+            sizes[len++] = fabs(rival->values[k]);
+        }
+    }
+    return fmax(first, runs_summarize(&median, sizes, len).value);
+}
+
 static void count_diverged(struct confirm *confirm)
 {
-    double scale = 0;
-    for (size_t i = 0; i < confirm->len; i++) {
-        scale = fmax(scale, fabs(confirm->rivals[i].first));
-    }
+    double scale = scale_of(confirm);
     for (size_t i = 0; i < confirm->len && scale > 0; i++) {
         struct rival *rival = &confirm->rivals[i];
         for (size_t k = 0; k < rival->runs.len; k++) {
             double worse =
                 (confirm->maximize ? -1 : 1) * (rival->values[k] - rival->first);
-            rival->diverged += worse > DIVERGED_FACTOR * scale;
+            rival->diverged += isfinite(worse) && worse > DIVERGED_FACTOR * scale;
         }
     }
 }
@@ -176,13 +277,14 @@ static bool ranks_before(const struct confirm *confirm,
                          const struct rival *a,
                          const struct rival *b)
 {
-    return is_unreliable(a) != is_unreliable(b)
-               ? is_unreliable(b)
-               : loss_of(confirm, a) < loss_of(confirm, b);
+    return is_unreliable(a) != is_unreliable(b) ? is_unreliable(b)
+           : a->missed != b->missed             ? a->missed < b->missed
+                                    : loss_of(confirm, a) < loss_of(confirm, b);
 }
 
 static void rank(struct confirm *confirm)
 {
+    struct run_summary pooled[RUNS_MAX] = { { .len = 0 } };
     count_diverged(confirm);
     for (size_t i = 0; i < confirm->len; i++) {
         struct rival rival = confirm->rivals[i];
@@ -192,7 +294,7 @@ static void rank(struct confirm *confirm)
             rival.runs.spread = 0;
         }
         if (rival.diverged == 0) {
-            run_noise_add(&confirm->noise, &rival.runs);
+            pooled[i] = rival.runs;
         }
         for (; at > 0 && ranks_before(confirm, &rival, &confirm->rivals[at - 1]);
              at--) {
@@ -200,21 +302,40 @@ static void rank(struct confirm *confirm)
         }
         confirm->rivals[at] = rival;
     }
+    confirm->pool = noise_pool_make(pooled, confirm->len);
+}
+
+static bool is_erratic(const struct confirm *confirm, const struct rival *rival)
+{
+    return rival->diverged == 0 && noise_is_erratic(&confirm->pool, &rival->runs);
+}
+
+/* The noise of a trial's runs: that of all, unless it is erratic. */
+static struct run_noise noise_of(const struct confirm *confirm,
+                                 const struct rival *rival)
+{
+    struct run_noise own = { .freedom = 0 };
+    run_noise_add(&own, &rival->runs);
+    return is_erratic(confirm, rival) ? own : confirm->pool.steady;
 }
 
 /* The winner is better, and luck does not explain it. One run tells nothing of that. */
 static bool is_beaten(const struct confirm *confirm, const struct rival *rival)
 {
     const struct rival *winner = &confirm->rivals[0];
+    const struct run_noise of_winner = noise_of(confirm, winner);
+    const struct run_noise of_rival = noise_of(confirm, rival);
+    double margin = hypot(run_noise_interval(&of_winner, winner->runs.len),
+                          run_noise_interval(&of_rival, rival->runs.len));
     return winner->runs.len > 1 && rival->runs.len > 1
-           && loss_of(confirm, rival) - loss_of(confirm, winner) > run_noise_margin(
-                  &confirm->noise, winner->runs.len, rival->runs.len);
+           && loss_of(confirm, rival) - loss_of(confirm, winner) > margin;
 }
 
 static const char *verdict_of(const struct confirm *confirm, size_t i)
 {
     const struct rival *rival = &confirm->rivals[i];
     return is_unreliable(rival)        ? "mostly fails"
+           : rival->missed > 0         ? "misses a constraint"
            : i == 0                    ? "best"
            : is_beaten(confirm, rival) ? "worse"
                                        : "not told apart";
@@ -223,7 +344,8 @@ static const char *verdict_of(const struct confirm *confirm, size_t i)
 static json_t *make_row(const struct confirm *confirm, size_t i)
 {
     const struct rival *rival = &confirm->rivals[i];
-    double interval = run_noise_interval(&confirm->noise, rival->runs.len);
+    const struct run_noise noise = noise_of(confirm, rival);
+    double interval = run_noise_interval(&noise, rival->runs.len);
     json_t *row = json_object();
     json_put(row, "trial", json_incref(json_object_get(rival->trial, "number")));
     if (rival->runs.len > 0) {
@@ -245,6 +367,33 @@ static uint32_t number_of(const json_t *trial)
     return (uint32_t)json_integer_value(json_object_get(trial, "number"));
 }
 
+static void say_doubts(const struct confirm *confirm, const struct rival *rival)
+{
+    uint32_t number = number_of(rival->trial);
+    if (rival->runs_missed > 0) {
+        output_say("trial %u: %u of %u further runs miss a constraint", number,
+                   rival->runs_missed, rival->runs.len + rival->lost);
+    }
+    if (is_erratic(confirm, rival)) {
+        double low = HUGE_VAL;
+        double high = -HUGE_VAL;
+        for (size_t k = 0; k < rival->runs.len; k++) {
+            low = fmin(low, rival->values[k]);
+            high = fmax(high, rival->values[k]);
+        }
+        output_say("trial %u: its runs range from %g to %g, far more than those of "
+                   "other trials",
+                   number, low, high);
+    }
+    if (json_integer_value(json_object_get(rival->trial, "start_time"))
+        < confirm->edit_time) {
+        output_say(
+            "trial %u first ran before an edit of the command or project, so its "
+            "value may now mix two programs; compare them in a new sweep",
+            number);
+    }
+}
+
 static void say_warnings(const struct confirm *confirm)
 {
     size_t identical = 0;
@@ -253,6 +402,7 @@ static void say_warnings(const struct confirm *confirm)
         const struct rival *rival = &confirm->rivals[i];
         identical += has_identical_runs(rival);
         repeated += rival->runs.len > 1;
+        say_doubts(confirm, rival);
         if (failed_of(rival) > 0) {
             output_say("trial %u: %u of %u further runs failed or diverged (winnow "
                        "show %.8s/%u)",
@@ -260,6 +410,9 @@ static void say_warnings(const struct confirm *confirm)
                        rival->runs.len + rival->lost,
                        json_text(rival->trial, "sweep_id"), number_of(rival->trial));
         }
+    }
+    if (confirm->spec != NULL && objectives_len(confirm->spec) > 1) {
+        output_say("the trials are compared in the first objective only");
     }
     if (identical > 0 && identical == repeated) {
         output_say(
@@ -279,20 +432,30 @@ static void say_winner(const struct confirm *confirm)
     uint32_t number = number_of(winner->trial);
     size_t open = 0;
     size_t unreliable = 0;
+    size_t infeasible = 0;
     for (size_t i = 1; i < confirm->len; i++) {
         const struct rival *rival = &confirm->rivals[i];
         unreliable += is_unreliable(rival);
-        open += !is_unreliable(rival) && !is_beaten(confirm, rival);
+        infeasible += rival->missed > 0;
+        open +=
+            !is_unreliable(rival) && rival->missed == 0 && !is_beaten(confirm, rival);
     }
     bool identical = has_identical_runs(winner);
     if (is_unreliable(winner) || winner->runs.len == 0) {
-        output_say("no trial is confirmed: most runs of each gave no result");
+        output_say("no trial is confirmed: most runs of each failed or diverged");
+    } else if (winner->missed > 0) {
+        output_say("no trial is confirmed: each misses a constraint%s",
+                   unreliable > 0 ? " or mostly fails" : "");
     } else if (open > 0 && !identical) {
         output_say("trial %u leads, but %zu other%s may be as good: more --repeats "
                    "tell, or choose among them by something else",
                    number, open, open == 1 ? "" : "s");
     } else if (failed_of(winner) > 0) {
         output_say("trial %u leads, but only in the runs that gave a result", number);
+    } else if (winner->runs_missed > 0) {
+        output_say("trial %u leads, but meets the constraints only on average", number);
+    } else if (infeasible > 0) {
+        output_say("trial %u leads among the trials that meet the constraints", number);
     } else if (unreliable > 0) {
         output_say("trial %u leads among the trials whose runs mostly succeed", number);
     } else if (identical) {
@@ -335,6 +498,39 @@ keep_best(struct look *look, const char *sweep, uint32_t *numbers, size_t len)
     }
 }
 
+/* Where trials rank first by an infinite value, writes the best others. Else 0. */
+static size_t choose_finite(struct look *look,
+                            const struct ev_steer *steer,
+                            uint32_t numbers[RUNS_MAX])
+{
+    AUTO_JSON json_t *findings = NULL;
+    AUTO_JSON json_t *args = json_object();
+    AUTO_JSON json_t *best = NULL;
+    size_t len = 0;
+    if (look_ask(look, "findings", "sweep", steer->sweep, &findings, NULL) != ERR_OK) {
+        return 0;
+    }
+    json_int_t infinite = json_integer_value(
+        json_object_get(json_object_get(findings, "infinite"), "count"));
+    json_put_str(args, "sweep", steer->sweep);
+    json_put_i64(args, "count", infinite + steer->confirm.best);
+    if (infinite == 0 || look_query(look, "best", args, &best, NULL) != ERR_OK) {
+        return 0;
+    }
+    for (size_t i = 0; i < json_array_size(best) && len < steer->confirm.best; i++) {
+        const json_t *trial = json_array_get(best, i);
+        if (json_is_number(json_object_get(trial, "value"))
+            && strcmp(json_text(trial, "state"), "finished") == 0) {
+            numbers[len++] = number_of(trial);
+        }
+    }
+    if (len > 0) {
+        output_say("trials with an infinite value are left out: %lld",
+                   (long long)infinite);
+    }
+    return len;
+}
+
 /* Where results are noisy, the best values are partly luck: then writes the trials that
  * a model of all expects to be the best. Else, and when nothing can be read, 0: the
  * coordinator knows the best values, and says what is wrong. */
@@ -345,12 +541,17 @@ static size_t choose(const struct where *where,
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *best = NULL;
-    size_t len = 0;
+    if (look_open(where, &look, NULL) != ERR_OK) {
+        return 0;
+    }
+    size_t len = choose_finite(look, steer, numbers);
+    if (len > 0) {
+        return len;
+    }
     json_put_str(args, "sweep", steer->sweep);
     json_put_i64(args, "count", steer->confirm.best);
     json_put_bool(args, "expected", true);
-    if (look_open(where, &look, NULL) != ERR_OK
-        || look_query(look, "best", args, &best, NULL) != ERR_OK
+    if (look_query(look, "best", args, &best, NULL) != ERR_OK
         || json_object_get(json_array_get(best, 0), "expected") == NULL) {
         return 0;
     }
@@ -405,5 +606,6 @@ int cmd_confirm(const struct opts *opts)
     for (size_t i = 0; i < confirm.len; i++) {
         json_decref(confirm.rivals[i].trial);
     }
+    sweep_spec_destroy(confirm.spec);
     return code == ERR_OK ? status : output_fail(&err);
 }

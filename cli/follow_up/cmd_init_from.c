@@ -360,6 +360,38 @@ static void note_space(struct follow_up *next, const struct err *refusal)
     add_note(next, "space", strbuf_cstr(&note));
 }
 
+static void warn(struct follow_up *next, const char *text)
+{
+    output_say("%s", text);
+    add_note(next, "space", text);
+}
+
+/* What speaks against building on the best trial. */
+static void warn_of_best(struct follow_up *next)
+{
+    const struct space *space = next->spec->space;
+    const json_t *notes = json_object_get(next->findings, "notes");
+    const json_t *params = json_object_get(next->best, "params");
+    bool edited = json_integer_value(json_object_get(next->sweep, "revision")) > 1;
+    for (size_t i = 0; i < json_array_size(notes); i++) {
+        const json_t *note = json_array_get(notes, i);
+        const char *kind = json_text(note, "kind");
+        if (strcmp(kind, "runs") == 0 || strcmp(kind, "infinite") == 0
+            || strcmp(kind, "erratic") == 0) {
+            warn(next, json_text(note, "text"));
+        }
+    }
+    for (size_t p = 0; p < space->len && edited && next->guesses; p++) {
+        const char *name = space->params[p].name;
+        if (isnan(next->changes[p].guess) && json_object_get(params, name) != NULL) {
+            AUTO_FREE char *text = mem_printf("%s has no guess: its value in the best "
+                                              "trial is outside the edited space",
+                                              name);
+            warn(next, text);
+        }
+    }
+}
+
 static enum err_code change_space(struct follow_up *next, struct err *err)
 {
     const struct space *space = next->spec->space;
@@ -375,6 +407,7 @@ static enum err_code change_space(struct follow_up *next, struct err *err)
     if (!next->guesses && try_space(next, 0, err) != ERR_OK) {
         return err->code;
     }
+    warn_of_best(next);
     note_space(next, &refusal);
     for (size_t p = 0; p < space->len; p++) {
         change_param(next, p);

@@ -41,19 +41,21 @@ static void print_bound(const json_t *findings, const json_t *bound, struct strb
         strbuf_addf(out, "the best %s, %g, is near its %s bound, %g", name,
                     number_at(bound, "value"), side, number_at(bound, "bound"));
     }
-    strbuf_adds(out, is_set(bound, "natural")
-                         ? ", which is a natural limit"
+    strbuf_adds(out, is_set(bound, "natural") ? ", which is a natural limit"
+                     : is_set(bound, "last_step")
+                         ? ": a wider range needs a smaller step"
                          : ": a wider range may give better results");
 }
 
 /* An estimate cannot tell noise from a rough objective, so it is worded as a doubt. */
-static void print_noise(const json_t *findings, struct strbuf *out)
+static void print_noise(const json_t *findings, const json_t *gap, struct strbuf *out)
 {
     const json_t *noise = json_object_get(findings, "noise");
+    const json_t *measure = json_object_get(gap, "deviation") != NULL ? gap : noise;
     const char *source = json_text(noise, "source");
     bool estimated = strcmp(source, "estimated") == 0;
     strbuf_addf(out, "%s within the noise (±%.2g a run, %s)",
-                estimated ? "may be" : "is", number_at(noise, "deviation"),
+                estimated ? "may be" : "is", number_at(measure, "deviation"),
                 estimated ? "estimated from similar trials"
                 : strcmp(source, "repeats") == 0
                     ? "measured by repeats"
@@ -66,7 +68,7 @@ static void print_lead(const json_t *findings, const json_t *lead, struct strbuf
         strbuf_addf(out, "the lead of trial %.0f over trial %.0f, %.2g, ",
                     number_at(findings, "trial"), number_at(lead, "over"),
                     number_at(lead, "by"));
-        print_noise(findings, out);
+        print_noise(findings, lead, out);
     }
 }
 
@@ -78,6 +80,37 @@ static void print_runs(const json_t *findings, const json_t *runs, struct strbuf
         "does not show that",
         number_at(runs, "failed"), number_at(runs, "total"),
         number_at(findings, "trial"));
+}
+
+static void
+print_infinite(const json_t *findings, const json_t *infinite, struct strbuf *out)
+{
+    strbuf_addf(out,
+                "trial %.0f ranks first only because a run of it diverged to infinity",
+                number_at(infinite, "trial"));
+    if (number_at(infinite, "count") > 1) {
+        strbuf_addf(out, " (%.0f such trials)", number_at(infinite, "count"));
+    }
+    if (json_object_get(infinite, "finite") != NULL) {
+        strbuf_addf(out, "; the best finite value is %g, of trial %.0f",
+                    number_at(infinite, "finite"), number_at(findings, "trial"));
+    }
+}
+
+static void
+print_erratic(const json_t *findings, const json_t *list, struct strbuf *out)
+{
+    const json_t *first = json_array_get(list, 0);
+    UNUSED(findings);
+    strbuf_addf(out,
+                "the runs of trial %.0f range from %g to %g, far more than those of "
+                "other trials",
+                number_at(first, "trial"), number_at(first, "low"),
+                number_at(first, "high"));
+    for (size_t i = 1; i < json_array_size(list); i++) {
+        strbuf_addf(out, "%s trial %.0f", i == 1 ? "; likewise" : ",",
+                    number_at(json_array_get(list, i), "trial"));
+    }
 }
 
 static void print_gain(const json_t *findings, const json_t *guess, struct strbuf *out)
@@ -96,7 +129,7 @@ static void print_gain(const json_t *findings, const json_t *guess, struct strbu
     }
     if (is_set(guess, "within_noise")) {
         strbuf_adds(out, ", which ");
-        print_noise(findings, out);
+        print_noise(findings, guess, out);
     }
 }
 
@@ -150,8 +183,11 @@ void findings_put_notes(json_t *findings)
 {
     const json_t *bounds = json_object_get(findings, "bounds");
     json_put(findings, "notes", json_array());
+    add_note(findings, "infinite", json_object_get(findings, "infinite"),
+             print_infinite);
     add_note(findings, "guess", json_object_get(findings, "guess"), print_guess);
     add_note(findings, "runs", json_object_get(findings, "runs"), print_runs);
+    add_note(findings, "erratic", json_object_get(findings, "erratic"), print_erratic);
     add_note(findings, "noise", json_object_get(findings, "lead"), print_lead);
     for (size_t i = 0; i < json_array_size(bounds); i++) {
         add_note(findings, "bound", json_array_get(bounds, i), print_bound);

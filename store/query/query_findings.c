@@ -40,6 +40,10 @@ struct inquiry {
     struct columns columns;
     size_t best[SAMPLE_BEST]; /* rows of the columns, in the order of `winnow best` */
     size_t best_len;
+    /* Trials that `winnow best` ranks first by an infinite value; they are not in
+     * `best`. */
+    size_t infinite_len;
+    size_t infinite; /* the row of the first */
     /* The sample. Its values are those of one result at a time: select_result. */
     struct trials trials;
     size_t *rows; /* of the columns, ascending */
@@ -47,6 +51,7 @@ struct inquiry {
     double *values, *x;
     const struct judged_trial **results; /* NULL entries: the trial has none */
     struct noise noise;
+    struct noise_pool pool;
 };
 
 static void inquiry_fini(struct inquiry *inquiry)
@@ -92,6 +97,19 @@ static size_t sampled(const struct inquiry *inquiry, size_t row)
     return found != NULL ? (size_t)(found - inquiry->rows) : NO_ROW;
 }
 
+/* Counts the trial if its value is infinitely good. */
+static bool
+skip_infinite(struct inquiry *inquiry, const struct columns *columns, size_t row)
+{
+    if (objective_loss(&inquiry->objective, columns->values[row]) != -HUGE_VAL) {
+        return false;
+    }
+    if (inquiry->infinite_len++ == 0) {
+        inquiry->infinite = row;
+    }
+    return true;
+}
+
 static void rank_state(struct inquiry *inquiry,
                        const struct columns *columns,
                        enum trial_state state)
@@ -99,7 +117,8 @@ static void rank_state(struct inquiry *inquiry,
     const double *values = columns->values;
     for (size_t row = 0; row < columns->rows; row++) {
         size_t at = inquiry->best_len;
-        if (columns->states[row] != state || isnan(values[row])) {
+        if (columns->states[row] != state || isnan(values[row])
+            || skip_infinite(inquiry, columns, row)) {
             continue;
         }
         for (; at > 0; at--) {
@@ -124,15 +143,18 @@ static void rank_trials(struct inquiry *inquiry, const struct columns *columns)
 {
     const struct judged *judged = &inquiry->judged;
     inquiry->best_len = 0;
+    inquiry->infinite_len = 0;
     for (size_t i = 0; i < judged->trials.len && inquiry->best_len < SAMPLE_BEST; i++) {
         size_t row = row_of(columns, &judged->trials.ptr[i]);
-        if (judged->trials.ptr[i].missed == 0.0 && row != NO_ROW) {
+        if (judged->trials.ptr[i].missed == 0.0 && row != NO_ROW
+            && !skip_infinite(inquiry, columns, row)) {
             inquiry->best[inquiry->best_len++] = row;
         }
     }
     if (judged->spec == NULL) {
         rank_state(inquiry, columns, TRIAL_FINISHED);
-        if (inquiry->best_len == 0 || objective_keeps_best(&inquiry->objective)) {
+        if (inquiry->best_len + inquiry->infinite_len == 0
+            || objective_keeps_best(&inquiry->objective)) {
             rank_state(inquiry, columns, TRIAL_PRUNED);
         }
     }
@@ -239,6 +261,7 @@ static void take_sample(struct inquiry *inquiry)
 struct repeats {
     struct run_summary runs; /* that finished */
     uint32_t total, failed;  /* that ended; `failed` includes the diverged */
+    double low, high;        /* of the values of `runs` */
 };
 
 static struct repeats read_repeats(const struct inquiry *inquiry, size_t row)
@@ -259,22 +282,47 @@ static struct repeats read_repeats(const struct inquiry *inquiry, size_t row)
     }
     repeats.total = (uint32_t)len + repeats.failed;
     repeats.runs = runs_summarize(&mean, values, len > 0 ? len : 1);
+    repeats.low = values[0];
+    repeats.high = values[0];
+    for (size_t i = 1; i < len; i++) {
+        repeats.low = fmin(repeats.low, values[i]);
+        repeats.high = fmax(repeats.high, values[i]);
+    }
     if (repeats.runs.spread <= ROUNDING_SHARE * fabs(repeats.runs.value)) {
         repeats.runs.spread = 0;
     }
     return repeats;
 }
 
+static void push_erratic(const struct inquiry *inquiry, size_t row, json_t *list)
+{
+    const struct repeats repeats = read_repeats(inquiry, row);
+    json_t *item = json_object();
+    json_put_i64(item, "trial", inquiry->columns.numbers[row]);
+    json_put_f64(item, "low", repeats.low);
+    json_put_f64(item, "high", repeats.high);
+    json_push(list, item);
+}
+
 static void put_noise(struct inquiry *inquiry, json_t *result)
 {
-    struct run_noise pooled = { .freedom = 0 };
-    for (size_t i = 0;
-         i < inquiry->best_len && (i < 2 || pooled.freedom < POOLED_FREEDOM); i++) {
-        const struct repeats repeats = read_repeats(inquiry, inquiry->best[i]);
-        run_noise_add(&pooled, &repeats.runs);
+    struct run_summary runs[SAMPLE_BEST] = { { .len = 0 } };
+    json_t *erratic = NULL;
+    size_t len = 0;
+    for (uint32_t freedom = 0;
+         len < inquiry->best_len && (len < 2 || freedom < POOLED_FREEDOM); len++) {
+        runs[len] = read_repeats(inquiry, inquiry->best[len]).runs;
+        freedom += runs[len].len - 1;
     }
-    inquiry->noise =
-        noise_find(&inquiry->trials, sampled(inquiry, inquiry->best[0]), &pooled);
+    inquiry->pool = noise_pool_make(runs, len);
+    for (size_t i = 0; i < len; i++) {
+        if (noise_is_erratic(&inquiry->pool, &runs[i])) {
+            erratic = erratic != NULL ? erratic : put_array(result, "erratic");
+            push_erratic(inquiry, inquiry->best[i], erratic);
+        }
+    }
+    inquiry->noise = noise_find(&inquiry->trials, sampled(inquiry, inquiry->best[0]),
+                                &inquiry->pool.steady);
     if (inquiry->noise.source != NOISE_UNKNOWN) {
         json_t *noise = json_object();
         json_put_str(noise, "source", noise_source_name(inquiry->noise.source));
@@ -283,17 +331,26 @@ static void put_noise(struct inquiry *inquiry, json_t *result)
     }
 }
 
-static double margin_to(const struct inquiry *inquiry, size_t row)
-{
-    return noise_margin(&inquiry->noise,
-                        read_repeats(inquiry, inquiry->best[0]).runs.len,
-                        read_repeats(inquiry, row).runs.len);
-}
-
 static double gap_to(const struct inquiry *inquiry, size_t row)
 {
     return fabs(inquiry->columns.values[row]
                 - inquiry->columns.values[inquiry->best[0]]);
+}
+
+/* Whether the noise, and `luck` on top of it, explains the gap to the best trial. */
+static void
+put_within_noise(const struct inquiry *inquiry, size_t row, double luck, json_t *object)
+{
+    const struct run_summary best = read_repeats(inquiry, inquiry->best[0]).runs;
+    const struct run_summary other = read_repeats(inquiry, row).runs;
+    const struct noise noise =
+        noise_between(&inquiry->noise, &inquiry->pool, &best, &other);
+    json_put_bool(object, "within_noise",
+                  gap_to(inquiry, row)
+                      < noise_margin(&noise, best.len, other.len) + luck);
+    if (noise.deviation != inquiry->noise.deviation) {
+        json_put_f64(object, "deviation", noise.deviation);
+    }
 }
 
 /* Over the next best trial with another point. */
@@ -306,8 +363,7 @@ static void put_lead(const struct inquiry *inquiry, json_t *result)
             json_t *lead = json_object();
             json_put_i64(lead, "over", inquiry->columns.numbers[row]);
             json_put_f64(lead, "by", gap_to(inquiry, row));
-            json_put_bool(lead, "within_noise",
-                          gap_to(inquiry, row) < margin_to(inquiry, row));
+            put_within_noise(inquiry, row, 0, lead);
             json_put(result, "lead", lead);
             return;
         }
@@ -323,6 +379,17 @@ static void put_runs(const struct inquiry *inquiry, json_t *result)
         json_put_i64(runs, "failed", repeats.failed);
         json_put(result, "runs", runs);
     }
+}
+
+static void put_infinite(const struct inquiry *inquiry, json_t *result)
+{
+    json_t *infinite = json_object();
+    json_put_i64(infinite, "trial", inquiry->columns.numbers[inquiry->infinite]);
+    json_put_i64(infinite, "count", (int64_t)inquiry->infinite_len);
+    if (json_object_get(result, "trial") != NULL) {
+        json_put_f64(infinite, "finite", inquiry->columns.values[inquiry->best[0]]);
+    }
+    json_put(result, "infinite", infinite);
 }
 
 /* ---- the guess ---- */
@@ -372,10 +439,8 @@ static const char *judge_guess(const struct inquiry *inquiry, size_t at, json_t 
     if (several || row == inquiry->best[0]) {
         return several ? judge_on_front(inquiry, at, guess) : "best";
     }
-    double gain = gap_to(inquiry, row);
-    json_put_f64(guess, "gain", gain);
-    json_put_bool(guess, "within_noise",
-                  gain < margin_to(inquiry, row) + luck_of_best(inquiry));
+    json_put_f64(guess, "gain", gap_to(inquiry, row));
+    put_within_noise(inquiry, row, luck_of_best(inquiry), guess);
     return "compared";
 }
 
@@ -422,6 +487,10 @@ static bool push_bounds(struct inquiry *inquiry, size_t objective, json_t *list)
         json_put_f64(item, "value", limits_number(param, x));
         json_put_bool(item, "exact", bound->exact);
         json_put_bool(item, "natural", bound->natural);
+        if (!bound->natural && param->step > 0
+            && limits_widened(param, bound->side) == limits_bound(param, bound->side)) {
+            json_put_bool(item, "last_step", true);
+        }
         if (objectives_of(inquiry) > 1) {
             json_put_str(item, "objective",
                          results_at(inquiry->judged.spec, objective)->metric);
@@ -501,7 +570,7 @@ static void put_findings(struct inquiry *inquiry, uint64_t sweep_run, json_t *re
     for (size_t k = 0; k < objectives_of(inquiry); k++) {
         cornered = push_bounds(inquiry, k, json_object_get(result, "bounds"));
     }
-    if (inquiry->judged.spec == NULL
+    if (inquiry->judged.spec == NULL && inquiry->infinite_len == 0
         && sweep_has_forecast(inquiry->reader, sweep_run)) {
         put_forecast(inquiry, cornered, result);
     }
@@ -528,6 +597,9 @@ json_t *query_findings(struct store_reader *reader, struct json_reader *args)
         if (ranges) {
             put_ranges(&inquiry, result);
         }
+    }
+    if (db_ok(&reader->db) && inquiry.infinite_len > 0) {
+        put_infinite(&inquiry, result);
     }
     findings_put_notes(result);
     return result;

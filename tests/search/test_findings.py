@@ -65,6 +65,7 @@ def failed_runs(lab):
                'print "y=" ({x} == 1 && r > 3 ? "nan" : {x} + r / 100)')
     result = run(lab, "flaky", program, "{x: [1, 2, 3]}", "search: {sampler: grid}\nrepeats: 3")
     says(result.out, "1 of 3 runs of trial 0, the best, failed")
+    says(lab.winnow("init", "--from", "flaky", "-o", "-").err, "1 of 3 runs of trial 0")
     equal(lab.json("best", "flaky")["cause"], "1 of 3 runs failed")
     equal([(row["cause"], row["count"], row["repeats"]) for row in lab.json("failures", "flaky")],
           [("exit status 3", 1, ["0.2"])])
@@ -75,4 +76,51 @@ def failed_runs(lab):
     says(result.err, "trial 0: 3 of 4 further runs failed or diverged")
 
 
-main(bounds, noise_and_guess, failed_runs)
+def confirm(lab, name, count, repeats=3):
+    """The verdicts by trial in their order, and the warnings."""
+    result = lab.winnow("confirm", name, "-k", str(count), "--repeats", str(repeats),
+                        "--http", "none", "-o", "json")
+    return [(row["trial"], row["verdict"]) for row in json.loads(result.out)], result.err
+
+
+def confirm_constraints(lab):
+    program = 'print "y=" {x} + r / 100; print "lat=" ({x} == 1 && r > 1 ? 30 : 10)'
+    run(lab, "slow", program, "{x: [1, 2, 3]}", "search: {sampler: grid}\nconstraints: [lat < 20]")
+    verdicts, said = confirm(lab, "slow", 3)
+    equal(verdicts, [(1, "best"), (2, "worse"), (0, "misses a constraint")])
+    says(said, "trial 0: 3 of 3 further runs miss a constraint")
+
+
+def infinite_run(lab):
+    program = 'print "y=" ({x} == 1 && r == 2 ? "inf" : {x} + r / 100)'
+    run(lab, "inf", program, "{x: [1, 2, 3]}", "search: {sampler: grid}\nrepeats: 2", "max")
+    note = "trial 0 ranks first only because a run of it diverged to infinity"
+    says(lab.winnow("best", "inf").err, note, "the best finite value is 3.015, of trial 2")
+    says(lab.winnow("init", "--from", "inf", "-o", "-").out, "the guesses are trial 2")
+    equal(confirm(lab, "inf", 2)[0], [(2, "best"), (1, "worse")])
+
+
+def collapsed_run(lab):
+    program = 'print "y=" ({x} == 3 && r == 2 ? 0.1 : 1 - {x} / 50 + r / 1000)'
+    result = run(lab, "drop", program, "{x: [1, 2, 3]}", "search: {sampler: grid}\nrepeats: 3",
+                 "max")
+    says(result.out, "the runs of trial 2 range from 0.1 to 0.943")
+    found = lab.json("explain", "drop")["findings"]
+    equal((round(found["noise"]["deviation"], 6), found["lead"]["within_noise"]), (0.001, False))
+    verdicts, said = confirm(lab, "drop", 3)
+    equal(verdicts, [(0, "best"), (1, "worse"), (2, "not told apart")])
+    says(said, "trial 2: its runs range from 0.1 to 0.944")
+
+
+def near_zero_and_edited(lab):
+    run(lab, "zero", 'print "y=" (r > 1 ? {x} / 50 + r / 1000 : {x} / 1e5)',
+        "{x: {int: [1, 2]}}")
+    verdicts, said = confirm(lab, "zero", 2)
+    equal(verdicts, [(0, "best"), (1, "worse")])
+    assert "edit" not in said, said
+    lab.winnow("edit", "zero", "--set", "command=echo y={x}")
+    says(confirm(lab, "zero", 2, 4)[1], "trial 0 first ran before an edit of the command")
+
+
+main(bounds, noise_and_guess, failed_runs, confirm_constraints, infinite_run, collapsed_run,
+     near_zero_and_edited)
