@@ -92,9 +92,9 @@ mutant(user_slots_ignored coordinator/engine/sched.c
 
 mutant(budget_overrun coordinator/engine/sched.c
   [==[+ sweep->counts[TRIAL_RUNNING];
-    uint64_t left]==]
+    return begun < budget]==]
   [==[;
-    uint64_t left]==])
+    return begun < budget]==])
 
 mutant(cursor_forgotten coordinator/engine/apply.c
   [==[sweep->cursor = created->cursor;]==]
