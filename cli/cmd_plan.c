@@ -402,6 +402,7 @@ static void print_plan(const struct spec_file *file,
     add_import_lines(file, spec, out);
     add_project_line(project, out);
     AUTO_JSON json_t *rungs = plan_rungs(spec);
+    plan_print_savings(spec, out);
     plan_print_rungs(rungs, out);
     strbuf_adds(out, "# the first commands:\n");
     for (size_t i = 0; i < json_array_size(samples); i++) {

@@ -6,6 +6,8 @@
 
 #include "base/compiler.h"
 #include "core/pruner.h"
+#include "core/sampler.h"
+#include "pruners/pruners.h"
 
 /* Rungs shown of a rule that has no last one. */
 #define RUNGS_SHOWN 8
@@ -77,7 +79,8 @@ json_t *plan_rungs(const struct sweep_spec *spec)
     json_t *rows = json_array();
     for (size_t i = 0; i < spec->stop.len; i++) {
         const struct stop_rule *rule = &spec->stop.rules[i];
-        if (rule->ops->rungs == NULL) {
+        if (rule->ops->rungs == NULL
+            || (rule->ops == &pruner_auto && spec->sampler->learns)) {
             continue;
         }
         if (depends_on_length(rule)) {
@@ -87,6 +90,22 @@ json_t *plan_rungs(const struct sweep_spec *spec)
         }
     }
     return rows;
+}
+
+void plan_print_savings(const struct sweep_spec *spec, struct strbuf *out)
+{
+    if (!sweep_spec_stops(spec) || spec->stop.rules[0].ops != &pruner_auto) {
+        return;
+    }
+    strbuf_adds(out, spec->sampler->learns
+                         ? "# early stopping: by forecast, once 5 trials have "
+                           "finished. Of 50 trials it "
+                           "typically saves a sixth of the compute and may lose a good "
+                           "one; a fifth more "
+                           "trials make up for that\n"
+                         : "# early stopping: of 200 trials it typically saves four "
+                           "fifths of the steps, and "
+                           "may lose the best trial if that starts slowly\n");
 }
 
 static int64_t bracket_at(const json_t *rungs, size_t i)

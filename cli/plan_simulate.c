@@ -39,7 +39,7 @@ struct contest {
     struct curves_file file;
     uint32_t trials, parallel, seeds;
     VEC(struct contestant) rules;
-    struct table_sampler sampler;       /* the sweep's */
+    struct sim_sampler sampler;         /* the sweep's */
     struct sim_outcome *full[ORDER_NR]; /* by seed: without rules */
 };
 

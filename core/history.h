@@ -31,6 +31,11 @@
 /* Number of the trial in rows that were imported: they belong to no trial. */
 #define HISTORY_PRIOR UINT32_MAX
 
+/* The step of a row whose loss is a forecast. Its trial was stopped early, but counts
+ * as finished, so that samplers neither avoid slow starters nor return to poor points.
+ */
+#define HISTORY_FORECAST (-1)
+
 struct history_row {
     uint32_t trial;         /* number, or HISTORY_PRIOR */
     enum trial_state state; /* final, or TRIAL_QUEUED: it is open again. Failed ones

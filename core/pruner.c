@@ -43,6 +43,7 @@ static void reset(const struct prune_view *view, struct prune_verdict *verdict)
     verdict->value = 0;
     verdict->threshold = (double)NAN;
     verdict->compared = 0;
+    verdict->has_forecast = false;
 }
 
 /* What an agent can tell of the rule is its agent's to decide, if it did. */

@@ -24,6 +24,7 @@
 #define PRUNE_RUNGS_MAX 64
 
 struct pruner_ops;
+struct space;
 
 /* A rule with its options. Rules that hold others stand before them in one array, the
  * held ones side by side. */
@@ -73,6 +74,13 @@ struct prune_view {
     struct prune_memo *memo; /* for limits; NULL: of this trial only */
     bool judged; /* the agent held the report against its limits: rules that have any
                     record their rungs, but stop nothing */
+    /* For forecasts: */
+    const struct space *space; /* NULL: the sweep began before SWEEP_RULES 3 */
+    bool sampler_learns;
+    /* Writes a trial's point. False: it cannot be compared with others, as when it ran
+     * another command. `points` is the ctx. */
+    bool (*point_of)(const void *ctx, uint32_t trial, double *x_out);
+    const void *points;
 };
 
 struct prune_rung {
@@ -88,6 +96,8 @@ struct prune_verdict {
     double value;      /* loss that was compared … */
     double threshold;  /* … with this; NaN: there is none (divergence) */
     uint32_t compared; /* trials it was compared with */
+    bool has_forecast;
+    double forecast; /* of the objective's loss at the trial's end */
     struct prune_rung reached[PRUNE_RUNGS_MAX]; /* to record, also when it stops */
     size_t reached_len;
 };

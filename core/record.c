@@ -268,7 +268,11 @@ void verdict_print(const struct rec_verdict *verdict,
         strbuf_addf(out, " at rung %d", verdict->rung);
     }
     strbuf_addf(out, ": %s %s at step %lld", metric, value, (long long)verdict->step);
-    if (!isnan(verdict->threshold)) {
+    if (verdict->has_forecast) {
+        num_format_f64_about(verdict->forecast, limit);
+        strbuf_addf(out, "; the forecast result %s is unlikely to be among the best",
+                    limit);
+    } else if (!isnan(verdict->threshold)) {
         strbuf_addf(out, " is worse than %s", limit);
     } else if (!isnan(verdict->value)) {
         strbuf_adds(out, ", where nobody goes on yet");

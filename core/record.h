@@ -98,8 +98,10 @@ struct rec_note {
  *      for kept files also when its trial was pruned; the curve that early stopping
  * sees goes on where a program's steps begin anew
  *   2  `forbid` is exact with decimals, and samplers find the little that it leaves;
- *      they learn from trials that failed for a reason of their own */
-#define SWEEP_RULES 2u
+ *      they learn from trials that failed for a reason of their own
+ *   3  the sampler `auto` is new (sampler_ops.previous), and the pruner `auto` stops by
+ *      a forecast, which samplers take for the trial's result */
+#define SWEEP_RULES 3u
 
 /* A coordinator opened the home, or one that runs compared its clocks. */
 struct rec_session {
@@ -198,6 +200,8 @@ struct rec_verdict {
     double value;      /* of the metric, as it was reported */
     double threshold;  /* it had to be as good as this; NaN: none */
     uint32_t compared; /* trials it was compared with */
+    bool has_forecast;
+    double forecast; /* of the objective at the trial's end */
 };
 
 struct rec_assigned {

@@ -81,6 +81,9 @@ struct sampler_ops {
     /* Appends how a point was made and why, from the cursor given with it; nothing when
      * that is not known. May be NULL: the sampler's name says it all. */
     void (*explain)(const struct space *space, uint64_t cursor, struct strbuf *out);
+
+    /* What the name means in sweeps that began before SWEEP_RULES 3; NULL: the same. */
+    const struct sampler_ops *previous;
 };
 
 /* Finds a sampler by name; NULL when there is none. Injected into core by whoever wires

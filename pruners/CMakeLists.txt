@@ -4,13 +4,15 @@ add_library(pruners STATIC
   asha.c
   auto.c
   combine.c
+  forecast.c
   interval.c
   median.c
   patience.c
   rank.c
   registry.c
+  sim_search.c
+  sim_table.c
   simulate.c
-  table_search.c
   threshold.c
   wilcoxon.c
 )

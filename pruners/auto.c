@@ -4,6 +4,9 @@
  * Owns nothing. Knows rung entries of all trials and the curves of finished ones. Does
  * not know how long the trial itself will be.
  *
+ * Where the sampler learns from results, forecast.c decides instead: a sampler avoids
+ * the region of a trial that was stopped, so stopping a slow starter costs far more.
+ *
  * Rungs are the powers of two of the step. At each, a trial's value is read off its
  * curve between two reports, so that trials are compared at equal cost whatever their
  * reports' spacing; only the last rung that a report passes is judged. The length of a
@@ -26,6 +29,7 @@
 
 #include "base/compiler.h"
 #include "base/mem.h"
+#include "pruners/forecast.h"
 #include "pruners/pruners.h"
 
 enum {
@@ -111,6 +115,16 @@ static double loss_at(const struct curve *curve, double step)
     return curve->losses[low] + share * (curve->losses[high] - curve->losses[low]);
 }
 
+/* Rungs also fail where steps start so late that no power of two falls early in a
+ * trial, as when all continue one checkpoint. */
+static bool uses_forecast(const struct prune_view *view)
+{
+    const struct curve *first = view->finished_len > 0 ? view->finished[0] : NULL;
+    bool starts_late = first != NULL && first->len > SETTLED
+                       && (double)first->steps[0] > EARLY * last_step(first);
+    return view->space != NULL && (view->sampler_learns || starts_late);
+}
+
 /* True for the same trials whatever happens. */
 static bool is_explorer(const struct prune_view *view)
 {
@@ -118,7 +132,7 @@ static bool is_explorer(const struct prune_view *view)
     mixed = (mixed ^ mixed >> 30) * 0xbf58476d1ce4e5b9u;
     mixed = (mixed ^ mixed >> 27) * 0x94d049bb133111ebu;
     mixed ^= mixed >> 31;
-    return view->trial < PIONEERS
+    return (view->trial < PIONEERS && !uses_forecast(view))
            || ldexp((double)(mixed >> 11), -53) < view->rule->options[EXPLORE];
 }
 
@@ -278,6 +292,12 @@ static double threshold_at(const struct prune_view *view,
 
 static void decide(const struct prune_view *view, struct prune_verdict *verdict)
 {
+    if (uses_forecast(view)) {
+        if (!isnan(curve_last(view->own)) && !is_explorer(view)) {
+            forecast_decide(view, verdict);
+        }
+        return;
+    }
     if (isnan(curve_last(view->own)) || !enter(view, verdict) || is_explorer(view)) {
         return; /* what is not a number ends the trial without us */
     }
@@ -335,6 +355,9 @@ remember(const struct prune_view *view, struct prune_memo *memo, uint16_t number
 static size_t
 limits(const struct prune_view *view, struct limit *limits_out, size_t max)
 {
+    if (uses_forecast(view)) {
+        return 0; /* a forecast needs the other trials */
+    }
     struct prune_memo mine = { .fields = { 0 } };
     struct prune_memo *memo = view->memo != NULL ? view->memo : &mine;
     const struct curve *own = view->own;
@@ -360,8 +383,7 @@ limits(const struct prune_view *view, struct limit *limits_out, size_t max)
 
 const struct pruner_ops pruner_auto = {
     .name = "auto",
-    .summary = "chooses early, as hard as finished trials show that early ranks hold, "
-               "and lets the chosen run to their end",
+    .summary = "stops trials that finished ones show to be unlikely to end well",
     .options = options,
     .options_len = ARRAY_LEN(options),
     .decide = decide,

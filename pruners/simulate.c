@@ -9,8 +9,9 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
-#include "base/rng.h"
 #include "core/promote.h"
+#include "core/spec/space.h"
+#include "pruners/sim_table.h"
 
 void sim_curve_fini(struct sim_curve *curve)
 {
@@ -40,13 +41,14 @@ struct slot {
     size_t counted;  /* … whose steps are in the outcome */
     double began;    /* seconds */
     double due;      /* its next report */
+    double forecast; /* by which it was stopped; NaN: none */
 };
 
 struct replay {
     const struct sim_request *request;
-    const uint32_t *order;       /* of the curves … */
-    struct table_search *search; /* … or who chooses; NULL: nobody */
-    uint32_t next;               /* trial to start */
+    const struct sim_source *source;
+    struct sim_search *search; /* NULL: no sampler chooses */
+    uint32_t next;             /* trial to start */
     double now;
     struct slot *slots;
     const struct curve **finished;
@@ -73,10 +75,23 @@ static double seconds_to(const struct sim_curve *record, size_t report)
                                    : steps_to(&record->curve, report);
 }
 
+static bool point_of(const void *ctx, uint32_t trial, double *x_out)
+{
+    const struct sim_search *search = ctx;
+    if (search != NULL) {
+        memcpy(x_out, sim_search_point(search, trial),
+               search->history.dims * sizeof *x_out);
+    }
+    return true;
+}
+
 /* What the rules see of the sweep. */
 static struct prune_view view_of(const struct replay *replay)
 {
     const struct stop_rules *rules = replay->request->rules;
+    static const struct space no_parameters = { .len = 0 };
+    const struct sim_sampler *sampler = replay->request->sampler;
+    const struct space *space = sampler != NULL ? sampler->space : &no_parameters;
     return (struct prune_view){ .rules = rules->rules,
                                 .rule = rules->rules,
                                 .sweep = "simulated",
@@ -85,7 +100,12 @@ static struct prune_view view_of(const struct replay *replay)
                                 .finished_trials = replay->finished_trials,
                                 .finished_losses = replay->finished_losses,
                                 .finished_len = replay->finished_len,
-                                .rungs = &replay->rungs };
+                                .rungs = &replay->rungs,
+                                .space = replay->request->previous_rules ? NULL : space,
+                                .sampler_learns =
+                                    sampler != NULL && sampler->ops->learns,
+                                .point_of = point_of,
+                                .points = replay->search };
 }
 
 /* Lets the best stopped trial that may go on do so, after its last report. */
@@ -110,17 +130,35 @@ static bool go_on(struct replay *replay, struct slot *slot)
     return true;
 }
 
+static const struct sim_curve *next_training(struct replay *replay)
+{
+    const struct sim_source *source = replay->source;
+    struct sim_search *search = replay->search;
+    if (search == NULL) {
+        return source->start(source->ctx, replay->next, NULL);
+    }
+    AUTO_FREE double *x = mem_alloc_array(search->sampler->space->len, sizeof *x);
+    bool found = sim_search_suggest(search, x);
+    const struct sim_curve *record =
+        source->start(source->ctx, replay->next, found ? x : NULL);
+    if (record != NULL) {
+        sim_search_start(search, record->x);
+    }
+    return record;
+}
+
 static void start_next(struct replay *replay, struct slot *slot)
 {
-    const struct sim_request *request = replay->request;
     *slot = (struct slot){ .record = NULL };
     if (go_on(replay, slot) || replay->next == replay->outcome->trials) {
         return;
     }
+    slot->record = next_training(replay);
+    if (slot->record == NULL) {
+        replay->outcome->trials = replay->next;
+        return;
+    }
     slot->trial = replay->next++;
-    uint32_t row = replay->search != NULL ? table_search_next(replay->search)
-                                          : replay->order[slot->trial];
-    slot->record = &request->curves[row];
     slot->began = replay->now;
     slot->due = slot->began + seconds_to(slot->record, 0);
 }
@@ -157,7 +195,7 @@ static void stand_by(struct replay *replay,
 }
 
 /* Asks the rule after the slot's newest report and records what it wants recorded. */
-static bool is_stopped(struct replay *replay, const struct slot *slot)
+static bool is_stopped(struct replay *replay, struct slot *slot)
 {
     struct curve own = slot->record->curve; /* as far as it is known */
     struct prune_view view = view_of(replay);
@@ -178,6 +216,7 @@ static bool is_stopped(struct replay *replay, const struct slot *slot)
     if (verdict.stop && own.len < slot->record->curve.len) {
         stand_by(replay, slot, &verdict);
     }
+    slot->forecast = verdict.has_forecast ? verdict.forecast : (double)NAN;
     return verdict.stop;
 }
 
@@ -195,8 +234,13 @@ static void learn(struct replay *replay, const struct slot *slot, bool ended)
                                                       : TRIAL_FINISHED,
                                .loss = loss,
                                .step = own.steps[own.len - 1] };
+    if (!ended && !isnan(slot->forecast)) {
+        row.state = TRIAL_FINISHED;
+        row.loss = slot->forecast;
+        row.step = HISTORY_FORECAST;
+    }
     if (replay->search != NULL) {
-        table_search_learn(replay->search, row);
+        sim_search_learn(replay->search, row);
     }
 }
 
@@ -211,6 +255,9 @@ static void finish(struct replay *replay, const struct slot *slot)
     replay->finished_trials[at] = slot->trial;
     replay->finished_losses[at] = loss;
     replay->finished_len++;
+    if (replay->source->finish != NULL) {
+        replay->source->finish(replay->source->ctx, slot->trial, replay->now);
+    }
     if (!(replay->outcome->best <= loss)) {
         replay->outcome->best = loss;
     }
@@ -250,8 +297,8 @@ static void report(struct replay *replay, struct slot *slot)
 
 /* Runs all trials; fills in best, steps, seconds and stopped. */
 static void run(const struct sim_request *request,
-                const uint32_t *order,
-                struct table_search *search,
+                const struct sim_source *source,
+                struct sim_search *search,
                 struct sim_outcome *outcome)
 {
     uint32_t trials = outcome->trials;
@@ -262,7 +309,7 @@ static void run(const struct sim_request *request,
     AUTO_FREE double *losses = mem_alloc_array(trials, sizeof *losses);
     AUTO_FREE struct slot *left = mem_alloc_array(trials, sizeof *left);
     struct replay replay = { .request = request,
-                             .order = order,
+                             .source = source,
                              .search = search,
                              .slots = slots,
                              .finished = finished,
@@ -274,6 +321,9 @@ static void run(const struct sim_request *request,
     outcome->best = (double)NAN;
     fill(&replay);
     for (struct slot *slot = NULL; (slot = next_slot(&replay)) != NULL;) {
+        if (source->seconds > 0 && slot->due > source->seconds) {
+            break;
+        }
         report(&replay, slot);
         fill(&replay);
     }
@@ -283,52 +333,55 @@ static void run(const struct sim_request *request,
     promotions_fini(&replay.promotions);
 }
 
-/* With the sampler, if there is one. */
-static void search(const struct sim_request *request,
-                   const uint32_t *order,
-                   struct sim_outcome *outcome)
+void simulate_source(const struct sim_request *request,
+                     const struct sim_source *source,
+                     struct sim_outcome *outcome_out)
 {
-    struct table_search search;
-    uint32_t len = (uint32_t)request->curves_len;
+    struct sim_search search;
+    ASSERT(request->parallel > 0);
+    *outcome_out = (struct sim_outcome){ .trials = request->trials };
     if (request->sampler == NULL) {
-        run(request, order, NULL, outcome);
+        run(request, source, NULL, outcome_out);
         return;
     }
-    /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
-    AUTO_FREE const double **points = mem_alloc_array(len, sizeof *points);
-    for (uint32_t i = 0; i < len; i++) {
-        points[i] = request->curves[i].x;
+    sim_search_init(&search, request->sampler, request->seed);
+    run(request, source, &search, outcome_out);
+    sim_search_fini(&search);
+}
+
+static const struct sim_curve *
+start_from_table(void *ctx, uint32_t trial, const double *x)
+{
+    struct sim_table *table = ctx;
+    UNUSED(trial);
+    return sim_table_take(table, x);
+}
+
+static struct sim_outcome run_table(struct sim_request request,
+                                    const struct stop_rules *rules)
+{
+    struct sim_table table;
+    struct sim_outcome outcome;
+    const struct sim_source source = { .start = start_from_table, .ctx = &table };
+    request.rules = rules;
+    if (request.trials > request.curves_len) {
+        request.trials = (uint32_t)request.curves_len;
     }
-    table_search_init(&search, request->sampler, points, order, len, request->seed);
-    run(request, order, &search, outcome);
-    table_search_fini(&search);
+    sim_table_init(&table, &request);
+    simulate_source(&request, &source, &outcome);
+    sim_table_fini(&table);
+    return outcome;
 }
 
 void simulate_run(const struct sim_request *request, struct sim_outcome *outcome_out)
 {
     static const struct stop_rules nothing = { .len = 0 };
-    uint32_t len = (uint32_t)request->curves_len;
-    uint32_t trials = request->trials < len ? request->trials : len;
-    AUTO_FREE uint32_t *order = mem_alloc_array(len, sizeof *order);
-    struct rng rng = rng_stream(request->seed, 0, STR_LIT(""), RNG_ORDER);
-    struct sim_outcome full = { .trials = trials };
-    ASSERT(request->parallel > 0);
-    for (uint32_t i = 0; i < len; i++) {
-        order[i] = i;
-    }
-    rng_shuffle_u32(&rng, order, len);
-    if (request->full == NULL) {
-        struct sim_request whole = *request;
-        whole.rules = &nothing;
-        search(&whole, order, &full);
-    } else {
-        full = *request->full;
-    }
-    *outcome_out = (struct sim_outcome){ .trials = trials,
-                                         .best_full = full.best,
-                                         .steps_full = full.steps,
-                                         .seconds_full = full.seconds };
-    search(request, order, outcome_out);
+    struct sim_outcome full =
+        request->full != NULL ? *request->full : run_table(*request, &nothing);
+    *outcome_out = run_table(*request, request->rules);
+    outcome_out->best_full = full.best;
+    outcome_out->steps_full = full.steps;
+    outcome_out->seconds_full = full.seconds;
 }
 
 double sim_outcome_gap(const struct sim_outcome *outcome)

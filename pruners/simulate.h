@@ -12,7 +12,7 @@
 
 #include "core/pruner.h"
 #include "core/spec/sweep_spec.h"
-#include "pruners/table_search.h"
+#include "pruners/sim_search.h"
 
 /* One whole training as it was recorded. */
 struct sim_curve {
@@ -38,10 +38,11 @@ struct sim_request {
     uint32_t trials;          /* begun, each curve once, at most curves_len */
     uint32_t parallel;        /* trials at once, at least 1 */
     uint64_t seed;            /* of the order of the curves, and of the sampler */
-    const struct table_sampler *sampler; /* chooses among the curves, which all have
+    const struct sim_sampler *sampler; /* chooses among the curves, which all have
                                             points; NULL: they come in random order */
-    const struct sim_outcome *full;      /* of the same request without rules; NULL: not
-                                            known yet */
+    bool previous_rules;               /* of sweeps before SWEEP_RULES 3 */
+    const struct sim_outcome *full;    /* of the same request without rules; NULL: not
+                                          known yet */
 };
 
 struct sim_outcome {
@@ -57,6 +58,22 @@ struct sim_outcome {
 /* Each slot runs the next trial from its first report to its end or its stop; a report
  * at the same moment as another comes in the order of trials. */
 void simulate_run(const struct sim_request *request, struct sim_outcome *outcome_out);
+
+/* Where the trainings of a sweep come from, if not from the curves of a request. */
+struct sim_source {
+    /* The training of a trial, valid until the sweep is over. x is the suggested point;
+     * NULL: there is none. Returning NULL starts no further trial. */
+    const struct sim_curve *(*start)(void *ctx, uint32_t trial, const double *x);
+    /* The trial has run to its end at that time; may be NULL. */
+    void (*finish)(void *ctx, uint32_t trial, double seconds);
+    void *ctx;
+    double seconds; /* the sweep is cut off then; 0: never */
+};
+
+/* One sweep of request->trials trials. The outcome has no figures of a full search. */
+void simulate_source(const struct sim_request *request,
+                     const struct sim_source *source,
+                     struct sim_outcome *outcome_out);
 
 /* (best - best_full) / |best_full|; 0 when it is not worse, infinite when only the full
  * search found one. */

@@ -3,7 +3,9 @@
 add_library(samplers STATIC
   archive.c
   auto/auto.c
+  auto/explore.c
   auto/known.c
+  auto/near_guess.c
   auto/origin.c
   cells.c
   cma/advice.c
@@ -19,6 +21,12 @@ add_library(samplers STATIC
   cma/rest.c
   cma/runs.c
   count.c
+  ensemble/branch.c
+  ensemble/ensemble.c
+  ensemble/kernel.c
+  ensemble/model.c
+  ensemble/observations.c
+  ensemble/posterior.c
   fresh.c
   gp/aim.c
   gp/climb.c
@@ -69,7 +77,7 @@ target_link_libraries(samplers PUBLIC core)
 
 # One source of vector arithmetic for each width of registers (tpe/score.h, gp/dense.h).
 set_source_files_properties(cma/guess.c tpe/parzen.c tpe/score_plain.c tpe/widths.c
-  gp/dense.c gp/dense_plain.c gp/fit.c gp/process.c PROPERTIES
+  ensemble/kernel.c ensemble/model.c gp/dense.c gp/dense_plain.c gp/fit.c gp/process.c PROPERTIES
   COMPILE_OPTIONS "-O3;-fno-math-errno")
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
   target_sources(samplers PRIVATE tpe/score_avx2.c tpe/score_avx512.c gp/dense_avx2.c

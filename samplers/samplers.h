@@ -26,4 +26,8 @@ extern const struct sampler_ops sampler_cma;
 /* Models the objective; see gp/gp.c. */
 extern const struct sampler_ops sampler_gp;
 
+/* How well `gp` predicts each of the better trials from all others: the mean squared
+ * error, where results have variance 1. */
+double gp_held_out_error(const struct suggest_request *request);
+
 #endif

@@ -33,6 +33,9 @@ void event_put_stop(const struct rec_stop_requested *stop,
     blob_put_str(blob, stop->verdict.rule);
     blob_put_i64(blob, stop->verdict.rung);
     blob_put_f64s(blob, &stop->verdict.threshold, 1);
+    if (stop->verdict.has_forecast) {
+        blob_put_f64s(blob, &stop->verdict.forecast, 1);
+    }
 }
 
 void event_put_rung(const struct rec_rung *rung, struct event_row *row)
@@ -59,6 +62,8 @@ void event_get_stop(struct stmt *row,
     out->verdict.rule = blob_get_str(in);
     out->verdict.rung = (int32_t)blob_get_i64(in);
     out->verdict.threshold = blob_get_f64(in);
+    out->verdict.has_forecast = in->at < in->len;
+    out->verdict.forecast = out->verdict.has_forecast ? blob_get_f64(in) : 0;
 }
 
 void event_get_rung(struct stmt *row, struct rec_rung *out)

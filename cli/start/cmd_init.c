@@ -344,8 +344,12 @@ static void draft_rest(struct init *init)
 {
     struct draft *draft = &init->draft;
     const struct draft_row rest[] = {
-        { .name = "stop", .value = "{pruner: auto}", .note = "ends poor trials early" },
-        { .name = "budget", .value = "{trials: 50}", .note = "" },
+        { .name = "stop",
+          .value = "{pruner: auto}",
+          .note = "ends poor trials early, which saves a sixth of the compute" },
+        { .name = "budget",
+          .value = "{trials: 60}",
+          .note = "about the compute of 50 whole trainings" },
     };
     const char *file = strcmp(init->file, "-") == 0 ? "FILE" : init->file;
     vec_push(&draft->title,

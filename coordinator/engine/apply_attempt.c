@@ -352,6 +352,8 @@ apply_to_live(struct engine *engine, const struct record *record, struct err *er
     case REC_STOP_REQUESTED:
         attempt->stop = record->as.stop_requested.reason;
         attempt->stop_step = record->as.stop_requested.verdict.step;
+        attempt->trial->has_forecast = record->as.stop_requested.verdict.has_forecast;
+        attempt->trial->forecast = record->as.stop_requested.verdict.forecast;
         attempt->stop_rung =
             stopped_at_rung(attempt->trial->sweep, &record->as.stop_requested.verdict);
         return ERR_OK;

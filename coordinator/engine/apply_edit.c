@@ -265,6 +265,7 @@ static enum err_code apply_edited(const struct engine *engine,
         engine_spec_input(engine, sweep->spec->name, edited->text, edited->mlproject);
     input.command_optional = true; /* it was checked when it was edited */
     input.old_rules = sweep->rules < 2;
+    input.previous_algorithms = sweep->rules < 3;
     enum err_code code = sweep_spec_parse(&input, &spec, err);
     if (code != ERR_OK) {
         return code;

@@ -441,6 +441,7 @@ static enum err_code edit_prepare(struct engine *engine,
         engine_spec_input(engine, ev->source, ev->text, edit->mlproject);
     input.command_optional = edit->was->command == NULL;
     input.old_rules = edit->sweep->rules < 2;
+    input.previous_algorithms = edit->sweep->rules < 3;
     code = sweep_spec_parse(&input, &edit->spec, err);
     if (code != ERR_OK) {
         return code;

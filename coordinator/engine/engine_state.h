@@ -178,7 +178,9 @@ struct trial {
                          agent, nor for lack of one */
     bool told;        /* not recorded: somebody heard that it is on the front */
     uint64_t run_key;
-    uint64_t cursor; /* its sampler's, after it; 0: it was enqueued */
+    uint64_t cursor;   /* its sampler's, after it; 0: it was enqueued */
+    bool has_forecast; /* its newest attempt was told to stop because of … */
+    double forecast;   /* … this value of the objective */
     double value;
     int64_t step;
     double

@@ -21,6 +21,7 @@
 #include "coordinator/engine/apply.h"
 #include "coordinator/engine/apply_edit.h"
 #include "coordinator/engine/engine_promote.h"
+#include "coordinator/engine/engine_suggest.h"
 #include "coordinator/engine/engine_trial.h"
 #include "coordinator/engine/runs.h"
 
@@ -215,7 +216,11 @@ struct prune_view sweep_view(const struct sweep *sweep)
                                 .finished_trials = stopping->finished_trials.ptr,
                                 .finished_losses = stopping->finished_losses.ptr,
                                 .finished_len = stopping->finished.len,
-                                .rungs = &stopping->rungs };
+                                .rungs = &stopping->rungs,
+                                .space = sweep->rules >= 3 ? sweep->spec->space : NULL,
+                                .sampler_learns = sweep->spec->sampler->learns,
+                                .point_of = sweep_point_of,
+                                .points = sweep };
 }
 
 static struct prune_view view_of(const struct trial *trial)
@@ -319,6 +324,11 @@ static bool is_spared(const struct trial *trial, const struct prune_verdict *ver
         if (constraint_missed(&spec->constraints[i], told[objectives_len(spec) + i])
             > 0.0) {
             return false;
+        }
+    }
+    for (size_t i = 1; i < objectives_len(spec) && verdict->has_forecast; i++) {
+        if (isnan(told[i])) {
+            return true; /* it may be the best in that one */
         }
     }
     return count_as_good(trial, verdict, told) < SPARED_BELOW;
@@ -462,6 +472,21 @@ static void emit_rungs(struct engine *engine,
     }
 }
 
+struct rec_verdict verdict_recorded(const struct sweep_spec *spec,
+                                    const struct prune_verdict *verdict)
+{
+    double forecast = verdict->has_forecast ? verdict->forecast : 0;
+    return (struct rec_verdict){ .rule = verdict->rule,
+                                 .rung = verdict->rung,
+                                 .step = verdict->step,
+                                 .value = loss_of(spec, verdict->value),
+                                 .threshold = loss_of(spec, verdict->threshold),
+                                 .compared = verdict->compared,
+                                 .has_forecast = verdict->has_forecast,
+                                 .forecast =
+                                     objective_loss(&spec->objective, forecast) };
+}
+
 static void stop_by(struct engine *engine,
                     struct attempt *attempt,
                     const struct prune_verdict *verdict,
@@ -470,12 +495,7 @@ static void stop_by(struct engine *engine,
 {
     const struct sweep *sweep = attempt->trial->sweep;
     AUTO_STRBUF struct strbuf why = STRBUF_INIT(CAUSE_BYTES_MAX);
-    struct rec_verdict said = { .rule = verdict->rule,
-                                .rung = verdict->rung,
-                                .step = verdict->step,
-                                .value = loss_of(sweep->spec, verdict->value),
-                                .threshold = loss_of(sweep->spec, verdict->threshold),
-                                .compared = verdict->compared };
+    struct rec_verdict said = verdict_recorded(sweep->spec, verdict);
     struct rec_stop_requested stop = { .reason = STOP_PRUNED,
                                        .judged = judged,
                                        .verdict = said };

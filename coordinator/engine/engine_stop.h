@@ -29,6 +29,9 @@ void trial_verdict(const struct trial *trial,
                    size_t at,
                    bool judged,
                    struct prune_verdict *out);
+/* A verdict to stop as it is recorded: in values, not losses. */
+struct rec_verdict verdict_recorded(const struct sweep_spec *spec,
+                                    const struct prune_verdict *verdict);
 /* Asks the rule about each step of the attempt's trial behind `behind`. */
 void engine_judge(struct engine *engine,
                   struct attempt *attempt,

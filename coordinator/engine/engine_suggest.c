@@ -22,6 +22,7 @@
 #include "coordinator/engine/runs.h"
 #include "coordinator/engine/sched.h"
 #include "coordinator/engine/standing.h"
+#include "core/spec/command.h"
 #include "core/spec/space_map.h"
 
 /* ---- what is known ---- */
@@ -36,6 +37,25 @@ point_in(const struct knowledge *known, const struct trial *trial, double *x_out
         return true;
     }
     return space_map_point(trial->revision->spec->space, space, trial->x, x_out);
+}
+
+bool sweep_point_of(const void *ctx, uint32_t number, double *x_out)
+{
+    const struct sweep *sweep = ctx;
+    const struct trial *trial = sweep->trials.ptr[number];
+    const struct command_template *then = trial->revision->spec->command;
+    const struct command_template *now = sweep->spec->command;
+    if (then != now && (then == NULL || now == NULL || !command_eq(then, now))) {
+        return false;
+    }
+    if (trial->state == TRIAL_FINISHED && sweep->spec->constraints_len > 0) {
+        double results[RESULTS_MAX];
+        trial_results(trial, results);
+        if (results_missed(sweep->spec, results) > 0) {
+            return false; /* it would set a bar that no allowed trial can reach */
+        }
+    }
+    return point_in(sweep->known, trial, x_out);
 }
 
 /* A row whose point is none of the space says nothing but that its trial ended. */
@@ -81,6 +101,13 @@ static void learn(struct knowledge *known,
     if (counts) {
         row.loss = objective_loss(&spec->objective, trial->value);
         row.step = trial->step;
+    }
+    if (counts && trial->state == TRIAL_PRUNED && trial->has_forecast
+        && history->width == history->dims) {
+        double forecast = objective_loss(&spec->objective, trial->forecast);
+        row.loss = trial_ranks(trial) ? fmin(row.loss, forecast) : forecast;
+        row.state = TRIAL_FINISHED;
+        row.step = HISTORY_FORECAST;
     }
     if (counts && history->width > history->dims) {
         trial_results(trial, results);

@@ -38,6 +38,8 @@ sweep_prior_row(const struct sweep *sweep, const struct rec_prior *prior, double
 /* Adds the trial's present state to its sweep's history: apply.c, after it ended or was
  * given back. */
 void sweep_learn(struct sweep *sweep, const struct trial *trial);
+/* As prune_view.point_of; ctx is the sweep. */
+bool sweep_point_of(const void *ctx, uint32_t number, double *x_out);
 /* apply_edit.c: what is known, in the space of the newest revision. */
 void sweep_learn_again(struct sweep *sweep);
 /* NULL is fine. */

@@ -42,7 +42,8 @@ struct spec_reader {
     const char *source; /* the file's name, for messages */
     struct str text;    /* its bytes, to find columns inside a scalar; may be empty */
     struct spec_faults *faults;
-    bool old_rules; /* see struct space */
+    bool old_rules;           /* see struct space */
+    bool previous_algorithms; /* see struct sweep_spec_input */
 };
 
 /* A value in the file, and what messages call it: "budget.trials". */

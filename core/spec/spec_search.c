@@ -132,6 +132,7 @@ void spec_read_search(struct spec_item item,
     if (ops == NULL || spec->space == NULL) {
         return;
     }
+    ops = item.r->previous_algorithms && ops->previous != NULL ? ops->previous : ops;
     preset_search(spec, ops);
     spec->seed = preset_seed(spec->name != NULL ? spec->name : "");
     spec_read_options(

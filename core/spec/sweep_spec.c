@@ -246,7 +246,8 @@ enum err_code sweep_spec_parse(const struct sweep_spec_input *input,
     const struct spec_reader r = { .source = input->source,
                                    .text = str_from(text),
                                    .faults = &faults,
-                                   .old_rules = input->old_rules };
+                                   .old_rules = input->old_rules,
+                                   .previous_algorithms = input->previous_algorithms };
     struct sweep_spec *spec = mem_alloc(sizeof *spec);
     spec->text = mem_strdup(text);
     read_all(spec_item(&r, root, NULL), input, spec);

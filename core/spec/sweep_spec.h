@@ -276,6 +276,7 @@ struct sweep_spec_input {
     const struct pruner_registry *pruners;
     bool command_optional;      /* ask-tell: no command, project or bound needed */
     bool old_rules;             /* the sweep began before SWEEP_RULES 2, see space.h */
+    bool previous_algorithms;   /* … before SWEEP_RULES 3, see sampler_ops.previous */
     struct spec_faults *faults; /* gets all that is wrong; NULL: the first is enough */
 };
 

@@ -8,18 +8,26 @@
  * the trials where its latest points were better. As each learns from the other's
  * trials, both together find more than either alone, also where the process is best.
  *
+ * Most real objectives are too noisy for that process to predict them well. Its turns
+ * then go to an ensemble that is made for them.
+ *
  * docs/samplers.md tells it in full; bench/README.md how it was measured. */
+#include "samplers/auto/explore.h"
 #include "samplers/auto/known.h"
+#include "samplers/auto/near_guess.h"
 #include "samplers/auto/origin.h"
+#include "samplers/ensemble/ensemble.h"
 #include "samplers/samplers.h"
 
 #include "base/mem.h"
 #include "core/spec/space.h"
 
 enum {
-    START = 10,       /* trials that cover the space before any model is asked */
-    MODEL_LEAST = 2,  /* that ended well, for a model */
-    LONG = 48,        /* from this trial on a second opinion pays in any case */
+    START = 8,           /* trials that cover the space before any model is asked */
+    PREVIOUS_START = 10, /* the same before SWEEP_RULES 3 */
+    UNGUESSED = 4,   /* one in so many of them ignores the guesses, which may be poor */
+    MODEL_LEAST = 2, /* that ended well, for a model */
+    LONG = 48,       /* from this trial on a second opinion pays in any case */
     SHORT_SHARE = 10, /* one trial in so many may lack a result */
     TURN = 8,         /* trials that are shared out at a time */
     SHARE_MAX = 6,    /* of TPE in them */
@@ -29,6 +37,9 @@ enum {
     MANY = 256,       /* from this trial on the process makes few … */
     LAG = 4           /* … and so many later for each open one */
 };
+
+/* With a smaller gp_held_out_error the process is asked, not the ensemble. */
+#define GP_ERROR_MAX 0.3
 
 /* Who makes a trial whatever the shares are, so that there is something to compare. */
 static bool is_always_tpe(uint32_t trial)
@@ -120,16 +131,28 @@ static bool is_for_tpe(struct known known)
            || (known.failed + known.early) * SHORT_SHARE > known.ended;
 }
 
-static struct auto_origin choose(const struct suggest_request *request)
+static struct known known_of(const struct suggest_request *request)
 {
-    struct known known = { 0 };
-    if (request->history != NULL) {
-        known = known_trials(request->history, request->history_len);
-    }
+    return request->history != NULL
+               ? known_trials(request->history, request->history_len)
+               : (struct known){ 0 };
+}
+
+/* The ensemble has one model, of results and forecasts. */
+static bool suits_ensemble(const struct suggest_request *request, struct known known)
+{
+    return request->history != NULL && request->history->width == request->history->dims
+           && request->space->len <= ENSEMBLE_PARAMS_MAX
+           && known.stopped * SHORT_SHARE <= known.ended;
+}
+
+static struct auto_origin
+choose(const struct suggest_request *request, struct known known, size_t start)
+{
     struct auto_origin origin = { .trial = request->trial,
                                   .known = at_most(known.ended) };
     size_t begun = known.ended + known.failed + request->open_len;
-    bool starting = known.ended < MODEL_LEAST || begun < START;
+    bool starting = known.ended < MODEL_LEAST || begun < start;
     bool only_failed = known.ended == 0 && known.failed > 0;
     bool alone = is_for_tpe(known)
                  || is_past_gp(request->trial, known.stopped, request->open_len);
@@ -156,30 +179,92 @@ static double *options_of(const struct sampler_ops *ops)
     return options;
 }
 
+/* Asks the sampler that the origin names. */
+static enum err_code ask(const struct suggest_request *request,
+                         struct auto_origin *origin,
+                         double *x_out,
+                         struct err *err)
+{
+    const struct sampler_ops *maker = origin->maker == AUTO_START ? &sampler_qmc
+                                      : origin->maker == AUTO_GP  ? &sampler_gp
+                                                                  : &sampler_tpe;
+    struct auto_origin before = auto_origin_unpack(request->cursor);
+    bool in_sequence = before.maker == AUTO_START || before.maker == AUTO_GUESS;
+    double *AUTO_FREE options = options_of(maker);
+    struct suggest_request asked = *request;
+    uint64_t next = 0;
+    asked.options = options;
+    asked.cursor = in_sequence ? before.known : request->trial;
+    enum err_code code = maker->suggest(&asked, x_out, &next, err);
+    origin->known = origin->maker == AUTO_START ? at_most(next) : origin->known;
+    return code;
+}
+
+static enum err_code previous_suggest(const struct suggest_request *request,
+                                      double *x_out,
+                                      uint64_t *cursor_out,
+                                      struct err *err)
+{
+    struct auto_origin origin = choose(request, known_of(request), PREVIOUS_START);
+    enum err_code code = ask(request, &origin, x_out, err);
+    if (code == ERR_OK) {
+        *cursor_out = auto_origin_pack(origin);
+    }
+    return code;
+}
+
+/* As `choose`, with the makers that SWEEP_RULES 3 added. */
+static struct auto_origin choose_newest(const struct suggest_request *request)
+{
+    struct known known = known_of(request);
+    size_t failed = known.failed;
+    bool suits = suits_ensemble(request, known);
+    bool few_fail = suits && known.ended + failed >= START && failed <= known.ended;
+    known.early = 0; /* these are more often short trainings than stopped ones */
+    known.failed = few_fail ? 0 : failed; /* the ensemble learns from these too */
+    struct auto_origin origin = choose(request, known, few_fail ? 0 : START);
+    if (origin.maker != AUTO_GP) {
+        return origin;
+    }
+    bool one_result = request->history->width == request->history->dims;
+    bool failing = failed * SHORT_SHARE > known.ended;
+    if (one_result && request->trial % 2 == 0 && explore_has_converged(request)) {
+        origin.maker = AUTO_EXPLORE;
+    } else if (suits && (failing || gp_held_out_error(request) > GP_ERROR_MAX)) {
+        origin.maker = AUTO_ENSEMBLE;
+    }
+    return origin;
+}
+
 static enum err_code auto_suggest(const struct suggest_request *request,
                                   double *x_out,
                                   uint64_t *cursor_out,
                                   struct err *err)
 {
-    static const struct sampler_ops *const makers[AUTO_MAKER_NR] = {
-        [AUTO_START] = &sampler_qmc,
-        [AUTO_TPE] = &sampler_tpe,
-        [AUTO_GP] = &sampler_gp,
-    };
-    struct auto_origin before = auto_origin_unpack(request->cursor);
-    struct auto_origin origin = choose(request);
-    const struct sampler_ops *maker = makers[origin.maker];
-    double *AUTO_FREE options = options_of(maker);
-    struct suggest_request asked = *request;
-    uint64_t next = 0;
-    asked.options = options;
-    asked.cursor = before.maker == AUTO_START ? before.known : request->trial;
-    enum err_code code = maker->suggest(&asked, x_out, &next, err);
-    if (code == ERR_OK) {
-        origin.known = origin.maker == AUTO_START ? at_most(next) : origin.known;
-        *cursor_out = auto_origin_pack(origin);
+    struct auto_origin origin = choose_newest(request);
+    enum err_code code = ERR_OK;
+    if (origin.maker == AUTO_ENSEMBLE && !ensemble_suggest(request, x_out)) {
+        origin.maker = AUTO_TPE;
     }
-    return code;
+    if (origin.maker != AUTO_ENSEMBLE && origin.maker != AUTO_EXPLORE) {
+        code = ask(request, &origin, x_out, err);
+    }
+    if (code == ERR_OK && origin.maker == AUTO_GP
+        && explore_is_repeat(request, x_out)) {
+        origin.maker = AUTO_EXPLORE;
+    }
+    if (origin.maker == AUTO_EXPLORE) {
+        code = explore_point(request, x_out, err);
+    }
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (origin.maker == AUTO_START && request->trial % UNGUESSED != UNGUESSED - 1
+        && near_guess(request, x_out)) {
+        origin.maker = AUTO_GUESS;
+    }
+    *cursor_out = auto_origin_pack(origin);
+    return ERR_OK;
 }
 
 static void auto_explain(const struct space *space, uint64_t cursor, struct strbuf *out)
@@ -187,11 +272,21 @@ static void auto_explain(const struct space *space, uint64_t cursor, struct strb
     auto_origin_print(auto_origin_unpack(cursor), space->len, out);
 }
 
+#define SUMMARY "asks for each point whichever sampler is best at this stage"
+
+static const struct sampler_ops previous_auto = {
+    .name = "auto",
+    .summary = SUMMARY,
+    .learns = true,
+    .suggest = previous_suggest,
+    .explain = auto_explain,
+};
+
 const struct sampler_ops sampler_auto = {
     .name = "auto",
-    .summary = "asks for each point whichever sampler is best at this stage",
+    .summary = SUMMARY,
     .learns = true,
-    .immediate = false,
     .suggest = auto_suggest,
     .explain = auto_explain,
+    .previous = &previous_auto,
 };

@@ -36,7 +36,7 @@ known_of(const struct history *history, size_t row, int64_t last_step)
     int64_t step = history->step[row];
     return (struct known){ .ended = finished || stopped,
                            .stopped = stopped,
-                           .early = finished && step != 0 && step < last_step / 2,
+                           .early = finished && step > 0 && step < last_step / 2,
                            .failed = history->state[row] == TRIAL_FAILED };
 }
 

@@ -53,18 +53,21 @@ struct auto_origin auto_origin_unpack(uint64_t cursor)
 
 void auto_origin_print(struct auto_origin origin, size_t params, struct strbuf *out)
 {
-    if (origin.maker == AUTO_NOBODY) {
-        return;
+    static const char *const makers[AUTO_MAKER_NR] = {
+        [AUTO_NOBODY] = "",
+        [AUTO_START] = "quasi-random: the first trials cover the space",
+        [AUTO_TPE] = "tree-structured Parzen estimator",
+        [AUTO_GP] = "Gaussian process",
+        [AUTO_ENSEMBLE] = "ensemble of Gaussian processes",
+        [AUTO_EXPLORE] = "far from other trials, because the search has converged",
+        [AUTO_GUESS] = "near the guess: the first trials start from it",
+    };
+    strbuf_adds(out, makers[origin.maker]);
+    if (origin.maker == AUTO_TPE || origin.maker == AUTO_GP
+        || origin.maker == AUTO_ENSEMBLE) {
+        strbuf_addf(out, ": %u known trial%s, %zu parameter%s", origin.known,
+                    origin.known == 1 ? "" : "s", params, params == 1 ? "" : "s");
     }
-    if (origin.maker == AUTO_START) {
-        strbuf_adds(out, "quasi-random: the first trials cover the space");
-        return;
-    }
-    strbuf_addf(out, "%s: %u known trial%s, %zu parameter%s",
-                origin.maker == AUTO_GP ? "Gaussian process"
-                                        : "tree-structured Parzen estimator",
-                origin.known, origin.known == 1 ? "" : "s", params,
-                params == 1 ? "" : "s");
     if (origin.maker == AUTO_TPE && origin.share > 0) {
         strbuf_addf(out, "; it makes %u of 8 beside a Gaussian process", origin.share);
     }

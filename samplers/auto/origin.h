@@ -16,6 +16,9 @@ enum auto_maker {
     AUTO_START = 1,  /* a quasi-random sequence */
     AUTO_TPE = 2,
     AUTO_GP = 3, /* a Gaussian process */
+    AUTO_ENSEMBLE = 4,
+    AUTO_EXPLORE = 5, /* far from other trials */
+    AUTO_GUESS = 6,   /* AUTO_START, moved near the user's guesses */
     AUTO_MAKER_NR
 };
 

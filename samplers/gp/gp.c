@@ -9,7 +9,6 @@
 
 #include "base/compiler.h"
 #include "base/mem.h"
-#include "core/spec/logscale.h"
 #include "core/spec/space.h"
 #include "samplers/fresh.h"
 #include "samplers/gp/aim.h"
@@ -37,41 +36,8 @@ static const struct option_def options[] = {
 static_assert(ARRAY_LEN(options) == OPTION_NR, "an option has no description");
 
 enum {
-    LEARNED_MIN = 2, /* trials the model needs, whatever `startup_trials` says */
-    DOUBT_EVERY = 8  /* one trial in so many may go where others failed */
+    LEARNED_MIN = 2 /* trials the model needs, whatever `startup_trials` says */
 };
-
-/* Beside where trials end well, a share of that chance. What is uncertain promises
- * much, so a low chance alone would not keep the search away from where trials fail. */
-#define CHANCE_SHARE 0.8
-
-static double least_chance(const struct chance *chance)
-{
-    double most = 0;
-    for (size_t i = 0; i < chance->len; i++) {
-        const struct chance_node *node = &chance->nodes[i];
-        most = node->left == 0 && node->share > most ? node->share : most;
-    }
-    return logscale_log(CHANCE_SHARE * most);
-}
-
-/* Where trials fail, of those that are known. */
-static void chance_for(struct chance *chance,
-                       const struct suggest_request *request,
-                       const struct layout *layout)
-{
-    *chance = (struct chance){ .len = 1, .nodes = { { .share = 1 } } };
-    if (!request->failures_teach) {
-        return;
-    }
-    struct split split;
-    split_init(&split, request->history, request->history_len, 0.5);
-    chance_init(chance, layout->axes, request->history, &split);
-    if (request->trial % DOUBT_EVERY == 0) {
-        chance_doubt(chance);
-    }
-    split_fini(&split);
-}
 
 /* The best trial of those that keep all constraints, if any does. */
 static size_t best_trial(const struct lessons *lessons)
@@ -146,7 +112,6 @@ static bool look_for_best(const struct suggest_request *request,
         double open = expected_of_open(&processes[0], seen);
         worth = open > told ? open : told;
     }
-    chance_for(&chance, request, layout);
     double *AUTO_FREE best = mem_alloc_array(request->space->len, sizeof *best);
     for (size_t p = 0; p < request->space->len; p++) {
         best[p] = request->history->x[p][lessons->rows[trial]];
@@ -159,15 +124,10 @@ static bool look_for_best(const struct suggest_request *request,
         .best = worth,
         .ray = &ray,
     };
-    const struct search search = {
-        .judge = { .request = request,
-                   .layout = layout,
-                   .promise = &promise,
-                   .chance = &chance,
-                   .chance_least = least_chance(&chance) },
-        .known = best,
-        .known_len = 1,
-    };
+    struct search search = { .judge = judge_of(request, layout, &chance),
+                             .known = best,
+                             .known_len = 1 };
+    search.judge.promise = &promise;
     return search_point(&search, x_out);
 }
 
@@ -216,6 +176,42 @@ static bool suggest_learned(const struct suggest_request *request,
     seen_fini(&seen);
     layout_fini(&layout);
     return found;
+}
+
+double gp_held_out_error(const struct suggest_request *request)
+{
+    struct lessons lessons;
+    struct layout layout;
+    struct sightings seen;
+    struct process process;
+    double squares = 0;
+    double count = 0;
+    double least = HUGE_VAL;
+    double most = 0;
+    lessons_init(&lessons, request->history, request->history_len);
+    if (lessons.len < LEARNED_MIN) {
+        lessons_fini(&lessons);
+        return HUGE_VAL;
+    }
+    layout_init(&layout, request->space);
+    seen_init(&seen, &layout, request->history, &lessons, NULL, 0);
+    learn(&lessons, 0, 0, &seen, fits_for(request, &layout), &process);
+    for (size_t i = 0; i < lessons.len; i++) {
+        const double *row = process.transposed.at + i * process.len;
+        double error = process.pull[i] / process.ops->dot(process.len, row, row);
+        if (lessons.worth[i] > 0) {
+            squares += error * error;
+            count++;
+            least = fmin(least, lessons.worth[i]);
+            most = fmax(most, lessons.worth[i]);
+        }
+    }
+    process_fini(&process);
+    seen_fini(&seen);
+    layout_fini(&layout);
+    lessons_fini(&lessons);
+    /* Beside huge penalties all other results look alike, and are easy to predict. */
+    return most - least > 0.1 ? squares / count : HUGE_VAL;
 }
 
 /* Trials that finished or were stopped early. */

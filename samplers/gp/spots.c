@@ -7,10 +7,55 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "core/spec/logscale.h"
 #include "samplers/relate.h"
 
-/* More than promises differ. */
-#define HOPELESS 1e9
+enum {
+    DOUBT_EVERY = 8 /* one trial in so many may go where others failed */
+};
+
+/* Beside where trials end well, a share of that chance. What is uncertain promises
+ * much, so a low chance alone would not keep the search away from where trials fail. */
+#define CHANCE_SHARE 0.8
+
+static double least_chance(const struct chance *chance)
+{
+    double most = 0;
+    for (size_t i = 0; i < chance->len; i++) {
+        const struct chance_node *node = &chance->nodes[i];
+        most = node->left == 0 && node->share > most ? node->share : most;
+    }
+    return logscale_log(CHANCE_SHARE * most);
+}
+
+/* Where trials fail, of those that are known. */
+static void chance_for(struct chance *chance,
+                       const struct suggest_request *request,
+                       const struct layout *layout)
+{
+    *chance = (struct chance){ .len = 1, .nodes = { { .share = 1 } } };
+    if (!request->failures_teach) {
+        return;
+    }
+    struct split split;
+    split_init(&split, request->history, request->history_len, 0.5);
+    chance_init(chance, layout->axes, request->history, &split);
+    if (request->trial % DOUBT_EVERY == 0) {
+        chance_doubt(chance);
+    }
+    split_fini(&split);
+}
+
+struct judge judge_of(const struct suggest_request *request,
+                      const struct layout *layout,
+                      struct chance *chance_out)
+{
+    chance_for(chance_out, request, layout);
+    return (struct judge){ .request = request,
+                           .layout = layout,
+                           .chance = chance_out,
+                           .chance_least = least_chance(chance_out) };
+}
 
 void spots_init(struct spots *spots, size_t room, size_t width)
 {
@@ -56,16 +101,21 @@ void spots_judge(struct spots *spots, const struct judge *judge)
         if (relate_can(space) && relate_repair(space, x)) {
             spots_keep(spots, i, x);
         }
+        if (judge->promise == NULL) {
+            continue;
+        }
         layout_of(layout, x, place);
         for (size_t d = 0; d < layout->dims; d++) {
             places.at[d * n + i] = place[d];
         }
     }
-    promise_at_many(judge->promise, n, places, promise);
+    if (judge->promise != NULL) {
+        promise_at_many(judge->promise, n, places, promise);
+    }
     chance_of(judge->chance, layout->axes, spots->width, spots->len, spots->x,
               spots->worth);
     for (size_t i = 0; i < spots->len; i++) {
-        promise[i] -= spots->worth[i] < judge->chance_least ? HOPELESS : 0;
+        promise[i] -= spots->worth[i] < judge->chance_least ? SPOTS_HOPELESS : 0;
         spots->worth[i] = may_be(judge, spots_point(spots, i))
                               ? spots->worth[i] + promise[i]
                               : -HUGE_VAL;

@@ -17,10 +17,18 @@
 struct judge {
     const struct suggest_request *request;
     const struct layout *layout;
-    const struct promise *promise;
-    const struct chance *chance; /* to end well */
+    const struct promise *promise; /* NULL: all promise the same */
+    const struct chance *chance;   /* to end well */
     double chance_least; /* its logarithm: with less a point is the last resort */
 };
+
+/* What a spot is worth less where trials fail; more than promises differ. */
+#define SPOTS_HOPELESS 1e9
+
+/* A judge without a promise, which borrows *chance_out. */
+struct judge judge_of(const struct suggest_request *request,
+                      const struct layout *layout,
+                      struct chance *chance_out);
 
 struct spots {
     size_t len, room;

@@ -37,7 +37,7 @@ def sweep(lab, example, *command, trials=30):
     text = lab.read("sweep.yaml")
     assert "CHECK" not in text, text
     lab.winnow("plan", "sweep.yaml")
-    lab.write("sweep.yaml", text.replace("trials: 50", f"trials: {trials}"))
+    lab.write("sweep.yaml", text.replace("trials: 60", f"trials: {trials}"))
     lab.winnow("run", "sweep.yaml", "--quiet")
     return lab.json("best", "last")
 

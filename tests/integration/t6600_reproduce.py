@@ -130,7 +130,7 @@ command: >-
   printf "loss=%.6f\\n", (x - 0.3)^2 + 0.2 * sqrt(-2 * log(1 - u)) * cos(6.2832 * v) }}'
 objective: {metric: loss}
 space: {x: {float: [0, 2]}}
-search: {seed: 1}
+search: {sampler: gp, seed: 1}
 budget: {trials: 40}
 """
 

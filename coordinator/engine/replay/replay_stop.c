@@ -140,12 +140,7 @@ static struct record expected(const struct replay_stop *stop,
     record.kind = REC_STOP_REQUESTED;
     record.as.stop_requested = (struct rec_stop_requested){
         .reason = STOP_PRUNED,
-        .verdict = { .rule = verdict->rule,
-                     .rung = verdict->rung,
-                     .step = verdict->step,
-                     .value = reported(spec, verdict->value),
-                     .threshold = reported(spec, verdict->threshold),
-                     .compared = verdict->compared },
+        .verdict = verdict_recorded(spec, verdict),
     };
     return record;
 }
@@ -168,8 +163,9 @@ static bool same_stop(const struct rec_verdict *a, const struct rec_verdict *b)
 {
     return a->rule != NULL && strcmp(a->rule, b->rule) == 0 && a->rung == b->rung
            && a->step == b->step && a->compared == b->compared
-           && same_number(a->value, b->value)
-           && same_number(a->threshold, b->threshold);
+           && same_number(a->value, b->value) && same_number(a->threshold, b->threshold)
+           && a->has_forecast == b->has_forecast
+           && (!a->has_forecast || same_number(a->forecast, b->forecast));
 }
 
 static void step_on(struct replay_stop *stop)

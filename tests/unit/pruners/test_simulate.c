@@ -146,7 +146,7 @@ static void a_sampler_chooses_the_nearest(void **state)
     struct param param = { .kind = PARAM_FLOAT, .high = CURVES };
     struct space space = { .params = &param, .len = 1 };
     struct sampler_ops ops = { .name = "low", .suggest = suggest_low };
-    struct table_sampler sampler = { .ops = &ops, .space = &space };
+    struct sim_sampler sampler = { .ops = &ops, .space = &space };
     struct stop_rules nothing = { .len = 0 };
     struct sim_curve curves[CURVES] = { { .seconds = NULL } };
     struct sim_outcome outcome;

@@ -44,8 +44,10 @@ static void origins_are_kept(void **state)
     assert_int_equal(auto_origin_unpack(UINT64_MAX).maker, AUTO_NOBODY);
 }
 
-/* A study of `auto` in which each trial ends as `value` says; NaN: it fails. */
+/* A study of `auto`, by default as before SWEEP_RULES 3, in which each trial ends as
+ * `value` says; NaN: it fails. */
 struct search {
+    const struct sampler_ops *sampler;
     struct sweep_spec *spec;
     struct history history;
     struct suggest_request request;
@@ -55,6 +57,7 @@ struct search {
 static void search_init(struct search *search)
 {
     *search = (struct search){
+        .sampler = sampler_auto.previous,
         .spec = spec_rig_space("  x: {float: [0, 1]}\n  y: {float: [0, 1]}\n", "")
     };
     history_init(&search->history, 2);
@@ -75,7 +78,8 @@ static enum auto_maker search_ask(struct search *search)
     struct suggest_request *request = &search->request;
     struct err err = { 0 };
     request->history_len = search->history.len;
-    assert_ok(sampler_auto.suggest(request, search->x, &request->cursor, &err), &err);
+    assert_ok(search->sampler->suggest(request, search->x, &request->cursor, &err),
+              &err);
     request->trial++;
     return auto_origin_unpack(request->cursor).maker;
 }
@@ -178,6 +182,92 @@ static void failures_end_the_start(void **state)
     search_fini(&search);
 }
 
+static void newest_init(struct search *search)
+{
+    search_init(search);
+    search->sampler = &sampler_auto;
+}
+
+static size_t count_repeats(const struct history *history)
+{
+    size_t repeats = 0;
+    for (size_t i = 0; i < history->len; i++) {
+        for (size_t j = 0; j < i; j++) {
+            repeats += fabs(history->x[0][i] - history->x[0][j]) < 1e-7
+                       && fabs(history->x[1][i] - history->x[1][j]) < 1e-7;
+        }
+    }
+    return repeats;
+}
+
+/* The slope leads into a corner, and a small well elsewhere is deeper. */
+static void a_corner_is_tried_once_and_left(void **state)
+{
+    UNUSED(state);
+    struct search search;
+    double best = HUGE_VAL;
+    newest_init(&search);
+    for (size_t i = 0; i < 50; i++) {
+        (void)search_ask(&search);
+        bool in_well = fabs(search.x[0] - 0.7) < 0.12 && fabs(search.x[1] - 0.6) < 0.12;
+        double loss = in_well ? -1 : search.x[0] + search.x[1];
+        best = fmin(best, loss);
+        search_tell(&search, loss);
+    }
+    assert_int_equal(count_repeats(&search.history), 0);
+    assert_true(best < -0.5);
+    search_fini(&search);
+}
+
+static void equal_results_repeat_no_point(void **state)
+{
+    UNUSED(state);
+    struct search search;
+    newest_init(&search);
+    for (size_t i = 0; i < 30; i++) {
+        (void)search_ask(&search);
+        search_tell(&search, 0.9);
+    }
+    assert_int_equal(count_repeats(&search.history), 0);
+    search_fini(&search);
+}
+
+/* Trainings of different lengths must not hand the search to TPE. */
+static void noisy_results_go_to_the_ensemble(void **state)
+{
+    UNUSED(state);
+    struct search search;
+    struct rng rng = rng_stream(1, 0, STR_LIT("noise"), RNG_TEST);
+    size_t by_ensemble = 0;
+    double distance = 0;
+    newest_init(&search);
+    for (size_t i = 0; i < 40; i++) {
+        by_ensemble += search_ask(&search) == AUTO_ENSEMBLE && i >= 20;
+        distance += i >= 20 ? fabs(search.x[0] - 0.3) / 20 : 0;
+        search_tell(&search, smooth(search.x[0]) + 0.03 * rng_normal(&rng));
+        search.history.step[i] = i % 2 == 0 ? 10 : 100;
+    }
+    assert_in_range(by_ensemble, 15, 20);
+    assert_true(distance < 0.2); /* random points have 0.29 */
+    search_fini(&search);
+}
+
+static void first_trials_lie_near_a_guess(void **state)
+{
+    UNUSED(state);
+    struct search search;
+    double mean = 0;
+    newest_init(&search);
+    search.spec->space->params[0].has_guess = true;
+    search.spec->space->params[0].guess = 1;
+    for (size_t i = 0; i < 32; i++) {
+        assert_int_equal(search_ask(&search), i % 4 == 3 ? AUTO_START : AUTO_GUESS);
+        mean += i % 4 == 3 ? 0 : search.x[0] / 24;
+    }
+    assert_true(fabs(mean - 0.8) < 0.1); /* of a half-normal with deviation 0.25 */
+    search_fini(&search);
+}
+
 static int64_t last_step(const struct history *history, size_t rows)
 {
     int64_t last = 0;
@@ -242,6 +332,10 @@ int main(void)
         TEST(stopped_trials_change_no_turn),
         TEST(tpe_is_alone_without_results),
         TEST(failures_end_the_start),
+        TEST(a_corner_is_tried_once_and_left),
+        TEST(equal_results_repeat_no_point),
+        TEST(noisy_results_go_to_the_ensemble),
+        TEST(first_trials_lie_near_a_guess),
         TEST(counts_follow_the_rows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

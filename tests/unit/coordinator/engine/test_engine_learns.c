@@ -139,7 +139,8 @@ static void older_sweeps_keep_their_rules(void **state)
         two_fail(&rig);
         for (size_t i = 0; i < rig.records.len; i++) {
             if (rig.records.ptr[i]->kind == REC_SWEEP_CREATED) {
-                assert_int_equal(rig.records.ptr[i]->as.sweep_created.rules, 2);
+                assert_int_equal(rig.records.ptr[i]->as.sweep_created.rules,
+                                 SWEEP_RULES);
                 rig.records.ptr[i]->as.sweep_created.rules = rules;
             }
         }

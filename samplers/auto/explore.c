@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* explore.c – detects repeats and convergence, and finds unexplored points. */
+#include "samplers/auto/explore.h"
+
+#include <math.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "samplers/ensemble/observations.h"
+#include "samplers/fresh.h"
+#include "samplers/gp/spots.h"
+
+enum {
+    CANDIDATES = 24,
+    FIRST_RESULTS = 8, /* whose spread is the scale of results */
+    TIES = 4           /* results as good as the best one, including it */
+};
+
+/* Shares of a parameter's range, and of the scale of results. */
+#define SAME_VALUE  1e-6
+#define SAME_RESULT 1e-6
+
+static bool same_value(const struct param *param, double a, double b)
+{
+    double size = param->log ? fabs(a) : param->high / 2 - param->low / 2;
+    bool continuous = param->kind == PARAM_FLOAT && param->step == 0;
+    return isnan(a) ? isnan(b) : fabs(a - b) <= (continuous ? SAME_VALUE * size : 0);
+}
+
+bool explore_is_repeat(const struct suggest_request *request, const double *x)
+{
+    const struct space *space = request->space;
+    for (size_t i = 0; i < request->history_len + request->open_len; i++) {
+        size_t p = 0;
+        for (; p < space->len; p++) {
+            double other =
+                i < request->history_len
+                    ? request->history->x[p][i]
+                    : request->open[(i - request->history_len) * space->len + p];
+            if (!same_value(&space->params[p], x[p], other)) {
+                break;
+            }
+        }
+        if (p == space->len) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_result(const struct suggest_request *request, size_t row)
+{
+    const struct history *history = request->history;
+    return history->state[row] == TRIAL_FINISHED
+           && history->step[row] != HISTORY_FORECAST && isfinite(history->loss[row])
+           && history_is_newest(history, row, request->history_len);
+}
+
+bool explore_has_converged(const struct suggest_request *request)
+{
+    const double *loss = request->history->loss;
+    double first[FIRST_RESULTS];
+    size_t len = 0;
+    double best = HUGE_VAL;
+    for (size_t row = 0; row < request->history_len; row++) {
+        if (!has_result(request, row)) {
+            continue;
+        }
+        best = fmin(best, loss[row]);
+        if (len < FIRST_RESULTS) {
+            size_t at = len++;
+            for (; at > 0 && loss[row] < first[at - 1]; at--) {
+                first[at] = first[at - 1];
+            }
+            first[at] = loss[row];
+        }
+    }
+    double limit = len > 0 ? best + SAME_RESULT * (first[len / 2] - best) : best;
+    size_t ties = 0;
+    for (size_t row = 0; row < request->history_len; row++) {
+        ties += has_result(request, row) && loss[row] <= limit ? 1 : 0;
+    }
+    return ties >= TIES;
+}
+
+/* Squared, to the nearest observation. Another choice counts as a whole range. */
+static double distance(const struct observations *seen, const double *coordinates)
+{
+    double least = (double)seen->dims;
+    for (size_t i = 0; i < seen->len; i++) {
+        double sum = 0;
+        for (size_t d = 0; d < seen->dims; d++) {
+            double apart = coordinates[d] - seen->x.at[d * seen->x.stride + i];
+            sum += fmin(1, apart * apart);
+        }
+        least = fmin(least, sum);
+    }
+    return least;
+}
+
+static void
+take_farthest(const struct suggest_request *request, struct spots *spots, double *x_out)
+{
+    struct layout layout;
+    struct observations seen;
+    struct chance chance;
+    layout_init(&layout, request->space);
+    observations_init(&seen, request, &layout, request->history_len, true);
+    double *AUTO_FREE coordinates = mem_alloc_array(layout.dims, sizeof *coordinates);
+    const struct judge judge = judge_of(request, &layout, &chance);
+    spots_judge(spots, &judge);
+    for (size_t i = 0; i < spots->len; i++) {
+        observations_encode(&layout, spots_point(spots, i),
+                            (struct matrix){ coordinates, 1 }, 0);
+        spots->worth[i] += distance(&seen, coordinates);
+    }
+    size_t best = spots_best(spots);
+    if (spots->worth[best] > -HUGE_VAL) {
+        memcpy(x_out, spots_point(spots, best), spots->width * sizeof *x_out);
+    }
+    observations_fini(&seen);
+    layout_fini(&layout);
+}
+
+enum err_code
+explore_point(const struct suggest_request *request, double *x_out, struct err *err)
+{
+    enum err_code code = fresh_point(request, RNG_STARTUP, x_out, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    struct spots spots;
+    struct suggest_request other = *request;
+    spots_init(&spots, CANDIDATES, request->space->len);
+    memcpy(spots_raw(&spots, spots.len++), x_out, spots.width * sizeof *x_out);
+    for (; spots.len < CANDIDATES; spots.len++) {
+        other.seed += 0x9e3779b97f4a7c15U;
+        if (fresh_point(&other, RNG_STARTUP, spots_raw(&spots, spots.len), NULL)
+            != ERR_OK) {
+            break;
+        }
+    }
+    take_farthest(request, &spots, x_out);
+    spots_fini(&spots);
+    return ERR_OK;
+}

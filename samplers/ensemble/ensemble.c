@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ensemble.c – searches for the point with the greatest expected improvement: random
+ * points and variations of the best trials first, then variations of the best of these.
+ * Unlike a gradient, variations treat numbers, choices and conditions alike. */
+#include "samplers/ensemble/ensemble.h"
+
+#include <math.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "base/rng.h"
+#include "core/spec/logscale.h"
+#include "samplers/ensemble/branch.h"
+#include "samplers/fresh.h"
+#include "samplers/gp/spots.h"
+
+enum {
+    FIRST_CANDIDATES = 128,
+    RANDOM_CANDIDATES = 20, /* among the first */
+    PARENTS = 3,            /* trials that the others are variations of */
+    ROUNDS = 8,
+    ROUND_CANDIDATES = 32,
+    SKILL_FROM = 20 /* trials; with fewer, any model may look like chance */
+};
+
+#define ANY_BRANCH SIZE_MAX
+/* In a branch that is tried on purpose, corners are uncertain but seldom good. */
+#define EDGE_PENALTY 2.0
+
+struct variation {
+    double step;    /* deviation of a number, as a share of its range */
+    double changes; /* parameters that change besides one, on average */
+};
+
+static const struct variation wide = { .step = 0.3, .changes = 4 };
+
+struct proposer {
+    const struct ensemble_model *model;
+    struct judge judge;
+    struct rng rng;
+    size_t branch; /* an observation whose branch all candidates must have */
+    double *raw;   /* the best candidate so far, also with inactive parameters … */
+    double *x;     /* … and pruned */
+    double rating;
+};
+
+static void vary(struct proposer *proposer, struct variation how, double *raw)
+{
+    const struct layout *layout = proposer->judge.layout;
+    struct rng *rng = &proposer->rng;
+    size_t certain = (size_t)rng_below(rng, layout->dims);
+    for (size_t d = 0; d < layout->dims; d++) {
+        size_t p = layout->axis_of[d];
+        if (d != certain && rng_uniform(rng) * (double)layout->dims > how.changes) {
+            continue;
+        }
+        if (d >= layout->numbers) {
+            raw[p] = fresh_value(layout->space, p, rng_uniform(rng));
+            continue;
+        }
+        double levels = (double)space_cardinality(layout->space, p);
+        double step = levels > 0 ? fmax(how.step, 1 / levels) : how.step;
+        double moved = layout_from(layout, d, raw[p]) + step * rng_normal(rng);
+        raw[p] = axis_value(&layout->axes[p], fmin(1, fmax(0, moved)));
+    }
+}
+
+/* 1 at the bounds and nearly 0 in the middle half of a range. */
+static double edge_of(double coordinate)
+{
+    double square = (2 * coordinate - 1) * (2 * coordinate - 1);
+    return coordinate > -OBSERVATIONS_FAR ? square * square : 0;
+}
+
+static double penalty(const struct proposer *proposer, struct matrix points, size_t i)
+{
+    const struct observations *seen = proposer->model->seen;
+    double sum = 0;
+    if (observations_contain(seen, points, i)) {
+        return HUGE_VAL;
+    }
+    if (proposer->branch == ANY_BRANCH) {
+        return 0;
+    }
+    for (size_t d = 0; d < seen->numbers; d++) {
+        double best = seen->x.at[d * seen->x.stride + proposer->branch];
+        sum += fmax(0, edge_of(points.at[d * points.stride + i]) - edge_of(best));
+    }
+    return observations_same_branch(seen, proposer->branch, points, i)
+               ? EDGE_PENALTY * sum
+               : HUGE_VAL;
+}
+
+static void keep_best(struct proposer *proposer, struct spots *spots)
+{
+    const struct layout *layout = proposer->judge.layout;
+    double *AUTO_FREE room = mem_alloc_array(layout->dims * spots->len, sizeof *room);
+    struct matrix points = { room, spots->len };
+    spots_judge(spots, &proposer->judge);
+    for (size_t i = 0; i < spots->len; i++) {
+        observations_encode(layout, spots_point(spots, i), points, i);
+        spots->worth[i] -= penalty(proposer, points, i);
+    }
+    ensemble_model_rate(proposer->model, points, spots->worth);
+    size_t best = spots_best(spots);
+    if (spots->worth[best] > proposer->rating) {
+        proposer->rating = spots->worth[best];
+        memcpy(proposer->raw, spots_raw(spots, best), spots->width * sizeof(double));
+        memcpy(proposer->x, spots_point(spots, best), spots->width * sizeof(double));
+    }
+}
+
+/* The best observations of the branch, best first; gives their number. */
+static size_t choose_parents(const struct proposer *proposer, size_t out[PARENTS])
+{
+    const struct observations *seen = proposer->model->seen;
+    const double *means = proposer->model->means;
+    size_t len = 0;
+    for (size_t i = 0; i < seen->ended; i++) {
+        bool fits = proposer->branch == ANY_BRANCH
+                    || observations_same_branch(seen, proposer->branch, seen->x, i);
+        if (!fits || (len == PARENTS && means[i] <= means[out[len - 1]])) {
+            continue;
+        }
+        size_t at = len < PARENTS ? len++ : len - 1;
+        for (; at > 0 && means[i] > means[out[at - 1]]; at--) {
+            out[at] = out[at - 1];
+        }
+        out[at] = i;
+    }
+    return len;
+}
+
+static void try_first(struct proposer *proposer, struct spots *spots)
+{
+    const struct suggest_request *request = proposer->judge.request;
+    size_t parents[PARENTS];
+    size_t len = choose_parents(proposer, parents);
+    for (spots->len = 0; spots->len < FIRST_CANDIDATES; spots->len++) {
+        double *raw = spots_raw(spots, spots->len);
+        bool inherits = spots->len >= RANDOM_CANDIDATES && len > 0;
+        size_t row =
+            inherits ? proposer->model->seen->rows[parents[spots->len % len]] : 0;
+        for (size_t p = 0; p < spots->width; p++) {
+            double v = inherits ? request->history->x[p][row] : (double)NAN;
+            raw[p] = isnan(v)
+                         ? fresh_value(request->space, p, rng_uniform(&proposer->rng))
+                         : space_snap(request->space, p, v);
+        }
+        if (inherits) {
+            vary(proposer, wide, raw);
+        }
+    }
+    keep_best(proposer, spots);
+}
+
+static void refine(struct proposer *proposer, struct spots *spots)
+{
+    for (spots->len = 0; spots->len < ROUND_CANDIDATES; spots->len++) {
+        double *raw = spots_raw(spots, spots->len);
+        double step = 0.25 * logscale_exp(-2 * rng_uniform(&proposer->rng));
+        memcpy(raw, proposer->raw, spots->width * sizeof *raw);
+        vary(proposer, (struct variation){ .step = step, .changes = 1 }, raw);
+    }
+    keep_best(proposer, spots);
+}
+
+/* Every second trial goes to the most promising branch, if that is not the best one. */
+static size_t branch_for(const struct proposer *proposer)
+{
+    size_t best[PARENTS] = { 0 };
+    if (proposer->judge.request->trial % 2 != 0) {
+        return ANY_BRANCH;
+    }
+    size_t promising = branch_most_promising(proposer->model);
+    const struct observations *seen = proposer->model->seen;
+    (void)choose_parents(proposer, best);
+    return observations_same_branch(seen, promising, seen->x, best[0]) ? ANY_BRANCH
+                                                                       : promising;
+}
+
+static bool propose(const struct suggest_request *request,
+                    const struct layout *layout,
+                    const struct ensemble_model *model,
+                    double *x_out)
+{
+    struct chance chance;
+    struct spots spots;
+    double *AUTO_FREE raw = mem_alloc_array(request->space->len, sizeof *raw);
+    struct proposer proposer = {
+        .model = model,
+        .judge = judge_of(request, layout, &chance),
+        .rng = rng_stream(request->seed, request->trial, STR_LIT(""), RNG_CANDIDATES),
+        .branch = ANY_BRANCH,
+        .raw = raw,
+        .rating = -HUGE_VAL,
+    };
+    proposer.x = x_out;
+    proposer.branch = branch_for(&proposer);
+    spots_init(&spots, FIRST_CANDIDATES, request->space->len);
+    try_first(&proposer, &spots);
+    if (proposer.rating < -SPOTS_HOPELESS / 2 && proposer.branch != ANY_BRANCH) {
+        proposer.branch = ANY_BRANCH; /* all of that one was tried, or fails */
+        try_first(&proposer, &spots);
+    }
+    for (size_t round = 0; round < ROUNDS && proposer.rating > -HUGE_VAL; round++) {
+        refine(&proposer, &spots);
+    }
+    spots_fini(&spots);
+    return proposer.rating > -HUGE_VAL;
+}
+
+bool ensemble_suggest(const struct suggest_request *request, double *x_out)
+{
+    struct layout layout;
+    struct observations seen;
+    bool found = false;
+    layout_init(&layout, request->space);
+    observations_init(&seen, request, &layout, request->history_len, true);
+    if (seen.ended > 0 && layout.dims > 0) {
+        struct ensemble_model model;
+        ensemble_model_init(&model, &seen, posterior_kernels(request, &layout));
+        bool useful = seen.ended < SKILL_FROM || ensemble_model_skill(&model) > 0;
+        found = useful && model.len > 0 && propose(request, &layout, &model, x_out);
+        ensemble_model_fini(&model);
+    }
+    observations_fini(&seen);
+    layout_fini(&layout);
+    return found;
+}

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* model.c – means, deviations and expected improvement of the ensemble. */
+#include "samplers/ensemble/model.h"
+
+#include <math.h>
+
+#include "base/mem.h"
+#include "core/spec/logscale.h"
+#include "samplers/gp/excess.h"
+
+/* Deviations are taken to be this much wider than the model says. */
+#define EXPLORATION 1.4
+
+static struct matrix matrix_alloc(size_t rows, size_t stride)
+{
+    return (struct matrix){ mem_alloc_array(rows * stride, sizeof(double)), stride };
+}
+
+/* "Gaussian Processes for Machine Learning" by Rasmussen and Williams, equation 5.12,
+ * has the leave-one-out formula. */
+static void add_means(struct ensemble_model *model, struct member *member)
+{
+    const struct observations *seen = model->seen;
+    double noise = logscale_exp(member->kernel->noise);
+    for (size_t i = 0; i < seen->ended; i++) {
+        const double *row = member->inverse.at + i * member->inverse.stride;
+        double weight = 0;
+        double precision = 0;
+        for (size_t j = i; j < seen->ended; j++) {
+            weight += row[j] * member->z[j];
+            precision += row[j] * row[j];
+        }
+        double mean = seen->y[i] - (noise + seen->noise[i]) * weight;
+        member->best = fmax(member->best, mean);
+        model->means[i] += mean / POSTERIOR_KERNELS;
+        model->held_out[i] += (seen->y[i] - weight / precision) / POSTERIOR_KERNELS;
+    }
+}
+
+static void add_member(struct ensemble_model *model, const struct kernel *kernel)
+{
+    const struct observations *seen = model->seen;
+    size_t n = seen->x.stride;
+    double *AUTO_FREE room = mem_alloc_array(2 * n * n, sizeof *room);
+    struct matrix square = { room, n };
+    struct matrix factor = { room + n * n, n };
+    double *z = mem_alloc_array(n, sizeof *z);
+    kernel_between(kernel, seen, seen->x, square);
+    if (!kernel_factor(kernel, seen, square.at, factor, z)) {
+        mem_free(z);
+        return;
+    }
+    struct member *member = &model->members[model->len++];
+    *member = (struct member){ kernel, matrix_alloc(n, n), z, -HUGE_VAL };
+    dense_invert(dense_best(), n, factor, square);
+    dense_transpose(n, square, member->inverse);
+    add_means(model, member);
+}
+
+void ensemble_model_init(struct ensemble_model *model,
+                         const struct observations *seen,
+                         const struct kernel *kernels)
+{
+    *model = (struct ensemble_model){
+        .seen = seen,
+        .means = mem_alloc_array(seen->ended, sizeof(double)),
+        .held_out = mem_alloc_array(seen->ended, sizeof(double)),
+    };
+    for (size_t k = 0; k < POSTERIOR_KERNELS; k++) {
+        add_member(model, &kernels[k]);
+    }
+}
+
+void ensemble_model_fini(struct ensemble_model *model)
+{
+    for (size_t k = 0; k < model->len; k++) {
+        mem_free(model->members[k].inverse.at);
+        mem_free(model->members[k].z);
+    }
+    mem_free(model->means);
+    mem_free(model->held_out);
+}
+
+double ensemble_model_skill(const struct ensemble_model *model)
+{
+    double len = (double)model->seen->ended;
+    double mean = 0;
+    double squares = 0;
+    double covariance = 0;
+    for (size_t i = 0; i < model->seen->ended; i++) {
+        mean += model->held_out[i] / len;
+        squares += model->held_out[i] * model->held_out[i] / len;
+        covariance += model->held_out[i] * model->seen->y[i] / len;
+    }
+    double variance = squares - mean * mean;
+    return variance > 1e-12 ? covariance / sqrt(variance) : 0;
+}
+
+/* The factor that gp/news.h describes keeps the search from measuring noise. */
+static double improvement(const struct member *member, double mean, double variance)
+{
+    double noise = logscale_exp(member->kernel->noise);
+    variance = fmax(variance, 1e-12);
+    double deviation = EXPLORATION * sqrt(variance);
+    return deviation * logscale_exp(excess_at((mean - member->best) / deviation).log)
+           * (1 - sqrt(noise / (noise + variance)));
+}
+
+/* For DENSE_TILE points, whose correlations with the observations are `near`. */
+static void
+add_improvements(const struct member *member, struct matrix near, double *sums)
+{
+    const struct dense_ops *ops = dense_best();
+    double size = logscale_exp(member->kernel->variance);
+    double means[DENSE_TILE] = { 0 };
+    double explained[DENSE_TILE] = { 0 };
+    for (size_t i = 0; i < member->inverse.stride; i += DENSE_TILE) {
+        double negated[DENSE_TILE][DENSE_TILE] = { { 0 } };
+        ops->tile(i + DENSE_TILE, matrix_from(member->inverse, 0, i), near,
+                  (struct matrix){ (double *)negated, DENSE_TILE });
+        for (size_t r = 0; r < DENSE_TILE; r++) {
+            for (size_t p = 0; p < DENSE_TILE; p++) {
+                means[p] -= negated[r][p] * member->z[i + r];
+                explained[p] += negated[r][p] * negated[r][p];
+            }
+        }
+    }
+    for (size_t p = 0; p < DENSE_TILE; p++) {
+        sums[p] +=
+            improvement(member, size * means[p], size * (1 - size * explained[p]));
+    }
+}
+
+void ensemble_model_rate(const struct ensemble_model *model,
+                         struct matrix points,
+                         double *ratings)
+{
+    size_t n = points.stride;
+    double *AUTO_FREE sums = mem_alloc_array(n, sizeof *sums);
+    struct matrix near = matrix_alloc(model->seen->x.stride, n);
+    for (size_t k = 0; k < model->len; k++) {
+        kernel_between(model->members[k].kernel, model->seen, points, near);
+        for (size_t p = 0; p < n; p += DENSE_TILE) {
+            add_improvements(&model->members[k], matrix_from(near, 0, p), sums + p);
+        }
+    }
+    for (size_t p = 0; p < n; p++) {
+        ratings[p] += logscale_log(fmax(sums[p], 1e-300));
+    }
+    mem_free(near.at);
+}

@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* observations.c – selects trials, and transforms their points and results. */
+#include "samplers/ensemble/observations.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+#include "base/mem.h"
+#include "core/spec/logscale.h"
+
+enum {
+    BEST_MAX = 32,   /* of a long history, so many of the best trials count … */
+    LATEST_MAX = 64, /* … and so many of the latest */
+    OPEN_MAX = 64
+};
+
+/* Differences are taken as they are up to GAP_FACTOR times the distance from the best
+ * result to this quantile, and on a log scale beyond: what matters is the order of the
+ * good trials, not how terrible the others are. */
+#define GAP_QUANTILE 0.15
+#define GAP_FACTOR   2.0
+#define GAPS_MAX     1e4 /* results further away are all alike */
+/* A trial without a result counts as this quantile of the results. */
+#define MISSING_QUANTILE 0.85
+#define MISSING_NOISE    0.3
+#define FORECAST_NOISE   0.5
+/* Points that differ by less than this share of every range are the same. */
+#define RESOLUTION 1e-3
+
+/* ---- points ---- */
+
+void observations_encode(const struct layout *layout,
+                         const double *x,
+                         struct matrix out,
+                         size_t column)
+{
+    for (size_t d = 0; d < layout->dims; d++) {
+        double v = x[layout->axis_of[d]];
+        double scale = d < layout->numbers ? 1 : OBSERVATIONS_FAR;
+        out.at[d * out.stride + column] =
+            isnan(v) ? -OBSERVATIONS_FAR : scale * layout_from(layout, d, v);
+    }
+}
+
+bool observations_same_branch(const struct observations *seen,
+                              size_t i,
+                              struct matrix points,
+                              size_t column)
+{
+    for (size_t d = 0; d < seen->dims; d++) {
+        if ((points.at[d * points.stride + column] > -OBSERVATIONS_FAR)
+            != (seen->x.at[d * seen->x.stride + i] > -OBSERVATIONS_FAR)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool observations_contain(const struct observations *seen,
+                          struct matrix points,
+                          size_t column)
+{
+    for (size_t i = 0; i < seen->len; i++) {
+        size_t d = 0;
+        while (d < seen->dims
+               && fabs(points.at[d * points.stride + column]
+                       - seen->x.at[d * seen->x.stride + i])
+                      < RESOLUTION) {
+            d++;
+        }
+        if (d == seen->dims) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- which trials ---- */
+
+static bool has_result(const struct history *history, size_t row)
+{
+    return history->state[row] == TRIAL_FINISHED && !isnan(history->loss[row]);
+}
+
+static bool has_ended(const struct history *history, size_t row, size_t rows)
+{
+    bool has_point = false;
+    for (size_t p = 0; p < history->dims && !has_point; p++) {
+        has_point = !isnan(history->x[p][row]);
+    }
+    return has_point && history_is_newest(history, row, rows)
+           && (has_result(history, row) || history->state[row] == TRIAL_PRUNED
+               || history->state[row] == TRIAL_FAILED);
+}
+
+static size_t select_rows(const struct history *history, size_t rows, uint32_t *out)
+{
+    size_t latest = 0;
+    size_t row = rows;
+    while (row > 0 && latest < LATEST_MAX) {
+        out[latest] = (uint32_t)--row;
+        latest += has_ended(history, row, rows) ? 1 : 0;
+    }
+    uint32_t *best = out + latest;
+    size_t len = 0;
+    while (row-- > 0) {
+        double loss = history->loss[row];
+        if (!has_result(history, row)
+            || (len == BEST_MAX && loss >= history->loss[best[len - 1]])
+            || !has_ended(history, row, rows)) {
+            continue;
+        }
+        size_t at = len < BEST_MAX ? len++ : len - 1;
+        for (; at > 0 && loss < history->loss[best[at - 1]]; at--) {
+            best[at] = best[at - 1];
+        }
+        best[at] = (uint32_t)row;
+    }
+    return latest + len;
+}
+
+/* ---- targets ---- */
+
+static int ascending(const void *a, const void *b)
+{
+    const double *x = a;
+    const double *y = b;
+    return (*x > *y) - (*x < *y);
+}
+
+static void standardize(double *y, size_t len)
+{
+    double mean = 0;
+    double variance = 0;
+    for (size_t i = 0; i < len; i++) {
+        mean += y[i] / (double)len;
+    }
+    for (size_t i = 0; i < len; i++) {
+        variance += (y[i] - mean) * (y[i] - mean) / (double)len;
+    }
+    for (size_t i = 0; i < len; i++) {
+        y[i] = variance > 1e-20 ? (y[i] - mean) / sqrt(variance) : 0;
+    }
+}
+
+/* 0 if all are equal. A penalty that stands for a failure is no measure of the others.
+ */
+static double gap_of(const double *sorted, size_t len)
+{
+    size_t quantile = (size_t)ceil(GAP_QUANTILE * (double)(len - 1));
+    double gap = 0;
+    for (size_t i = 1; i < len && (i <= quantile || gap <= 0); i++) {
+        if (gap > 0 && sorted[i] - sorted[0] > GAPS_MAX * gap) {
+            break;
+        }
+        gap = sorted[i] - sorted[0];
+    }
+    return gap;
+}
+
+static void set_targets(struct observations *seen, const struct history *history)
+{
+    double sorted[BEST_MAX + LATEST_MAX] = { 0 }; /* halved: differences may overflow */
+    size_t len = 0;
+    for (size_t i = 0; i < seen->ended; i++) {
+        sorted[len] = history->loss[seen->rows[i]] / 2;
+        len += has_result(history, seen->rows[i]) && isfinite(sorted[len]) ? 1 : 0;
+    }
+    if (len == 0) {
+        return;
+    }
+    qsort(sorted, len, sizeof *sorted, ascending);
+    double gap = gap_of(sorted, len);
+    for (size_t i = 0; i < seen->ended; i++) {
+        size_t row = seen->rows[i];
+        bool known = has_result(history, row);
+        double loss =
+            known ? fmax(sorted[0], fmin(history->loss[row] / 2, sorted[len - 1]))
+                  : sorted[(size_t)(MISSING_QUANTILE * (double)len)];
+        double gaps = gap > 0 ? fmin((loss - sorted[0]) / gap, GAPS_MAX)
+                      : known ? 0
+                              : 1;
+        seen->y[i] = -logscale_log(1 + gaps / GAP_FACTOR);
+        seen->noise[i] = !known                                   ? MISSING_NOISE
+                         : history->step[row] == HISTORY_FORECAST ? FORECAST_NOISE
+                                                                  : 0;
+    }
+    standardize(seen->y, seen->ended);
+}
+
+void observations_init(struct observations *seen,
+                       const struct suggest_request *request,
+                       const struct layout *layout,
+                       size_t rows,
+                       bool with_open)
+{
+    const struct history *history = request->history;
+    size_t open = !with_open                     ? 0
+                  : request->open_len < OPEN_MAX ? request->open_len
+                                                 : OPEN_MAX;
+    *seen = (struct observations){ .dims = layout->dims, .numbers = layout->numbers };
+    seen->rows = mem_alloc_array(BEST_MAX + LATEST_MAX, sizeof *seen->rows);
+    seen->ended = select_rows(history, rows, seen->rows);
+    seen->len = seen->ended + open;
+    size_t padded = dense_pad(seen->len);
+    seen->x =
+        (struct matrix){ mem_alloc_array(seen->dims * padded, sizeof(double)), padded };
+    seen->y = mem_alloc_array(padded, sizeof *seen->y);
+    seen->noise = mem_alloc_array(padded, sizeof *seen->noise);
+    double *AUTO_FREE x = mem_alloc_array(history->dims, sizeof *x);
+    for (size_t i = 0; i < seen->ended; i++) {
+        for (size_t p = 0; p < history->dims; p++) {
+            x[p] = history->x[p][seen->rows[i]];
+        }
+        observations_encode(layout, x, seen->x, i);
+    }
+    for (size_t i = 0; i < open; i++) {
+        size_t at = request->open_len - open + i;
+        observations_encode(layout, request->open + at * history->dims, seen->x,
+                            seen->ended + i);
+    }
+    set_targets(seen, history);
+}
+
+void observations_fini(struct observations *seen)
+{
+    mem_free(seen->x.at);
+    mem_free(seen->y);
+    mem_free(seen->noise);
+    mem_free(seen->rows);
+}

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* observations.h – the trials of a sweep as inputs and targets of a model. */
+#ifndef SAMPLERS_ENSEMBLE_OBSERVATIONS_H
+#define SAMPLERS_ENSEMBLE_OBSERVATIONS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "core/sampler.h"
+#include "samplers/gp/dense.h"
+#include "samplers/gp/layout.h"
+
+/* Numbers have coordinates from 0 to 1. Choices are this far apart, and an inactive
+ * parameter lies this far below 0, so that one kernel serves all kinds. */
+#define OBSERVATIONS_FAR 50.0
+
+struct observations {
+    size_t ended;    /* the first so many have a target */
+    size_t len;      /* the others are queued or running */
+    size_t dims;     /* of the layout */
+    size_t numbers;  /* the first so many dimensions */
+    struct matrix x; /* one row for each dimension; its stride is the padded `len` */
+    double *y;       /* mean 0 and variance 1; greater is better */
+    double *noise;   /* variance beyond that of a finished trial's result */
+    uint32_t *rows;  /* of the history, for those that ended */
+};
+
+/* Takes the best and the latest of the first `rows` rows of the request's history, at
+ * least one of which has a result, and the latest open trials if `with_open`. */
+void observations_init(struct observations *seen,
+                       const struct suggest_request *request,
+                       const struct layout *layout,
+                       size_t rows,
+                       bool with_open);
+void observations_fini(struct observations *seen);
+
+/* Writes the coordinates of the point x into a column of `out`. */
+void observations_encode(const struct layout *layout,
+                         const double *x,
+                         struct matrix out,
+                         size_t column);
+
+/* Whether a column of `points` has the same active parameters as observation i. */
+bool observations_same_branch(const struct observations *seen,
+                              size_t i,
+                              struct matrix points,
+                              size_t column);
+
+/* Whether a column of `points` is practically one of the observations. */
+bool observations_contain(const struct observations *seen,
+                          struct matrix points,
+                          size_t column);
+
+#endif

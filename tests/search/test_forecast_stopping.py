@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`pruner: auto` beside a sampler that learns: it stops by a forecast of the result."""
+
+import json
+import re
+import subprocess
+
+from lab import WINNOW, equal, main
+
+SWEEP = """sweep: 1
+name: s
+objective: {metric: accuracy, goal: max}
+space: {x: {float: [0, 1]}, slow: [false, true]}
+search: {seed: 1}
+stop: {pruner: auto, explore: 0}
+enqueue: [%s]
+"""
+# Eight trials from which it learns, a slow starter that ends best, and a poor trial.
+POINTS = [(x / 10, x % 2 == 0) for x in range(2, 10)] + [(1, True), (0.05, False)]
+
+
+def accuracy(params, report):
+    """Ends at x. Until half time slow starters are behind nearly all others."""
+    return params["x"] - (0.6 if params["slow"] and report <= 8 else 0)
+
+
+def train(lab, file, trials, result=lambda params, value: {"value": value}):
+    """Gives the number of reports of each trial. Steps start at a large number."""
+    with subprocess.Popen([WINNOW, "ask-tell", file, "--home", lab.home], text=True,
+                          stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+        def call(**request):
+            print(json.dumps(request), file=process.stdin, flush=True)
+            return json.loads(process.stdout.readline())
+
+        reports = []
+        for _ in range(trials):
+            trial = call(ask=True)
+            for report in range(1, 17):
+                value = accuracy(trial["params"], report)
+                if call(report=trial["trial"], step=100000 + report, value=value).get("stop"):
+                    call(tell=trial["trial"], state="pruned")
+                    break
+            else:
+                call(tell=trial["trial"], **result(trial["params"], value))
+            reports.append(report)
+    return reports
+
+
+def stops_poor_trials_but_no_slow_starter(lab):
+    points = ", ".join(json.dumps({"x": x, "slow": slow}) for x, slow in POINTS)
+    file = lab.write("s.yaml", SWEEP % points)
+    reports = train(lab, file, len(POINTS) + 3)
+    equal(reports[8], 16)
+    assert reports[9] <= 4, reports
+    forecast = re.search(r"forecast result ([\d.]+)", lab.winnow("explain", "s/9").out)
+    assert 0 < float(forecast[1]) < 0.5, forecast
+    train(lab, file, 3)  # a resumed sweep knows the forecasts again
+    lab.winnow("replay", "s", "--check")
+    equal(lab.json("best", "s")["value"], 1)
+
+
+def missed_constraints_set_no_bar(lab):
+    """The last trial is the best one that holds the constraint."""
+    points = ", ".join(json.dumps({"x": x / 100, "slow": False})
+                       for x in (*range(90, 99), *range(10, 15), 20))
+    file = lab.write("s.yaml", SWEEP % points + "constraints: [size < 0.5]\n")
+    reports = train(lab, file, 15, lambda params, value: {
+        "values": {"accuracy": value, "size": params["x"]}})
+    equal(reports, [16] * 15)
+
+
+def a_new_choice_is_not_judged(lab):
+    points = ", ".join(json.dumps({"x": x / 10, "slow": x == 9}) for x in range(4, 10))
+    equal(train(lab, lab.write("s.yaml", SWEEP % points), 6), [16] * 6)
+
+
+main(stops_poor_trials_but_no_slow_starter, missed_constraints_set_no_bar,
+     a_new_choice_is_not_judged)
