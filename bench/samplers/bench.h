@@ -12,7 +12,21 @@
 #include "samplers/sampler.h"
 
 enum {
-    BENCH_STEPS = 81 /* of a whole training */
+    BENCH_STEPS = 81,    /* of a whole training */
+    BENCH_IRRELEVANT = 7 /* parameters that --irrelevant adds at the end */
+};
+
+enum bench_guess {
+    GUESS_NONE,
+    GUESS_USUAL, /* the problem's */
+    GUESS_BAD    /* a random point of the worse half */
+};
+
+/* What `import --related` is given before a sweep. */
+enum bench_earlier {
+    EARLIER_NONE,
+    EARLIER_RELATED,  /* a sweep of the same program on other data */
+    EARLIER_UNRELATED /* the same, with its parameters shifted at random */
 };
 
 struct bench {
@@ -24,17 +38,28 @@ struct bench {
     const char *only;    /* names of problems, by commas; NULL: all */
     uint64_t seed_first, seed_last;
     uint64_t trials;
-    uint64_t outstanding; /* trials open at once */
-    bool random_order;    /* trials take a random time; else they end as they began */
-    bool noise;           /* tables answer with the value of one seed */
-    uint64_t dims;        /* speed: floats of the space */
-    uint64_t history;     /* speed: trials before the first suggestion */
-    uint64_t repeat;      /* speed: suggestions to take the median of */
+    uint64_t outstanding;   /* trials open at once */
+    bool random_order;      /* trials take a random time; else they end as they began */
+    bool noise;             /* tables answer with the value of one seed */
+    uint64_t dims;          /* speed: floats of the space */
+    uint64_t history;       /* speed: trials before the first suggestion */
+    uint64_t repeat;        /* speed: suggestions to take the median of */
+    const char *recordings; /* their directory; NULL: none */
+    bool irrelevant;        /* spaces get parameters without any effect */
+    bool previous;          /* the algorithms of sweeps before SWEEP_RULES 3 */
+    enum bench_guess guess;
+    enum bench_earlier earlier;
     struct problems problems;
 };
 
 /* Runs the sampler on every problem with every seed; prints one JSON object. */
 void bench_quality(const struct bench *bench);
+
+/* The same for sweeps as users run them, see sweeps.c. */
+void bench_sweeps(const struct bench *bench);
+
+/* The sweep file for a problem; the caller destroys it. */
+struct sweep_spec *bench_spec(const struct bench *bench, const struct problem *problem);
 
 /* True when `only` names that problem, or nothing. */
 bool bench_wants(const struct bench *bench, const char *name);

@@ -9,9 +9,14 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "bench/samplers/bench.h"
+#include "pruners/registry.h"
+#include "samplers/registry.h"
 
 static const char usage[] =
-    "usage: bench_samplers quality|forecast|speed|serve|list [--key value]...\n"
+    "usage: bench_samplers sweeps|quality|forecast|speed|serve|list [--key value]...\n"
+    "  sweeps   regrets of noisy sweeps on a simulated clock, as JSON; with\n"
+    "           --recordings DIR  --irrelevant 0|1  --guess none|usual|bad\n"
+    "           --earlier none|related|unrelated  --previous 0|1 (edition 2)\n"
     "  quality  best values found, as JSON {problem: {label: {best: {trials: "
     "[...]}}}}\n"
     "  forecast how often what was forecast of more trials came true\n"
@@ -56,6 +61,33 @@ struct study *bench_study(const struct bench *bench, const char *space, uint64_t
     return study;
 }
 
+/* Five numbers and two choices that no problem looks at. */
+#define IRRELEVANT                                                                     \
+    ", i1: {float: [0, 1]}, i2: {float: [0, 1]}, i3: {float: [0, 1]}, "                \
+    "i4: {float: [0, 1]}, i5: {int: [1, 8]}, i6: [a, b], i7: [a, b, c, d]"
+
+struct sweep_spec *bench_spec(const struct bench *bench, const struct problem *problem)
+{
+    struct err err = { 0 };
+    struct sweep_spec *spec = NULL;
+    char *AUTO_FREE text =
+        mem_printf("sweep: 1\nname: bench\nobjective: {metric: loss}\nspace: %.*s%s}\n"
+                   "search: {sampler: %s%s%s}\nstop: {%s}\n%s\n",
+                   (int)(strrchr(problem->space, '}') - problem->space), problem->space,
+                   bench->irrelevant ? IRRELEVANT : "", bench->sampler,
+                   bench->options[0] != '\0' ? ", " : "", bench->options,
+                   bench->stop != NULL ? bench->stop : "pruner: none", bench->more);
+    const struct sweep_spec_input input = { .text = text,
+                                            .text_len = strlen(text),
+                                            .source = problem->name,
+                                            .samplers = &sampler_registry_all,
+                                            .pruners = &pruner_registry_all,
+                                            .command_optional = true,
+                                            .previous_algorithms = bench->previous };
+    bench_must(sweep_spec_parse(&input, &spec, &err), &err);
+    return spec;
+}
+
 /* Takes a number of at least 1. */
 static void take_count(const char *value, uint64_t *out)
 {
@@ -75,13 +107,18 @@ static void take_range(const char *value, uint64_t *first_out, uint64_t *last_ou
     }
 }
 
-/* "second" of two words, or not. */
-static bool take_word(const char *value, const char *first, const char *second)
+/* The index of the value among the words, which are separated by '|'. */
+static int take_word(const char *value, const char *words)
 {
-    if (strcmp(value, first) != 0 && strcmp(value, second) != 0) {
-        die("no such word:", value);
+    struct str rest = str_from(words);
+    struct str word = { 0 };
+    for (int i = 0; str_split_next(&rest, '|', &word); i++) {
+        if (str_eq_c(word, value)) {
+            return i;
+        }
     }
-    return strcmp(value, second) == 0;
+    die("no such word:", value);
+    return 0;
 }
 
 static bool take_text(const char *key, const char *value, struct bench *bench)
@@ -89,9 +126,13 @@ static bool take_text(const char *key, const char *value, struct bench *bench)
     const struct {
         const char *key;
         const char **out;
-    } texts[] = { { "--sampler", &bench->sampler }, { "--options", &bench->options },
-                  { "--more", &bench->more },       { "--stop", &bench->stop },
-                  { "--problems", &bench->only },   { "--label", &bench->label } };
+    } texts[] = { { "--sampler", &bench->sampler },
+                  { "--options", &bench->options },
+                  { "--more", &bench->more },
+                  { "--stop", &bench->stop },
+                  { "--problems", &bench->only },
+                  { "--label", &bench->label },
+                  { "--recordings", &bench->recordings } };
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
         if (strcmp(key, texts[i].key) == 0) {
             *texts[i].out = value;
@@ -136,9 +177,17 @@ static void take(const char *key, const char *value, struct bench *bench)
         take_range(value, &first, &last);
         problems_add_made(&bench->problems, first, last);
     } else if (strcmp(key, "--order") == 0) {
-        bench->random_order = take_word(value, "fifo", "random");
+        bench->random_order = take_word(value, "fifo|random") == 1;
     } else if (strcmp(key, "--noise") == 0) {
-        bench->noise = take_word(value, "0", "1");
+        bench->noise = take_word(value, "0|1") == 1;
+    } else if (strcmp(key, "--irrelevant") == 0) {
+        bench->irrelevant = take_word(value, "0|1") == 1;
+    } else if (strcmp(key, "--previous") == 0) {
+        bench->previous = take_word(value, "0|1") == 1;
+    } else if (strcmp(key, "--guess") == 0) {
+        bench->guess = (enum bench_guess)take_word(value, "none|usual|bad");
+    } else if (strcmp(key, "--earlier") == 0) {
+        bench->earlier = (enum bench_earlier)take_word(value, "none|related|unrelated");
     } else if (strcmp(key, "--tables") == 0) {
         bench_must(problems_add_tables(&bench->problems, value, &err), &err);
     } else {
@@ -159,11 +208,9 @@ int main(int argc, char **argv)
     static const struct {
         const char *name;
         void (*run)(const struct bench *bench);
-    } verbs[] = { { "quality", bench_quality },
-                  { "forecast", bench_forecast },
-                  { "speed", bench_speed },
-                  { "serve", bench_serve },
-                  { "list", list } };
+    } verbs[] = { { "sweeps", bench_sweeps },     { "quality", bench_quality },
+                  { "forecast", bench_forecast }, { "speed", bench_speed },
+                  { "serve", bench_serve },       { "list", list } };
     struct bench bench = { .sampler = "random",
                            .options = "",
                            .more = "",
@@ -180,6 +227,12 @@ int main(int argc, char **argv)
     problems_add_functions(&bench.problems);
     for (int i = 2; i < argc; i += 2) {
         take(argv[i], argv[i + 1], &bench);
+    }
+    if (bench.recordings != NULL) {
+        struct err err = { 0 };
+        bench_must(problems_add_recordings(&bench.problems, bench.recordings,
+                                           bench.only, &err),
+                   &err);
     }
     if (bench.label == NULL) {
         bench.label = bench.sampler;

@@ -57,27 +57,28 @@ class Problem:
         return parent in values and bool(
             labels[values[parent]] == choice.strip("'\""))
 
-    def value(self, values: Dict[str, Any], draw: Optional[int]) -> Tuple[float, float]:
-        """(value told, value judged by) at {name: internal value}."""
+    def ask(self, values: Dict[str, Any], request: Dict[str, Any]) -> List[float]:
+        """The response for the point {name: internal value}."""
         x: List[Any] = [None] * len(self.space)
         for name, value in values.items():
             x[self.by_name[name]["at"]] = value
-        request: Dict[str, Any] = {"x": x}
-        if draw is not None:
-            request["draw"] = draw
         assert self.process.stdin is not None
-        self.process.stdin.write(json.dumps(request) + "\n")
-        told, mean = json.loads(self.answer())
-        return float(told), float(mean)
+        self.process.stdin.write(json.dumps({"x": x, **request}) + "\n")
+        return [float(value) for value in json.loads(self.answer())]
+
+    def value(self, values: Dict[str, Any], draw: Optional[int]) -> Tuple[float, float]:
+        """(value told, value judged by)."""
+        told, mean = self.ask(values, {} if draw is None else {"draw": draw})
+        return told, mean
 
     def curve(self, values: Dict[str, Any], draw: int) -> List[float]:
         """What a training reports, step by step."""
-        x: List[Any] = [None] * len(self.space)
-        for name, value in values.items():
-            x[self.by_name[name]["at"]] = value
-        assert self.process.stdin is not None
-        self.process.stdin.write(json.dumps({"x": x, "draw": draw, "curve": True}) + "\n")
-        return [float(value) for value in json.loads(self.answer())]
+        return self.ask(values, {"draw": draw, "curve": True})
+
+    def train(self, values: Dict[str, Any], draw: int) -> Tuple[float, float, float]:
+        """(value told, true regret, seconds) of a noisy trial."""
+        told, regret, seconds = self.ask(values, {"draw": draw, "train": True})
+        return told, regret, seconds
 
     def close(self) -> None:
         assert self.process.stdin is not None

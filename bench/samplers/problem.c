@@ -41,6 +41,9 @@ double problem_value(const struct problem *problem, const double *x)
     if (problem->made != NULL) {
         return made_value(problem->made, x);
     }
+    if (problem->recording != NULL) {
+        return recording_value(problem->recording, x);
+    }
     return problem->table.mean[row_of(&problem->table, x)];
 }
 
@@ -52,6 +55,20 @@ double problem_noisy(const struct problem *problem, const double *x, uint64_t dr
         return problem_value(problem, x) + 0.1 * problem->range * rng_normal(&rng);
     }
     return table->value[row_of(table, x) * table->seeds + draw % table->seeds];
+}
+
+struct sim_curve
+problem_train(const struct problem *problem, const double *x, uint64_t draw)
+{
+    if (problem->recording != NULL) {
+        return recording_train(problem->recording, x, draw);
+    }
+    struct rng rng = rng_stream(draw, 0, STR_LIT("duration"), RNG_TEST);
+    struct sim_curve out = { .objective = problem_noisy(problem, x, draw),
+                             .seconds = mem_alloc(sizeof(double)) };
+    out.seconds[0] = 0.5 + rng_uniform(&rng);
+    (void)curve_add(&out.curve, 1, out.objective);
+    return out;
 }
 
 /* ---- the set ---- */
@@ -107,6 +124,32 @@ void problems_add_made(struct problems *problems, uint64_t first, uint64_t last)
     }
 }
 
+enum err_code problems_add_recordings(struct problems *problems,
+                                      const char *dir,
+                                      const char *names,
+                                      struct err *err)
+{
+    struct str rest = str_from(names);
+    struct str name = { 0 };
+    while (str_split_next(&rest, ',', &name)) {
+        char *AUTO_FREE path = mem_printf("%s/%.*s.json", dir, STR_ARG(name));
+        struct recording *recording = NULL;
+        enum err_code code = recording_read(path, &recording, err);
+        if (code == ERR_NOTFOUND) {
+            continue;
+        }
+        if (code != ERR_OK) {
+            return code;
+        }
+        *add(problems) = (struct problem){ .name = mem_strndup(name.ptr, name.len),
+                                           .space = recording_space(recording),
+                                           .least = recording_least(recording),
+                                           .recording = recording,
+                                           .guess = recording_guess(recording) };
+    }
+    return ERR_OK;
+}
+
 void problems_fini(struct problems *problems)
 {
     for (size_t i = 0; i < problems->len; i++) {
@@ -114,6 +157,8 @@ void problems_fini(struct problems *problems)
         mem_free(problem->name);
         mem_free(problem->space);
         made_destroy(problem->made);
+        recording_destroy(problem->recording);
+        mem_free(problem->guess);
         mem_free(problem->table.radix);
         mem_free(problem->table.value);
         mem_free(problem->table.mean);
@@ -131,7 +176,38 @@ const struct problem *problems_find(const struct problems *problems, const char 
     return NULL;
 }
 
+const struct problem *problems_related(const struct problems *problems,
+                                       const struct problem *problem)
+{
+    size_t prefix = strcspn(problem->name, "-") + 1;
+    for (size_t i = 0; i < problems->len; i++) {
+        const struct problem *other = &problems->all[i];
+        if (other != problem && strncmp(other->name, problem->name, prefix) == 0) {
+            return other;
+        }
+    }
+    return NULL;
+}
+
 /* ---- reading tables ---- */
+
+/* Indexes of choices: scikit-learn's defaults, a plain network with Adam's default
+ * rate, and a residual cell. */
+static double *table_guess(const char *space)
+{
+    static const struct {
+        const char *space;
+        double x[9];
+    } guesses[] = { { "hpobench", { 4, 8, 0, 4, 4 } },
+                    { "hpolib", { 0, 0, 2, 0, 0, 1, 1, 2, 2 } },
+                    { "nasbench201", { 3, 0, 3, 1, 0, 1 } } };
+    for (size_t i = 0; i < ARRAY_LEN(guesses); i++) {
+        if (strcmp(space, guesses[i].space) == 0) {
+            return mem_dup(guesses[i].x, sizeof guesses[i].x);
+        }
+    }
+    return NULL;
+}
 
 static enum err_code
 read_space(struct problem *problem, const json_t *params, struct err *err)
@@ -258,6 +334,7 @@ static enum err_code read_table(struct problem *problem,
         return code;
     }
     problem->name = mem_strndup(file, strcspn(file, "."));
+    problem->guess = table_guess(space);
     table->seeds = (size_t)seeds;
     table->value = mem_alloc_array(table->rows * table->seeds, sizeof *table->value);
     table->mean = mem_alloc_array(table->rows, sizeof *table->mean);

@@ -11,6 +11,7 @@
 #include "base/err.h"
 #include "bench/samplers/functions.h"
 #include "bench/samplers/made.h"
+#include "bench/samplers/recording.h"
 
 /* Every configuration of a space, each trained with several seeds. */
 struct table {
@@ -26,11 +27,13 @@ struct problem {
     char *name;
     char *space;                     /* as struct function */
     double least;                    /* the known minimum */
-    const struct function *function; /* one of these three; NULL: another … */
+    const struct function *function; /* one of these four; NULL: another … */
     struct made *made;
+    struct recording *recording;
     struct table table; /* … its seeds are 0 */
     double range;       /* of a function: from the least to the greatest value of some
                            random points */
+    double *guess;      /* the usual values of its parameters; NULL: there are none */
 };
 
 /* A set of problems. */
@@ -51,10 +54,27 @@ enum err_code problems_add_tables(struct problems *problems,
                                   const char *dir,
                                   struct err *err) MUST_USE;
 
+/* Adds the recordings DIR/NAME.json for the names, which are separated by commas; other
+ * names are ignored. */
+enum err_code problems_add_recordings(struct problems *problems,
+                                      const char *dir,
+                                      const char *names,
+                                      struct err *err) MUST_USE;
+
 void problems_fini(struct problems *problems);
 
 /* NULL when there is none of that name. */
 const struct problem *problems_find(const struct problems *problems, const char *name);
+
+/* The other problem of the same program, whose name is the same up to the first dash;
+ * NULL: there is none. */
+const struct problem *problems_related(const struct problems *problems,
+                                       const struct problem *problem);
+
+/* One noisy training at x, whose point is left NULL. Only recordings have more than one
+ * report; others take from 0.5 to 1.5 seconds. */
+struct sim_curve
+problem_train(const struct problem *problem, const double *x, uint64_t draw);
 
 /* The value at a point. Of a table the mean over its seeds, or, with noise, what one
  * seed gave, which `draw` picks. A function's noise is normal, with a tenth of its

@@ -7,7 +7,8 @@
  * Then each line of stdin is {"x": internal values in the order of `at`, null where
  * inactive, "draw": a number}; the answer is [value, mean]: the value that the draw
  * picks where there is noise, and the mean. Without "draw" both are the mean. With
- * "curve" beside "draw" it is an array of all that a training there reports. */
+ * "curve" beside "draw" it is an array of all that a training there reports; with
+ * "train" it is [value, regret, seconds] of a trial of `sweeps`. */
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -101,6 +102,18 @@ static void print_curve(const struct problem *problem,
 }
 
 static void
+print_training(const struct problem *problem, const double *x, uint64_t draw)
+{
+    json_t *AUTO_JSON result = json_array();
+    struct sim_curve training = problem_train(problem, x, draw);
+    json_push(result, json_f64(training.objective));
+    json_push(result, json_f64(problem_value(problem, x) - problem->least));
+    json_push(result, json_f64(training.seconds[training.curve.len - 1]));
+    sim_curve_fini(&training);
+    print_line(result);
+}
+
+static void
 answer(const struct problem *problem, const struct space *space, const char *line)
 {
     struct err err = { 0 };
@@ -113,6 +126,10 @@ answer(const struct problem *problem, const struct space *space, const char *lin
     uint64_t which = (uint64_t)json_integer_value(draw);
     if (json_is_true(json_object_get(request, "curve"))) {
         print_curve(problem, space, x, which);
+        return;
+    }
+    if (json_is_true(json_object_get(request, "train"))) {
+        print_training(problem, x, which);
         return;
     }
     json_t *AUTO_JSON both = json_array();
@@ -131,10 +148,9 @@ void bench_serve(const struct bench *bench)
         bench_must(err_set(&err, ERR_USAGE, "--problems must name one problem"), &err);
         return;
     }
-    struct study *study = bench_study(bench, problem->space, 0);
-    print_space(study_space(study));
+    struct sweep_spec *AUTO_SWEEP_SPEC spec = bench_spec(bench, problem);
+    print_space(spec->space);
     while (fgets(line, sizeof line, stdin) != NULL) {
-        answer(problem, study_space(study), line);
+        answer(problem, spec->space, line);
     }
-    study_destroy(study);
 }

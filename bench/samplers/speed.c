@@ -76,19 +76,21 @@ void bench_speed(const struct bench *bench)
     struct study *study = bench_study(bench, strbuf_cstr(&space), bench->seed_first);
     fill(bench, strbuf_cstr(&space), study);
     double *AUTO_FREE times = mem_alloc_array(bench->repeat, sizeof *times);
+    double mean = 0;
     for (uint64_t i = 0; i < bench->repeat; i++) {
         struct err err = { 0 };
         double begin = cpu_us();
         uint32_t trial = bench_suggest(study);
         times[i] = cpu_us() - begin;
+        mean += times[i] / (double)bench->repeat;
         double value = value_at(study_point(study, trial), bench->dims);
         bench_must(study_tell(study, trial, value, &err), &err);
     }
     qsort(times, bench->repeat, sizeof *times, by_size);
     printf("{\"sampler\": \"%s\", \"dims\": %llu, \"history\": %llu, \"repeat\": %llu, "
-           "\"us_median\": %.3f, \"us_least\": %.3f}\n",
+           "\"us_median\": %.3f, \"us_least\": %.3f, \"us_mean\": %.3f}\n",
            bench->sampler, (unsigned long long)bench->dims,
            (unsigned long long)bench->history, (unsigned long long)bench->repeat,
-           times[bench->repeat / 2], times[0]);
+           times[bench->repeat / 2], times[0], mean);
     study_destroy(study);
 }

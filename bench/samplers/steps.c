@@ -20,9 +20,7 @@
 #include "core/pruner.h"
 #include "core/spec/logscale.h"
 #include "core/spec/sweep_spec.h"
-#include "pruners/registry.h"
 #include "samplers/fresh.h"
-#include "samplers/registry.h"
 
 struct run {
     const struct problem *problem;
@@ -136,33 +134,13 @@ static void run_fini(struct run *run)
     rung_table_fini(&run->rungs);
 }
 
-/* The sweep only brings its rule. */
-static struct sweep_spec *read_stop(const struct bench *bench)
-{
-    struct err err = { 0 };
-    struct sweep_spec *spec = NULL;
-    char *AUTO_FREE text =
-        mem_printf("sweep: 1\nname: steps\nspace: {x: {int: [1, 2]}}\n"
-                   "objective: {metric: loss, goal: min}\n"
-                   "stop: {%s}\n",
-                   bench->stop);
-    const struct sweep_spec_input input = { .text = text,
-                                            .text_len = strlen(text),
-                                            .source = "--stop",
-                                            .samplers = &sampler_registry_all,
-                                            .pruners = &pruner_registry_all,
-                                            .command_optional = true };
-    bench_must(sweep_spec_parse(&input, &spec, &err), &err);
-    return spec;
-}
-
 void bench_train(const struct bench *bench,
                  const struct problem *problem,
                  uint64_t seed,
                  const uint64_t *marks,
                  double *best_out)
 {
-    struct sweep_spec *AUTO_SWEEP_SPEC spec = read_stop(bench);
+    struct sweep_spec *AUTO_SWEEP_SPEC spec = bench_spec(bench, problem);
     struct run run = { .problem = problem,
                        .seed = seed,
                        .rules = &spec->stop,

@@ -1,0 +1,145 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Sweeps of 25 and 50 noisy trials: the default sampler and pruner against others.
+
+Prints the probability that a sweep ends with a truly better trial than the other side's
+does. bench/README.md describes the method."""
+import argparse
+import functools
+import heapq
+import importlib
+import json
+import math
+import random
+import statistics
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any, Dict, List, Tuple
+
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "samplers"))
+import peers  # noqa: E402
+
+Regrets = Dict[str, Dict[str, List[float]]]  # by problem and mark: one for each seed
+MARKS = ("25", "50")
+
+# The defaults were chosen without looking at these.
+HELD_OUT = ["hpobench-segment", "adamw-digits", "sgd-fashion", "language-licence", "mlp-digits"]
+WITH_CURVES = ["adamw-fashion", "sgd-digits", "boost-diabetes", "boost-shirts", "deberta-mnli",
+               *HELD_OUT[1:]]
+ALL = ["hpobench-car", "hpobench-segment", "hpolib-protein_structure", "nasbench201-cifar10",
+       "families-fashion", "families-digits", *WITH_CURVES]
+PAIRED = [name for name in ALL
+          if sum(other.split("-")[0] == name.split("-")[0] for other in ALL) == 2]
+
+# Sides are arguments of `bench_samplers sweeps`, or Optuna with so many workers.
+AUTO = ("--sampler", "auto")
+WHOLE = (*AUTO, "--stop", "pruner: none")
+COMPARISONS: Dict[str, Tuple[List[str], bool, Tuple[str, ...], Tuple[str, ...]]] = {
+    # name: problems, also with irrelevant parameters, one side, the other
+    "tpe": (ALL, True, AUTO, ("--sampler", "tpe")),
+    "random": (ALL, True, AUTO, ("--sampler", "random")),
+    "previous": (ALL, True, AUTO, (*AUTO, "--previous", "1")),
+    "optuna": (ALL, True, AUTO, ("optuna", "8")),
+    "guess32": (ALL, True, (*AUTO, "--outstanding", "32", "--guess", "usual"), ("optuna", "32")),
+    "guess": (ALL, False, (*AUTO, "--guess", "usual"), AUTO),
+    "bad-guess": (ALL, False, (*AUTO, "--guess", "bad"), AUTO),
+    "stop": (WITH_CURVES, False, (*AUTO, "--stop", "pruner: auto"), WHOLE),
+    "related": (PAIRED, False, (*AUTO, "--earlier", "related"), AUTO),
+    "unrelated": (PAIRED, False, (*AUTO, "--earlier", "unrelated"), AUTO),
+}
+
+
+def optuna_sweep(problem: peers.Problem, workers: int, seed: int) -> Dict[str, float]:
+    """Optuna's default sampler. It gets ordered choices as integers, which helps it."""
+    optuna = importlib.import_module("optuna")
+    optuna.logging.set_verbosity(optuna.logging.ERROR)
+    study = optuna.create_study(sampler=optuna.samplers.TPESampler(seed=seed))
+    draws = random.Random(seed)
+    running: List[Tuple[float, int, float]] = []
+    results = []
+    now = 0.0
+    for number in range(int(MARKS[-1])):
+        if len(running) == workers:
+            now, ended, told = heapq.heappop(running)
+            state = optuna.trial.TrialState.FAIL if math.isnan(told) else None
+            study.tell(ended, None if state else told, state)
+        trial = study.ask()
+        values: Dict[str, Any] = {}
+        for param in problem.space:
+            if problem.is_active(param, values):
+                searched = {**param, "kind": "int"} if param["ordered"] else param
+                values[param["name"]] = peers.suggest(trial, searched)
+        told, regret, seconds = problem.train(values, draws.getrandbits(31))
+        heapq.heappush(running, (now + seconds, number, told))
+        results.append((math.inf if math.isnan(told) else told, number, regret))
+    return {mark: min(results[:int(mark)])[2] for mark in MARKS}
+
+
+class Runner:
+    def __init__(self, args: argparse.Namespace) -> None:
+        self.build: str = args.build
+        self.data = ["--tables", args.tables, "--recordings", args.recordings]
+        self.seeds = range(args.first_seed, args.first_seed + args.seeds)
+
+    def optuna(self, names: Tuple[str, ...], words: List[str], workers: int) -> Regrets:
+        regrets = {}
+        for name in names:
+            problem = peers.Problem(self.build, name, words)
+            sweeps = [optuna_sweep(problem, workers, seed) for seed in self.seeds]
+            problem.close()
+            regrets[name] = {mark: [sweep[mark] for sweep in sweeps] for mark in MARKS}
+        return regrets
+
+    @functools.lru_cache(maxsize=None)
+    def run(self, names: Tuple[str, ...], irrelevant: bool, side: Tuple[str, ...]) -> Regrets:
+        words = [*self.data, "--irrelevant", str(int(irrelevant))]
+        if side[0] == "optuna":
+            return self.optuna(names, words, int(side[1]))
+        regrets: Regrets = json.loads(subprocess.check_output(
+            [f"{self.build}/bench_samplers", "sweeps", *words, "--problems", ",".join(names),
+             "--seeds", f"{self.seeds[0]}..{self.seeds[-1]}", "--trials", MARKS[-1],
+             "--outstanding", "8", *side]))
+        return regrets
+
+
+def better(ours: List[float], theirs: List[float]) -> float:
+    return statistics.mean(0.5 if math.isclose(a, b, abs_tol=1e-12) else float(a < b)
+                           for a in ours for b in theirs)
+
+
+def report(runner: Runner, comparison: str) -> str:
+    names, also_irrelevant, one, other = COMPARISONS[comparison]
+    chances: Dict[str, List[float]] = {}
+    trials: List[float] = []
+    for irrelevant in (False, True) if also_irrelevant else (False,):
+        ours = runner.run(tuple(names), irrelevant, one)
+        theirs = runner.run(tuple(ALL) if other == AUTO else tuple(names), irrelevant, other)
+        for name in names:
+            chances[name + "+" * irrelevant] = [better(ours[name][m], theirs[name][m])
+                                                for m in MARKS]
+            trials += ours[name]["trials"]
+    held_out = [p[-1] for name, p in chances.items() if name.rstrip("+") in HELD_OUT]
+    means = [statistics.mean(column) for column in zip(*chances.values())]
+    worst = min(chances, key=lambda name: chances[name][-1])
+    return (f"| {comparison} | {means[0]:.2f} | {means[1]:.2f} | {statistics.mean(held_out):.2f}"
+            f" | {chances[worst][-1]:.2f} {worst} | {statistics.median(trials):.0f} |")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("build")
+    parser.add_argument("tables", help="the directory with tables.json")
+    parser.add_argument("recordings", help="the directory that record.py and convert.py filled")
+    parser.add_argument("comparisons", nargs="*", default=list(COMPARISONS))
+    parser.add_argument("--seeds", type=int, default=20)
+    parser.add_argument("--first-seed", type=int, default=1001)
+    args = parser.parse_args()
+    runner = Runner(args)
+    print("| comparison | P, 25 | P, 50 | held out, 50 | worst, 50 | trials |\n" + "| --- " * 6 + "|")
+    for comparison in args.comparisons:
+        print(report(runner, comparison), flush=True)
+
+
+if __name__ == "__main__":
+    main()
