@@ -3,19 +3,19 @@
 
 A training yields (step, validation loss or error) as it goes, so that it can be timed."""
 import gzip
+import importlib
 import math
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Callable, Dict, Iterator, List, Sequence, Tuple
 
-import numpy as np
-import sklearn.datasets
-import sklearn.ensemble
-import sklearn.linear_model
-import sklearn.neighbors
-import sklearn.svm
-import torch
-import xgboost
+# Imported by name, so that type checking needs none of these libraries.
+np: Any = importlib.import_module("numpy")
+sklearn: Any = importlib.import_module("sklearn")
+torch: Any = importlib.import_module("torch")
+xgboost: Any = importlib.import_module("xgboost")
+for part in ("datasets", "ensemble", "linear_model", "neighbors", "svm"):
+    importlib.import_module("sklearn." + part)
 
 FASHION = Path("/usr/share/datasets/fashion-mnist")  # Debian's dataset-fashion-mnist
 LICENCES = Path("/usr/share/common-licenses")
@@ -83,8 +83,8 @@ def letters() -> Data:
 
 # ---- PyTorch ----
 
-def network(data: Data, p: Point) -> torch.nn.Module:
-    layers: List[torch.nn.Module] = []
+def network(data: Data, p: Point) -> Any:
+    layers: List[Any] = []
     inputs = data[0].shape[1]
     for _ in range(p.get("depth", 1)):
         activation = getattr(torch.nn, p.get("activation", "ReLU"))
@@ -104,6 +104,7 @@ def rate(p: Point, done: float) -> float:
 
 def fit(data: Data, p: Point, seed: int, steps: int, every: int) -> Iterator[Tuple[int, Any]]:
     """Yields the step and the logits of the validation set."""
+    torch.set_num_threads(1)
     torch.manual_seed(seed)
     x, y, x_val = (torch.from_numpy(part) for part in data[:3])
     net = network(data, p)

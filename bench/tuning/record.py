@@ -14,8 +14,6 @@ import time
 from pathlib import Path
 from typing import Any, Dict
 
-import torch
-
 from programs import RECORDINGS, Data, Family, Point
 
 
@@ -43,7 +41,6 @@ def main() -> None:
     parser.add_argument("directory", type=Path)
     parser.add_argument("names", nargs="*", default=list(RECORDINGS))
     args = parser.parse_args()
-    torch.set_num_threads(1)
     args.directory.mkdir(parents=True, exist_ok=True)
     for name in args.names:
         load, families, seeds = RECORDINGS[name]

@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any, Dict, List, Tuple
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "samplers"))
-import peers  # noqa: E402
+peers: Any = importlib.import_module("peers")
 
 Regrets = Dict[str, Dict[str, List[float]]]  # by problem and mark: one for each seed
 MARKS = ("25", "50")
@@ -50,7 +50,7 @@ COMPARISONS: Dict[str, Tuple[List[str], bool, Tuple[str, ...], Tuple[str, ...]]]
 }
 
 
-def optuna_sweep(problem: peers.Problem, workers: int, seed: int) -> Dict[str, float]:
+def optuna_sweep(problem: Any, workers: int, seed: int) -> Dict[str, float]:
     """Optuna's default sampler. It gets ordered choices as integers, which helps it."""
     optuna = importlib.import_module("optuna")
     optuna.logging.set_verbosity(optuna.logging.ERROR)
@@ -136,7 +136,8 @@ def main() -> None:
     parser.add_argument("--first-seed", type=int, default=1001)
     args = parser.parse_args()
     runner = Runner(args)
-    print("| comparison | P, 25 | P, 50 | held out, 50 | worst, 50 | trials |\n" + "| --- " * 6 + "|")
+    print("| comparison | P, 25 | P, 50 | held out, 50 | worst, 50 | trials |")
+    print("| --- " * 6 + "|")
     for comparison in args.comparisons:
         print(report(runner, comparison), flush=True)
 

@@ -9,7 +9,8 @@ FIRST = """# my own words
 sweep: 1
 name: fit
 project: {package: false}
-command: [awk, 'BEGIN {{ print "loss=" (log({lr}) + 1)^2 / 10 + 20 * ({x} - 0.25)^2 + {dropout} + 0 * {idle} }}']
+command: [awk,
+  'BEGIN {{ print "loss=" (log({lr})+1)^2/10 + 20*({x} - 0.25)^2 + {dropout} + 0*{idle} }}']
 objective: {metric: loss}
 space:
   # above lr
