@@ -7,6 +7,21 @@ foreach(folder ${WINNOW_FOLDERS})
 endforeach()
 add_subdirectory(tidy)
 add_subdirectory(fuzz)
+
+# Adds each test_NAME.py of the calling directory as the test PREFIXNAME. These tests run the
+# whole program, with tests/lib and tests/integration on their path.
+function(add_python_tests prefix)
+  file(GLOB files CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/test_*.py")
+  foreach(file ${files})
+    get_filename_component(name "${file}" NAME_WE)
+    string(REGEX REPLACE "^test_" "${prefix}" name "${name}")
+    add_test(NAME ${name} COMMAND Python3::Interpreter "${file}")
+    set_tests_properties(${name} PROPERTIES
+      TIMEOUT 300 LABELS "integration" SKIP_REGULAR_EXPRESSION "skipped: "
+      ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT};WINNOW_UNDER_TEST=$<TARGET_FILE:winnow>;PYTHONDONTWRITEBYTECODE=1;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/lib:${PROJECT_SOURCE_DIR}/tests/integration")
+  endforeach()
+endfunction()
+
 # These need the whole program.
 if(TARGET winnow)
   foreach(folder contract sim fault integration answers serving pools search examples python web)
