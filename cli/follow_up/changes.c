@@ -11,6 +11,7 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "core/spec/expr.h"
+#include "core/spec/point.h"
 
 /* A parameter with a larger share of any objective's variance is never fixed. */
 #define FIXED_IMPORTANCE_MAX 0.05
@@ -36,7 +37,7 @@ static double best_value(const struct space *space, size_t param, const json_t *
     }
     double x = json_number_value(value);
     bool legal = p->kind != PARAM_CHOICE && json_is_number(value)
-                 && space_snap(space, param, x) == x;
+                 && point_value_is_legal(space, param, x);
     return legal ? x : (double)NAN;
 }
 

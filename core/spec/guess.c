@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "base/rng.h"
 #include "base/vec.h"
+#include "core/spec/linear.h"
 #include "core/spec/logscale.h"
 
 /* The search for an allowed point redraws one value at a time and restarts regularly.
@@ -59,6 +60,19 @@ bool guess_is_new(const struct space *from, const struct space *to)
 
 /* ---- completing a point ---- */
 
+/* A legal value from `low` to `high`, or next to them, uniform on the parameter's
+ * scale. */
+static double draw_between(
+    const struct space *space, size_t i, double low, double high, struct rng *rng)
+{
+    double u = rng_uniform(rng);
+    bool log = space->params[i].log;
+    return space_snap(
+        space, i,
+        log ? logscale_exp(logscale_log(low) * (1.0 - u) + logscale_log(high) * u)
+            : low * (1.0 - u) + high * u);
+}
+
 static double
 draw_value(const struct space *space, size_t i, bool on_grid, struct rng *rng)
 {
@@ -66,14 +80,38 @@ draw_value(const struct space *space, size_t i, bool on_grid, struct rng *rng)
     uint64_t levels = on_grid      ? space_grid_len(space, i)
                       : param->log ? 0
                                    : space_cardinality(space, i);
-    if (levels != 0) {
-        return space_grid_at(space, i, rng_below(rng, levels));
+    return levels != 0 ? space_grid_at(space, i, rng_below(rng, levels))
+                       : draw_between(space, i, param->low, param->high, rng);
+}
+
+/* A value of parameter i with which the relation holds at x. If its range has none, a
+ * value nearer to that, so that another parameter can do the rest. Plain draws would
+ * never meet an equation, and rarely a narrow inequality. */
+static double draw_related(const struct space *space,
+                           const struct linear *relation,
+                           const double *x,
+                           size_t i,
+                           struct rng *rng)
+{
+    const struct param *param = &space->params[i];
+    double rest = relation->is;
+    double factor = 0;
+    for (size_t k = 0; k < relation->len; k++) {
+        const struct linear_term *term = &relation->terms[k];
+        factor = term->param == i ? term->by : factor;
+        rest -= term->param == i ? 0 : term->by * x[term->param];
     }
-    double u = rng_uniform(rng);
-    double low = param->log ? logscale_log(param->low) : param->low;
-    double high = param->log ? logscale_log(param->high) : param->high;
-    double v = low * (1.0 - u) + high * u;
-    return space_snap(space, i, param->log ? logscale_exp(v) : v);
+    if (factor == 0 || !isfinite(rest) || param->kind == PARAM_CHOICE) {
+        return draw_value(space, i, false, rng);
+    }
+    double limit = rest / factor;
+    if (limit < param->low || limit > param->high) {
+        return draw_between(space, i, x[i],
+                            limit < param->low ? param->low : param->high, rng);
+    }
+    return relation->equal ? space_snap(space, i, limit)
+                           : draw_between(space, i, limit,
+                                          factor > 0 ? param->low : param->high, rng);
 }
 
 /* Prunes `raw` into x, and returns how far x is from being acceptable; 0: it is. */
@@ -119,7 +157,11 @@ bool point_complete(const struct space *space,
         }
         size_t i = missing.ptr[rng_below(&rng, missing.len)];
         double before = raw[i];
-        raw[i] = draw_value(space, i, draw.on_grid, &rng);
+        bool related = n % 2 == 1 && space->relations_len > 0 && !draw.on_grid;
+        raw[i] = related ? draw_related(
+                     space, &space->relations[rng_below(&rng, space->relations_len)],
+                     raw, i, &rng)
+                         : draw_value(space, i, draw.on_grid, &rng);
         double now = violation(space, given, raw, x_out);
         raw[i] = now <= least ? raw[i] : before;
         least = fmin(least, now);

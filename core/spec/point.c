@@ -12,6 +12,18 @@
 #include "base/vec.h"
 #include "core/spec/expr.h"
 
+bool point_value_is_legal(const struct space *space, size_t i, double v)
+{
+    const struct param *param = &space->params[i];
+    if (!(v >= param->low && v <= param->high)) {
+        return false;
+    }
+    /* space_snap skips odd integers that are more than 2^53 above the lower bound, and
+     * stored sweeps depend on that. */
+    bool every_integer = param->kind == PARAM_INT && param->step <= 1;
+    return (every_integer ? nearbyint(v) : space_snap(space, i, v)) == v;
+}
+
 enum point_fault
 point_fault(const struct space *space, const double *x, size_t *index_out)
 {

@@ -15,6 +15,9 @@ enum point_fault {
     POINT_FORBIDDEN /* the expression `index` of space->forbids is true */
 };
 
+/* Whether the number v is within the bounds of parameter i and on its steps. */
+bool point_value_is_legal(const struct space *space, size_t i, double v);
+
 /* Looks at activity and forbidden regions; each value must be legal or NaN. */
 enum point_fault
 point_fault(const struct space *space, const double *x, size_t *index_out);

@@ -16,6 +16,7 @@
 #include "core/spec/expr.h"
 #include "core/spec/linear.h"
 #include "core/spec/logscale.h"
+#include "core/spec/point.h"
 
 #include <inttypes.h>
 #include <math.h>
@@ -303,14 +304,13 @@ enum err_code space_encode(const struct space *space,
         return err_set(err, ERR_INVALID, "'%s' must lie in [%s, %s], not %s",
                        param->name, low, high, strbuf_cstr(&text));
     }
-    double snapped = space_snap(space, i, v);
-    if (snapped != v) {
-        (void)num_format_f64(snapped, low);
+    if (!point_value_is_legal(space, i, v)) {
+        (void)num_format_f64(space_snap(space, i, v), low);
         return err_set(err, ERR_INVALID,
                        "%s is not on the steps of '%s', nearest is %s",
                        strbuf_cstr(&text), param->name, low);
     }
-    *v_out = snapped;
+    *v_out = param->kind == PARAM_INT ? v + 0.0 : space_snap(space, i, v); /* no -0 */
     return ERR_OK;
 }
 

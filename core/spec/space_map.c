@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "core/spec/expr.h"
+#include "core/spec/point.h"
 
 /* ---- layout ---- */
 
@@ -68,8 +69,7 @@ map_value(const struct space *to, size_t i, struct value value, double *internal
     if (param->kind == PARAM_CHOICE) {
         return map_choice(param, value, internal_out);
     }
-    if (!value_number(value, &v) || !isfinite(v) || v < param->low || v > param->high
-        || space_snap(to, i, v) != v) {
+    if (!value_number(value, &v) || !point_value_is_legal(to, i, v)) {
         return false;
     }
     *internal_out = v;

@@ -143,6 +143,28 @@ print("loss=1")
         equal(lab.json("plan", "sweep.yaml")["guess"]["params"], {**defaults, **given}, words)
 
 
+def narrow_relations_are_met(lab):
+    def guess(space, more=""):
+        return lab.json("plan", write_sweep(lab, "s", space, more))["guess"]["params"]
+
+    free = "{float: [0, 1]}"
+    total = "sum: {of: [a, b, c], is: 1}"
+    for a in 0.5, 0.99999, 1:
+        point = guess(f"{{a: {{float: [0, 1], guess: {a}}}, b: {free}, c: {free}}}", total)
+        assert point["a"] == a and abs(sum(point.values()) - 1) < 1e-9, point
+    point = guess("{a: {float: [0, 1], guess: 0.5}, b: {float: [0, 1], guess: 0.3}, "
+                  f"c: {free}}}", total)
+    equal(round(point["c"], 12), 0.2)
+    point = guess("{a: {float: [0, 1], guess: 1e-7}, b: {float: [0, a]}, c: {float: [0, b]}}")
+    assert point["c"] <= point["b"] <= point["a"] == 1e-7, point
+
+
+def widest_integer_range(lab):
+    file = write_sweep(lab, "s", f"{{n: {{int: [{-2**53}, {2**53}], guess: 5}}}}")
+    equal(ask(lab, file, 1), [{"n": 5}])
+
+
 main(invalid_guesses_are_refused, first_trial_of_every_sampler, partial_guess_is_completed,
+     narrow_relations_are_met, widest_integer_range,
      beside_enqueue, grid_runs_each_cell_once, reproduction_runs_no_guess,
      edits_queue_new_guesses, init_takes_real_defaults, init_writes_no_parameter_without_effect)
