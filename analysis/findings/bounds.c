@@ -19,6 +19,10 @@
 #define CROWD 4u
 /* The model's optimum is on the bound when it is within one of so many steps. */
 #define PROFILE_STEPS 50u
+/* The bound must be better than the value this share of the range inside, by so many
+ * deviations of the model. Otherwise the optimum may as well lie just inside. */
+#define INSIDE_SHARE      0.15
+#define INSIDE_DEVIATIONS 2.0
 /* The likelihood ratio, in nats, that shows an effect. */
 #define EVIDENCE_MIN 2.5
 /* More is needed to extrapolate to a bound that the best trial is not on. */
@@ -136,6 +140,27 @@ crowd_distance(const struct surrogate *model, const struct scale *scale, double 
     return len > 0 ? sum / (double)len : HUGE_VAL;
 }
 
+/* Whether the model is sure that results still improve on the last stretch to the
+ * bound.
+ */
+static bool improves_to_the_end(const struct search *search,
+                                const struct scale *scale,
+                                enum side side)
+{
+    size_t bytes = search->trials->space->len * sizeof(double);
+    double *AUTO_FREE x = mem_dup(trials_point(search->trials, search->best), bytes);
+    double end = scale_value(scale, side == SIDE_UPPER);
+    x[scale->param] = end;
+    double at_end = surrogate_at(search->model, x).mean;
+    /* With few values the nearest other one is farther inside. */
+    for (int steps = 1; x[scale->param] == end && steps * INSIDE_SHARE < 1; steps++) {
+        double inside = steps * INSIDE_SHARE;
+        x[scale->param] = scale_value(scale, side == SIDE_UPPER ? 1 - inside : inside);
+    }
+    const struct expected inner = surrogate_at(search->model, x);
+    return inner.mean - at_end >= INSIDE_DEVIATIONS * inner.deviation;
+}
+
 static bool model_agrees(struct search *search,
                          const struct scale *scale,
                          const struct bound *bound)
@@ -154,9 +179,11 @@ static bool model_agrees(struct search *search,
     bool crowded =
         bound->exact || crowd_distance(search->model, scale, end) <= NEAR_SHARE;
     return (at_end || as_good) && crowded && profile.rise >= EFFECT_MIN
+           && improves_to_the_end(search, scale, bound->side)
            && search->tests++ < TESTS_MAX
            && surrogate_effect_evidence(search->model, bound->param)
-                  >= (bound->exact ? EVIDENCE_MIN : EVIDENCE_NEAR_MIN);
+                  >= (bound->exact ? EVIDENCE_MIN : EVIDENCE_NEAR_MIN)
+           && surrogate_effect_is_final(search->model, bound->param);
 }
 
 /* Whether the best trial is near a bound that is a number. After an edit it may be

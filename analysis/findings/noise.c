@@ -12,12 +12,17 @@
 #include "core/states.h"
 
 /* The likelihood ratio, in nats, by which a model with noise must beat one without. */
-#define EVIDENCE_MIN 3.0
+#define EVIDENCE_MIN 5.0
 /* Good trials differ from their nearest neighbours by at least this share of the fitted
  * noise. If they differ less, the model has only failed to fit a kink or a cliff. */
 #define NEIGHBOUR_SHARE_MIN 0.5
-/* The same holds for one of so many closest pairs of all trials. */
-#define CLOSEST_PAIRS 4u
+/* Likewise one of so many closest pairs of all trials differs by this share. */
+#define CLOSEST_PAIRS     4u
+#define CLOSEST_SHARE_MIN 0.75
+/* Noise spreads the values of so many best trials over about one deviation, and very
+ * rarely over less than this share of it. */
+#define LEADERS           5u
+#define LEADERS_SHARE_MIN 0.2
 /* The median of the absolute difference of two standard normal numbers. */
 #define MEDIAN_DIFFERENCE 0.9539
 /* Groups of duplicates that are pooled: noise is often greater far from the best. */
@@ -151,6 +156,17 @@ static double closest_difference(const struct surrogate *model)
     return largest;
 }
 
+/* From the best value to the last of the leaders. */
+static double leaders_spread(const struct surrogate *model)
+{
+    struct keyed order[SURROGATE_TRIALS_MAX] = { { 0, 0 } };
+    for (size_t i = 0; i < model->len; i++) {
+        order[i].key = model->losses[i];
+    }
+    qsort(order, model->len, sizeof *order, by_key);
+    return order[LEADERS - 1].key - order[0].key;
+}
+
 static struct noise estimate(const struct trials *trials, size_t best)
 {
     struct surrogate *AUTO_SURROGATE model =
@@ -160,7 +176,8 @@ static struct noise estimate(const struct trials *trials, size_t best)
     }
     double fitted = surrogate_noise(model);
     if (neighbour_noise(model) < NEIGHBOUR_SHARE_MIN * fitted
-        || closest_difference(model) < NEIGHBOUR_SHARE_MIN * fitted
+        || closest_difference(model) < CLOSEST_SHARE_MIN * fitted
+        || leaders_spread(model) < LEADERS_SHARE_MIN * fitted
         || surrogate_noise_evidence(model) < EVIDENCE_MIN) {
         return (struct noise){ .source = NOISE_UNKNOWN };
     }

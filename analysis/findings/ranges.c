@@ -122,10 +122,18 @@ static void narrow(const struct survey *survey, size_t param, struct range *rang
     if (!(low < high)) {
         return; /* no plausible point has the parameter */
     }
-    if (low >= DROP_SHARE && witnesses(survey, param, 0, low) >= WITNESSES_MIN) {
+    bool drops_low =
+        low >= DROP_SHARE && witnesses(survey, param, 0, low) >= WITNESSES_MIN;
+    bool drops_high =
+        1 - high >= DROP_SHARE && witnesses(survey, param, high, 1) >= WITNESSES_MIN;
+    if (!(drops_low || drops_high)
+        || !surrogate_effect_is_final(survey->model, param)) {
+        return;
+    }
+    if (drops_low) {
         range->low = limits_number(p, scale_value(scale, low));
     }
-    if (1 - high >= DROP_SHARE && witnesses(survey, param, high, 1) >= WITNESSES_MIN) {
+    if (drops_high) {
         range->high = limits_number(p, scale_value(scale, high));
     }
 }

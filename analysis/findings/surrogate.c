@@ -21,6 +21,8 @@
 #define LOG_WEIGHT_MAX 9.0
 #define LOG_NOISE_NONE (-22.0)
 #define FIT_STEPS      40u
+/* The likelihood ratio, in nats, with which finished trials confirm an effect. */
+#define EVIDENCE_FINAL_MIN 1.0
 /* Of a global sample, the trials that are taken for their value. */
 #define GLOBAL_BEST (SURROGATE_TRIALS_MAX / 3)
 #define NO_DIM      SIZE_MAX
@@ -91,8 +93,8 @@ static double distance_of(const struct surrogate *surrogate, size_t a, size_t b)
     return sum;
 }
 
-/* Usable trials by their loss, the best first. A stopped trial counts with its last
- * value, but never as better than the best trial. */
+/* Usable trials by their loss, the best first. A stopped trial counts with its
+ * forecast, but never as better than the best trial. */
 static size_t rank_trials(const struct trials *trials,
                           size_t best,
                           enum surrogate_scope scope,
@@ -117,13 +119,10 @@ static void take_trial(struct surrogate *surrogate, uint32_t row, double loss)
     surrogate->losses[surrogate->len++] = loss;
 }
 
-static void take_nearest(struct surrogate *surrogate,
-                         size_t best,
-                         struct ranked *ranked,
-                         size_t len)
+static void take_nearest(struct surrogate *surrogate, struct ranked *ranked, size_t len)
 {
     for (size_t i = 0; i < len; i++) {
-        ranked[i].key = distance_of(surrogate, best, ranked[i].row);
+        ranked[i].key = distance_of(surrogate, surrogate->best, ranked[i].row);
     }
     qsort(ranked, len, sizeof *ranked, by_key);
     for (size_t i = 0; i < len && i < SURROGATE_TRIALS_MAX; i++) {
@@ -147,12 +146,11 @@ static void take_sample(struct surrogate *surrogate,
     }
 }
 
-static void
-take_trials(struct surrogate *surrogate, size_t best, enum surrogate_scope scope)
+static void take_trials(struct surrogate *surrogate, enum surrogate_scope scope)
 {
     struct ranked *AUTO_FREE ranked =
         mem_alloc_array(surrogate->trials->len + 1, sizeof *ranked);
-    size_t len = rank_trials(surrogate->trials, best, scope, ranked);
+    size_t len = rank_trials(surrogate->trials, surrogate->best, scope, ranked);
     if (len == 0) {
         return;
     }
@@ -167,7 +165,7 @@ take_trials(struct surrogate *surrogate, size_t best, enum surrogate_scope scope
     while (ranked[len - 1].key > worst) {
         len--;
     }
-    take_nearest(surrogate, best, ranked, len);
+    take_nearest(surrogate, ranked, len);
 }
 
 /* Adds a dimension for the parameter if the trials differ in it. */
@@ -354,8 +352,9 @@ surrogate_create(const struct trials *trials, size_t best, enum surrogate_scope 
 {
     struct surrogate *surrogate = mem_alloc(sizeof *surrogate);
     surrogate->trials = trials;
+    surrogate->best = best;
     init_scales(surrogate);
-    take_trials(surrogate, best, scope);
+    take_trials(surrogate, scope);
     take_points(surrogate);
     if (surrogate->len >= SURROGATE_TRIALS_MIN && surrogate->dims > 0) {
         fit_warps(surrogate);
@@ -410,6 +409,22 @@ double surrogate_effect_evidence(const struct surrogate *surrogate, size_t param
         }
     }
     return 0;
+}
+
+bool surrogate_effect_is_final(const struct surrogate *surrogate, size_t param)
+{
+    bool stopped = false;
+    for (size_t i = 0; i < surrogate->len; i++) {
+        stopped =
+            stopped || surrogate->trials->states[surrogate->rows[i]] == TRIAL_PRUNED;
+    }
+    if (!stopped) {
+        return true;
+    }
+    struct surrogate *AUTO_SURROGATE finished =
+        surrogate_create(surrogate->trials, surrogate->best, SURROGATE_LOCAL);
+    return finished != NULL
+           && surrogate_effect_evidence(finished, param) >= EVIDENCE_FINAL_MIN;
 }
 
 double surrogate_noise_evidence(const struct surrogate *surrogate)

@@ -28,6 +28,7 @@ struct surrogate_warp {
 
 struct surrogate {
     const struct trials *trials; /* borrowed */
+    size_t best;                 /* a row of `trials` */
     size_t len, dims;
     uint32_t rows[SURROGATE_TRIALS_MAX]; /* of `trials` */
     double losses[SURROGATE_TRIALS_MAX];
@@ -62,6 +63,11 @@ struct expected surrogate_at(const struct surrogate *surrogate, const double *x)
  * the logarithm of a likelihood ratio. Near or below 0: they do not need it. */
 double surrogate_effect_evidence(const struct surrogate *surrogate, size_t param);
 double surrogate_noise_evidence(const struct surrogate *surrogate);
+
+/* Whether finished trials alone show an effect of the parameter, or no stopped ones
+ * were used. A parameter such as warm-up changes early values, and thereby the
+ * forecasts for stopped trials, without changing any final value. */
+bool surrogate_effect_is_final(const struct surrogate *surrogate, size_t param);
 
 /* The standard deviation of the fitted noise near the best value, as a loss. */
 double surrogate_noise(const struct surrogate *surrogate);

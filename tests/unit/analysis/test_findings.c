@@ -104,6 +104,32 @@ static void ranges_hold_the_optimum(void **state)
     assert_true(flat >= SEEDS / 2);
 }
 
+/* Trials with a low c start slowly and are stopped, with forecasts that are too poor.
+ */
+static void early_effects_do_not_count(void **state)
+{
+    struct sweep sweep;
+    struct range ranges[DIMS];
+    UNUSED(state);
+    for (uint64_t seed = 0; seed < SEEDS; seed++) {
+        sweep_init(&sweep, seed, 0.4, 0);
+        for (size_t i = 0; i < TRIALS / 2; i++) {
+            sweep.states[i] = TRIAL_PRUNED;
+            sweep.values[i] += 2 * (1 - sweep.x[i * DIMS + 2]);
+        }
+        sweep.best = TRIALS / 2;
+        for (size_t i = sweep.best; i < TRIALS; i++) {
+            sweep.best = sweep.values[i] < sweep.values[sweep.best] ? i : sweep.best;
+        }
+        struct bounds bounds = bounds_find(&sweep.trials, sweep.best);
+        assert_int_equal(bounds.len, 0);
+        ranges_find(&sweep.trials, sweep.best, ranges);
+        assert_true(ranges[2].low == 0 && ranges[2].high == 1);
+        bounds_fini(&bounds);
+        sweep_spec_destroy(sweep.spec);
+    }
+}
+
 static void widening_respects_limits(void **state)
 {
     static const struct {
@@ -138,9 +164,8 @@ static void widening_respects_limits(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(noise_is_estimated),
-        TEST(only_real_bounds_count),
-        TEST(ranges_hold_the_optimum),
+        TEST(noise_is_estimated),       TEST(only_real_bounds_count),
+        TEST(ranges_hold_the_optimum),  TEST(early_effects_do_not_count),
         TEST(widening_respects_limits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
