@@ -20,6 +20,7 @@
 #include "cli/run/resume.h"
 #include "core/repeat.h"
 #include "core/spec/results.h"
+#include "core/spec/spec_again.h"
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
 #define LOOK_AGAIN_MS  300
@@ -151,29 +152,15 @@ static enum err_code read_misses(struct look *look,
     return ERR_OK;
 }
 
-/* `changed` lists the keys that an edit changed. */
-static bool changes_program(const char *changed)
-{
-    static const char *const keys[] = { "command", "project" };
-    for (const char *at = changed; *at != '\0'; at += strspn(at, ", ")) {
-        for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
-            if (strncmp(at, keys[i], strlen(keys[i])) == 0) {
-                return true;
-            }
-        }
-        at += strcspn(at, ", ");
-    }
-    return false;
-}
-
 static json_int_t last_program_edit(const json_t *revisions)
 {
     json_int_t time = 0;
     for (size_t i = 1; i < json_array_size(revisions); i++) {
         const json_t *revision = json_array_get(revisions, i);
         const char *before = json_text(json_array_get(revisions, i - 1), "project");
-        if (changes_program(json_text(revision, "changed"))
-            || strcmp(json_text(revision, "project"), before) != 0) {
+        if (spec_keys_change_program(json_text(revision, "changed"))
+            || (before[0] != '\0'
+                && strcmp(json_text(revision, "project"), before) != 0)) {
             time = json_integer_value(json_object_get(revision, "time"));
         }
     }
@@ -389,7 +376,9 @@ static void say_doubts(const struct confirm *confirm, const struct rival *rival)
         < confirm->edit_time) {
         output_say(
             "trial %u first ran before an edit of the command or project, so its "
-            "value may now mix two programs; compare them in a new sweep",
+            "further runs use the earlier ones; to test the edited program, start a "
+            "new "
+            "sweep (winnow init --from)",
             number);
     }
 }
@@ -498,39 +487,6 @@ keep_best(struct look *look, const char *sweep, uint32_t *numbers, size_t len)
     }
 }
 
-/* Where trials rank first by an infinite value, writes the best others. Else 0. */
-static size_t choose_finite(struct look *look,
-                            const struct ev_steer *steer,
-                            uint32_t numbers[RUNS_MAX])
-{
-    AUTO_JSON json_t *findings = NULL;
-    AUTO_JSON json_t *args = json_object();
-    AUTO_JSON json_t *best = NULL;
-    size_t len = 0;
-    if (look_ask(look, "findings", "sweep", steer->sweep, &findings, NULL) != ERR_OK) {
-        return 0;
-    }
-    json_int_t infinite = json_integer_value(
-        json_object_get(json_object_get(findings, "infinite"), "count"));
-    json_put_str(args, "sweep", steer->sweep);
-    json_put_i64(args, "count", infinite + steer->confirm.best);
-    if (infinite == 0 || look_query(look, "best", args, &best, NULL) != ERR_OK) {
-        return 0;
-    }
-    for (size_t i = 0; i < json_array_size(best) && len < steer->confirm.best; i++) {
-        const json_t *trial = json_array_get(best, i);
-        if (json_is_number(json_object_get(trial, "value"))
-            && strcmp(json_text(trial, "state"), "finished") == 0) {
-            numbers[len++] = number_of(trial);
-        }
-    }
-    if (len > 0) {
-        output_say("trials with an infinite value are left out: %lld",
-                   (long long)infinite);
-    }
-    return len;
-}
-
 /* Where results are noisy, the best values are partly luck: then writes the trials that
  * a model of all expects to be the best. Else, and when nothing can be read, 0: the
  * coordinator knows the best values, and says what is wrong. */
@@ -541,12 +497,9 @@ static size_t choose(const struct where *where,
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *best = NULL;
+    size_t len = 0;
     if (look_open(where, &look, NULL) != ERR_OK) {
         return 0;
-    }
-    size_t len = choose_finite(look, steer, numbers);
-    if (len > 0) {
-        return len;
     }
     json_put_str(args, "sweep", steer->sweep);
     json_put_i64(args, "count", steer->confirm.best);

@@ -28,8 +28,8 @@
 struct follow_up {
     struct opts opts;
     bool force;
-    json_t *sweep, *findings, *importance,
-        *best;             /* responses about the earlier sweep */
+    /* Responses about the earlier sweep. */
+    json_t *sweep, *findings, *importance, *best;
     struct spec_file file; /* its newest revision */
     struct sweep_spec *spec;
     bool command_optional; /* its MLproject file is not on this machine */
@@ -316,6 +316,8 @@ static void change_param(struct follow_up *next, size_t p)
     if (next->guesses && isnan(change->guess)
         && json_object_get(json_object_get(next->best, "params"), param->name)
                != NULL) {
+        output_say("%s has no guess: an edit has excluded its value in the best trial",
+                   param->name);
         strbuf_adds(&note,
                     "no guess: an edit has excluded its value in the best trial\n");
     }
@@ -360,34 +362,16 @@ static void note_space(struct follow_up *next, const struct err *refusal)
     add_note(next, "space", strbuf_cstr(&note));
 }
 
-static void warn(struct follow_up *next, const char *text)
-{
-    output_say("%s", text);
-    add_note(next, "space", text);
-}
-
 /* What speaks against building on the best trial. */
 static void warn_of_best(struct follow_up *next)
 {
-    const struct space *space = next->spec->space;
     const json_t *notes = json_object_get(next->findings, "notes");
-    const json_t *params = json_object_get(next->best, "params");
-    bool edited = json_integer_value(json_object_get(next->sweep, "revision")) > 1;
     for (size_t i = 0; i < json_array_size(notes); i++) {
         const json_t *note = json_array_get(notes, i);
         const char *kind = json_text(note, "kind");
-        if (strcmp(kind, "runs") == 0 || strcmp(kind, "infinite") == 0
-            || strcmp(kind, "erratic") == 0) {
-            warn(next, json_text(note, "text"));
-        }
-    }
-    for (size_t p = 0; p < space->len && edited && next->guesses; p++) {
-        const char *name = space->params[p].name;
-        if (isnan(next->changes[p].guess) && json_object_get(params, name) != NULL) {
-            AUTO_FREE char *text = mem_printf("%s has no guess: its value in the best "
-                                              "trial is outside the edited space",
-                                              name);
-            warn(next, text);
+        if (strcmp(kind, "runs") == 0 || strcmp(kind, "erratic") == 0) {
+            output_say("%s", json_text(note, "text"));
+            add_note(next, "space", json_text(note, "text"));
         }
     }
 }
@@ -403,9 +387,11 @@ static enum err_code change_space(struct follow_up *next, struct err *err)
         next->changes[p] = change_find(space, p, &evidence);
     }
     next->guesses = true;
-    next->guesses = try_space(next, 0, &refusal) == ERR_OK;
-    if (!next->guesses && try_space(next, 0, err) != ERR_OK) {
-        return err->code;
+    if (try_space(next, 0, &refusal) != ERR_OK) {
+        next->guesses = false;
+        if (try_space(next, 0, err) != ERR_OK) {
+            return err->code;
+        }
     }
     warn_of_best(next);
     note_space(next, &refusal);
@@ -458,8 +444,8 @@ static void import_results(struct follow_up *next)
         AUTO_FREE char *note = mem_printf(
             fixes
                 ? "the best points of %s run first; remove this to run in another home"
-                : "the results of %s count; remove this if the program, its data or "
-                  "the home is another",
+                : "the results of %s count; remove this if the program or its data "
+                  "has changed, or to run in another home",
             json_text(next->sweep, "name"));
         add_note(next, "import", note);
     }

@@ -28,7 +28,7 @@ static void read_best(struct history *h)
         bool counts =
             trials_is(&h->trials, i, "finished") && !trials_misses(&h->trials, i);
         h->missed = h->missed || trials_misses(&h->trials, i);
-        if (counts && !isnan(value) && (isnan(best) || better)) {
+        if (counts && isfinite(value) && (isnan(best) || better)) {
             best = value;
             h->last_at = i;
         }

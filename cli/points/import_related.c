@@ -118,7 +118,7 @@ static void add_results(struct candidates *candidates,
     }
     for (size_t i = 0; i < objectives_len(spec); i++) {
         double loss = objective_loss(results_at(spec, i), results[i]);
-        vec_push(&candidates->losses, isnan(loss) ? HUGE_VAL : loss);
+        vec_push(&candidates->losses, isfinite(loss) ? loss : HUGE_VAL);
     }
     candidate->missed = results_missed(spec, results);
     candidate->class = candidate->missed > 0 ? CLASS_MISSES_CONSTRAINT : CLASS_GOOD;

@@ -9,6 +9,7 @@
 
 #include "base/limits.h"
 #include "base/mem.h"
+#include "core/spec/results.h"
 
 /* Why rows were left out, in the order in which it is printed. */
 static const char *const reasons[][2] = {
@@ -222,6 +223,11 @@ enum err_code import_row_read(const struct points_for *points,
     if (point_columns_value(&points->columns, cells, &out->value, err) != ERR_OK) {
         return err_wrap(err, "%s: %s %zu (result %zu)", points->path, points->file.unit,
                         points->file.table.lines.ptr[row], row + 1);
+    }
+    if (objective_diverged(&points->spec->objective, out->value)) {
+        import_row_leave_out(points, row, "no_value", "its value diverged to infinity",
+                             report);
+        return ERR_OK;
     }
     out->usable = !isnan(out->value);
     if (!out->usable) {

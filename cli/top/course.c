@@ -93,7 +93,8 @@ void course_read(const json_t *columns,
     AUTO_FREE struct ended *list = read_ended(columns, objective, &len);
     *out = (struct course){ .recent_len = 0 };
     for (size_t i = 0; i < len; i++) {
-        if (objective_better(objective, list[i].value, best)) {
+        if (isfinite(list[i].value)
+            && objective_better(objective, list[i].value, best)) {
             best = list[i].value;
             vec_push(&out->best, ((struct point){ (double)(i + 1), best }));
         }

@@ -183,7 +183,7 @@ bool trial_is_before(const struct trial *a, const struct trial *b)
 static void rank(struct trial *trial)
 {
     struct sweep *sweep = trial->sweep;
-    if (trial_ranks(trial)
+    if (trial_ranks(trial) && !objective_diverged(&sweep->spec->objective, trial->value)
         && (sweep->best == NULL || trial_is_before(trial, sweep->best))) {
         sweep->best = trial;
     }

@@ -20,6 +20,7 @@
 #include "coordinator/engine/exclusion.h"
 #include "core/spec/expr.h"
 #include "core/spec/space_map.h"
+#include "core/spec/spec_again.h"
 #include "core/spec/spec_sections.h"
 #include "core/spec/spec_set.h"
 
@@ -44,6 +45,26 @@ const struct revision *sweep_newest(const struct sweep *sweep)
 {
     ASSERT(sweep->revisions.len > 0);
     return sweep->revisions.ptr[sweep->revisions.len - 1];
+}
+
+const struct revision *trial_file(const struct trial *trial)
+{
+    const struct revision *file = trial->revision->runs_as;
+    if (trial->of == NULL || trial->of->ran_as == 0) {
+        return file;
+    }
+    /* The runs of a trial are averaged, so all must be of one program. */
+    const struct revision *first = trial->sweep->revisions.ptr[trial->of->ran_as - 1];
+    return first->program == file->program ? file : first;
+}
+
+static bool same_program(const struct revision *a, const struct revision *b)
+{
+    AUTO_STRBUF struct strbuf keys = STRBUF_INIT(YAML_BYTES_MAX);
+    (void)sweep_spec_diff(a->spec, b->spec, &keys);
+    return !spec_keys_change_program(strbuf_cstr(&keys))
+           && (a->project == NULL || b->project == NULL
+               || strcmp(a->project, b->project) == 0);
 }
 
 bool spec_same_rules(const struct sweep_spec *a, const struct sweep_spec *b)
@@ -193,6 +214,10 @@ void sweep_add_revision(struct sweep *sweep,
     revision->mlproject = mem_strdup(mlproject);
     revision->project = mem_strdup(project);
     revision->spec = spec;
+    revision->program =
+        revision->number > 1 && same_program(sweep_newest(sweep), revision)
+            ? sweep_newest(sweep)->program
+            : revision->number;
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
     vec_push(&sweep->revisions, revision);
     const struct sweep_spec *before = sweep->spec;

@@ -21,6 +21,8 @@ void sweep_add_revision(struct sweep *sweep,
 /* All results that the file names are gathered from points: core/spec/results.h. */
 bool sweep_gathers(const struct sweep *sweep, const struct sweep_spec *spec);
 const struct revision *sweep_newest(const struct sweep *sweep);
+/* The file with which the trial's next attempt runs. */
+const struct revision *trial_file(const struct trial *trial);
 void sweep_free_revisions(struct sweep *sweep);
 /* REC_SWEEP_EDITED, REC_PROJECT and REC_PRIOR of this sweep. */
 MUST_USE

@@ -5,6 +5,8 @@
  * runs.h. Does not know what they tell: who asks finds their values in the store. */
 #include "coordinator/engine/runs.h"
 
+#include <math.h>
+
 #include "base/mem.h"
 #include "base/strbuf.h"
 #include "coordinator/engine/engine_retry.h"
@@ -54,7 +56,7 @@ static size_t pick_finished(struct trial **best, size_t len, size_t most)
 {
     size_t picked = 0;
     for (size_t i = 0; i < len && picked < most; i++) {
-        if (best[i]->state == TRIAL_FINISHED) {
+        if (best[i]->state == TRIAL_FINISHED && isfinite(best[i]->value)) {
             best[picked++] = best[i];
         }
     }

@@ -40,6 +40,7 @@ struct revision {
     /* The newest revision in whose space points have the same layout: trials created
      * under this one are given out with that one's file. */
     const struct revision *runs_as;
+    uint32_t program; /* the revision since which command and project are the same */
     /* Of its results (core/spec/results.h): which of those that trials are asked for it
      * is, see sweep.gathers. */
     uint8_t from[RESULTS_MAX];

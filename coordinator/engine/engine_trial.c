@@ -214,17 +214,27 @@ objective_so_far(const struct attempt *attempt, double *value_out, int64_t *step
     return result_so_far(attempt, 0, value_out, step_out);
 }
 
-/* The first result of the newest file that the trial has not reported; NULL: none. */
-static const char *result_missing(const struct attempt *attempt, bool *nan_out)
+/* Whether a value of the newest file's i-th result is unusable. Sweeps with earlier
+ * rules take infinite objectives as they are. */
+static bool is_unusable(const struct sweep *sweep, size_t i, double value)
 {
-    const struct revision *newest = sweep_newest(attempt->trial->sweep);
-    *nan_out = false;
+    return isnan(value)
+           || (sweep->rules >= 3 && i < objectives_len(sweep->spec)
+               && objective_diverged(results_at(sweep->spec, i), value));
+}
+
+/* The first result of the newest file that the trial has not reported, or whose value
+ * is unusable; NULL: none. *value_out is that value, or 0 if it was not reported. */
+static const char *result_missing(const struct attempt *attempt, double *value_out)
+{
+    const struct sweep *sweep = attempt->trial->sweep;
+    const struct revision *newest = sweep_newest(sweep);
     for (size_t i = 0; i < results_len(newest->spec); i++) {
         double value = 0;
         int64_t step = 0;
         bool has = result_so_far(attempt, newest->from[i], &value, &step);
-        if (!has || isnan(value)) {
-            *nan_out = has;
+        if (!has || is_unusable(sweep, i, value)) {
+            *value_out = has ? value : 0;
             return results_at(newest->spec, i)->metric;
         }
     }
@@ -238,10 +248,13 @@ static void judge_exit(const struct engine *engine,
                        struct rec_ended *ended,
                        struct strbuf *cause)
 {
-    bool nan = false;
-    const char *missing = result_missing(attempt, &nan);
+    double value = 0;
+    const char *missing = result_missing(attempt, &value);
     if (missing != NULL) {
-        strbuf_addf(cause, nan ? "'%s' is not a number" : "exit status 0 without '%s'",
+        strbuf_addf(cause,
+                    isnan(value)   ? "'%s' is not a number"
+                    : isinf(value) ? "'%s' diverged to infinity"
+                                   : "exit status 0 without '%s'",
                     missing);
         ended->state = state_after_failure(engine, attempt, END_EXITED);
         return;
@@ -256,8 +269,8 @@ static void judge_exit(const struct engine *engine,
  * a rule wanted to stop had done all its work by then, unless it diverged. */
 static bool was_stopped(const struct attempt *attempt)
 {
-    bool nan = false;
-    return attempt->stop == STOP_PRUNED && result_missing(attempt, &nan) != NULL;
+    double value = 0;
+    return attempt->stop == STOP_PRUNED && result_missing(attempt, &value) != NULL;
 }
 
 /* The results besides the objective that are known; room: RESULTS_MAX. */
@@ -349,7 +362,7 @@ static void judge_end(const struct engine *engine,
         ended->state = TRIAL_PRUNED;
         ended->standby = attempt_may_return(attempt);
         ended->has_value = objective_so_far(attempt, &ended->value, &ended->step)
-                           && !isnan(ended->value);
+                           && !is_unusable(attempt->trial->sweep, 0, ended->value);
         return;
     case END_FAILED:
     case END_CANCELLED:
@@ -493,9 +506,9 @@ static void end_attempt(struct engine *engine,
     AUTO_STRBUF struct strbuf why = STRBUF_INIT(CAUSE_BYTES_MAX);
     attempt->steps_counted = ended.steps_counted;
     judge_gap(attempt, &ended, &why);
-    bool nan = false;
+    double value = 0;
     const char *missing =
-        ended.end == END_EXITED ? result_missing(attempt, &nan) : NULL;
+        ended.end == END_EXITED ? result_missing(attempt, &value) : NULL;
     struct rec_result results[RESULTS_MAX];
     judge_end(engine, attempt, &ended, &why);
     bool no_retry = judge_log(&ended);
@@ -529,7 +542,7 @@ static void end_attempt(struct engine *engine,
     bool first_try =
         trial->of == NULL
         && sweep->counts[TRIAL_FINISHED] + sweep->counts[TRIAL_PRUNED] == 0;
-    if (missing != NULL && !nan && first_try && sweep->state == SWEEP_RUNNING
+    if (missing != NULL && isfinite(value) && first_try && sweep->state == SWEEP_RUNNING
         && !agent_is_doubted(engine, agent, sweep)) {
         pause_without_result(engine, sweep, trial->number, missing, effects);
     }

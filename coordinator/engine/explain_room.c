@@ -228,7 +228,7 @@ struct job {
 static struct job job_of(const struct sweep *sweep, const struct trial *trial)
 {
     const struct revision *file =
-        trial != NULL ? trial->revision->runs_as : sweep_newest(sweep);
+        trial != NULL ? trial_file(trial) : sweep_newest(sweep);
     return (struct job){ trial, file, &file->spec->run.resources };
 }
 

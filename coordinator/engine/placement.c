@@ -23,6 +23,7 @@
 #include "base/compiler.h"
 #include "base/mem.h"
 #include "base/priority_set.h"
+#include "coordinator/engine/apply_edit.h"
 #include "coordinator/engine/engine_aside.h"
 #include "coordinator/engine/sched.h"
 #include "coordinator/engine/standing.h"
@@ -55,7 +56,7 @@ const struct resources *sweep_next_needs(const struct sweep *sweep)
 {
     return list_is_empty(&sweep->queue)
                ? &sweep->spec->run.resources
-               : &queue_head(sweep)->revision->runs_as->spec->run.resources;
+               : &trial_file(queue_head(sweep))->spec->run.resources;
 }
 
 bool same_needs(const struct resources *a, const struct resources *b)

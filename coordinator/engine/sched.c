@@ -242,7 +242,7 @@ static void assign(struct engine *engine,
         give_up(engine, trial, effects);
         return;
     }
-    const struct revision *revision = trial->revision->runs_as;
+    const struct revision *revision = trial_file(trial);
     bool on_demand = agent->only_sweep != 0;
     if (on_demand) {
         agent->wanted--;
@@ -297,7 +297,7 @@ bool trial_is_in_budget(const struct trial *trial)
 static bool is_next(const struct sweep *sweep, const struct trial *trial)
 {
     return trial_is_in_budget(trial)
-           && same_needs(&trial->revision->runs_as->spec->run.resources,
+           && same_needs(&trial_file(trial)->spec->run.resources,
                          sweep_next_needs(sweep));
 }
 

@@ -63,6 +63,11 @@ double objective_loss(const struct objective *objective, double value)
     return objective->goal == GOAL_MAX ? -value : value;
 }
 
+bool objective_diverged(const struct objective *objective, double value)
+{
+    return objective_loss(objective, value) == -HUGE_VAL;
+}
+
 double constraint_missed(const struct constraint *constraint, double value)
 {
     double bound = objective_loss(&constraint->of, constraint->bound);

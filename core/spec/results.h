@@ -44,6 +44,10 @@ int32_t results_find(const struct sweep_spec *spec, struct result_of of);
 /* A value as samplers want it: less is better. */
 double objective_loss(const struct objective *objective, double value);
 
+/* Whether the value is infinitely good, as an accuracy of inf or a loss of -inf. Only a
+ * computation that diverged gives that, so it is never ranked. */
+bool objective_diverged(const struct objective *objective, double value);
+
 /* By how much a value misses the constraint, as a share of the bound (of 1 where that
  * is 0): 0 and below it holds; NaN: not known. */
 double constraint_missed(const struct constraint *constraint, double value);

@@ -45,3 +45,16 @@ spec_again_text(const struct spec_again *of, char **text_out, struct err *err)
     }
     return code;
 }
+
+bool spec_keys_change_program(const char *keys)
+{
+    struct str rest = str_from(keys);
+    struct str key;
+    while (str_split_next(&rest, ',', &key)) {
+        if (str_starts(str_trim(key), STR_LIT("command"))
+            || str_starts(str_trim(key), STR_LIT("project"))) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -3,6 +3,7 @@
 #ifndef CORE_SPEC_SPEC_AGAIN_H
 #define CORE_SPEC_SPEC_AGAIN_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/err.h"
@@ -19,5 +20,9 @@ struct spec_again {
  * stopping, nobody notified; a tag says what it repeats. *text_out: mem_free. */
 enum err_code
 spec_again_text(const struct spec_again *of, char **text_out, struct err *err) MUST_USE;
+
+/* Whether trials may compute something else after these keys have changed. `keys` is a
+ * list as sweep_spec_diff writes it. */
+bool spec_keys_change_program(const char *keys);
 
 #endif

@@ -54,12 +54,13 @@ static void print_noise(const json_t *findings, const json_t *gap, struct strbuf
     const json_t *measure = json_object_get(gap, "deviation") != NULL ? gap : noise;
     const char *source = json_text(noise, "source");
     bool estimated = strcmp(source, "estimated") == 0;
-    strbuf_addf(out, "%s within the noise (±%.2g a run, %s)",
-                estimated ? "may be" : "is", number_at(measure, "deviation"),
-                estimated ? "estimated from similar trials"
-                : strcmp(source, "repeats") == 0
-                    ? "measured by repeats"
-                    : "measured by trials with equal parameters");
+    strbuf_addf(
+        out, "%s within the noise (±%.2g a run, %s)", estimated ? "may be" : "is",
+        number_at(measure, "deviation"),
+        estimated
+            ? "estimated from similar trials, so it may be a rough objective instead"
+        : strcmp(source, "repeats") == 0 ? "measured by repeats"
+                                         : "measured by trials with equal parameters");
 }
 
 static void print_lead(const json_t *findings, const json_t *lead, struct strbuf *out)
@@ -85,15 +86,11 @@ static void print_runs(const json_t *findings, const json_t *runs, struct strbuf
 static void
 print_infinite(const json_t *findings, const json_t *infinite, struct strbuf *out)
 {
-    strbuf_addf(out,
-                "trial %.0f ranks first only because a run of it diverged to infinity",
+    UNUSED(findings);
+    strbuf_addf(out, "trial %.0f diverged to infinity and is not ranked",
                 number_at(infinite, "trial"));
     if (number_at(infinite, "count") > 1) {
         strbuf_addf(out, " (%.0f such trials)", number_at(infinite, "count"));
-    }
-    if (json_object_get(infinite, "finite") != NULL) {
-        strbuf_addf(out, "; the best finite value is %g, of trial %.0f",
-                    number_at(infinite, "finite"), number_at(findings, "trial"));
     }
 }
 

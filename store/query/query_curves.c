@@ -48,7 +48,7 @@ static int by_value(const void *a, const void *b)
 static double rank_value(const struct columns *columns, size_t row, bool maximize)
 {
     double value = columns->values[row];
-    if (columns->states[row] != TRIAL_FINISHED || isnan(value)) {
+    if (columns->states[row] != TRIAL_FINISHED || !isfinite(value)) {
         return (double)INFINITY;
     }
     return maximize ? -value : value;

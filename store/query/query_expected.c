@@ -23,7 +23,7 @@ static void want_told(void *ctx, const struct columns *columns, bool *wanted_out
     size_t len = 0;
     UNUSED(ctx);
     for (size_t row = 0; row < columns->rows; row++) {
-        if (columns->states[row] == TRIAL_FINISHED && !isnan(columns->values[row])) {
+        if (columns->states[row] == TRIAL_FINISHED && isfinite(columns->values[row])) {
             rows[len++] = row;
         }
     }

@@ -19,6 +19,7 @@
 #include "core/spec/guess.h"
 #include "store/query/columns.h"
 #include "store/query/findings_text.h"
+#include "store/query/outcomes.h"
 #include "store/track/judged.h"
 
 /* The sample has so many of the best trials, of the first ones (which include the
@@ -35,17 +36,15 @@
 
 struct inquiry {
     struct store_reader *reader;
+    uint64_t sweep_run;
     struct objective objective;
     struct judged judged; /* spec NULL: one objective and no constraint */
     struct columns columns;
     size_t best[SAMPLE_BEST]; /* rows of the columns, in the order of `winnow best` */
     size_t best_len;
-    /* Trials that `winnow best` ranks first by an infinite value; they are not in
-     * `best`. */
-    size_t infinite_len;
-    size_t infinite; /* the row of the first */
     /* The sample. Its values are those of one result at a time: select_result. */
     struct trials trials;
+    bool *wanted; /* for each row of the columns: it is in the sample */
     size_t *rows; /* of the columns, ascending */
     uint8_t *states;
     double *values, *x;
@@ -58,6 +57,7 @@ static void inquiry_fini(struct inquiry *inquiry)
 {
     judged_fini(&inquiry->judged);
     columns_fini(&inquiry->columns);
+    mem_free(inquiry->wanted);
     mem_free(inquiry->rows);
     mem_free(inquiry->states);
     mem_free(inquiry->values);
@@ -66,13 +66,6 @@ static void inquiry_fini(struct inquiry *inquiry)
 }
 
 /* ---- the sample ---- */
-
-static int by_number(const void *a, const void *b)
-{
-    uint32_t x = *(const uint32_t *)a;
-    uint32_t y = *(const uint32_t *)b;
-    return (x > y) - (x < y);
-}
 
 static int by_row(const void *a, const void *b)
 {
@@ -83,10 +76,8 @@ static int by_row(const void *a, const void *b)
 
 static size_t row_of(const struct columns *columns, const struct judged_trial *trial)
 {
-    uint32_t number = (uint32_t)trial->number;
-    const uint32_t *found =
-        bsearch(&number, columns->numbers, columns->rows, sizeof number, by_number);
-    return found != NULL ? (size_t)(found - columns->numbers) : NO_ROW;
+    size_t row = columns_row(columns, (uint32_t)trial->number);
+    return row < columns->rows ? row : NO_ROW;
 }
 
 /* Where a row of the columns is in the sample. */
@@ -97,19 +88,6 @@ static size_t sampled(const struct inquiry *inquiry, size_t row)
     return found != NULL ? (size_t)(found - inquiry->rows) : NO_ROW;
 }
 
-/* Counts the trial if its value is infinitely good. */
-static bool
-skip_infinite(struct inquiry *inquiry, const struct columns *columns, size_t row)
-{
-    if (objective_loss(&inquiry->objective, columns->values[row]) != -HUGE_VAL) {
-        return false;
-    }
-    if (inquiry->infinite_len++ == 0) {
-        inquiry->infinite = row;
-    }
-    return true;
-}
-
 static void rank_state(struct inquiry *inquiry,
                        const struct columns *columns,
                        enum trial_state state)
@@ -118,7 +96,7 @@ static void rank_state(struct inquiry *inquiry,
     for (size_t row = 0; row < columns->rows; row++) {
         size_t at = inquiry->best_len;
         if (columns->states[row] != state || isnan(values[row])
-            || skip_infinite(inquiry, columns, row)) {
+            || objective_diverged(&inquiry->objective, values[row])) {
             continue;
         }
         for (; at > 0; at--) {
@@ -143,18 +121,15 @@ static void rank_trials(struct inquiry *inquiry, const struct columns *columns)
 {
     const struct judged *judged = &inquiry->judged;
     inquiry->best_len = 0;
-    inquiry->infinite_len = 0;
     for (size_t i = 0; i < judged->trials.len && inquiry->best_len < SAMPLE_BEST; i++) {
         size_t row = row_of(columns, &judged->trials.ptr[i]);
-        if (judged->trials.ptr[i].missed == 0.0 && row != NO_ROW
-            && !skip_infinite(inquiry, columns, row)) {
+        if (judged->trials.ptr[i].missed == 0.0 && row != NO_ROW) {
             inquiry->best[inquiry->best_len++] = row;
         }
     }
     if (judged->spec == NULL) {
         rank_state(inquiry, columns, TRIAL_FINISHED);
-        if (inquiry->best_len + inquiry->infinite_len == 0
-            || objective_keeps_best(&inquiry->objective)) {
+        if (inquiry->best_len == 0 || objective_keeps_best(&inquiry->objective)) {
             rank_state(inquiry, columns, TRIAL_PRUNED);
         }
     }
@@ -205,16 +180,33 @@ static void want_sample(void *ctx, const struct columns *columns, bool *wanted_o
     }
 }
 
-static void select_result(struct inquiry *inquiry, size_t result)
+/* Final values of finished trials, and forecasts for stopped ones: a last value depends
+ * on when the trial was stopped. `best` is a row of the sample, and keeps its value. */
+static void select_result(struct inquiry *inquiry, size_t result, size_t best)
 {
+    const struct columns *columns = &inquiry->columns;
+    const struct judged *judged =
+        inquiry->judged.spec != NULL ? &inquiry->judged : NULL;
+    const struct outcome_source source = { .reader = inquiry->reader,
+                                           .sweep_run = inquiry->sweep_run,
+                                           .judged = judged,
+                                           .columns = columns };
     const struct objective *objective =
         result > 0 ? results_at(inquiry->judged.spec, result) : &inquiry->objective;
+    AUTO_OUTCOMES struct outcomes outcomes = { .metric = NULL };
+    bool forecasts = memchr(inquiry->states, TRIAL_PRUNED, inquiry->trials.len) != NULL
+                     && outcomes_read(&source, result, inquiry->wanted, &outcomes);
     inquiry->trials.maximize = objective->goal == GOAL_MAX;
     for (size_t i = 0; i < inquiry->trials.len; i++) {
         const struct judged_trial *trial = inquiry->results[i];
-        inquiry->values[i] = result == 0     ? inquiry->columns.values[inquiry->rows[i]]
-                             : trial != NULL ? trial->results[result]
-                                             : (double)NAN;
+        size_t row = inquiry->rows[i];
+        if (inquiry->states[i] == TRIAL_PRUNED && i != best) {
+            inquiry->values[i] = forecasts ? outcomes.trials.values[row] : (double)NAN;
+        } else {
+            inquiry->values[i] = result == 0     ? columns->values[row]
+                                 : trial != NULL ? trial->results[result]
+                                                 : (double)NAN;
+        }
     }
 }
 
@@ -223,7 +215,8 @@ static void take_sample(struct inquiry *inquiry)
     const struct columns *columns = &inquiry->columns;
     size_t width = columns->space->len;
     size_t len = 0;
-    bool *AUTO_FREE wanted = mem_alloc_array(columns->rows + 1, sizeof *wanted);
+    bool *wanted = mem_alloc_array(columns->rows + 1, sizeof *wanted);
+    inquiry->wanted = wanted;
     want_sample(inquiry, columns, wanted);
     for (size_t row = 0; row < columns->rows; row++) {
         len += wanted[row];
@@ -253,7 +246,6 @@ static void take_sample(struct inquiry *inquiry)
             inquiry->results[at] = trial;
         }
     }
-    select_result(inquiry, 0);
 }
 
 /* ---- noise ---- */
@@ -381,15 +373,23 @@ static void put_runs(const struct inquiry *inquiry, json_t *result)
     }
 }
 
+/* Only sweeps with earlier search rules have such trials; in others they fail. */
 static void put_infinite(const struct inquiry *inquiry, json_t *result)
 {
-    json_t *infinite = json_object();
-    json_put_i64(infinite, "trial", inquiry->columns.numbers[inquiry->infinite]);
-    json_put_i64(infinite, "count", (int64_t)inquiry->infinite_len);
-    if (json_object_get(result, "trial") != NULL) {
-        json_put_f64(infinite, "finite", inquiry->columns.values[inquiry->best[0]]);
+    const struct columns *columns = &inquiry->columns;
+    int64_t count = 0;
+    size_t first = 0;
+    for (size_t row = 0; row < columns->rows; row++) {
+        if (objective_diverged(&inquiry->objective, columns->values[row])) {
+            first = count++ == 0 ? row : first;
+        }
     }
-    json_put(result, "infinite", infinite);
+    if (count > 0) {
+        json_t *infinite = json_object();
+        json_put_i64(infinite, "trial", columns->numbers[first]);
+        json_put_i64(infinite, "count", count);
+        json_put(result, "infinite", infinite);
+    }
 }
 
 /* ---- the guess ---- */
@@ -470,11 +470,14 @@ static void put_guess(const struct inquiry *inquiry, json_t *result)
 
 /* ---- bounds, forecast and ranges ---- */
 
-/* Appends those of one objective; true when its best trial is cornered. */
+/* Appends those of one objective; true when its best trial is cornered. The values of
+ * the first objective are already selected. */
 static bool push_bounds(struct inquiry *inquiry, size_t objective, json_t *list)
 {
     size_t best = sampled(inquiry, best_in(inquiry, &inquiry->columns, objective));
-    select_result(inquiry, objective);
+    if (objective > 0) {
+        select_result(inquiry, objective, best);
+    }
     struct bounds bounds = bounds_find(&inquiry->trials, best);
     for (size_t i = 0; i < bounds.len; i++) {
         const struct bound *bound = &bounds.all[i];
@@ -508,9 +511,9 @@ static void put_forecast(const struct inquiry *inquiry, bool cornered, json_t *r
     struct forecast_basis basis = { .done = 0 };
     struct forecast forecast;
     for (size_t row = 0; row < columns->rows; row++) {
+        double loss = objective_loss(&inquiry->objective, columns->values[row]);
         if (columns->states[row] == TRIAL_FINISHED) {
-            forecast_add(&basis,
-                         maximize ? -columns->values[row] : columns->values[row]);
+            forecast_add(&basis, isfinite(loss) ? loss : (double)NAN);
         } else if (columns->states[row] == TRIAL_PRUNED) {
             forecast_add(&basis, (double)NAN);
         }
@@ -538,8 +541,9 @@ static void put_ranges(struct inquiry *inquiry, json_t *result)
     struct range *AUTO_FREE ranges = mem_alloc_array(space->len + 1, sizeof *ranges);
     bool *AUTO_FREE matters = mem_alloc_array(space->len + 1, sizeof *matters);
     for (size_t k = 0; k < (spec != NULL ? results_len(spec) : 1); k++) {
-        select_result(inquiry, k);
-        ranges_find(&inquiry->trials, sampled(inquiry, inquiry->best[0]), ranges);
+        size_t best = sampled(inquiry, inquiry->best[0]);
+        select_result(inquiry, k, best);
+        ranges_find(&inquiry->trials, best, ranges);
         for (size_t p = 0; p < space->len; p++) {
             matters[p] = matters[p] || !ranges[p].flat;
         }
@@ -557,9 +561,10 @@ static void put_ranges(struct inquiry *inquiry, json_t *result)
     json_put(result, "ranges", all);
 }
 
-static void put_findings(struct inquiry *inquiry, uint64_t sweep_run, json_t *result)
+static void put_findings(struct inquiry *inquiry, json_t *result)
 {
     bool cornered = false;
+    select_result(inquiry, 0, sampled(inquiry, inquiry->best[0]));
     json_put_i64(result, "trial", inquiry->columns.numbers[inquiry->best[0]]);
     if (objectives_of(inquiry) == 1) {
         put_noise(inquiry, result);
@@ -570,8 +575,8 @@ static void put_findings(struct inquiry *inquiry, uint64_t sweep_run, json_t *re
     for (size_t k = 0; k < objectives_of(inquiry); k++) {
         cornered = push_bounds(inquiry, k, json_object_get(result, "bounds"));
     }
-    if (inquiry->judged.spec == NULL && inquiry->infinite_len == 0
-        && sweep_has_forecast(inquiry->reader, sweep_run)) {
+    if (inquiry->judged.spec == NULL
+        && sweep_has_forecast(inquiry->reader, inquiry->sweep_run)) {
         put_forecast(inquiry, cornered, result);
     }
 }
@@ -583,7 +588,9 @@ json_t *query_findings(struct store_reader *reader, struct json_reader *args)
     json_read_opt_bool(args, "ranges", &ranges);
     AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
     struct inquiry CLEANUP(inquiry_fini)
-        inquiry = { .reader = reader, .objective = sweep_objective(reader, sweep.run) };
+        inquiry = { .reader = reader,
+                    .sweep_run = sweep.run,
+                    .objective = sweep_objective(reader, sweep.run) };
     json_t *result = json_object();
     json_put(result, "bounds", json_array());
     (void)judged_read(&reader->db, sweep.run, &inquiry.judged);
@@ -593,12 +600,12 @@ json_t *query_findings(struct store_reader *reader, struct json_reader *args)
     }
     if (db_ok(&reader->db) && inquiry.trials.len > 0 && inquiry.best_len > 0
         && isfinite(inquiry.columns.values[inquiry.best[0]])) {
-        put_findings(&inquiry, sweep.run, result);
+        put_findings(&inquiry, result);
         if (ranges) {
             put_ranges(&inquiry, result);
         }
     }
-    if (db_ok(&reader->db) && inquiry.infinite_len > 0) {
+    if (db_ok(&reader->db)) {
         put_infinite(&inquiry, result);
     }
     findings_put_notes(result);

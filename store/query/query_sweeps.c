@@ -2,6 +2,7 @@
 /* query_sweeps.c – `ls`, `summary`, `progress`, `show`, `revisions` and `resolve`.
  * Knows the JSON shape of a sweep. Counts of trials are one pass over the sweep's runs.
  */
+#include "core/spec/results.h"
 #include "store/query/kept.h"
 #include "store/query/query_results.h"
 #include "store/query/reader.h"
@@ -78,7 +79,9 @@ struct counts {
 
 static void keep_better(double *best, double value, enum goal goal)
 {
-    if (isnan(*best) || (goal == GOAL_MAX ? value > *best : value < *best)) {
+    const struct objective objective = { .goal = goal };
+    if (objective_better(&objective, value, *best)
+        && !objective_diverged(&objective, value)) {
         *best = value;
     }
 }

@@ -3,6 +3,7 @@
  * Knows the JSON shape of a trial. Rows are streamed once; params are one look-up a
  * trial.
  */
+#include "core/spec/results.h"
 #include "store/query/kept.h"
 #include "store/query/query_results.h"
 #include "store/query/reader.h"
@@ -191,16 +192,17 @@ static json_t *take_better(const struct objective *objective, json_t *a, json_t 
 }
 
 /* The key of the first trial with the best value in that state; 0: none. */
-static uint64_t
-best_run(const struct columns *columns, enum trial_state state, enum goal goal)
+static uint64_t best_run(const struct columns *columns,
+                         enum trial_state state,
+                         const struct objective *objective)
 {
     double best = (double)NAN;
     uint64_t run = 0;
     for (size_t i = 0; i < columns->rows; i++) {
         double value = columns->values[i];
-        bool better = isnan(best) ? !isnan(value)
-                                  : (goal == GOAL_MAX ? value > best : value < best);
-        if (columns->states[i] == (uint8_t)state && better) {
+        if (columns->states[i] == (uint8_t)state
+            && objective_better(objective, value, best)
+            && !objective_diverged(objective, value)) {
             best = value;
             run = columns->runs[i];
         }
@@ -211,18 +213,18 @@ best_run(const struct columns *columns, enum trial_state state, enum goal goal)
 static void push_best(struct store_reader *reader,
                       uint64_t sweep,
                       enum trial_state state,
-                      enum goal goal,
+                      const struct objective *objective,
                       int64_t count,
                       json_t *found)
 {
     const struct columns *columns = count == 1 ? kept_again(reader, sweep) : NULL;
     if (columns != NULL) {
-        uint64_t run = best_run(columns, state, goal);
+        uint64_t run = best_run(columns, state, objective);
         push_trials(reader, stmt_of(&reader->db, SQL_TRIAL_ONE, run), found);
         return;
     }
     struct stmt *row =
-        goal == GOAL_MAX
+        objective->goal == GOAL_MAX
             ? trials_of(reader, SQL_TRIAL_BEST_MAX, SQL_TRIAL_BEST_MAX_PASSED, sweep)
             : trials_of(reader, SQL_TRIAL_BEST_MIN, SQL_TRIAL_BEST_MIN_PASSED, sweep);
     bind_i64(row, (int64_t)state);
@@ -238,7 +240,7 @@ static json_t *best_by_value(struct store_reader *reader, uint64_t sweep, int64_
     bool keeps = objective_keeps_best(&objective);
     for (size_t i = 0;
          i < ARRAY_LEN(states) && (keeps || json_array_size(found[0]) == 0); i++) {
-        push_best(reader, sweep, states[i], objective.goal, count, found[i]);
+        push_best(reader, sweep, states[i], &objective, count, found[i]);
     }
     json_t *best = json_array();
     json_t *next = NULL;

@@ -100,14 +100,27 @@ static bool keeps_all(const struct sweep_spec *spec, const struct judged_trial *
     return keeps;
 }
 
-static void drop_pruned(struct reading *reading)
+static bool has_diverged(const struct sweep_spec *spec,
+                         const struct judged_trial *trial)
+{
+    bool diverged = false;
+    for (size_t i = 0; i < objectives_len(spec); i++) {
+        diverged =
+            diverged || objective_diverged(results_at(spec, i), trial->results[i]);
+    }
+    return diverged;
+}
+
+static void drop_unranked(struct reading *reading)
 {
     struct judged *judged = reading->judged;
     size_t kept = 0;
     for (size_t i = 0; i < judged->trials.len; i++) {
         struct judged_trial *trial = &judged->trials.ptr[i];
         judge(judged->spec, trial);
-        if (!trial->pruned || !reading->finished || keeps_all(judged->spec, trial)) {
+        if (!has_diverged(judged->spec, trial)
+            && (!trial->pruned || !reading->finished
+                || keeps_all(judged->spec, trial))) {
             judged->trials.ptr[kept++] = *trial;
         }
     }
@@ -189,7 +202,7 @@ bool judged_read(struct db *db, uint64_t sweep_run, struct judged *out)
         }
         add_result(out, row);
     }
-    drop_pruned(&reading);
+    drop_unranked(&reading);
     if (out->trials.len > 0) {
         qsort(out->trials.ptr, out->trials.len, sizeof *out->trials.ptr, by_results);
         find_front(out);

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """What qualifies the best trial: bounds, noise, failed runs, and the gain over the guess."""
 
+import contextlib
 import json
+import sqlite3
 
 from lab import equal, main
 
@@ -92,12 +94,31 @@ def confirm_constraints(lab):
 
 
 def infinite_run(lab):
-    program = 'print "y=" ({x} == 1 && r == 2 ? "inf" : {x} + r / 100)'
-    run(lab, "inf", program, "{x: [1, 2, 3]}", "search: {sampler: grid}\nrepeats: 2", "max")
-    note = "trial 0 ranks first only because a run of it diverged to infinity"
-    says(lab.winnow("best", "inf").err, note, "the best finite value is 3.015, of trial 2")
-    says(lab.winnow("init", "--from", "inf", "-o", "-").out, "the guesses are trial 2")
-    equal(confirm(lab, "inf", 2)[0], [(2, "best"), (1, "worse")])
+    program = 'print "y=" ({x} == 1 && r == 2 || {x} == 0 ? "inf" : {x} + r / 100)'
+    run(lab, "inf", program, "{x: [1, 0, 2, 3]}",
+        "search: {sampler: grid}\nrepeats: 2\nbudget: {target: 9}", "max")
+    equal([(trial["state"], round(trial.get("value") or 0, 9))
+           for trial in lab.json("trials", "inf")],
+          [("finished", 1.01), ("failed", 0), ("finished", 2.015), ("finished", 3.015)])
+    says(lab.winnow("failures", "inf").out, "'y' diverged to infinity")
+    equal(confirm(lab, "inf", 2)[0], [(3, "best"), (2, "worse")])
+
+
+def stored_infinite_value(lab):
+    """Earlier search rules let such a trial finish."""
+    for name, more in ("plain", ""), ("judged", "\nconstraints: [c < 2]"):
+        run(lab, name, 'print "y={x} c=1"', "{x: [1, 2, 3]}", "search: {sampler: grid}" + more)
+        with contextlib.closing(sqlite3.connect(f"{lab.home}/store.db")) as db, db:
+            db.execute("UPDATE runs SET value = -9e999 WHERE kind = 2 AND number = 0")
+        equal([trial["number"] for trial in lab.json("best", name, "-k", "3")], [1, 2])
+        equal(lab.json("show", name)["best"], 2)
+        says(lab.winnow("best", name).err, "trial 0 diverged to infinity and is not ranked")
+        says(lab.winnow("init", "--from", name, "-o", "-").out, "the guesses are trial 1")
+    lab.write("old.csv", "x,y\n1,-inf\n2,0.5\n")
+    result = run(lab, "next", 'print "y={x}"', "{x: [1, 2, 3]}",
+                 "budget: {trials: 1}\nimport: {file: old.csv, related: true}")
+    says(result.err, "its value diverged to infinity")
+    equal(lab.json("best", "next")["params"], {"x": 2})
 
 
 def collapsed_run(lab):
@@ -120,7 +141,9 @@ def near_zero_and_edited(lab):
     assert "edit" not in said, said
     lab.winnow("edit", "zero", "--set", "command=echo y={x}")
     says(confirm(lab, "zero", 2, 4)[1], "trial 0 first ran before an edit of the command")
+    runs = lab.json("show", "zero/0")["runs_list"]
+    equal([run["value"] for run in runs], [1e-5, 0.022, 0.023, 0.024, 0.025])
 
 
-main(bounds, noise_and_guess, failed_runs, confirm_constraints, infinite_run, collapsed_run,
-     near_zero_and_edited)
+main(bounds, noise_and_guess, failed_runs, confirm_constraints, infinite_run,
+     stored_infinite_value, collapsed_run, near_zero_and_edited)
