@@ -68,6 +68,13 @@ static const struct {
       "how long a trial trains; early stopping ends poor ones" },
     { "_(?:test|eval|val|valid|validation|predict)_(?:batch_size|bs|batch)_$",
       "changes nothing that is learned" },
+    { "_(?:test|val|valid|validation|holdout|dev|train)_(?:size|fraction|frac|ratio|"
+      "split|"
+      "share|pct|percent)_$|_(?:cv|folds?|kfolds?|nfolds?|splits|scoring|metrics?|"
+      "subset)_$|"
+      "_on_(?:val|valid|validation|test)_$",
+      "changes the evaluation, so results would not be comparable" },
+    { "_(?:n|num|nb)_(?:classes|class|labels|outputs)_$", "is determined by the data" },
     { "_(?:paths?|dir|directory|files?|filename|folder|data|datasets?|root|output|out|"
       "input|checkpoints?|ckpt|resume|resume_from|cache|url|uri|pretrained|weights|"
       "model_name_or_path|tokenizer_name|logdir|output_dir)_$",

@@ -35,9 +35,10 @@ static struct str value_at(struct str text)
 static void
 read_preset(struct settings *owner, struct setting *setting, struct str text)
 {
-    static const char phrase[] = "(?i)(?:[(\\[;,] *defaults? +|\\bdefaults?(?: value)? "
-                                 "*(?:[:=]|\\bis\\b|\\bto\\b) *)"
-                                 "(?:[:=] *)?(?=[^ ])";
+    static const char phrase[] =
+        "(?i)(?:\\bdefaults?(?: value)? *(?:[:=]|\\bis\\b|\\bto\\b) *|"
+        "[(\\[;,] *defaults? +(?!(?:is|to|value)\\b))"
+        "(?:[:=] *)?(?=[^ ])";
     struct pattern_match match;
     for (size_t from = 0; find_from(phrase, text, from, &match); from = match.end) {
         size_t at = (size_t)(match.whole.ptr - text.ptr) + match.whole.len;
@@ -171,7 +172,8 @@ static struct str plain_about(struct str about)
     if (find("^\\((?<text>[^()]*)\\)(?:;| +type:)", about, &match)) {
         return match.groups[0];
     }
-    return find(" *(?:[(\\[;,] *)?(?i:\\bdefaults?\\b|\\btype: |\\brequired\\b)| "
+    return find(" *(?:[(\\[;,] *)?(?i:\\b(?:by |the )?defaults?\\b|\\btype: "
+                "|\\brequired\\b)| "
                 "*\\[(?:" NUM "<=?)?x[<>]",
                 about, &match)
                ? str_sub(about, 0, (size_t)(match.whole.ptr - about.ptr))

@@ -36,7 +36,7 @@ struct candidates {
 
 #define LOW                                                                            \
     "loss|err|error|rmse|mse|mae|mape|logloss|nll|ppl|perplexity|wer|cer|deviance|"    \
-    "cost"
+    "cost|brier|(?<![a-z])(?:fid|ece|crps|aic|bic)"
 #define HIGH                                                                           \
     "acc|accuracy|auc|f1|score|precision|recall|r2|r\\^2|r-squared|rsquared|reward|"   \
     "return|"                                                                          \
@@ -47,7 +47,9 @@ bool metric_is_max(struct str name, bool *known_out)
     bool low = finds("(?i)(?:" LOW ")(?:[^a-z]|$)", name);
     bool high = finds("(?i)(?:^|[^a-z])(?:" HIGH ")(?:[^a-z]|$)", name);
     *known_out = low || high;
-    return high && !low;
+    /* scikit-learn's scorers, but not a negative log-likelihood */
+    bool negated = finds("(?i)(?:^|[^a-z])neg_(?!log_?lik)", name);
+    return low ? negated : high;
 }
 
 static enum rank rank_of(struct str name)

@@ -5,7 +5,10 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "base/mem.h"
 #include "cli/start/guess.h"
+#include "cli/start/help_text.h"
+#include "cli/start/source.h"
 
 /* What is guessed for `flag` with that type and default: a range, "- why", or "". */
 static void
@@ -82,13 +85,56 @@ static void what_is_no_hyperparameter_stays(void **state)
     expect("--help", SETTING_ANY, NULL, "");
 }
 
+static void the_evaluation_is_not_searched(void **state)
+{
+    UNUSED(state);
+    static const char why[] =
+        "- changes the evaluation, so results would not be comparable";
+    expect("--test-size", SETTING_FLOAT, "0.2", why);
+    expect("--val-fraction", SETTING_FLOAT, "0.1", why);
+    expect("--cv", SETTING_INT, "5", why);
+    expect("--train-on-val", SETTING_BOOL, NULL, why);
+    expect("--num-classes", SETTING_INT, "10", "- is determined by the data");
+    expect("--min-samples-split", SETTING_INT, "2", "{int: [1, 4]}");
+}
+
+static void goals_follow_the_metric(void **state)
+{
+    UNUSED(state);
+    static const char *const minimized[] = { "val_brier_score", "fid_score",
+                                             "neg_log_likelihood" };
+    static const char *const maximized[] = { "val_neg_log_loss", "f1_score",
+                                             "piece_acc" };
+    bool known = false;
+    for (size_t i = 0; i < ARRAY_LEN(minimized); i++) {
+        assert_false(metric_is_max(str_from(minimized[i]), &known));
+        assert_true(metric_is_max(str_from(maximized[i]), &known));
+    }
+}
+
+static void defaults_are_read_from_sentences(void **state)
+{
+    UNUSED(state);
+    static const char *const sentences[] = { "rate, default is 0.5",
+                                             "rate, defaults to 0.5",
+                                             "rate; default value is 0.5",
+                                             "rate (default 0.5)" };
+    for (size_t i = 0; i < ARRAY_LEN(sentences); i++) {
+        struct settings AUTO_SETTINGS settings;
+        char *AUTO_FREE help = mem_printf("options:\n  --lr LR  %s\n", sentences[i]);
+        settings_init(&settings);
+        help_read(str_from(help), &settings);
+        assert_string_equal(settings.list.ptr[0].preset, "0.5");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(rates_go_by_magnitudes),
-        TEST(shares_stay_between_0_and_1),
-        TEST(sizes_are_powers_of_two),
-        TEST(what_is_no_hyperparameter_stays),
+        TEST(rates_go_by_magnitudes),           TEST(shares_stay_between_0_and_1),
+        TEST(sizes_are_powers_of_two),          TEST(what_is_no_hyperparameter_stays),
+        TEST(the_evaluation_is_not_searched),   TEST(goals_follow_the_metric),
+        TEST(defaults_are_read_from_sentences),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
