@@ -249,8 +249,11 @@ static enum err_code auto_suggest(const struct suggest_request *request,
     if (origin.maker != AUTO_ENSEMBLE && origin.maker != AUTO_EXPLORE) {
         code = ask(request, &origin, x_out, err);
     }
-    if (code == ERR_OK && origin.maker == AUTO_GP
-        && explore_is_repeat(request, x_out)) {
+    /* Imported trials of a sweep with the same seed have the same quasi-random points.
+     */
+    bool may_repeat = origin.maker == AUTO_GP
+                      || (origin.maker == AUTO_START && request->history_len > 0);
+    if (code == ERR_OK && may_repeat && explore_is_repeat(request, x_out)) {
         origin.maker = AUTO_EXPLORE;
     }
     if (origin.maker == AUTO_EXPLORE) {

@@ -16,33 +16,44 @@ enum {
     TRIES = 20
 };
 
-#define DEVIATION   0.25 /* of a number, as a share of its range */
-#define KEEP_CHOICE 0.5
+#define DEVIATION   0.2 /* of a number, as a share of its range */
+#define KEEP_CHOICE 0.6
+/* Defaults are often right but for one or two, so some numbers ignore their guess. */
+#define IGNORE_NUMBER 0.35
 
-static double mirrored(double share)
+/* The number of dimension d that has quantile u of its distribution around the guess.
+ * What falls outside the range goes to the bound, where defaults such as 0 often are.
+ */
+static double number_at(const struct layout *layout, size_t d, double u)
 {
-    share = fabs(share);
-    return share > 1 ? fmax(0, 2 - share) : share;
+    size_t p = layout->axis_of[d];
+    double share = layout_from(layout, d, layout->space->params[p].guess)
+                   + DEVIATION * rng_normal_quantile(fmin(0.999, fmax(0.001, u)));
+    return axis_value(&layout->axes[p], fmin(1, fmax(0, share)));
 }
 
-/* Parameters without a guess keep the value of x, if they have one. */
+/* Parameters without a guess keep the value of x, if they have one. Floats take their
+ * quantile from it, so that quasi-random points stay evenly spread. */
 static void
 draw(const struct layout *layout, struct rng *rng, const double *x, double *out)
 {
     const struct space *space = layout->space;
     for (size_t p = 0; p < space->len; p++) {
-        bool drawn = isnan(x[p]) || space->params[p].has_guess;
-        out[p] = drawn ? fresh_value(space, p, rng_uniform(rng)) : x[p];
+        out[p] = isnan(x[p]) ? fresh_value(space, p, rng_uniform(rng)) : x[p];
     }
     for (size_t d = 0; d < layout->dims; d++) {
         size_t p = layout->axis_of[d];
         const struct param *param = &space->params[p];
-        if (param->has_guess && d < layout->numbers) {
-            double share =
-                layout_from(layout, d, param->guess) + DEVIATION * rng_normal(rng);
-            out[p] = axis_value(&layout->axes[p], mirrored(share));
-        } else if (param->has_guess && rng_uniform(rng) < KEEP_CHOICE) {
-            out[p] = param->guess;
+        if (!param->has_guess) {
+            continue;
+        }
+        if (d >= layout->numbers) {
+            out[p] = rng_uniform(rng) < KEEP_CHOICE ? param->guess : out[p];
+        } else if (rng_uniform(rng) >= IGNORE_NUMBER) {
+            bool continuous = space_cardinality(space, p) == 0;
+            out[p] = number_at(layout, d,
+                               continuous ? fresh_share(space, p, out[p])
+                                          : rng_uniform(rng));
         }
     }
     space_prune(space, out);

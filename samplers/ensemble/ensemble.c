@@ -24,8 +24,12 @@ enum {
 };
 
 #define ANY_BRANCH SIZE_MAX
-/* In a branch that is tried on purpose, corners are uncertain but seldom good. */
-#define EDGE_PENALTY 2.0
+/* Corners are uncertain but seldom good: in a branch that is tried on purpose … */
+#define BRANCH_EDGE_PENALTY 2.0
+/* … and while few results make the model extrapolate. This one fades with the square of
+ * their number from EDGE_RESULTS on. */
+#define EARLY_EDGE_PENALTY 0.35
+#define EDGE_RESULTS       8.0
 
 struct variation {
     double step;    /* deviation of a number, as a share of its range */
@@ -72,23 +76,40 @@ static double edge_of(double coordinate)
     return coordinate > -OBSERVATIONS_FAR ? square * square : 0;
 }
 
-static double penalty(const struct proposer *proposer, struct matrix points, size_t i)
+static double
+early_penalty(const struct proposer *proposer, struct matrix points, size_t i)
+{
+    const struct layout *layout = proposer->judge.layout;
+    double share = fmin(1, EDGE_RESULTS / (double)proposer->model->seen->ended);
+    double sum = 0;
+    for (size_t d = 0; d < layout->numbers; d++) {
+        bool continuous = space_cardinality(layout->space, layout->axis_of[d]) == 0;
+        sum += continuous ? edge_of(points.at[d * points.stride + i]) : 0;
+    }
+    return EARLY_EDGE_PENALTY * share * share * sum;
+}
+
+static double
+branch_penalty(const struct proposer *proposer, struct matrix points, size_t i)
 {
     const struct observations *seen = proposer->model->seen;
     double sum = 0;
-    if (observations_contain(seen, points, i)) {
-        return HUGE_VAL;
-    }
-    if (proposer->branch == ANY_BRANCH) {
-        return 0;
-    }
     for (size_t d = 0; d < seen->numbers; d++) {
         double best = seen->x.at[d * seen->x.stride + proposer->branch];
         sum += fmax(0, edge_of(points.at[d * points.stride + i]) - edge_of(best));
     }
     return observations_same_branch(seen, proposer->branch, points, i)
-               ? EDGE_PENALTY * sum
+               ? BRANCH_EDGE_PENALTY * sum
                : HUGE_VAL;
+}
+
+static double penalty(const struct proposer *proposer, struct matrix points, size_t i)
+{
+    if (observations_contain(proposer->model->seen, points, i)) {
+        return HUGE_VAL;
+    }
+    return proposer->branch == ANY_BRANCH ? early_penalty(proposer, points, i)
+                                          : branch_penalty(proposer, points, i);
 }
 
 static void keep_best(struct proposer *proposer, struct spots *spots)

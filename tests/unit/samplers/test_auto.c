@@ -264,7 +264,24 @@ static void first_trials_lie_near_a_guess(void **state)
         assert_int_equal(search_ask(&search), i % 4 == 3 ? AUTO_START : AUTO_GUESS);
         mean += i % 4 == 3 ? 0 : search.x[0] / 24;
     }
-    assert_true(fabs(mean - 0.8) < 0.1); /* of a half-normal with deviation 0.25 */
+    assert_true(fabs(mean - 0.77) < 0.1); /* 65 % near it, at 0.92; the others at 0.5 */
+    search_fini(&search);
+}
+
+static void imported_points_are_not_repeated(void **state)
+{
+    UNUSED(state);
+    struct search old;
+    struct search search;
+    newest_init(&old);
+    newest_init(&search);
+    (void)search_ask(&old);
+    history_add(&search.history,
+                (struct history_row){ .trial = HISTORY_PRIOR, .state = TRIAL_FINISHED },
+                old.x);
+    (void)search_ask(&search);
+    assert_true(fabs(search.x[0] - old.x[0]) + fabs(search.x[1] - old.x[1]) > 0.1);
+    search_fini(&old);
     search_fini(&search);
 }
 
@@ -336,6 +353,7 @@ int main(void)
         TEST(equal_results_repeat_no_point),
         TEST(noisy_results_go_to_the_ensemble),
         TEST(first_trials_lie_near_a_guess),
+        TEST(imported_points_are_not_repeated),
         TEST(counts_follow_the_rows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
