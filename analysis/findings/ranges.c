@@ -12,6 +12,7 @@
 #include "analysis/findings/surrogate.h"
 #include "base/mem.h"
 #include "base/rng.h"
+#include "core/states.h"
 
 #define CANDIDATES 2000u
 /* A point is plausible when it reaches the best within so many deviations. */
@@ -33,6 +34,8 @@
 #define FLAT_NOISE_SHARE 0.3
 /* Results that are needed for each parameter before one is called flat. */
 #define FLAT_TRIALS_EACH 4u
+/* With more failed trials none is. */
+#define FLAT_FAILURES_MAX 1u
 
 /* Places on the scale of a parameter. */
 struct span {
@@ -122,6 +125,9 @@ static void narrow(const struct survey *survey, size_t param, struct range *rang
     if (!(low < high)) {
         return; /* no plausible point has the parameter */
     }
+    if (witnesses(survey, param, -HUGE_VAL, HUGE_VAL) < RANGES_TRIALS_MIN) {
+        return; /* it is conditional, and too few trials have it */
+    }
     bool drops_low =
         low >= DROP_SHARE && witnesses(survey, param, 0, low) >= WITNESSES_MIN;
     bool drops_high =
@@ -173,13 +179,24 @@ static bool is_ignored(const struct survey *survey,
     return ignored;
 }
 
+/* The model has no failed trials, so it cannot see which parameters make them fail. */
+static bool has_failures(const struct trials *trials)
+{
+    size_t failed = 0;
+    for (size_t row = 0; row < trials->len; row++) {
+        failed += trials->states[row] == TRIAL_FAILED;
+    }
+    return failed > FLAT_FAILURES_MAX;
+}
+
 /* Next to a region in which training diverges every other effect looks small, so a
  * model of the good trials alone has to agree. */
 static bool
 is_flat(const struct survey *survey, const struct surrogate *good, size_t param)
 {
     const struct surrogate *model = survey->model;
-    return good != NULL && model->len >= FLAT_TRIALS_EACH * model->dims
+    return good != NULL && !has_failures(model->trials)
+           && model->len >= FLAT_TRIALS_EACH * model->dims
            && sqrt(model->process.noise) < FLAT_NOISE_SHARE
            && is_explored(survey, param) && is_ignored(survey, model, param, FLAT_SHARE)
            && is_ignored(survey, good, param, FLAT_SHARE_GOOD);

@@ -20,7 +20,6 @@
 #include "cli/run/resume.h"
 #include "core/repeat.h"
 #include "core/spec/results.h"
-#include "core/spec/spec_again.h"
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
 #define LOOK_AGAIN_MS  300
@@ -53,6 +52,9 @@ struct confirm {
     struct noise_pool pool;  /* of those without a diverged run */
     struct sweep_spec *spec; /* owned; NULL: one objective and no constraint */
     json_int_t edit_time;    /* of the last edit of the program; 0: none */
+    json_t *best;            /* owned; the first trials of `winnow best` */
+    json_int_t stopped;      /* pruned trials of the sweep */
+    uint32_t wanted;         /* trials to compare */
     bool maximize;
 };
 
@@ -152,19 +154,20 @@ static enum err_code read_misses(struct look *look,
     return ERR_OK;
 }
 
-static json_int_t last_program_edit(const json_t *revisions)
+/* What limits the comparison: an edit, and stopped trials that rank among the best. */
+static enum err_code read_context(struct look *look,
+                                  const char *sweep,
+                                  struct confirm *confirm,
+                                  struct err *err)
 {
-    json_int_t time = 0;
-    for (size_t i = 1; i < json_array_size(revisions); i++) {
-        const json_t *revision = json_array_get(revisions, i);
-        const char *before = json_text(json_array_get(revisions, i - 1), "project");
-        if (spec_keys_change_program(json_text(revision, "changed"))
-            || (before[0] != '\0'
-                && strcmp(json_text(revision, "project"), before) != 0)) {
-            time = json_integer_value(json_object_get(revision, "time"));
-        }
-    }
-    return time;
+    AUTO_JSON json_t *findings = NULL;
+    AUTO_JSON json_t *args = json_object();
+    json_put_str(args, "sweep", sweep);
+    json_put_i64(args, "count", (int64_t)confirm->len);
+    enum err_code code = look_ask(look, "findings", "sweep", sweep, &findings, err);
+    confirm->edit_time =
+        json_integer_value(json_object_get(json_object_get(findings, "edit"), "time"));
+    return code == ERR_OK ? look_query(look, "best", args, &confirm->best, err) : code;
 }
 
 static enum err_code read_all(const struct where *where,
@@ -175,17 +178,13 @@ static enum err_code read_all(const struct where *where,
     const struct timespec pause = { .tv_nsec = LOOK_AGAIN_MS * 1000000L };
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *sweep = NULL;
-    AUTO_JSON json_t *revisions = NULL;
     bool open = true;
     enum err_code code = look_open(where, &look, err);
     if (code == ERR_OK) {
         code = look_ask(look, "show", "ref", json_text(answer, "id"), &sweep, err);
     }
-    if (code == ERR_OK) {
-        code = look_ask(look, "revisions", "sweep", json_text(answer, "id"), &revisions,
-                        err);
-    }
-    confirm->edit_time = last_program_edit(revisions);
+    confirm->stopped =
+        json_integer_value(json_object_get(json_object_get(sweep, "trials"), "pruned"));
     confirm->spec = sweep_spec_results(json_text(sweep, "text"));
     confirm->maximize = strcmp(json_text(sweep, "goal"), "max") == 0;
     while (code == ERR_OK && open) {
@@ -199,7 +198,8 @@ static enum err_code read_all(const struct where *where,
          i++) {
         code = read_misses(look, confirm->spec, &confirm->rivals[i], err);
     }
-    return code;
+    return code == ERR_OK ? read_context(look, json_text(answer, "id"), confirm, err)
+                          : code;
 }
 
 /* ---- the judgement ---- */
@@ -383,6 +383,25 @@ static void say_doubts(const struct confirm *confirm, const struct rival *rival)
     }
 }
 
+/* Only finished trials can run again, but with `read: best` stopped ones rank too. */
+static void say_left_out(const struct confirm *confirm)
+{
+    for (size_t i = 0; i < json_array_size(confirm->best); i++) {
+        const json_t *trial = json_array_get(confirm->best, i);
+        if (strcmp(json_text(trial, "state"), "pruned") == 0) {
+            output_say(
+                "trial %u is number %zu in `winnow best`, but was stopped early and is "
+                "not compared; `winnow reproduce` runs it to its end",
+                number_of(trial), i + 1);
+        }
+    }
+    if (confirm->len < confirm->wanted && confirm->stopped > 0) {
+        output_say(
+            "only %zu trial%s finished; those that were stopped early are not compared",
+            confirm->len, confirm->len == 1 ? "" : "s");
+    }
+}
+
 static void say_warnings(const struct confirm *confirm)
 {
     size_t identical = 0;
@@ -465,6 +484,7 @@ static int print(struct confirm *confirm, enum output_format format)
     output_rows(rows, columns, ARRAY_LEN(columns), format, 0, &out);
     int status = output_flush_as(&out, format);
     say_warnings(confirm);
+    say_left_out(confirm);
     if (format == OUTPUT_TABLE && confirm->len > 1) {
         say_winner(confirm);
     }
@@ -543,6 +563,7 @@ int cmd_confirm(const struct opts *opts)
     }
     if (code == ERR_OK) {
         where_resolve(opts, &where);
+        confirm.wanted = steer.confirm.best;
         steer.confirm.trials_len = choose(&where, &steer, numbers);
         code = where_steer(&where, &steer, &held, &answer, &err);
     }
@@ -559,6 +580,7 @@ int cmd_confirm(const struct opts *opts)
     for (size_t i = 0; i < confirm.len; i++) {
         json_decref(confirm.rivals[i].trial);
     }
+    json_decref(confirm.best);
     sweep_spec_destroy(confirm.spec);
     return code == ERR_OK ? status : output_fail(&err);
 }

@@ -300,9 +300,8 @@ static void explain_side(const struct param *param,
                     limits_is_natural(param, side) ? "which is a natural limit"
                                                    : "but no further step fits");
     } else if (moved) {
-        strbuf_addf(out, "narrowed: in %s, values from %g to %g were clearly worse\n",
-                    sweep, fmin(old, change->bounds[side]),
-                    fmax(old, change->bounds[side]));
+        strbuf_addf(out, "narrowed: in %s, values %s %g were clearly worse\n", sweep,
+                    side == SIDE_LOWER ? "below" : "above", change->bounds[side]);
     }
 }
 

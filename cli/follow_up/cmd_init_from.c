@@ -109,9 +109,26 @@ static enum err_code parse(const struct follow_up *next,
     return sweep_spec_parse(&input, spec_out, err);
 }
 
+/* How the notes of an earlier `init --from` begin that do not hold for the next file.
+ */
+static const char *const outdated_notes[] = {
+    "# made by `winnow init --from",
+    "# the guesses are trial",
+    "# no guess",
+    "# nothing is narrowed",
+    "# narrowed: in",
+    "# widened: the best trials",
+    "# the best trials of",
+    "# unchanged, because",
+    "# about the best trial: ",
+    "# earlier results: ",
+    "# a new seed",
+};
+
 static enum err_code read_spec(struct follow_up *next, struct err *err)
 {
-    const char *text = json_text(next->sweep, "text");
+    AUTO_FREE char *text = comments_remove(json_text(next->sweep, "text"),
+                                           outdated_notes, ARRAY_LEN(outdated_notes));
     const char *name = json_text(next->sweep, "name");
     if (spec_file_from_text(text, name, json_text(next->sweep, "directory"),
                             &next->file, err)
@@ -332,6 +349,11 @@ static void change_param(struct follow_up *next, size_t p)
     add_note(next, key, strbuf_cstr(&note));
 }
 
+static bool mixes_programs(const struct follow_up *next)
+{
+    return json_object_get(next->findings, "edit") != NULL;
+}
+
 static void note_space(struct follow_up *next, const struct err *refusal)
 {
     AUTO_STRBUF struct strbuf note = STRBUF_INIT(YAML_BYTES_MAX);
@@ -355,6 +377,9 @@ static void note_space(struct follow_up *next, const struct err *refusal)
             &note,
             "nothing is narrowed or fixed: that needs %u results, and %s has %lld",
             RANGES_TRIALS_MIN, name, results);
+    } else if (mixes_programs(next)) {
+        strbuf_adds(
+            &note, "nothing is narrowed or fixed: the results are of several programs");
     } else if (results_len(next->spec) > 1) {
         strbuf_adds(&note, "nothing is narrowed: the best trade-off between several "
                            "results may lie anywhere");
@@ -369,9 +394,12 @@ static void warn_of_best(struct follow_up *next)
     for (size_t i = 0; i < json_array_size(notes); i++) {
         const json_t *note = json_array_get(notes, i);
         const char *kind = json_text(note, "kind");
-        if (strcmp(kind, "runs") == 0 || strcmp(kind, "erratic") == 0) {
+        if (strcmp(kind, "runs") == 0 || strcmp(kind, "erratic") == 0
+            || strcmp(kind, "edit") == 0 || strcmp(kind, "imported") == 0) {
             output_say("%s", json_text(note, "text"));
-            add_note(next, "space", json_text(note, "text"));
+            AUTO_FREE char *text =
+                mem_printf("about the best trial: %s", json_text(note, "text"));
+            add_note(next, "space", text);
         }
     }
 }
@@ -424,29 +452,31 @@ static void print_old_imports(const struct follow_up *next, struct strbuf *out)
 }
 
 /* Trials with other values of a fixed parameter are not points of the new space, so
- * only the best ones are carried over, as those of a related task. */
+ * only the best ones are carried over, as those of a related task. The same is done
+ * when some are of an earlier program. */
 static void import_results(struct follow_up *next)
 {
     AUTO_STRBUF struct strbuf value = STRBUF_INIT(YAML_BYTES_MAX);
     struct err refusal = { 0 };
-    bool fixes = false;
+    bool related = mixes_programs(next);
     for (size_t p = 0; p < next->spec->space->len; p++) {
-        fixes = fixes || next->changes[p].fixed;
+        related = related || next->changes[p].fixed;
     }
     strbuf_addf(&value, "[{sweep: \"%s\"%s}", json_text(next->sweep, "id"),
-                fixes ? ", related: true" : "");
-    if (!fixes) {
+                related ? ", related: true" : "");
+    if (!related) {
         print_old_imports(next, &value);
     }
     strbuf_addc(&value, ']');
     if (next->spec->sampler->learns
         && try_key(next, "import", strbuf_cstr(&value), &refusal) == ERR_OK) {
-        AUTO_FREE char *note = mem_printf(
-            fixes
-                ? "the best points of %s run first; remove this to run in another home"
-                : "the results of %s count; remove this if the program or its data "
-                  "has changed, or to run in another home",
-            json_text(next->sweep, "name"));
+        AUTO_FREE char *note =
+            mem_printf(related ? "earlier results: the best points of %s run first; "
+                                 "remove this to run in another home"
+                               : "earlier results: those of %s count; remove this if "
+                                 "the program or its data "
+                                 "has changed, or to run in another home",
+                       json_text(next->sweep, "name"));
         add_note(next, "import", note);
     }
 }
@@ -476,6 +506,16 @@ static void say_changes(const struct follow_up *next)
         next->path);
 }
 
+/* A seed that the file gives would repeat the earlier points and the seeds of their
+ * runs. */
+static enum err_code change_seed(struct follow_up *next, struct err *err)
+{
+    AUTO_FREE char *seed =
+        mem_printf("%llu", (unsigned long long)(next->spec->seed % INT32_MAX) + 1);
+    add_note(next, "search", "a new seed, so that the earlier runs are not repeated");
+    return spec_text_replace(&next->text, "search.seed", seed, err);
+}
+
 static enum err_code
 print_file(struct follow_up *next, struct strbuf *out, struct err *err)
 {
@@ -486,7 +526,8 @@ print_file(struct follow_up *next, struct strbuf *out, struct err *err)
         return err_wrap(err, "cannot name the sweep '%s'; give another --name",
                         next->name);
     }
-    if (move_paths(next, err) != ERR_OK || change_space(next, err) != ERR_OK) {
+    if ((spec->seed == next->spec->seed && change_seed(next, err) != ERR_OK)
+        || move_paths(next, err) != ERR_OK || change_space(next, err) != ERR_OK) {
         return err->code;
     }
     import_results(next);

@@ -177,3 +177,21 @@ enum err_code comments_add(const char *text,
     }
     return ERR_OK;
 }
+
+char *comments_remove(const char *text, const char *const *starts, size_t len)
+{
+    AUTO_STRBUF struct strbuf out = STRBUF_INIT(SIZE_MAX / 2);
+    struct str rest = str_from(text);
+    struct str line;
+    while (rest.len > 0 && str_split_next(&rest, '\n', &line)) {
+        bool removed = false;
+        for (size_t i = 0; i < len; i++) {
+            removed = removed || str_starts(str_trim(line), str_from(starts[i]));
+        }
+        if (!removed) {
+            strbuf_add_str(&out, line);
+            strbuf_addc(&out, '\n');
+        }
+    }
+    return strbuf_take(&out);
+}

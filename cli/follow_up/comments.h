@@ -16,4 +16,8 @@ enum err_code comments_add(const char *text,
                            struct strbuf *out,
                            struct err *err) MUST_USE;
 
+/* `text` without the lines that begin, after their indentation, with one of `starts`.
+ * The caller frees it. */
+char *comments_remove(const char *text, const char *const *starts, size_t len) MUST_USE;
+
 #endif

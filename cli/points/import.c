@@ -118,12 +118,35 @@ static void warn_of_foreign_params(const struct point_columns *columns,
     }
 }
 
+/* A table may have a row for each epoch. `items` from `first` on are its results. */
+static void warn_of_equal_points(const struct points_for *points,
+                                 const json_t *items,
+                                 size_t first,
+                                 json_t *report)
+{
+    AUTO_JSON json_t *seen = json_object();
+    size_t len = json_array_size(items) - first;
+    for (size_t i = 0; i < len && !points->file.is_sweep; i++) {
+        AUTO_FREE char *point =
+            json_dump_line(json_object_get(json_array_get(items, first + i), "params"));
+        json_put_bool(seen, point, true);
+    }
+    if (!points->file.is_sweep && json_object_size(seen) < len) {
+        import_report_note(
+            report,
+            "%zu rows have only %zu different points; each counts as a final "
+            "result, so remove rows of intermediate epochs",
+            len, json_object_size(seen));
+    }
+}
+
 static enum err_code add_results(const struct points_for *points,
                                  json_t *items,
                                  json_t *report,
                                  struct err *err)
 {
     AUTO_JSON json_t *seen = json_object();
+    size_t first = json_array_size(items);
     size_t pruned = 0;
     for (size_t i = 0; i < points->file.table.lines.len; i++) {
         struct row_result result;
@@ -142,6 +165,7 @@ static enum err_code add_results(const struct points_for *points,
                                    report);
         }
     }
+    warn_of_equal_points(points, items, first, report);
     if (pruned > 0) {
         import_report_note(report, "%zu row%s pruned, and not taken as finished",
                            pruned, pruned == 1 ? " is" : "s are");
@@ -275,7 +299,11 @@ enum err_code import_read_all(const struct import_target *target,
         enum err_code code = import_read(target, source, items, report, err);
         import_report_add(report, "imported",
                           (long long)(json_array_size(items) - before));
-        if (code != ERR_OK || import_report_check(report, err) != ERR_OK) {
+        /* In a chain of follow-up sweeps the ranges may have left the oldest behind. */
+        bool outgrown = before > 0 && import_report_count(report, "outside") > 0
+                        && source->sweep != NULL;
+        if (code != ERR_OK
+            || (!outgrown && import_report_check(report, err) != ERR_OK)) {
             return err_wrap(err, "%s", strbuf_cstr(&line));
         }
         strbuf_adds(&line, ": ");

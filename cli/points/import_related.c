@@ -10,6 +10,7 @@
 #include "analysis/related.h"
 #include "analysis/scale.h"
 #include "base/limits.h"
+#include "base/map.h"
 #include "base/mem.h"
 #include "cli/points/import_rows.h"
 #include "core/front.h"
@@ -196,6 +197,40 @@ rank_by_front(const struct candidates *candidates, const bool *keep, double *out
     }
 }
 
+/* Rows of one point, as of several seeds, get their mean: a lucky run must not win. */
+static void average_equal_points(struct candidates *candidates)
+{
+    const struct space *space = candidates->points->spec->space;
+    size_t dims = objectives_len(candidates->points->spec);
+    size_t len = candidates->list.len;
+    double *losses = candidates->losses.ptr;
+    AUTO_FREE double *sums = mem_alloc_array(len * dims, sizeof *sums);
+    AUTO_FREE size_t *counts = mem_alloc_array(len, sizeof *counts);
+    AUTO_FREE size_t *firsts = mem_alloc_array(len, sizeof *firsts);
+    struct map_str by_point = { 0 };
+    for (size_t i = 0; i < len; i++) {
+        const struct candidate *candidate = &candidates->list.ptr[i];
+        AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
+        space_print_json(space, candidates->x.ptr + i * space->len, &text);
+        struct str point = strbuf_str(&text);
+        bool pooled = candidate->class == CLASS_GOOD && !candidate->moved;
+        const size_t *first = pooled ? map_str_get(&by_point, point) : NULL;
+        firsts[i] = first != NULL ? *first : i;
+        if (pooled && first == NULL) {
+            map_str_set(&by_point, point, &firsts[i]);
+        }
+        counts[firsts[i]]++;
+        for (size_t k = 0; k < dims; k++) {
+            sums[firsts[i] * dims + k] += losses[i * dims + k];
+        }
+    }
+    for (size_t i = 0; i < len * dims; i++) {
+        size_t first = firsts[i / dims];
+        losses[i] = sums[first * dims + i % dims] / (double)counts[first];
+    }
+    map_str_fini(&by_point);
+}
+
 /* One loss for each candidate, as related_choose takes them; owned. */
 static double *rank_candidates(const struct candidates *candidates)
 {
@@ -356,6 +391,7 @@ enum err_code import_related(const struct points_for *points,
     enum err_code code = read_candidates(&candidates, report, err);
     json_put_i64(report, "related", (int64_t)candidates.list.len);
     if (code == ERR_OK && candidates.list.len > 0) {
+        average_equal_points(&candidates);
         note_ranking(points->spec, report);
         note_unshared(&candidates, report);
         add_chosen(&candidates, task, items, report);

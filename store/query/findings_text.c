@@ -110,6 +110,24 @@ print_erratic(const json_t *findings, const json_t *list, struct strbuf *out)
     }
 }
 
+static void print_edit(const json_t *findings, const json_t *edit, struct strbuf *out)
+{
+    UNUSED(findings);
+    strbuf_addf(out,
+                "some trials%s ran before an edit of the command or project, so their "
+                "values may be out of date",
+                is_set(edit, "best_before") ? ", including the best," : "");
+}
+
+static void
+print_imported(const json_t *findings, const json_t *value, struct strbuf *out)
+{
+    strbuf_addf(
+        out,
+        "an imported result, %g, is better than trial %.0f, the best of this sweep",
+        json_number_value(value), number_at(findings, "trial"));
+}
+
 static void print_gain(const json_t *findings, const json_t *guess, struct strbuf *out)
 {
     double value = number_at(guess, "value");
@@ -127,6 +145,8 @@ static void print_gain(const json_t *findings, const json_t *guess, struct strbu
     if (is_set(guess, "within_noise")) {
         strbuf_adds(out, ", which ");
         print_noise(findings, guess, out);
+    } else if (json_object_get(findings, "noise") == NULL) {
+        strbuf_adds(out, "; the noise is unknown, so that may be partly luck");
     }
 }
 
@@ -182,6 +202,9 @@ void findings_put_notes(json_t *findings)
     json_put(findings, "notes", json_array());
     add_note(findings, "infinite", json_object_get(findings, "infinite"),
              print_infinite);
+    add_note(findings, "edit", json_object_get(findings, "edit"), print_edit);
+    add_note(findings, "imported", json_object_get(findings, "imported"),
+             print_imported);
     add_note(findings, "guess", json_object_get(findings, "guess"), print_guess);
     add_note(findings, "runs", json_object_get(findings, "runs"), print_runs);
     add_note(findings, "erratic", json_object_get(findings, "erratic"), print_erratic);

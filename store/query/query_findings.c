@@ -17,6 +17,7 @@
 #include "analysis/forecast.h"
 #include "base/mem.h"
 #include "core/spec/guess.h"
+#include "core/spec/spec_again.h"
 #include "store/query/columns.h"
 #include "store/query/findings_text.h"
 #include "store/query/outcomes.h"
@@ -32,7 +33,10 @@
 #define POOLED_FREEDOM 8u
 /* A spread below this share of the value is the rounding error of a mean. */
 #define ROUNDING_SHARE 1e-12
-#define NO_ROW         SIZE_MAX
+/* Events have no index by sweep, so imported results are sought among so many after the
+ * sweep's start. */
+#define IMPORT_EVENTS_MAX 50000
+#define NO_ROW            SIZE_MAX
 
 struct inquiry {
     struct store_reader *reader;
@@ -392,6 +396,72 @@ static void put_infinite(const struct inquiry *inquiry, json_t *result)
     }
 }
 
+/* ---- results of other programs ---- */
+
+/* When the command or the project was last edited; 0: never. */
+static int64_t program_edit_time(const struct inquiry *inquiry)
+{
+    AUTO_FREE char *package = NULL;
+    int64_t time = 0;
+    struct stmt *row =
+        stmt_of(&inquiry->reader->db, SQL_SWEEP_REVISIONS, inquiry->sweep_run);
+    while (stmt_next(row)) {
+        const char *changed = col_text(row, 2);
+        const char *next = col_text(row, 4);
+        if ((changed != NULL && spec_keys_change_program(changed))
+            || (package != NULL && next != NULL && strcmp(package, next) != 0)) {
+            time = col_i64(row, 1);
+        }
+        mem_free(package);
+        package = mem_strdup(next);
+    }
+    return time;
+}
+
+/* Nothing if only trials without a value ran before, as when a typo was corrected. */
+static void put_edit(const struct inquiry *inquiry, json_t *result)
+{
+    const struct columns *columns = &inquiry->columns;
+    int64_t time = program_edit_time(inquiry);
+    bool mixed = false;
+    for (size_t i = 0; i < inquiry->trials.len; i++) {
+        size_t row = inquiry->rows[i];
+        mixed = mixed || (!isnan(columns->values[row]) && columns->starts[row] < time);
+    }
+    if (mixed) {
+        json_t *edit = json_object();
+        json_put_i64(edit, "time", time);
+        json_put_bool(edit, "best_before", columns->starts[inquiry->best[0]] < time);
+        json_put(result, "edit", edit);
+    }
+}
+
+/* Samplers avoid imported points, so the search itself may never reach their values. */
+static void put_imported(const struct inquiry *inquiry, json_t *result)
+{
+    struct db *db = &inquiry->reader->db;
+    struct stmt *sweep = stmt_of(db, SQL_COLUMNS_SWEEP, inquiry->sweep_run);
+    if (!stmt_next(sweep)) {
+        return;
+    }
+    int64_t key = col_i64(sweep, 0);
+    int64_t created_ms = col_i64(sweep, 1);
+    stmt_end(sweep);
+    int64_t first = event_first_since(db, created_ms);
+    struct stmt *row = stmt_use(db, SQL_IMPORTED_BEST);
+    bind_i64(row, first);
+    bind_i64(row, first + IMPORT_EVENTS_MAX);
+    bind_i64(row, key);
+    bind_i64(row, inquiry->objective.goal == GOAL_MAX ? -1 : 1);
+    while (stmt_next(row)) {
+        double value = objective_loss(&inquiry->objective, col_f64(row, 0));
+        if (objective_better(&inquiry->objective, value,
+                             inquiry->columns.values[inquiry->best[0]])) {
+            json_put_f64(result, "imported", value);
+        }
+    }
+}
+
 /* ---- the guess ---- */
 
 static const char *
@@ -571,6 +641,10 @@ static void put_findings(struct inquiry *inquiry, json_t *result)
         put_lead(inquiry, result);
         put_runs(inquiry, result);
     }
+    put_edit(inquiry, result);
+    if (inquiry->judged.spec == NULL) {
+        put_imported(inquiry, result);
+    }
     put_guess(inquiry, result);
     for (size_t k = 0; k < objectives_of(inquiry); k++) {
         cornered = push_bounds(inquiry, k, json_object_get(result, "bounds"));
@@ -601,7 +675,7 @@ json_t *query_findings(struct store_reader *reader, struct json_reader *args)
     if (db_ok(&reader->db) && inquiry.trials.len > 0 && inquiry.best_len > 0
         && isfinite(inquiry.columns.values[inquiry.best[0]])) {
         put_findings(&inquiry, result);
-        if (ranges) {
+        if (ranges && json_object_get(result, "edit") == NULL) {
             put_ranges(&inquiry, result);
         }
     }

@@ -6,6 +6,7 @@ import json
 import sqlite3
 
 from lab import equal, main
+from study import ask_tell, write_sweep
 
 
 def run(lab, name, program, space, more="search: {sampler: grid}", goal="min"):
@@ -114,11 +115,30 @@ def stored_infinite_value(lab):
         equal(lab.json("show", name)["best"], 2)
         says(lab.winnow("best", name).err, "trial 0 diverged to infinity and is not ranked")
         says(lab.winnow("init", "--from", name, "-o", "-").out, "the guesses are trial 1")
-    lab.write("old.csv", "x,y\n1,-inf\n2,0.5\n")
+
+
+def imported_results(lab):
+    lab.write("old.csv", "x,y\n1,-inf\n3,0.1\n3,9\n2,0.5\n")
     result = run(lab, "next", 'print "y={x}"', "{x: [1, 2, 3]}",
                  "budget: {trials: 1}\nimport: {file: old.csv, related: true}")
     says(result.err, "its value diverged to infinity")
     equal(lab.json("best", "next")["params"], {"x": 2})
+    result = run(lab, "rest", 'print "y={x}"', "{x: [1, 2, 3]}",
+                 "budget: {trials: 1}\nimport: {file: old.csv}")
+    says(result.err, "3 rows have only 2 different points")
+    says(result.out, "an imported result, 0.1, is better than trial 0")
+
+
+def stopped_trials_and_unknown_noise(lab):
+    """Trial 1 has the best value before it is stopped."""
+    file = write_sweep(lab, "peak", "{x: {int: [1, 3], guess: 1}}", "search: {sampler: grid}", 3,
+                       "objective: {metric: loss, read: best}")
+    ask_tell(lab, file, [{"ask": True}, {"tell": 0, "value": 1}, {"ask": True},
+                         {"report": 1, "step": 1, "value": 0.5}, {"tell": 1, "state": "pruned"},
+                         {"ask": True}, {"tell": 2, "value": 2}])
+    says(lab.winnow("best", "peak").err, "the noise is unknown")
+    says(confirm(lab, "peak", 3)[1], "trial 1 is number 1 in `winnow best`, but was stopped",
+         "only 2 trials finished")
 
 
 def collapsed_run(lab):
@@ -135,15 +155,18 @@ def collapsed_run(lab):
 
 def near_zero_and_edited(lab):
     run(lab, "zero", 'print "y=" (r > 1 ? {x} / 50 + r / 1000 : {x} / 1e5)',
-        "{x: {int: [1, 2]}}")
+        "{x: {int: [1, 2]}}", "enqueue: [{x: 1}]\nbudget: {trials: 2}")
     verdicts, said = confirm(lab, "zero", 2)
     equal(verdicts, [(0, "best"), (1, "worse")])
     assert "edit" not in said, said
     lab.winnow("edit", "zero", "--set", "command=echo y={x}")
     says(confirm(lab, "zero", 2, 4)[1], "trial 0 first ran before an edit of the command")
+    says(lab.winnow("best", "zero").err, "some trials, including the best, ran before an edit")
+    says(lab.winnow("init", "--from", "zero", "-o", "-").out, "related: true")
     runs = lab.json("show", "zero/0")["runs_list"]
     equal([run["value"] for run in runs], [1e-5, 0.022, 0.023, 0.024, 0.025])
 
 
 main(bounds, noise_and_guess, failed_runs, confirm_constraints, infinite_run,
-     stored_infinite_value, collapsed_run, near_zero_and_edited)
+     stored_infinite_value, imported_results, stopped_trials_and_unknown_noise,
+     collapsed_run, near_zero_and_edited)

@@ -36,7 +36,7 @@ def changes(lab):
     text = lab.read("fit-2.yaml")
     for part in ("# my own words", "  # above lr\n", "  # beside x\n  # narrowed", "# enough",
                  "1.0], scale: log, guess: 0.1}", "which is a natural limit",
-                 "no effect in fit\n  idle: {choice: [5]}"):
+                 "seed: 2}", "no effect in fit\n  idle: {choice: [5]}"):
         assert part in text, f"no {part!r} in:\n{text}"
     low, high = map(float, re.search(r"\n  x: {float: \[(.*), (.*)\]", text).groups())
     assert low <= 0.25 < high < 0.8, text
@@ -71,6 +71,24 @@ budget: {trials: 10}
     assert lab.json("show", "two-7")["id"] in text, text
 
 
+def chain(lab):
+    """The range leaves the first sweep's points behind, and old notes go."""
+    run(lab, lab.write("s.yaml", """sweep: 1
+name: up
+project: {package: false}
+command: echo loss=-{x}
+objective: {metric: loss}
+space: {x: {float: [2, 3]}}
+budget: {trials: 20}
+"""))
+    for _ in range(3):
+        lab.winnow("init", "--from", "last", "-o", "s.yaml", "--force")
+        run(lab, "s.yaml")
+    text = lab.read("s.yaml")
+    equal([text.count(part) for part in ("# made by", "# widened", "# earlier results")],
+          [1, 1, 1], text)
+
+
 def no_results(lab):
     lab.winnow("run", lab.write("s.yaml", """sweep: 1
 name: none
@@ -82,4 +100,4 @@ search: {sampler: grid}
     lab.fails("init", "--from", "none", status=1, says="has no best trial")
 
 
-main(changes, restrictions_and_earlier_results, no_results)
+main(changes, restrictions_and_earlier_results, chain, no_results)
