@@ -181,12 +181,13 @@ static double *options_of(const struct sampler_ops *ops)
 
 /* Asks the sampler that the origin names. */
 static enum err_code ask(const struct suggest_request *request,
+                         const struct sampler_ops *gp,
                          struct auto_origin *origin,
                          double *x_out,
                          struct err *err)
 {
     const struct sampler_ops *maker = origin->maker == AUTO_START ? &sampler_qmc
-                                      : origin->maker == AUTO_GP  ? &sampler_gp
+                                      : origin->maker == AUTO_GP  ? gp
                                                                   : &sampler_tpe;
     struct auto_origin before = auto_origin_unpack(request->cursor);
     bool in_sequence = before.maker == AUTO_START || before.maker == AUTO_GUESS;
@@ -206,7 +207,7 @@ static enum err_code previous_suggest(const struct suggest_request *request,
                                       struct err *err)
 {
     struct auto_origin origin = choose(request, known_of(request), PREVIOUS_START);
-    enum err_code code = ask(request, &origin, x_out, err);
+    enum err_code code = ask(request, sampler_gp.previous, &origin, x_out, err);
     if (code == ERR_OK) {
         *cursor_out = auto_origin_pack(origin);
     }
@@ -247,7 +248,7 @@ static enum err_code auto_suggest(const struct suggest_request *request,
         origin.maker = AUTO_TPE;
     }
     if (origin.maker != AUTO_ENSEMBLE && origin.maker != AUTO_EXPLORE) {
-        code = ask(request, &origin, x_out, err);
+        code = ask(request, &sampler_gp, &origin, x_out, err);
     }
     /* Imported trials of a sweep with the same seed have the same quasi-random points.
      */

@@ -97,6 +97,7 @@ static bool look_for_best(const struct suggest_request *request,
                           const struct layout *layout,
                           const struct process *processes,
                           const struct sightings *seen,
+                          size_t avoided,
                           double *x_out)
 {
     struct chance chance;
@@ -126,7 +127,9 @@ static bool look_for_best(const struct suggest_request *request,
     };
     struct search search = { .judge = judge_of(request, layout, &chance),
                              .known = best,
-                             .known_len = 1 };
+                             .known_len = 1,
+                             .seen = seen,
+                             .stopped = avoided };
     search.judge.promise = &promise;
     return search_point(&search, x_out);
 }
@@ -136,6 +139,7 @@ static bool look_for_best(const struct suggest_request *request,
 static void learn(const struct lessons *lessons,
                   size_t sought,
                   size_t stopped,
+                  bool previous,
                   struct sightings *seen,
                   const double *logs,
                   struct process *process)
@@ -144,7 +148,8 @@ static void learn(const struct lessons *lessons,
     seen->y = lessons_worth(lessons, sought);
     seen->told = lessons->len;
     if (sought < lessons->objectives && stopped > 0) {
-        worth = stopped_worth(seen, stopped, logs);
+        worth = stopped_worth(seen, stopped, logs,
+                              previous ? HUGE_VAL : stopped_ceiling(lessons));
         seen->y = worth;
         seen->told += stopped;
     }
@@ -153,6 +158,7 @@ static void learn(const struct lessons *lessons,
 
 static bool suggest_learned(const struct suggest_request *request,
                             const struct lessons *lessons,
+                            bool previous,
                             double *x_out)
 {
     struct layout layout;
@@ -164,11 +170,12 @@ static bool suggest_learned(const struct suggest_request *request,
     seen_init(&seen, &layout, request->history, lessons, beside.points, beside.len);
     const double *logs = fits_for(request, &layout);
     for (size_t k = 0; k < sought; k++) {
-        learn(lessons, k, beside.stopped, &seen, logs + k * (layout.dims + 2),
+        learn(lessons, k, beside.stopped, previous, &seen, logs + k * (layout.dims + 2),
               &processes[k]);
     }
     seen.told = lessons->len + beside.stopped;
-    bool found = look_for_best(request, lessons, &layout, processes, &seen, x_out);
+    bool found = look_for_best(request, lessons, &layout, processes, &seen,
+                               previous ? 0 : beside.stopped, x_out);
     for (size_t k = 0; k < sought; k++) {
         process_fini(&processes[k]);
     }
@@ -195,7 +202,7 @@ double gp_held_out_error(const struct suggest_request *request)
     }
     layout_init(&layout, request->space);
     seen_init(&seen, &layout, request->history, &lessons, NULL, 0);
-    learn(&lessons, 0, 0, &seen, fits_for(request, &layout), &process);
+    learn(&lessons, 0, 0, false, &seen, fits_for(request, &layout), &process);
     for (size_t i = 0; i < lessons.len; i++) {
         const double *row = process.transposed.at + i * process.len;
         double error = process.pull[i] / process.ops->dot(process.len, row, row);
@@ -246,10 +253,12 @@ suggest_start(const struct suggest_request *request, double *x_out, struct err *
                                : fresh_point(request, RNG_STARTUP, x_out, err);
 }
 
-static enum err_code gp_suggest(const struct suggest_request *request,
-                                double *x_out,
-                                uint64_t *cursor_out,
-                                struct err *err)
+/* `previous`: as before SWEEP_RULES 3. */
+static enum err_code suggest(const struct suggest_request *request,
+                             bool previous,
+                             double *x_out,
+                             uint64_t *cursor_out,
+                             struct err *err)
 {
     double values[OPTION_NR];
     option_presets(options, OPTION_NR, values);
@@ -262,8 +271,8 @@ static enum err_code gp_suggest(const struct suggest_request *request,
     bool starting = lessons.len < LEARNED_MIN
                     || (double)(count_ended(request) + request->open_len)
                            < values[OPTION_STARTUP_TRIALS];
-    bool found =
-        !starting && !is_failing(request) && suggest_learned(request, &lessons, point);
+    bool found = !starting && !is_failing(request)
+                 && suggest_learned(request, &lessons, previous, point);
     enum err_code code = found ? ERR_OK : suggest_start(request, point, err);
     lessons_fini(&lessons);
     if (code == ERR_OK) {
@@ -273,12 +282,40 @@ static enum err_code gp_suggest(const struct suggest_request *request,
     return code;
 }
 
+static enum err_code previous_suggest(const struct suggest_request *request,
+                                      double *x_out,
+                                      uint64_t *cursor_out,
+                                      struct err *err)
+{
+    return suggest(request, true, x_out, cursor_out, err);
+}
+
+static enum err_code gp_suggest(const struct suggest_request *request,
+                                double *x_out,
+                                uint64_t *cursor_out,
+                                struct err *err)
+{
+    return suggest(request, false, x_out, cursor_out, err);
+}
+
+#define SUMMARY "models the objective and goes where it expects most"
+
+static const struct sampler_ops previous_gp = {
+    .name = "gp",
+    .summary = SUMMARY,
+    .learns = true,
+    .options = options,
+    .options_len = ARRAY_LEN(options),
+    .suggest = previous_suggest,
+};
+
 const struct sampler_ops sampler_gp = {
     .name = "gp",
-    .summary = "models the objective and goes where it expects most",
+    .summary = SUMMARY,
     .learns = true,
     .immediate = false,
     .options = options,
     .options_len = ARRAY_LEN(options),
     .suggest = gp_suggest,
+    .previous = &previous_gp,
 };

@@ -11,6 +11,7 @@
 #include "core/spec/logscale.h"
 #include "samplers/fresh.h"
 #include "samplers/gp/climb.h"
+#include "samplers/gp/stopped.h"
 #include "samplers/relate.h"
 #include "samplers/walk.h"
 
@@ -117,6 +118,23 @@ static void climb_all(const struct search *search, struct rng *rng, struct spots
     }
 }
 
+/* The best spot, passing over those where stopped trials crowd. */
+static size_t best_open(const struct search *search, struct spots *spots)
+{
+    const struct layout *layout = search->judge.layout;
+    double *AUTO_FREE place = mem_alloc_array(layout->dims, sizeof *place);
+    size_t best = spots_best(spots);
+    while (search->stopped > 0 && spots->worth[best] > -HUGE_VAL) {
+        layout_of(layout, spots_point(spots, best), place);
+        if (!stopped_crowd(search->seen, search->stopped, place)) {
+            break;
+        }
+        spots->worth[best] = -HUGE_VAL;
+        best = spots_best(spots);
+    }
+    return best;
+}
+
 bool search_point(const struct search *search, double *x_out)
 {
     const struct suggest_request *request = search->judge.request;
@@ -132,7 +150,7 @@ bool search_point(const struct search *search, double *x_out)
     if (!all) {
         climb_all(search, &rng, &spots);
     }
-    size_t best = spots_best(&spots);
+    size_t best = best_open(search, &spots);
     bool found = spots.worth[best] > -HUGE_VAL;
     memcpy(x_out, spots_point(&spots, best), request->space->len * sizeof *x_out);
     spots_fini(&spots);

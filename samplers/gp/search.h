@@ -12,6 +12,8 @@ struct search {
     const double *known; /* points to begin from, beside random ones: rows, which may be
                             of an older space */
     size_t known_len;
+    const struct sightings *seen;
+    size_t stopped; /* see stopped_crowd; 0: no place is closed */
 };
 
 /* Writes the best point found that may be suggested; false when there was none. */

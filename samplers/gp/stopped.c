@@ -15,13 +15,19 @@
 enum {
     STOPPED_MAX = 100, /* stopped trials … */
     OPEN_MAX = 200,    /* … and open ones that are taken into account */
-    AMONG_LEAST = 3    /* stopped trials around another one that show a model wrong */
+    AMONG_LEAST = 3,   /* stopped trials around another one that show a model wrong */
+    CROWD = 3 /* stopped neighbours that close a place, and as many per finished one */
 };
 
 /* By how many deviations a stopped trial is worth less than expected where nothing is
  * known. Elsewhere it is the less the surer the model is, by the variance that is left:
  * so a doubtful observation moves a mean. */
 #define LESS 2.0
+/* A stopped trial stays so far below the ceiling, and as much again for each stopped
+ * neighbour. */
+#define BELOW_CEILING 0.15
+/* Points are neighbours within this share of each parameter's range. */
+#define NEAR 0.05
 
 struct beside stopped_and_open(const struct suggest_request *request)
 {
@@ -52,8 +58,8 @@ struct beside stopped_and_open(const struct suggest_request *request)
 
 /* ---- what they are worth ---- */
 
-/* Several other stopped trials are nearer to the point than any finished one. */
-static bool is_among_stopped(const struct process *process,
+/* How many other stopped trials are nearer to the point than any finished one. */
+static size_t stopped_around(const struct process *process,
                              const struct sightings *seen,
                              size_t stopped,
                              size_t point)
@@ -66,7 +72,7 @@ static bool is_among_stopped(const struct process *process,
     for (size_t i = seen->told; i < seen->told + stopped; i++) {
         nearer += i != point && process_distance(process, seen, point, i) < nearest;
     }
-    return nearer >= AMONG_LEAST;
+    return nearer;
 }
 
 static int by_worth(const void *a, const void *b)
@@ -85,7 +91,19 @@ static double usual_worth(const struct sightings *seen)
     return sorted[seen->told - 1 - seen->told / 3];
 }
 
-double *stopped_worth(const struct sightings *seen, size_t stopped, const double *logs)
+double stopped_ceiling(const struct lessons *lessons)
+{
+    double best = -HUGE_VAL;
+    for (size_t i = 0; i < lessons->len; i++) {
+        best = lessons->allowed[i] ? fmax(best, lessons->worth[i]) : best;
+    }
+    return lessons->objectives == 1 && best > -HUGE_VAL ? best : HUGE_VAL;
+}
+
+double *stopped_worth(const struct sightings *seen,
+                      size_t stopped,
+                      const double *logs,
+                      double ceiling)
 {
     struct sightings told = *seen;
     struct process process;
@@ -106,10 +124,38 @@ double *stopped_worth(const struct sightings *seen, size_t stopped, const double
     for (size_t i = 0; i < stopped; i++) {
         double variance = expected[i].deviation * expected[i].deviation;
         double likely = expected[i].mean - LESS * variance / spread;
-        bool wrong =
-            likely > usual && is_among_stopped(&process, seen, stopped, seen->told + i);
-        worth[seen->told + i] = wrong ? usual : likely;
+        size_t around = stopped_around(&process, seen, stopped, seen->told + i);
+        likely = likely > usual && around >= AMONG_LEAST ? usual : likely;
+        if (ceiling < HUGE_VAL) {
+            likely = fmin(likely, ceiling - BELOW_CEILING * (double)(1 + around));
+        }
+        worth[seen->told + i] = likely;
     }
     process_fini(&process);
     return worth;
+}
+
+/* ---- where not to return ---- */
+
+static bool is_near(const struct sightings *seen, size_t i, const double *place)
+{
+    for (size_t d = 0; d < seen->numbers + seen->choices; d++) {
+        if (fabs(seen->x.at[d * seen->x.stride + i] - place[d]) > NEAR) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool stopped_crowd(const struct sightings *seen, size_t stopped, const double *place)
+{
+    size_t finished_near = 0;
+    size_t stopped_near = 0;
+    for (size_t i = 0; i < seen->told; i++) {
+        if (is_near(seen, i, place)) {
+            finished_near += i + stopped < seen->told ? 1 : 0;
+            stopped_near += i + stopped < seen->told ? 0 : 1;
+        }
+    }
+    return stopped_near >= CROWD * (1 + finished_near);
 }
