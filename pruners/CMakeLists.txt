@@ -8,6 +8,7 @@ add_library(pruners STATIC
   interval.c
   median.c
   patience.c
+  place.c
   rank.c
   registry.c
   sim_search.c

@@ -20,8 +20,8 @@
  *   with a short one there stops the wrong one.
  * - A finished trial counts only at rungs that lie in the first 1/LIFE of its life, for
  *   the same reason.
- * - The first PIONEERS and a share of the others, by their number, are not judged at
- *   all: from them the rule learns what it would have missed.
+ * - The first AUTO_PIONEERS and a share of the others, by their number, are not judged
+ *   at all: from them the rule learns what it would have missed.
  * - While no trial has finished, the better half goes on at each rung, from a trial's
  *   SETTLED-th report on. */
 #include <math.h>
@@ -38,7 +38,6 @@ enum {
 };
 enum {
     TOP = 5,
-    PIONEERS = 8,
     SETTLED = 4
 };
 
@@ -132,7 +131,7 @@ static bool is_explorer(const struct prune_view *view)
     mixed = (mixed ^ mixed >> 30) * 0xbf58476d1ce4e5b9u;
     mixed = (mixed ^ mixed >> 27) * 0x94d049bb133111ebu;
     mixed ^= mixed >> 31;
-    return (view->trial < PIONEERS && !uses_forecast(view))
+    return (view->trial < AUTO_PIONEERS && !uses_forecast(view))
            || ldexp((double)(mixed >> 11), -53) < view->rule->options[EXPLORE];
 }
 

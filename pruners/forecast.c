@@ -13,11 +13,11 @@
 
 #include "base/mem.h"
 #include "base/rng.h"
-#include "core/spec/logscale.h"
 #include "core/spec/space.h"
+#include "pruners/place.h"
+#include "pruners/pruners.h"
 
 enum {
-    FINISHED_MIN = 5,
     /* The first trials show how poor curves end, the latest how those near by do. */
     FIRST_MAX = 12,
     PEERS_MAX = 48,
@@ -91,28 +91,14 @@ static void to_scores(const double *values, size_t len, double *scores_out)
     }
 }
 
-/* Numbers run from 0 to 1; other choices, and inactive parameters, are further apart.
- */
-static double place_of(const struct param *param, double v)
-{
-    if (isnan(v) || param->low >= param->high) {
-        return -1;
-    }
-    if (param->kind == PARAM_CHOICE && !param->ordered) {
-        return v;
-    }
-    double low = param->log ? logscale_log(param->low) : param->low / 2;
-    double high = param->log ? logscale_log(param->high) : param->high / 2;
-    double here = param->log ? logscale_log(fmax(v, param->low)) : v / 2;
-    return (here - low) / (high - low);
-}
-
+/* An inactive parameter is at least 1 from every value. */
 static bool
 set_places(const struct prune_view *view, uint32_t trial, double *places_out)
 {
     bool comparable = view->point_of(view->points, trial, places_out);
     for (size_t p = 0; p < view->space->len && comparable; p++) {
-        places_out[p] = place_of(&view->space->params[p], places_out[p]);
+        double place = param_place(&view->space->params[p], places_out[p]);
+        places_out[p] = isnan(place) ? -1 : place;
     }
     return comparable;
 }
@@ -244,7 +230,7 @@ static bool is_due(const struct peers *peers, size_t reports)
         mean += (double)peers->curves[i]->len / (double)peers->len;
         longest = fmax(longest, (double)peers->curves[i]->len);
     }
-    return peers->len >= FINISHED_MIN && (double)reports >= EARLIEST * mean
+    return peers->len >= AUTO_FINISHED_MIN && (double)reports >= EARLIEST * mean
            && (double)reports <= LATEST * longest;
 }
 
@@ -263,6 +249,19 @@ static bool has_new_choice(const struct peers *peers, const struct space *space)
         }
     }
     return false;
+}
+
+/* The worst result that the trial can still have. Where no result is worse than its
+ * trial's best report, as with `objective.read: best`, that is its best report. */
+static double worst_possible(const struct peers *peers, const struct curve *own)
+{
+    for (size_t i = 0; i < peers->len; i++) {
+        const struct curve *curve = peers->curves[i];
+        if (peers->losses[i] > losses_least(curve->losses, curve->len)) {
+            return HUGE_VAL;
+        }
+    }
+    return losses_least(own->losses, own->len);
 }
 
 /* A rule that stops every trial never finds out that it is wrong. */
@@ -290,7 +289,10 @@ void forecast_decide(const struct prune_view *view, struct prune_verdict *verdic
     struct score score = predict(&peers);
     verdict->value = view->own->losses[view->own->len - 1];
     verdict->compared = (uint32_t)peers.len;
-    verdict->stop = score.mean - DEVIATIONS * score.deviation > target_of(&peers);
-    verdict->forecast = loss_at(&peers, score.mean);
+    double target = target_of(&peers);
+    double worst = worst_possible(&peers, view->own);
+    verdict->stop = score.mean - DEVIATIONS * score.deviation > target
+                    && worst >= loss_at(&peers, target);
+    verdict->forecast = fmin(loss_at(&peers, score.mean), worst);
     verdict->has_forecast = verdict->stop && isfinite(verdict->forecast);
 }

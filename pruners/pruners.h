@@ -5,6 +5,12 @@
 
 #include "core/pruner.h"
 
+/* Trials that `auto` needs whole before it stops any: by forecast, and at rungs. */
+enum {
+    AUTO_FINISHED_MIN = 5,
+    AUTO_PIONEERS = 8
+};
+
 /* The rule that needs no options; see auto.c. */
 extern const struct pruner_ops pruner_auto;
 /* Stops when one of the rules it holds does. */

@@ -8,22 +8,9 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/rng.h"
-#include "core/spec/logscale.h"
 #include "core/spec/space.h"
+#include "pruners/place.h"
 #include "pruners/simulate.h"
-
-/* From 0 to 1, so that all parameters weigh the same; NaN: inactive. */
-static double place_of(const struct param *param, double v)
-{
-    if (isnan(v) || param->low >= param->high) {
-        return isnan(v) ? v : 0;
-    }
-    if (param->log) {
-        double low = logscale_log(param->low);
-        return (logscale_log(v) - low) / (logscale_log(param->high) - low);
-    }
-    return (v - param->low) / (param->high - param->low);
-}
 
 /* Choices without an order, and an active and an inactive value, are as far apart as
  * both ends of a range. */
@@ -46,7 +33,7 @@ static double distance(const struct space *space, const double *a, const double 
 static void places_of(const struct space *space, const double *x, double *places_out)
 {
     for (size_t i = 0; i < space->len; i++) {
-        places_out[i] = place_of(&space->params[i], x[i]);
+        places_out[i] = param_place(&space->params[i], x[i]);
     }
 }
 

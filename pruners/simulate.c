@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "core/forecast_row.h"
 #include "core/promote.h"
 #include "core/spec/space.h"
 #include "pruners/sim_table.h"
@@ -235,9 +236,10 @@ static void learn(struct replay *replay, const struct slot *slot, bool ended)
                                .loss = loss,
                                .step = own.steps[own.len - 1] };
     if (!ended && !isnan(slot->forecast)) {
-        row.state = TRIAL_FINISHED;
-        row.loss = slot->forecast;
-        row.step = HISTORY_FORECAST;
+        const struct sim_request *request = replay->request;
+        enum objective_read best = request->maximize ? READ_MAX : READ_MIN;
+        forecast_row_set(&row, slot->forecast,
+                         request->read == READ_BEST || request->read == best);
     }
     if (replay->search != NULL) {
         sim_search_learn(replay->search, row);

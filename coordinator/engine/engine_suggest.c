@@ -22,6 +22,7 @@
 #include "coordinator/engine/runs.h"
 #include "coordinator/engine/sched.h"
 #include "coordinator/engine/standing.h"
+#include "core/forecast_row.h"
 #include "core/spec/command.h"
 #include "core/spec/space_map.h"
 
@@ -104,10 +105,8 @@ static void learn(struct knowledge *known,
     }
     if (counts && trial->state == TRIAL_PRUNED && trial->has_forecast
         && history->width == history->dims) {
-        double forecast = objective_loss(&spec->objective, trial->forecast);
-        row.loss = trial_ranks(trial) ? fmin(row.loss, forecast) : forecast;
-        row.state = TRIAL_FINISHED;
-        row.step = HISTORY_FORECAST;
+        forecast_row_set(&row, objective_loss(&spec->objective, trial->forecast),
+                         trial_ranks(trial));
     }
     if (counts && history->width > history->dims) {
         trial_results(trial, results);
