@@ -105,6 +105,7 @@ add_library(cli STATIC
   io/output.c
   io/pages.c
   plan_rungs.c
+  stop_warning.c
   plot/chart.c
   plot/cmd_plot.c
   plot/param_axis.c

@@ -13,6 +13,7 @@
 #include "cli/io/output.h"
 #include "cli/io/where.h"
 #include "cli/pool/waiting.h"
+#include "cli/stop_warning.h"
 
 /* The history of a trial that was given out a thousand times. */
 #define ANSWER_BYTES_MAX ((size_t)64 * 1024 * 1024)
@@ -46,6 +47,7 @@ static void put_findings(struct look *look, json_t *sweep)
     if (forecast != NULL) {
         json_put(sweep, "forecast", json_incref(forecast));
     }
+    stop_warning_add_note(look, json_text(sweep, "id"), findings);
     json_put(sweep, "findings", findings);
 }
 

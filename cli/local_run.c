@@ -34,6 +34,7 @@
 #include "cli/pool/local_pool.h"
 #include "cli/pool/pool_text.h"
 #include "cli/progress.h"
+#include "cli/stop_warning.h"
 #include "cli/tables/ending.h"
 #include "cli/verbs.h"
 #include "coordinator/coordinator.h"
@@ -572,6 +573,7 @@ int local_run_result(const struct where *where,
     }
     IGNORE_ERR(look_ask(look, "findings", "sweep", sweep_id, &findings, NULL),
                "an older coordinator has none");
+    stop_warning_add_note(look, sweep_id, findings);
     struct ending ending = { .look = look,
                              .where = where,
                              .sweep = sweep,

@@ -17,6 +17,12 @@
 #define SHORT_TRIAL ((int64_t)1000)
 #define LONG_TRIAL  ((int64_t)1000000000)
 
+/* Up to so many times the trials that always finish, a sweep is too small to save much.
+ */
+#define FEW_TIMES 3
+/* With a greater `explore` the typical savings do not apply. */
+#define EXPLORE_USUAL_MAX 0.1
+
 struct rungs {
     int64_t steps[RUNGS_SHOWN + 1];
     size_t len;
@@ -92,20 +98,58 @@ json_t *plan_rungs(const struct sweep_spec *spec)
     return rows;
 }
 
+static double option_of(const struct stop_rule *rule, const char *name)
+{
+    return rule->options[option_find(rule->ops->options, rule->ops->options_len, name)];
+}
+
+/* `trials`: 0 if the number is not bounded. */
+static void
+print_estimate(const struct sweep_spec *spec, uint64_t trials, struct strbuf *out)
+{
+    bool learns = spec->sampler->learns;
+    unsigned whole = learns ? AUTO_FINISHED_MIN : AUTO_PIONEERS;
+    double explore = option_of(&spec->stop.rules[0], "explore");
+    if (explore >= 1) {
+        strbuf_adds(out, "saves nothing, as `explore: 1` lets every trial finish");
+    } else if (trials > 0 && trials <= (uint64_t)FEW_TIMES * whole) {
+        strbuf_addf(out, "saves %s, as the first %u trials run to their end",
+                    trials <= whole ? "nothing" : "little", whole);
+    } else if (explore > EXPLORE_USUAL_MAX) {
+        strbuf_addf(out,
+                    "only %.0f %% of the trials can be stopped, because of `explore`",
+                    100 * (1 - explore));
+    } else if (spec->more_len > 0) {
+        strbuf_adds(out,
+                    "with several objectives it saves little, and needs all of them "
+                    "reported early");
+    } else if (learns) {
+        strbuf_addf(
+            out,
+            "by forecast, once %u trials have finished. Of 50 trials it typically "
+            "saves a sixth of the compute and may lose a good one; a fifth more "
+            "trials make up for that",
+            whole);
+    } else {
+        strbuf_adds(
+            out,
+            "of 200 trials it typically saves four fifths of the steps, less where "
+            "curves cross, and may lose the best trial if that starts slowly");
+    }
+}
+
 void plan_print_savings(const struct sweep_spec *spec, struct strbuf *out)
 {
     if (!sweep_spec_stops(spec) || spec->stop.rules[0].ops != &pruner_auto) {
         return;
     }
-    strbuf_adds(out, spec->sampler->learns
-                         ? "# early stopping: by forecast, once 5 trials have "
-                           "finished. Of 50 trials it "
-                           "typically saves a sixth of the compute and may lose a good "
-                           "one; a fifth more "
-                           "trials make up for that\n"
-                         : "# early stopping: of 200 trials it typically saves four "
-                           "fifths of the steps, and "
-                           "may lose the best trial if that starts slowly\n");
+    strbuf_adds(out, "# early stopping: ");
+    print_estimate(spec, sweep_spec_trials(spec), out);
+    strbuf_addc(out, '\n');
+    if (spec->sampler->learns && option_of(&spec->stop.rules[0], "max") > 0) {
+        strbuf_adds(out, "# stop.max has no effect: it is for rungs, and this sweep "
+                         "stops by forecast\n");
+    }
 }
 
 static int64_t bracket_at(const json_t *rungs, size_t i)

@@ -15,6 +15,7 @@
 #include "base/vec.h"
 #include "cli/curves_file.h"
 #include "cli/explain_text.h"
+#include "pruners/pruners.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 
@@ -236,6 +237,16 @@ static void print_outlook(const struct contest *contest, struct strbuf *out)
     }
 }
 
+static bool has_auto(const struct contest *contest)
+{
+    for (size_t i = 0; i < contest->rules.len; i++) {
+        if (contest->rules.ptr[i].rules->rules[0].ops == &pruner_auto) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void print(const struct contest *contest,
                   const json_t *rows,
                   enum output_format format,
@@ -261,6 +272,13 @@ static void print(const struct contest *contest,
                         contest->file.gaps);
         }
         print_outlook(contest, out);
+        if (contest->spec->sampler->learns && has_auto(contest)) {
+            strbuf_addf(
+                out,
+                "# in shuffled rows `auto` stops at rungs; with the sampler '%s' "
+                "this sweep stops by forecast, which saves less\n",
+                contest->sampler.ops->name);
+        }
         if (contest->file.no_points != NULL) {
             strbuf_addf(out, "# without the sampler '%s': %s\n",
                         contest->sampler.ops->name, contest->file.no_points);

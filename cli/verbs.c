@@ -172,6 +172,7 @@ static const struct verb verbs[] = {
               "  {\"tell\":0,\"state\":\"failed\"}         {\"ok\":true}\n"
               "  {\"best\":true}                       {\"trial\":0,\"value\":0.93}\n"
               "\n"
+              "A report takes \"values\" too: send further objectives and constraints early.\n"
               "After \"stop\":true, end the trial with {\"tell\":0,\"state\":\"pruned\"}.\n"
               "Anything else is answered with {\"error\":…}. After a restart trials that were not\n"
               "told are handed out first, as a further attempt. The end of the input ends it.\n",

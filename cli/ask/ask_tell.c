@@ -50,7 +50,8 @@ struct open_trial {
     uint64_t told;              /* bits of the results that were, see told_values.h */
     int64_t step;               /* of the latest of these */
     double value;
-    bool stop; /* the engine wants it to end */
+    bool stop;   /* the engine wants it to end … */
+    char *cause; /* … for this reason; owned */
 };
 
 struct ask_tell {
@@ -94,6 +95,7 @@ static void suggest(struct ask_tell *study, const struct fx_suggest *ask)
 static void open_trial_destroy(struct open_trial *trial)
 {
     metric_names_destroy(trial->names);
+    mem_free(trial->cause);
     mem_free(trial);
 }
 
@@ -118,7 +120,10 @@ static void take_message(struct ask_tell *study, const struct message *message)
         struct open_trial *trial =
             map_u64_get(&study->open, message->as.stop.key.trial);
         if (trial != NULL && attempt_key_eq(trial->key, message->as.stop.key)) {
+            const char *cause = message->as.stop.cause;
             trial->stop = true;
+            mem_free(trial->cause);
+            trial->cause = cause != NULL ? mem_strdup(cause) : NULL;
         }
     }
 }
@@ -305,34 +310,27 @@ static bool is_given(const json_t *request, const char *key)
     return value != NULL && !json_is_null(value);
 }
 
-/* The point that a report gives, counted among those of its name. */
-static enum err_code report_point(const struct ask_tell *study,
+/* Sends one value of a report. `step` NULL: the next of that metric. */
+static enum err_code report_value(struct ask_tell *study,
                                   struct open_trial *trial,
-                                  const json_t *request,
-                                  struct agent_point *point_out,
+                                  struct agent_point given,
+                                  const int64_t *step,
                                   struct err *err)
 {
-    const char *metric = study->spec->objective.metric;
-    double value = 0;
-    int64_t step = 0;
-    bool has_step = is_given(request, "step");
-    if (json_opt_str(request, "metric", "", &metric, err) != ERR_OK
-        || told_value(request, &value, err) != ERR_OK
-        || json_opt_i64(request, "step", "", &step, err) != ERR_OK) {
-        return err->code;
-    }
-    if (step < 0) {
-        return err_set(err, ERR_INVALID, "step: expected an integer from 0 on");
-    }
-    if (!metric_name_is_valid(str_from(metric))) {
-        return err_set(err, ERR_INVALID, "metric: not a name of a metric");
-    }
-    if (!metric_names_point(trial->names, str_from(metric), has_step ? &step : NULL,
-                            point_out)) {
+    struct agent_point point = { 0 };
+    if (!metric_names_point(trial->names, str_from(given.name), step, &point)) {
         return err_set(err, ERR_TOOBIG, "a trial has at most %d metrics",
                        METRIC_NAMES_LOGGED_MAX);
     }
-    point_out->value = value;
+    ASSERT(point.name != NULL);
+    point.value = given.value;
+    trial->told |= told_bits(study->spec, point.name);
+    if (strcmp(point.name, study->spec->objective.metric) == 0) {
+        trial->reported = true;
+        trial->step = point.step;
+        trial->value = point.value;
+    }
+    send_report(study, trial, &point, (struct rec_ended){ .end = END_NONE }, NULL);
     return ERR_OK;
 }
 
@@ -342,22 +340,17 @@ static enum err_code on_report(struct ask_tell *study,
                                struct strbuf *answers,
                                struct err *err)
 {
-    struct agent_point point = { 0 };
-    enum err_code code = report_point(study, trial, request, &point, err);
-    if (code != ERR_OK) {
-        return code;
+    struct told_report report;
+    enum err_code code = told_report_read(study->spec, request, &report, err);
+    for (size_t i = 0; code == ERR_OK && i < report.len; i++) {
+        code = report_value(study, trial, report.points[i],
+                            report.has_step ? &report.step : NULL, err);
     }
-    ASSERT(point.name != NULL);
-    trial->told |= told_bits(study->spec, point.name);
-    if (strcmp(point.name, study->spec->objective.metric) == 0) {
-        trial->reported = true;
-        trial->step = point.step;
-        trial->value = point.value;
+    if (code == ERR_OK) {
+        strbuf_addf(answers, "{\"trial\":%" PRIu32 ",\"stop\":%s}\n", trial->key.trial,
+                    trial->stop ? "true" : "false");
     }
-    send_report(study, trial, &point, (struct rec_ended){ .end = END_NONE }, NULL);
-    strbuf_addf(answers, "{\"trial\":%" PRIu32 ",\"stop\":%s}\n", trial->key.trial,
-                trial->stop ? "true" : "false");
-    return ERR_OK;
+    return code;
 }
 
 /* States of an end, also in the words of Optuna's and MLflow's clients. */
@@ -447,7 +440,9 @@ static enum err_code on_tell(struct ask_tell *study,
     }
     bool said = trial->reported && point.value == trial->value;
     send_report(study, trial, has_value && !said ? &point : NULL, ended,
-                ended.end == END_FAILED ? "told to have failed" : NULL);
+                ended.end == END_FAILED   ? "told to have failed"
+                : ended.end == END_PRUNED ? trial->cause
+                                          : NULL);
     map_u64_del(&study->open, trial->key.trial);
     open_trial_destroy(trial);
     strbuf_adds(answers, "{\"ok\":true}\n");
@@ -554,8 +549,8 @@ static enum err_code handle(struct ask_tell *study,
                             struct strbuf *answers,
                             struct err *err)
 {
-    static const char *const report_keys[] = { "report", "value", "step", "metric",
-                                               NULL };
+    static const char *const report_keys[] = { "report", "value",  "values",
+                                               "step",   "metric", NULL };
     static const char *const tell_keys[] = { "tell", "value", "values", "state", NULL };
     bool ask = json_object_get(request, "ask") != NULL;
     bool best = json_object_get(request, "best") != NULL;

@@ -6,20 +6,24 @@
 #include <math.h>
 #include <string.h>
 
+#include "agent/metrics/metric_line.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/str.h"
+
+static bool read_number(const json_t *value, double *out)
+{
+    const char *text = json_string_value(value);
+    *out = json_is_number(value) ? json_number_value(value) : (double)NAN;
+    return text != NULL ? num_parse_f64_ext(str_trim(str_from(text)), out) == ERR_OK
+                        : json_is_number(value) || json_is_null(value);
+}
 
 enum err_code told_value(const json_t *request, double *value_out, struct err *err)
 {
     const json_t *value = json_object_get(request, "value");
     const char *text = json_string_value(value);
-    if (json_is_null(value)) {
-        *value_out = (double)NAN;
-        return ERR_OK;
-    }
-    if (text != NULL
-        && num_parse_f64_ext(str_trim(str_from(text)), value_out) == ERR_OK) {
+    if (read_number(value, value_out)) {
         return ERR_OK;
     }
     return text == NULL ? json_get_f64(request, "value", "", value_out, err)
@@ -55,7 +59,7 @@ enum err_code told_values_read(const struct sweep_spec *spec,
     {
         uint64_t bits = told_bits(spec, name);
         double number = 0;
-        if (json_f64_value(value, &number) != ERR_OK) {
+        if (json_is_null(value) || !read_number(value, &number)) {
             return err_set(err, ERR_INVALID, "values: '%s' must be a number", name);
         }
         if (strcmp(name, spec->objective.metric) == 0) {
@@ -70,6 +74,63 @@ enum err_code told_values_read(const struct sweep_spec *spec,
                 (struct agent_point){ .name = name, .value = number };
         }
         out->told |= bits;
+    }
+    return ERR_OK;
+}
+
+static void
+add_point(struct told_report *report, struct agent_point point, const char *last)
+{
+    size_t at = report->len++;
+    if (at > 0 && last != NULL && strcmp(report->points[at - 1].name, last) == 0) {
+        report->points[at] = report->points[at - 1];
+        at--;
+    }
+    report->points[at] = point;
+}
+
+enum err_code told_report_read(const struct sweep_spec *spec,
+                               const json_t *request,
+                               struct told_report *out,
+                               struct err *err)
+{
+    const json_t *step = json_object_get(request, "step");
+    struct agent_point single = { .name = spec->objective.metric };
+    struct told_values values;
+    *out = (struct told_report){ .has_step = step != NULL && !json_is_null(step) };
+    if (told_values_read(spec, request, &values, err) != ERR_OK) {
+        return err->code;
+    }
+    bool has_single = json_object_get(request, "value") != NULL
+                      || json_object_get(request, "metric") != NULL
+                      || (values.len == 0 && !values.has_first);
+    if (json_opt_str(request, "metric", "", &single.name, err) != ERR_OK
+        || (has_single && told_value(request, &single.value, err) != ERR_OK)
+        || json_opt_i64(request, "step", "", &out->step, err) != ERR_OK) {
+        return err->code;
+    }
+    if (out->step < 0) {
+        return err_set(err, ERR_INVALID, "step: expected an integer from 0 on");
+    }
+    if (!metric_name_is_valid(str_from(single.name))) {
+        return err_set(err, ERR_INVALID, "metric: not a name of a metric");
+    }
+    if (has_single
+        && json_object_get(json_object_get(request, "values"), single.name) != NULL) {
+        return err_set(err, ERR_INVALID,
+                       "'%s' is in both value and values: send it once", single.name);
+    }
+    for (size_t i = 0; i < values.len; i++) {
+        add_point(out, values.points[i], spec->stop_metric);
+    }
+    if (values.has_first) {
+        add_point(out,
+                  (struct agent_point){ .name = spec->objective.metric,
+                                        .value = values.first },
+                  spec->stop_metric);
+    }
+    if (has_single) {
+        add_point(out, single, spec->stop_metric);
     }
     return ERR_OK;
 }

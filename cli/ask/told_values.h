@@ -27,6 +27,21 @@ enum err_code told_values_read(const struct sweep_spec *spec,
                                const json_t *request,
                                struct told_values *out,
                                struct err *err) MUST_USE;
+
+/* What a `report` request brings: `value` of `metric`, or `values`, or both. */
+struct told_report {
+    /* The pruner's metric is last, so that its verdict knows the others. */
+    struct agent_point points[RESULTS_MAX + 2];
+    size_t len;
+    bool has_step;
+    int64_t step;
+};
+
+enum err_code told_report_read(const struct sweep_spec *spec,
+                               const json_t *request,
+                               struct told_report *out,
+                               struct err *err) MUST_USE;
+
 /* Bits of the results, but the first, that a metric of that name is. */
 uint64_t told_bits(const struct sweep_spec *spec, const char *metric);
 /* A finished trial needs all of them. */

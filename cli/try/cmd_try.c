@@ -22,6 +22,7 @@
 #include "cli/io/where.h"
 #include "cli/local_run.h"
 #include "cli/project_send.h"
+#include "cli/stop_warning.h"
 #include "cli/try/origin.h"
 #include "cli/try/try_text.h"
 #include "core/output_guess.h"
@@ -37,9 +38,10 @@
 #define LINES_SHOWN     12
 
 struct try_run {
-    struct spec_file file;   /* as the user wrote it */
-    struct spec_file single; /* with one trial */
-    struct sweep_spec *spec; /* of that */
+    struct spec_file file;    /* as the user wrote it */
+    struct spec_file single;  /* with one trial */
+    struct sweep_spec *spec;  /* of that */
+    struct sweep_spec *whole; /* of `file` */
     char *home;
     char *sweep_id;
     struct strbuf log;
@@ -53,6 +55,7 @@ static void try_fini(struct try_run *run)
     spec_file_fini(&run->file);
     spec_file_fini(&run->single);
     sweep_spec_destroy(run->spec);
+    sweep_spec_destroy(run->whole);
     mem_free(run->home);
     mem_free(run->sweep_id);
     strbuf_fini(&run->log);
@@ -107,12 +110,11 @@ static enum err_code make_text(const struct try_run *run,
 
 static enum err_code read_file(struct try_run *run, const char *path, struct err *err)
 {
-    AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
     AUTO_FREE char *text = NULL;
     if (spec_file_read(path, &run->file, err) != ERR_OK
-        || spec_file_parse(&run->file, &spec, err) != ERR_OK
-        || file_doubts(&run->file, spec, true, err) != ERR_OK
-        || make_text(run, spec, &text, err) != ERR_OK
+        || spec_file_parse(&run->file, &run->whole, err) != ERR_OK
+        || file_doubts(&run->file, run->whole, true, err) != ERR_OK
+        || make_text(run, run->whole, &text, err) != ERR_OK
         || spec_file_from_text(text, run->file.source, run->file.directory,
                                &run->single, err)
                != ERR_OK) {
@@ -309,6 +311,16 @@ static void put_objective(const struct try_run *run, json_t *names, json_t *repo
     }
 }
 
+/* A trial that was cut short may not have come to its second report. */
+static void put_stop_warning(const struct try_run *run, json_t *report)
+{
+    AUTO_FREE char *warning =
+        stop_warning(run->whole, json_object_get(report, "metrics"));
+    if (warning != NULL && strcmp(json_text(report, "end"), "ended") == 0) {
+        json_put_str(report, "stop_warning", warning);
+    }
+}
+
 static enum err_code make_report(struct try_run *run, json_t *report, struct err *err)
 {
     AUTO_LOOK struct look *look = NULL;
@@ -334,6 +346,7 @@ static enum err_code make_report(struct try_run *run, json_t *report, struct err
     put_last_lines(&run->log, report);
     AUTO_JSON json_t *names = put_metrics(found, lines, report);
     put_objective(run, names, report);
+    put_stop_warning(run, report);
     return ERR_OK;
 }
 

@@ -115,4 +115,8 @@ void try_print(const json_t *report, struct strbuf *out)
     add_lines(json_text(report, "last_lines"), out);
     add_metrics(json_object_get(report, "metrics"), out);
     add_objective(json_object_get(report, "objective"), out);
+    if (json_object_get(report, "stop_warning") != NULL) {
+        output_clean(json_text(report, "stop_warning"), out);
+        strbuf_addc(out, '\n');
+    }
 }

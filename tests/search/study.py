@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Sweep files for the tests of guesses and imports, and `winnow ask-tell` to run them."""
 
+import contextlib
 import json
 import subprocess
 
@@ -27,6 +28,18 @@ def ask_tell(lab, file, requests, *words):
                           timeout=DEADLINE_S)
     assert done.returncode == 0, done.stderr
     return [json.loads(line) for line in done.stdout.splitlines()], done.stderr
+
+
+@contextlib.contextmanager
+def client(lab, file):
+    """A function that sends one request and returns its response."""
+    with subprocess.Popen([WINNOW, "ask-tell", file, "--home", lab.home], text=True,
+                          stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+        def call(**request):
+            print(json.dumps(request), file=process.stdin, flush=True)
+            return json.loads(process.stdout.readline())
+
+        yield call
 
 
 def ask(lab, file, count, *words):

@@ -3,9 +3,9 @@
 
 import json
 import re
-import subprocess
 
-from lab import WINNOW, equal, main
+from lab import equal, main
+from study import client
 
 SWEEP = """sweep: 1
 name: s
@@ -26,12 +26,7 @@ def accuracy(params, report):
 
 def train(lab, file, trials, result=lambda params, value: {"value": value}):
     """Gives the number of reports of each trial. Steps start at a large number."""
-    with subprocess.Popen([WINNOW, "ask-tell", file, "--home", lab.home], text=True,
-                          stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
-        def call(**request):
-            print(json.dumps(request), file=process.stdin, flush=True)
-            return json.loads(process.stdout.readline())
-
+    with client(lab, file) as call:
         reports = []
         for _ in range(trials):
             trial = call(ask=True)
