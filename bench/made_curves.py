@@ -14,6 +14,9 @@ schedule    20 to 100 steps; noise from the learning rate until its own schedule
 cosine      as schedule, 15 to 120 steps, cosine instead of steps
 images      15 to 60 steps, warm-up and decay, many good ones
 imageslong  the same, 30 to 90 steps
+warmup      cosine schedule; a long warm-up starts slowly and ends better
+rates       cosine schedule; a high learning rate is behind until it has decayed
+regularized the slower a trial starts, the better it ends
 """
 import argparse
 import csv
@@ -117,9 +120,35 @@ def imageslong(r):
     return images(r, 30, 90, 1.0)
 
 
+def warmup(r: random.Random) -> list[float]:
+    rate, warm = r.gauss(0, 1.2), r.uniform(0, 15)
+    top = 0.85 - 0.03 * (rate - 0.8 * warm / 15) ** 2 + 0.002 * warm - abs(r.gauss(0, 0.03))
+    speed, done, curve = math.exp(0.5 * rate), 0.0, []
+    for s in range(1, 51):
+        share = min(1, s / (warm + 1)) * 0.5 * (1 + math.cos(math.pi * s / 50))
+        done += 0.4 * share * speed
+        curve.append(top * (1 - math.exp(-done ** 0.8)) - 0.05 * share * speed
+                     + r.gauss(0, 0.002 + 0.006 * share))
+    return curve
+
+
+def rates(r: random.Random) -> list[float]:
+    rate = r.uniform(-2, 2)
+    top = 0.9 - 0.012 * (rate - 1) ** 2 - abs(r.gauss(0, 0.03))
+    curve = rising(r, 60, 2.5 * math.exp(-0.4 * rate), top, 0.003)
+    return [v - 0.04 * math.exp(0.7 * rate) * (1 + math.cos(math.pi * s / 60))
+            for s, v in enumerate(curve, 1)]
+
+
+def regularized(r: random.Random) -> list[float]:
+    strength = r.random()
+    top = 0.8 + 0.08 * strength - abs(r.gauss(0, 0.05))
+    return rising(r, 50, 2 * math.exp(1.8 * strength) * log_uniform(r, 0.8, 1.25), top, 0.003)
+
+
 FAMILIES = {family.__name__: family for family in (
     easy, crossing, crosslong, late, noisy, diverging, few, many, schedule, cosine, images,
-    imageslong)}
+    imageslong, warmup, rates, regularized)}
 
 
 def main():

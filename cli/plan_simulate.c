@@ -181,6 +181,7 @@ row_of(const struct contest *contest, const struct contestant *rule, enum order 
     double steps = 0;
     double seconds = 0;
     double stopped = 0;
+    double gap = 0;
     double seeds = contest->seeds;
     double sign = contest->spec->stop_goal == GOAL_MAX ? -1 : 1;
     for (uint32_t seed = 0; seed < contest->seeds; seed++) {
@@ -190,6 +191,7 @@ row_of(const struct contest *contest, const struct contestant *rule, enum order 
         struct sim_outcome outcome;
         simulate_run(&request, &outcome);
         gaps[seed] = sim_outcome_gap(&outcome);
+        gap += gaps[seed] / seeds;
         bests[seed] = isnan(outcome.best) ? HUGE_VAL : outcome.best;
         steps += outcome.steps / outcome.steps_full / seeds;
         seconds += outcome.seconds / outcome.seconds_full / seeds;
@@ -207,6 +209,7 @@ row_of(const struct contest *contest, const struct contestant *rule, enum order 
     json_put_f64(row, "best", sign * median(bests, contest->seeds));
     json_put_f64(row, "gap_median_percent", percent(median(gaps, contest->seeds)));
     json_put_f64(row, "gap_worst_percent", percent(gaps[contest->seeds - 1]));
+    json_put_f64(row, "gap_mean_percent", percent(gap));
     return row;
 }
 
@@ -261,6 +264,7 @@ static void print(const struct contest *contest,
         { "best", "best", OUTPUT_TEXT },
         { "gap_median_percent", "median gap %", OUTPUT_TEXT },
         { "gap_worst_percent", "worst gap %", OUTPUT_TEXT },
+        { "gap_mean_percent", "mean gap %", OUTPUT_TEXT },
     };
     if (format == OUTPUT_TABLE) {
         strbuf_addf(out, "# %zu curves; %u trials, %u at once, %u seeds; %s %s\n",

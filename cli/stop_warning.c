@@ -6,18 +6,19 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
-#include "cli/try/origin.h"
+#include "base/str.h"
 #include "pruners/pruners.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 
 static char *warn_of_missing(const char *metric, const json_t *metrics)
 {
-    AUTO_JSON json_t *names = json_object();
-    for (size_t i = 0; i < json_array_size(metrics); i++) {
-        json_put_bool(names, json_text(json_array_get(metrics, i), "key"), true);
+    size_t len = json_array_size(metrics);
+    const char **AUTO_FREE names = mem_alloc_array(len, sizeof *names);
+    for (size_t i = 0; i < len; i++) {
+        names[i] = json_text(json_array_get(metrics, i), "key");
     }
-    const char *alike = origin_alike(metric, names);
+    const char *alike = str_nearest(str_from(metric), names, len);
     AUTO_FREE char *remedy = alike != NULL ? mem_printf("did you mean '%s'?", alike)
                                            : mem_strdup("print it at every step");
     return mem_printf(

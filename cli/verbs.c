@@ -111,7 +111,7 @@ static const struct verb verbs[] = {
               "points or of whole curves, as\n"
               "{\"id\": 1, \"steps\": [1, 2], \"values\": [0.5, 0.6]}. Of them N trials are drawn,\n"
               "so many run at once, and the best of those that ran to their end is compared with\n"
-              "the best of all: `median gap %` and `worst gap %` over the seeds. With --from the\n"
+              "the best of all: the median, worst and mean gap over the seeds. With --from the\n"
               "curves are those of an earlier sweep's finished trials.\n",
       .example = "  winnow plan examples/xgboost-digits/sweep.yaml\n"
                  "  winnow plan sweep.yaml --try\n"

@@ -18,6 +18,8 @@
  * - From there to LATE of a length a rung stops only what exceeds the QUOTA of all
  *   trials. Late in its life a curve is shaped by its schedule: to compare a long trial
  *   with a short one there stops the wrong one.
+ * - Where trials from the worse half of a rung ended better than those from its better
+ *   half, curves cross. That rung and all later ones then let more pass, up to all.
  * - A finished trial counts only at rungs that lie in the first 1/LIFE of its life, for
  *   the same reason.
  * - The first AUTO_PIONEERS and a share of the others, by their number, are not judged
@@ -38,7 +40,9 @@ enum {
 };
 enum {
     TOP = 5,
-    SETTLED = 4
+    SETTLED = 4,
+    EVIDENCE_MIN = 4,  /* trials at a rung from which crossing is judged … */
+    EVIDENCE_MAX = 512 /* … and the most that are read, to bound the time */
 };
 
 /* Shares of a trial's length. */
@@ -46,9 +50,12 @@ enum {
 #define EARLY 0.2
 #define LATE  0.7
 /* Shares of the trials at a rung. */
-#define KEEP      0.3
-#define KEEP_MOST 0.6
-#define MARGIN    0.05 /* worse than the best finished trials, and still good */
+#define KEEP               0.3
+#define KEEP_MOST          0.45
+#define PREVIOUS_KEEP_MOST 0.6  /* before SWEEP_RULES 3, which added crossing */
+#define MARGIN             0.05 /* worse than the best finished trials, and still good */
+/* The relative gain of slow starters at which every trial passes. */
+#define CROSSING_GAIN 0.01
 /* Share of all trials. */
 #define QUOTA    0.06
 #define LIFE     3.0
@@ -244,13 +251,76 @@ static double share_of_best(const struct prune_view *view,
     return share;
 }
 
-/* What the finished trials say of the rung; the same for every trial there. */
+/* By how much the best finished trial from the worse half of the rung beat those from
+ * its better half, relative to its result. Far more of the better half finish, so it is
+ * compared with the one of the same quantile, not with their best. */
+static double gain_of_slow(const struct prune_view *view, uint16_t number)
+{
+    const struct rung *rung = rung_table_find(view->rungs, key_of(view, number));
+    double step = ldexp(1, number);
+    double entries[EVIDENCE_MAX];
+    double fast[EVIDENCE_MAX];
+    double slow[EVIDENCE_MAX];
+    size_t len = 0;
+    size_t fast_len = 0;
+    size_t slow_len = 0;
+    for (; rung != NULL && len < rung->entries.len && len < EVIDENCE_MAX; len++) {
+        entries[len] = rung->entries.ptr[len].loss;
+    }
+    if (len < EVIDENCE_MIN) {
+        return 0;
+    }
+    double middle = losses_kth(entries, len, len / 2);
+    for (size_t i = 0; i < view->finished_len && i < EVIDENCE_MAX; i++) {
+        double result = view->finished_losses[i];
+        if (last_step(view->finished[i]) < LIFE * step || !isfinite(result)) {
+            continue;
+        }
+        if (loss_at(view->finished[i], step) <= middle) {
+            fast[fast_len++] = result;
+        } else {
+            slow[slow_len++] = result;
+        }
+    }
+    if (fast_len == 0 || slow_len == 0) {
+        return 0;
+    }
+    size_t rank = fast_len / slow_len < fast_len ? fast_len / slow_len : fast_len - 1;
+    double best = losses_least(slow, slow_len);
+    double gain = losses_kth(fast, fast_len, rank) - best;
+    /* Beside an error rate near 0 every difference would look large. */
+    double scale = fmax(fabs(best), fabs(losses_kth(slow, slow_len, slow_len / 2)));
+    return gain > 0 ? gain / scale : 0;
+}
+
+/* The share that passes because curves cross. Slow starters that passed one rung are
+ * still behind at the next, where too few of them have been seen to show it. */
+static double
+share_for_crossing(const struct prune_view *view, double step, double length)
+{
+    double gain = 0;
+    for (uint16_t number = 0; ldexp(1, number) <= step; number++) {
+        if (ldexp(1, number) >= FIRST * length) {
+            gain = fmax(gain, gain_of_slow(view, number));
+        }
+    }
+    return fmin(1, gain / CROSSING_GAIN);
+}
+
+/* Sets the share of the field that passes by the evidence of the finished trials; the
+ * same for every trial at the rung. */
 static void
 look_back(const struct prune_view *view, struct prune_field *field, double step)
 {
+    bool previous = view->space == NULL;
     field->length = length_of(view);
     if (step >= FIRST * field->length && step <= EARLY * field->length) {
-        field->share = share_of_best(view, field, step);
+        field->share = fmin(fmax(share_of_best(view, field, step) + MARGIN, KEEP),
+                            previous ? PREVIOUS_KEEP_MOST : KEEP_MOST);
+    }
+    if (!previous && step <= LATE * field->length) {
+        field->share =
+            fmax(field->share, share_for_crossing(view, step, field->length));
     }
 }
 
@@ -268,9 +338,9 @@ places(const struct prune_view *view, const struct prune_field *field, double st
         return all;
     }
     if (step > EARLY * length) {
-        return QUOTA * trials;
+        return fmax(QUOTA * trials, all * field->share);
     }
-    return all * fmin(fmax(field->share + MARGIN, KEEP), KEEP_MOST);
+    return all * field->share;
 }
 
 /* The worst loss with which a trial of this loss still goes on; HUGE_VAL: any. */

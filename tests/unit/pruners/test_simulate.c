@@ -259,10 +259,41 @@ static void auto_bears_crossing_curves(void **state)
     for (size_t i = 0; i < CROSSING; i++) {
         sim_curve_fini(&curves[i]);
     }
-    assert_true(sum.steps < 0.2 * sum.steps_full);
+    assert_true(sum.steps < 0.25 * sum.steps_full); /* a fifth where none cross */
     assert_true(gaps / 10 < 0.005);
     assert_true(plain.steps < sum.steps);
     assert_true(plain_gaps > 2 * gaps);
+}
+
+/* Curves that approach results from 0.7 to 0.9. `gain`: what the slowest start adds. */
+static struct sim_outcome sum_of_rising(double gain, double *gaps_out)
+{
+    AUTO_FREE struct sim_curve *curves = mem_alloc_array(CROSSING, sizeof *curves);
+    struct rng rng = rng_stream(1, 0, STR_LIT("curves"), RNG_TEST);
+    for (size_t i = 0; i < CROSSING; i++) {
+        double slow = rng_uniform(&rng);
+        double top = 0.8 + gain * slow - 0.05 * fabs(rng_normal(&rng));
+        for (int64_t step = 1; step <= 50; step++) {
+            curves[i].objective = -top * (1 - exp(-(double)step / 2 / exp(1.8 * slow)));
+            assert_true(curve_add(&curves[i].curve, step, curves[i].objective));
+        }
+    }
+    struct sim_outcome sum = sum_of(curves, "auto", gaps_out);
+    for (size_t i = 0; i < CROSSING; i++) {
+        sim_curve_fini(&curves[i]);
+    }
+    return sum;
+}
+
+static void auto_loosens_only_where_slow_starters_win(void **state)
+{
+    UNUSED(state);
+    double gaps = 0;
+    (void)sum_of_rising(0.08, &gaps);
+    assert_true(gaps / 10 < 0.005);
+    struct sim_outcome sum = sum_of_rising(-0.08, &gaps);
+    assert_true(gaps / 10 < 0.005);
+    assert_true(sum.steps < 0.2 * sum.steps_full);
 }
 
 int main(void)
@@ -276,6 +307,7 @@ int main(void)
         TEST(failed_trials_are_no_result),
         TEST(gaps_are_relative),
         TEST(auto_bears_crossing_curves),
+        TEST(auto_loosens_only_where_slow_starters_win),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
