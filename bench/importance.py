@@ -144,16 +144,20 @@ def print_tables(scores: list[Score], problems: list[Problem]) -> bool:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path, help="directory that contains winnow")
-    parser.add_argument("--seeds", type=int, default=24, help="sweeps for each combination")
+    parser.add_argument("--seeds", type=int, default=30, help="sweeps for each combination")
+    parser.add_argument("--first-seed", type=int, default=1000,
+                        help="the method was chosen on seeds below 1000")
     parser.add_argument("--only", nargs="+", metavar="PROBLEM", help="skip the other problems")
     parser.add_argument("--keep", type=Path, metavar="DIR",
                         help="keep the sweeps here, and reuse those that exist")
     args = parser.parse_args()
     winnow = str(args.build / "winnow")
-    problems = [one for one in PROBLEMS[:args.seeds] if not args.only or one.name in args.only]
+    seeds = range(args.first_seed, args.first_seed + args.seeds)
+    names = {PROBLEMS[seed % len(PROBLEMS)].name for seed in seeds}
+    problems = [one for one in PROBLEMS if one.name in names.intersection(args.only or names)]
     truths = {problem.name: true_shares(problem) for problem in problems}
     scores = []
-    for seed, sampler, pruner in itertools.product(range(args.seeds), SAMPLERS, PRUNERS):
+    for seed, sampler, pruner in itertools.product(seeds, SAMPLERS, PRUNERS):
         sweep = Sweep(PROBLEMS[seed % len(PROBLEMS)], sampler, pruner, seed)
         if sweep.problem.name not in truths:
             continue

@@ -2,12 +2,12 @@
 """Simulated trainings whose parameters have known shares, for importance.py."""
 
 import math
-import random
 import statistics
 from dataclasses import dataclass, field
 from typing import Any, Callable
 
 Point = dict[str, Any]
+PRIMES = (2, 3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37)
 
 
 @dataclass(frozen=True)
@@ -85,6 +85,22 @@ def nothing(p: Point, t: float) -> float:
     return float(0.5 + (1 - t) ** 2 * (1 + p["a"]))
 
 
+def tuning(p: Point, t: float) -> float:
+    """Fine-tuning: the size of the model decides, but the first reports mostly show how the
+    head was initialized and how long the warm-up is."""
+    final = ({"small": 0.78, "base": 0.85, "large": 0.89}[p["size"]]
+             - 0.03 * (math.log10(p["lr"]) + 4.6) ** 2 + 0.002 * p["unfrozen"])
+    start = 0.15 + 0.1 * (p["init"] == "random") + 0.4 * p["warmup"]
+    return float(final - start * math.exp(-4 * t) * (1 - t))
+
+
+def penalty(p: Point, t: float) -> float:
+    """Augmentation costs at first and pays in the end; rate and momentum act together."""
+    rate = math.log10(p["lr"] / (1 - p["momentum"]))
+    final = 0.6 + 0.25 * abs(rate + 1.2) + 0.25 * (1 - p["augment"]) ** 2
+    return float(final + (0.8 + 0.4 * p["augment"]) * (1 / math.sqrt(t) - 1) / 3)
+
+
 UNIT = {"float": [0, 1]}
 BATCH = {"choice": [32, 64, 128, 256]}
 PROBLEMS = [
@@ -114,10 +130,18 @@ PROBLEMS = [
     Problem("boosting", {"bins": {"int": [64, 512]}, "depth": {"int": [2, 10]},
                          "eta": log(3e-3, 0.5), "subsample": {"float": [0.3, 1]},
                          "method": {"choice": ["hist", "approx"]}},
-            boosting, 0.01, ("bins", "method"), step=20, held_out=True),
+            boosting, 0.01, ("bins", "method"), step=20),
     Problem("plateau", {"batch": BATCH, "lr": log(1e-5, 1e-1), "decay": log(1e-6, 1e-1),
                         "norm": {"choice": [True, False]}, "smoothing": UNIT},
-            plateau, 0.02, ("batch", "smoothing"), {"goal": "max"}, held_out=True),
+            plateau, 0.02, ("batch", "smoothing"), {"goal": "max"}),
+    Problem("tuning", {"init": {"choice": ["zero", "random"]}, "warmup": {"float": [0, 0.3]},
+                       "lr": log(3e-6, 3e-4), "unfrozen": {"int": [1, 12]}, "clip": log(0.1, 10),
+                       "size": {"choice": ["small", "base", "large"]}},
+            tuning, 0.008, ("init", "warmup", "clip"), {"goal": "max"},
+            reports=lambda point: 12, step=250, held_out=True),
+    Problem("penalty", {"workers": {"int": [1, 8]}, "augment": UNIT, "eps": log(1e-9, 1e-6),
+                        "momentum": {"float": [0.5, 0.95]}, "lr": log(1e-4, 0.3), "batch": BATCH},
+            penalty, 0.03, ("workers", "eps", "batch"), reports=lambda point: 27, held_out=True),
 ]
 
 
@@ -130,25 +154,32 @@ def value_at(about: dict[str, Any], place: float) -> Any:
     return value if "float" in about else round(value)
 
 
+def halton(index: int, base: int) -> float:
+    place, unit = 0.0, 1.0
+    while index:
+        unit /= base
+        index, digit = divmod(index, base)
+        place += digit * unit
+    return place
+
+
 def true_shares(problem: Problem) -> dict[str, float]:
-    """First-order Sobol indices of the unconditional parameters, by binning random points.
-    Points that diverge are left out."""
-    rng = random.Random(0)
-    bins = 24
+    """First-order Sobol indices of the unconditional parameters, to about 0.001, by grouping
+    the points of a Halton sequence. Points that diverge are left out."""
     finals = []
-    groups: dict[str, list[list[float]]] = {
-        name: [[] for _ in range(bins)] for name, about in problem.space.items()
-        if "when" not in about}
-    for _ in range(20000):
-        places = {name: rng.random() for name in problem.space}
-        final = problem.value({name: value_at(problem.space[name], place)
-                               for name, place in places.items()}, 1)
+    groups: dict[str, dict[Any, list[float]]] = {
+        name: {} for name, about in problem.space.items() if "when" not in about}
+    for index in range(1, 40000):
+        places = {name: halton(index, base) for name, base in zip(problem.space, PRIMES)}
+        point = {name: value_at(about, places[name]) for name, about in problem.space.items()}
+        final = problem.value(point, 1)
         if not math.isnan(final):
             finals.append(final)
             for name, cells in groups.items():
-                cells[int(places[name] * bins)].append(final)
+                cell = int(places[name] * 128) if "float" in problem.space[name] else point[name]
+                cells.setdefault(cell, []).append(final)
     mean = statistics.fmean(finals)
     total = sum((final - mean) ** 2 for final in finals)
     return {name: 0 if name in problem.inert else
-            sum(len(cell) * (statistics.fmean(cell) - mean) ** 2 for cell in cells if cell) / total
+            sum(len(cell) * (statistics.fmean(cell) - mean) ** 2 for cell in cells.values()) / total
             for name, cells in groups.items()}
