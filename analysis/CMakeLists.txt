@@ -3,6 +3,7 @@
 add_library(analysis STATIC
   anova.c
   basis.c
+  design.c
   extrapolate.c
   failures.c
   forecast.c

@@ -1,75 +1,94 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* anova.c – see anova.h.
  *
- * With f the objective and g the bias of a forecast from the first rung, a trial at x
- * gives one or two rows of a regression:
+ * With f a factor's effect on the final value, a row of design.h contains
  *
- *     value    = f(x) + remaining * g(x)
- *     revision = (remaining - 1) * g(x)
+ *     (final + (early - final) * fade) * f(x) + fade * g(x)
+ *
+ * where `fade` falls from 1 at the first rung to 0 at the end, and g changes the shape
+ * of the early effect. With `final` = 0 the effect is transient, like that of a
+ * warm-up. All of this is one block of the regression, so that a chain gets from a
+ * lasting effect to a transient one in a single step. Cliffs and pairs fade likewise,
+ * without a g.
  *
  * A short chain without pairs finds the strongest factors. Only pairs of these are
- * candidates in the chains whose draws count. The last of these is sceptical: its prior
- * has few effects and a bias for every factor, and it ignores the revisions, whose
- * noise is partly that of the values. It widens the intervals where an effect rests on
- * the prior rather than on the trials, and does not count for the means. */
+ * candidates in the chains whose draws count. The last of these is sceptical: it
+ * expects few effects, most of them transient, and trusts no single trial that ran on.
+ * It widens the intervals where an effect rests on the prior rather than on the trials,
+ * and does not count for the means. */
 #include "analysis/anova.h"
 
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "analysis/residuals.h"
+#include "analysis/design.h"
 #include "base/assert.h"
 #include "base/mem.h"
 
-/* Of more trials a sample is used. */
-#define SAMPLE_MAX 300
 /* A forest cannot correct forecasts; it is used while they are at most this part. */
 #define FOREST_STOPPED_MAX 0.1
 
-#define CHAINS        3  /* including the sceptical one */
-#define WARM_UP       12 /* iterations of a chain that do not count */
-#define DRAWS_MAX     40 /* of a chain */
-#define DRAWS_MIN     14
-#define CHAIN_CELLS   24000 /* draws × rows × factors */
-#define BIAS_TERMS    4
-#define PAIR_TERMS    4  /* of each number in a pair */
-#define PAIR_CHOICES  6  /* the same of a choice */
-#define REVISION_MAX  30 /* standard deviations; beyond it a curve began diverged */
-#define INTERVAL_TAIL 0.05
+/* Nor can it follow an effect outside the region on which a sampler concentrated. That
+ * is when a factor's values have this chi-squared divergence from an even spread, … */
+#define CONCENTRATED 0.5
+/* … unless there are too many factors for the sample of trials. */
+#define CONCENTRATED_FACTORS_MAX 32
+
+#define CHAINS               3  /* including the sceptical one */
+#define WARM_UP              12 /* iterations of a chain that do not count */
+#define DRAWS_MAX            40 /* of a chain */
+#define DRAWS_MIN            14
+#define CHAIN_CELLS          24000 /* draws × rows × factors */
+#define EARLY_TERMS          4     /* of g for a number */
+#define PAIR_TERMS           4     /* of each number in a pair */
+#define PAIR_CHOICES         6     /* the same of a choice */
+#define PERSISTENCE_VARIANTS 3     /* that compete in each update of a block */
+#define MEAN_VARIANCE        4.0   /* of its prior, at least */
+
+/* The chains are short, and the model lacks small interactions and sharp shapes. So it
+ * takes 95 % of the draws, and this margin on each side, for an interval that contains
+ * the true share nine times in ten (bench/importance.py). */
+#define INTERVAL_TAIL   0.025
+#define INTERVAL_MARGIN 0.01
 
 /* If no effect is certain, three quarters of the draws must explain this part of the
- * trials' variance; less is often chance. */
+ * trials' variance, and in a quarter as much must last to the end; less is often
+ * chance. */
 #define EXPLAINED_MIN 0.1
 
 /* Prior probabilities that an effect is present. */
 #define PRIOR_EFFECT 0.5
 #define PRIOR_PAIR   0.1
-#define PRIOR_BIAS   0.2
 #define PRIOR_CLIFF  0.15
 /* With more factors than this the priors shrink, so that as many effects are expected.
  */
 #define PRIOR_FACTORS 8
 /* What the sceptical chain multiplies the priors of effects by. */
 #define SCEPTICISM 0.15
+/* Prior probabilities that an effect at the first rung is gone at the end. */
+#define PRIOR_TRANSIENT           0.25
+#define PRIOR_TRANSIENT_SCEPTICAL 0.75
 
 /* Trials that a cliff needs on each side, or it would explain any single outlier. */
 #define CLIFF_TRIALS_MIN 2
 #define CLIFF_WIDTH_MAX  0.15 /* of the range */
-/* The bias of a forecast grows with its remaining part to one of these powers. With 0
- * only finished trials tell a bias from an effect. */
-static const double bias_powers[] = { 1, 0.4, 0 };
+/* What differs from the end of a training fades with the remaining part to one of these
+ * powers. With 0 only finished trials tell an early effect from a final one. */
+static const double fade_powers[] = { 1, 0.4, 0 };
+#define FADES ARRAY_LEN(fade_powers)
 
-/* The rows of the regression: first the values, then the revisions. */
-struct design {
-    const struct trials_table *table;
-    size_t values, rows;
-    size_t *trial; /* of each row: its index in the table */
-    double *y;
-    bool stopped;   /* there are forecasts */
-    double clip;    /* a squared error counts no more than this … */
-    double scatter; /* … and the sum of such errors without any model */
+/* The strength of an effect at the first rung and at the end. */
+struct persistence {
+    double early, final;
 };
+
+/* Equally likely for an effect that lasts. */
+static const struct persistence lasting[] = {
+    { 1, 0.25 }, { 1, 0.5 }, { 1, 1 }, { 1, 1 }, { 1, 1 }, { 0.5, 1 },
+};
+/* Equally likely sizes of g, relative to f. */
+static const double early_sizes[] = { 0.15, 0.4, 1 };
 
 /* A linear ramp from 0 to 1, less its mean. */
 struct cliff {
@@ -80,8 +99,13 @@ struct cliff {
 struct model {
     struct block *blocks;
     size_t len;
-    struct block *mean, *effects, *cliffs, *biases, *pairs;
+    struct block *mean, *effects, *cliffs, *pairs;
     struct cliff (*variants)[BLOCK_VARIANTS_MAX]; /* of each factor's cliff */
+    double (*finals)[BLOCK_VARIANTS_MAX]; /* of each block: `final` of its variants */
+    size_t *early_terms; /* of each block: so many last terms are gone at the end */
+    double *fades;       /* a column for each power */
+    size_t persistences; /* variants of an effect or pair */
+    double transient;    /* prior probability that an effect is gone at the end */
 };
 
 struct draws {
@@ -90,79 +114,36 @@ struct draws {
     double weight;     /* of the next draw in the means */
     double *shares;    /* a row of `capacity` for each factor */
     double *explained; /* for each draw */
+    double *totals;    /* likewise: the variance of the final value */
 };
 
-/* ---- rows ---- */
-
-static double remaining_of(const struct trials_table *table, size_t i)
+static bool is_concentrated(const struct trials_table *table)
 {
-    return table->stopped != NULL ? table->stopped[table->trials[i]].remaining : 0;
-}
-
-static size_t count_stopped(const struct trials_table *table)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < table->rows.len; i++) {
-        count += remaining_of(table, i) > 0 ? 1 : 0;
+    bool concentrated = false;
+    for (size_t f = 0; f < table->complete && !concentrated; f++) {
+        struct basis basis;
+        double divergence = 0;
+        basis_init(&basis, &table->scales[f]);
+        for (size_t k = 0; k < basis.len; k++) {
+            double mean = 0;
+            for (size_t i = 0; i < table->rows.len; i++) {
+                mean += basis_at(&basis, k, (double)table->rows.factors[f].x[i]);
+            }
+            mean /= (double)table->rows.len;
+            divergence += mean * mean;
+        }
+        basis_fini(&basis);
+        concentrated = divergence > CONCENTRATED;
     }
-    return count;
+    return concentrated;
 }
 
 bool anova_suits(const struct trials_table *table)
 {
-    return table->rows.len <= SAMPLE_MAX
-           || (double)count_stopped(table)
-                  > FOREST_STOPPED_MAX * (double)table->rows.len;
-}
-
-static void add_row(struct design *design, size_t trial, double y)
-{
-    design->trial[design->rows] = trial;
-    design->y[design->rows++] = y;
-}
-
-/* The factor of g in a row. */
-static double bias_of(const struct design *design, size_t row, double power)
-{
-    double remaining = remaining_of(design->table, design->trial[row]);
-    double part = remaining > 0 ? pow(remaining, power) : 0;
-    return row < design->values ? part : part - 1;
-}
-
-/* Early trials are spread over the space and later ones are not, so a sample has the
- * first ones, and then any one from each of equal parts. */
-static size_t sampled_trial(size_t k, size_t all, struct rng *rng)
-{
-    const size_t first = SAMPLE_MAX / 4;
-    if (all <= SAMPLE_MAX || k < first) {
-        return k;
-    }
-    size_t begin = (k - first) * (all - first) / (SAMPLE_MAX - first);
-    size_t end = (k + 1 - first) * (all - first) / (SAMPLE_MAX - first);
-    return first + begin + (size_t)rng_below(rng, end - begin);
-}
-
-static void design_init(struct design *design, const struct trials_table *table)
-{
-    size_t all = table->rows.len;
-    size_t len = all < SAMPLE_MAX ? all : SAMPLE_MAX;
-    struct rng rng = rng_stream(0, all, str_from("sample"), RNG_ORDER);
-    *design = (struct design){ .table = table,
-                               .values = len,
-                               .stopped = count_stopped(table) > 0 };
-    design->trial = mem_alloc_array(2 * len, sizeof *design->trial);
-    design->y = mem_alloc_array(2 * len, sizeof *design->y);
-    for (size_t k = 0; k < len; k++) {
-        size_t i = sampled_trial(k, all, &rng);
-        add_row(design, i, table->rows.y[i]);
-    }
-    for (size_t k = 0; k < len && design->stopped; k++) {
-        size_t i = design->trial[k];
-        double revision = table->stopped[table->trials[i]].revision / table->scale;
-        if (fabs(revision) <= REVISION_MAX) {
-            add_row(design, i, revision);
-        }
-    }
+    return table->rows.len <= DESIGN_TRIALS_MAX
+           || (double)design_count_stopped(table)
+                  > FOREST_STOPPED_MAX * (double)table->rows.len
+           || (table->complete <= CONCENTRATED_FACTORS_MAX && is_concentrated(table));
 }
 
 static int compare_doubles(const void *a, const void *b)
@@ -170,27 +151,6 @@ static int compare_doubles(const void *a, const void *b)
     double p = *(const double *)a;
     double q = *(const double *)b;
     return p < q ? -1 : p > q;
-}
-
-/* A few outliers must not hide that the model explains all other trials. */
-static void measure_scatter(struct design *design)
-{
-    size_t len = design->values;
-    AUTO_FREE double *sorted = mem_alloc_array(len, sizeof *sorted);
-    memcpy(sorted, design->y, len * sizeof *sorted);
-    qsort(sorted, len, sizeof *sorted, compare_doubles);
-    double range = sorted[len - 1 - len / 10] - sorted[len / 10];
-    design->clip = range > 0 ? range * range : HUGE_VAL;
-    for (size_t i = 0; i < len; i++) {
-        double error = sorted[i] - sorted[len / 2];
-        design->scatter += fmin(error * error, design->clip);
-    }
-}
-
-static void design_fini(struct design *design)
-{
-    mem_free(design->trial);
-    mem_free(design->y);
 }
 
 /* ---- blocks ---- */
@@ -220,15 +180,74 @@ static struct block *add_block(struct model *model,
                                size_t variants)
 {
     struct block *block = &model->blocks[model->len++];
-    *block = (struct block){ .len = terms,
-                             .variants_len = variants,
-                             .rows = design->values,
-                             .shapes_len = 1,
-                             .prior = 1 };
+    *block = (struct block){
+        .len = terms, .variants_len = variants, .shapes_len = 1, .prior = 1
+    };
     block->columns =
-        mem_alloc_array(variants * terms * design->rows + 1, sizeof(double));
+        mem_alloc_array((variants + 1) * terms * design->rows + 1, sizeof(double));
     block->shapes[0][0] = 4;
     return block;
+}
+
+/* After the variants a block has its columns at full strength in all rows. */
+static double *plain_columns(const struct block *block, const struct design *design)
+{
+    return block->columns + block->variants_len * block->len * design->rows;
+}
+
+static bool in_use(const struct block *block, size_t variant)
+{
+    return block->active && variant == block->variant;
+}
+
+/* Makes a variant from the plain columns, with a persistence drawn from its prior. */
+static void draw_persistence(struct model *model,
+                             const struct design *design,
+                             struct block *block,
+                             size_t variant,
+                             struct rng *rng)
+{
+    struct persistence drawn = { 1, 1 };
+    const double *fade = model->fades;
+    if (design->stopped) {
+        drawn = rng_uniform(rng) < model->transient
+                    ? (struct persistence){ 1, 0 }
+                    : lasting[rng_below(rng, ARRAY_LEN(lasting))];
+        fade += rng_below(rng, FADES) * design->rows;
+    }
+    model->finals[block - model->blocks][variant] = drawn.final;
+    const double *from = plain_columns(block, design);
+    double *to = block->columns + variant * block->len * design->rows;
+    size_t terms = block->len - model->early_terms[block - model->blocks];
+    double size =
+        terms < block->len ? early_sizes[rng_below(rng, ARRAY_LEN(early_sizes))] : 0;
+    for (size_t k = 0; k < block->len; k++) {
+        struct persistence term = k < terms ? drawn : (struct persistence){ size, 0 };
+        for (size_t i = 0; i < design->rows; i++) {
+            *to++ = *from++ * (term.final + (term.early - term.final) * fade[i]);
+        }
+    }
+}
+
+/* Replaces the variants of an effect or pair, except the one in use. */
+static void propose_persistences(struct model *model,
+                                 const struct design *design,
+                                 struct block *block,
+                                 struct rng *rng)
+{
+    for (size_t v = 0; v < block->variants_len; v++) {
+        if (!in_use(block, v)) {
+            draw_persistence(model, design, block, v, rng);
+        }
+    }
+}
+
+/* Coefficient k of a block's current draw, at the end of a training. */
+static double
+final_coefficient(const struct model *model, const struct block *block, size_t k)
+{
+    return block->coefficients[k]
+           * model->finals[block - model->blocks][block->variant];
 }
 
 static void add_effect(struct model *model,
@@ -236,41 +255,46 @@ static void add_effect(struct model *model,
                        const struct basis *basis,
                        size_t f)
 {
-    struct block *block = add_block(model, design, basis->len, 1);
+    size_t early = !design->stopped                               ? 0
+                   : basis->unordered || basis->len < EARLY_TERMS ? basis->len
+                                                                  : EARLY_TERMS;
+    early = basis->len + early > BLOCK_TERMS_MAX ? BLOCK_TERMS_MAX - basis->len : early;
+    model->early_terms[model->len] = early;
+    struct block *block =
+        add_block(model, design, basis->len + early, model->persistences);
     block->shapes_len = basis->unordered ? 1 : BLOCK_SHAPES_MAX;
     for (size_t k = 0; k < block->len; k++) {
+        size_t term = k < basis->len ? k : k - basis->len;
         for (size_t shape = 0; shape < block->shapes_len; shape++) {
-            block->shapes[shape][k] = term_variance(basis, k, shape);
+            block->shapes[shape][k] = term_variance(basis, term, shape);
         }
-        for (size_t i = 0; i < design->values; i++) {
-            block->columns[k * design->rows + i] =
-                basis_at(basis, k, place_of(design, f, i));
+        for (size_t i = 0; i < design->rows; i++) {
+            plain_columns(block, design)[k * design->rows + i] =
+                basis_at(basis, term, place_of(design, f, i));
         }
     }
 }
 
-/* The part of the bias that depends on factor f; without a basis the constant part. */
-static void add_bias(struct model *model,
-                     const struct design *design,
-                     const struct basis *basis,
-                     size_t f)
+/* The mean, and an offset of the forecasts for each way of fading. Effects are centred
+ * on the space and the trials are not, so these move with every effect; a narrow prior
+ * would keep a chain from changing one. Without finished trials the forecasts are all
+ * there is to a mean. */
+static void add_mean(struct model *model, const struct design *design)
 {
-    size_t terms = basis == NULL                                 ? 1
-                   : basis->unordered || basis->len < BIAS_TERMS ? basis->len
-                                                                 : BIAS_TERMS;
-    struct block *block = add_block(model, design, terms, ARRAY_LEN(bias_powers));
-    block->rows = design->rows;
-    for (size_t k = 0; k < terms && basis != NULL; k++) {
-        block->shapes[0][k] = term_variance(basis, k, 1);
+    bool finished = false;
+    for (size_t i = 0; i < design->values; i++) {
+        finished = finished || design->remaining[i] == 0;
     }
-    for (size_t c = 0; c < block->variants_len * terms; c++) {
-        for (size_t i = 0; i < design->rows; i++) {
-            block->columns[c * design->rows + i] =
-                bias_of(design, i, bias_powers[c / terms])
-                * (basis != NULL ? basis_at(basis, c % terms, place_of(design, f, i))
-                                 : 1);
-        }
+    size_t offsets = design->stopped && finished ? FADES : 0;
+    model->mean = add_block(model, design, 1 + offsets, 1);
+    for (size_t k = 0; k <= offsets; k++) {
+        model->mean->shapes[0][k] = MEAN_VARIANCE / BLOCK_AMPLITUDE_MIN;
     }
+    for (size_t i = 0; i < design->rows; i++) {
+        model->mean->columns[i] = 1;
+    }
+    memcpy(model->mean->columns + design->rows, model->fades,
+           offsets * design->rows * sizeof *model->fades);
 }
 
 static double cliff_at(const struct cliff *cliff, double place)
@@ -296,12 +320,13 @@ static bool draw_cliff(const struct design *design,
         mean += cliff_at(cliff, basis->places[cell]);
     }
     cliff->mean = mean / (double)basis->cells;
-    for (size_t i = 0; i < design->values; i++) {
+    for (size_t i = 0; i < design->rows; i++) {
         double place = place_of(design, f, i);
+        column[i] = 0;
         if (!isnan(place)) {
             place = basis->places[basis_cell(basis, place)];
             column[i] = cliff_at(cliff, place);
-            sides[place > cliff->middle ? 1 : 0]++;
+            sides[place > cliff->middle ? 1 : 0] += i < design->values ? 1 : 0;
         }
     }
     return sides[0] >= CLIFF_TRIALS_MIN && sides[1] >= CLIFF_TRIALS_MIN;
@@ -318,12 +343,15 @@ static void propose_cliffs(struct model *model,
     struct block *block = &model->cliffs[f];
     for (size_t v = 0; v < block->variants_len; v++) {
         struct cliff *cliff = &model->variants[f][v];
-        double *column = block->columns + v * design->rows;
-        bool in_use = block->active && v == block->variant;
-        if (!in_use && !draw_cliff(design, basis, f, rng, cliff, column)) {
+        double *column = plain_columns(block, design);
+        if (in_use(block, v)) {
+            continue;
+        }
+        if (!draw_cliff(design, basis, f, rng, cliff, column)) {
             *cliff = (struct cliff){ .middle = 2, .width = 1 };
             memset(column, 0, design->rows * sizeof *column);
         }
+        draw_persistence(model, design, block, v, rng);
     }
 }
 
@@ -350,15 +378,17 @@ static void add_pair(struct model *model,
         pair->factors[side] = factors[side];
         pair->terms[side] = bases[side]->len < most ? bases[side]->len : most;
     }
-    struct block *block = add_block(model, design, pair->terms[0] * pair->terms[1], 1);
+    struct block *block =
+        add_block(model, design, pair->terms[0] * pair->terms[1], model->persistences);
     for (size_t k = 0; k < block->len; k++) {
         block->shapes[0][k] =
             term_variance(bases[0], k / pair->terms[1], BLOCK_SHAPES_MAX - 1)
             * term_variance(bases[1], k % pair->terms[1], BLOCK_SHAPES_MAX - 1);
-        for (size_t i = 0; i < design->values; i++) {
+        for (size_t i = 0; i < design->rows; i++) {
             const double places[] = { place_of(design, factors[0], i),
                                       place_of(design, factors[1], i) };
-            block->columns[k * design->rows + i] = pair_term(anova, pair, k, places);
+            plain_columns(block, design)[k * design->rows + i] =
+                pair_term(anova, pair, k, places);
         }
     }
 }
@@ -366,14 +396,20 @@ static void add_pair(struct model *model,
 static void
 model_init(struct model *model, const struct design *design, const struct anova *anova)
 {
-    *model = (struct model){ .len = 0 };
-    model->blocks =
-        mem_alloc_array(3 * (anova->len + 1) + ANOVA_PAIRS_MAX, sizeof *model->blocks);
-    model->variants = mem_alloc_array(anova->len, sizeof *model->variants);
-    model->mean = add_block(model, design, 1, 1);
-    for (size_t i = 0; i < design->values; i++) {
-        model->mean->columns[i] = 1;
+    size_t most = 2 * (anova->len + 1) + ANOVA_PAIRS_MAX;
+    *model =
+        (struct model){ .persistences = design->stopped ? PERSISTENCE_VARIANTS : 1 };
+    model->blocks = mem_alloc_array(most, sizeof *model->blocks);
+    model->finals = mem_alloc_array(most, sizeof *model->finals);
+    model->early_terms = mem_alloc_array(most, sizeof *model->early_terms);
+    model->fades = mem_alloc_array(FADES * design->rows, sizeof *model->fades);
+    for (size_t c = 0; c < FADES * design->rows; c++) {
+        double remaining = design->remaining[c % design->rows];
+        model->fades[c] =
+            remaining > 0 ? pow(remaining, fade_powers[c / design->rows]) : 0;
     }
+    model->variants = mem_alloc_array(anova->len, sizeof *model->variants);
+    add_mean(model, design);
     model->effects = model->blocks + model->len;
     for (size_t f = 0; f < anova->len; f++) {
         add_effect(model, design, &anova->bases[f], f);
@@ -383,13 +419,6 @@ model_init(struct model *model, const struct design *design, const struct anova 
         const struct basis *basis = &anova->bases[f];
         bool possible = !basis->unordered && basis->len == BASIS_NUMBER_TERMS;
         add_block(model, design, 1, possible ? BLOCK_VARIANTS_MAX : 0);
-    }
-    if (design->stopped) {
-        add_bias(model, design, NULL, 0);
-    }
-    model->biases = model->blocks + model->len;
-    for (size_t f = 0; f < anova->len && design->stopped; f++) {
-        add_bias(model, design, &anova->bases[f], f);
     }
     model->pairs = model->blocks + model->len;
 }
@@ -401,6 +430,9 @@ static void model_fini(struct model *model)
     }
     mem_free(model->blocks);
     mem_free(model->variants);
+    mem_free(model->finals);
+    mem_free(model->early_terms);
+    mem_free(model->fades);
 }
 
 static bool has_pair(const struct anova *anova, size_t f, size_t g)
@@ -438,56 +470,6 @@ static bool next_pair(const struct anova *anova,
 
 /* ---- sampling ---- */
 
-/* A sampler that concentrates leaves many trials that a smooth model fits closely, and
- * a few bad ones that it fits roughly. With one noise level for all, the misfit of
- * these would be taken for effects of whatever parameters they differ in. */
-static void set_residuals(struct residuals *residuals,
-                          const struct design *design,
-                          const double *fit)
-{
-    double best = fit[0];
-    for (size_t i = 0; i < design->values; i++) {
-        best = (design->table->maximize ? fmax : fmin)(best, fit[i]);
-    }
-    for (size_t i = 0; i < residuals->rows; i++) {
-        bool value = i < design->values;
-        double *amounts = residuals->amounts[i];
-        double distance = value ? fit[i] - best : fit[i];
-        amounts[NOISE_VALUE] = value ? 1 : 0;
-        bool finished = remaining_of(design->table, design->trial[i]) == 0;
-        amounts[NOISE_FINAL] = design->stopped && finished ? 1 : 0;
-        amounts[NOISE_MISFIT] = distance * distance;
-        amounts[NOISE_FORECAST] = fabs(bias_of(design, i, 1));
-        amounts[NOISE_REVISION] = value ? 0 : 1;
-        residuals->errors[i] = design->y[i] - fit[i];
-    }
-}
-
-static double explained_part(const struct design *design, const double *errors)
-{
-    double squares = 0;
-    for (size_t i = 0; i < design->values; i++) {
-        squares += fmin(errors[i] * errors[i], design->clip);
-    }
-    return design->scatter > 0 ? 1 - squares / design->scatter : 0;
-}
-
-static double block_variance(const struct block *block)
-{
-    double sum = 0;
-    for (size_t k = 0; k < block->len; k++) {
-        sum += block->coefficients[k] * block->coefficients[k];
-    }
-    return sum;
-}
-
-static void add_coefficients(const struct block *block, double weight, double *sums)
-{
-    for (size_t k = 0; k < block->len; k++) {
-        sums[k] += weight * block->coefficients[k];
-    }
-}
-
 /* Adds the drawn effect of factor f to its curve, and returns its variance. */
 static double
 record_effect(struct anova *anova, const struct model *model, size_t f, double weight)
@@ -499,12 +481,13 @@ record_effect(struct anova *anova, const struct model *model, size_t f, double w
     for (size_t cell = 0; cell < basis->cells && (smooth->active || cliff->active);
          cell++) {
         double value = cliff->active
-                           ? cliff->coefficients[0]
+                           ? final_coefficient(model, cliff, 0)
                                  * cliff_at(&model->variants[f][cliff->variant],
                                             basis->places[cell])
                            : 0;
         for (size_t k = 0; k < basis->len; k++) {
-            value += smooth->coefficients[k] * basis->values[k * basis->cells + cell];
+            value += final_coefficient(model, smooth, k)
+                     * basis->values[k * basis->cells + cell];
         }
         anova->curves[f][cell] += weight * value;
         variance += value * value;
@@ -512,6 +495,21 @@ record_effect(struct anova *anova, const struct model *model, size_t f, double w
     return variance / (double)basis->cells;
 }
 
+/* The same for pair i. */
+static double
+record_pair(struct anova *anova, const struct model *model, size_t i, double weight)
+{
+    double variance = 0;
+    for (size_t k = 0; k < model->pairs[i].len; k++) {
+        double coefficient = final_coefficient(model, &model->pairs[i], k);
+        anova->pairs[i].coefficients[k] += weight * coefficient;
+        variance += coefficient * coefficient;
+    }
+    anova->pairs[i].share += weight * variance;
+    return variance;
+}
+
+/* Until summarize() the means of the shares are mean variances. */
 static void record_draw(struct anova *anova,
                         const struct model *model,
                         const struct design *design,
@@ -527,30 +525,24 @@ static void record_draw(struct anova *anova,
         total += shares[f * draws->capacity];
     }
     for (size_t i = 0; i < anova->pairs_len; i++) {
-        total += block_variance(&model->pairs[i]);
+        total += record_pair(anova, model, i, weight);
     }
-    add_coefficients(model->mean, weight, &anova->mean);
+    anova->mean += weight * model->mean->coefficients[0];
     for (size_t f = 0; f < anova->len; f++) {
-        shares[f * draws->capacity] /= total;
         anova->shares[f].mean += weight * shares[f * draws->capacity];
+        shares[f * draws->capacity] /= total;
     }
-    for (size_t i = 0; i < anova->pairs_len; i++) {
-        anova->pairs[i].share += weight * block_variance(&model->pairs[i]) / total;
-        add_coefficients(&model->pairs[i], weight, anova->pairs[i].coefficients);
-    }
-    draws->len++;
+    draws->totals[draws->len++] = total;
 }
 
 static void set_priors(struct model *model, const struct anova *anova, bool sceptical)
 {
     double crowding = fmin(PRIOR_FACTORS / (double)anova->len, 1);
     double factor = crowding * (sceptical ? SCEPTICISM : 1);
+    model->transient = sceptical ? PRIOR_TRANSIENT_SCEPTICAL : PRIOR_TRANSIENT;
     for (size_t f = 0; f < anova->len; f++) {
         model->effects[f].prior = factor * PRIOR_EFFECT;
         model->cliffs[f].prior = factor * PRIOR_CLIFF;
-    }
-    for (struct block *bias = model->biases; bias < model->pairs; bias++) {
-        bias->prior = crowding * (sceptical ? 0.9 : PRIOR_BIAS);
     }
     for (size_t i = 0; i < anova->pairs_len; i++) {
         model->pairs[i].prior = PRIOR_PAIR;
@@ -564,39 +556,75 @@ static void run_chain(struct anova *anova,
                       size_t len,
                       struct draws *draws)
 {
-    size_t rows = draws->sceptical ? design->values : design->rows;
-    struct regression *regression = regression_create(design->y, rows, design->rows);
+    struct regression *regression =
+        regression_create(design->y, design->rows, design->paired);
     struct rng rng = rng_stream(0, draws->len, str_from("anova"), RNG_ORDER);
     AUTO_FREE double *fit = mem_alloc_array(design->rows, sizeof *fit);
     struct residuals residuals;
-    residuals_init(&residuals, rows);
+    residuals_init(&residuals, design->rows, design->paired);
+    residuals.robust = draws->sceptical;
     for (size_t b = 0; b < model->len; b++) {
         model->blocks[b].active = false;
         memset(model->blocks[b].coefficients, 0, sizeof model->blocks[b].coefficients);
     }
     for (size_t step = 0; step < WARM_UP + len; step++) {
-        regression_set_noise(regression, residuals.variances);
+        regression_set_noise(regression, residuals.variances, residuals.carried);
         for (size_t f = 0; f < anova->len; f++) {
+            propose_persistences(model, design, &model->effects[f], &rng);
             propose_cliffs(model, design, &anova->bases[f], f, &rng);
         }
         for (size_t b = 0; b < model->len; b++) {
             /* Pairs cost the most, and come after what single factors can explain. */
             bool pair = &model->blocks[b] >= model->pairs;
             bool due = !pair || (step > 1 && (step + b) % 3 == 0);
+            if (due && pair) {
+                propose_persistences(model, design, &model->blocks[b], &rng);
+            }
             if (due && model->blocks[b].variants_len > 0) {
                 regression_update(regression, &model->blocks[b], &rng);
             }
         }
         regression_draw(regression, &rng, fit);
-        set_residuals(&residuals, design, fit);
+        design_set_residuals(design, fit, &residuals);
         residuals_update(&residuals, &rng);
         if (step >= WARM_UP) {
-            draws->explained[draws->len] = explained_part(design, residuals.errors);
+            draws->explained[draws->len] = design_explained(design, residuals.errors);
             record_draw(anova, model, design, draws);
         }
     }
     residuals_fini(&residuals);
     regression_destroy(regression);
+}
+
+/* A share is the mean variance of an effect over the mean total. The mean of the draws'
+ * shares would give a small but certain effect 100 % from every draw that lacks a large
+ * but uncertain one. Sorts the draws; the first `trusted` are not sceptical. */
+static void summarize(struct anova *anova, struct draws *draws, size_t trusted)
+{
+    size_t all = draws->len;
+    size_t tail = (size_t)(INTERVAL_TAIL * (double)all);
+    double total = 0;
+    for (size_t i = 0; i < trusted; i++) {
+        total += draws->totals[i] / (double)trusted;
+    }
+    qsort(draws->explained, all, sizeof(double), compare_doubles);
+    qsort(draws->totals, trusted, sizeof(double), compare_doubles);
+    anova->seen = draws->explained[all / 4] > EXPLAINED_MIN
+                  && draws->totals[3 * trusted / 4] > EXPLAINED_MIN;
+    for (size_t f = 0; f < anova->len; f++) {
+        struct share *share = &anova->shares[f];
+        double *sorted = draws->shares + f * all;
+        qsort(sorted, all, sizeof *sorted, compare_doubles);
+        share->mean /= total;
+        share->low = fmax(fmin(sorted[tail], share->mean) - INTERVAL_MARGIN, 0);
+        share->high =
+            fmin(fmax(sorted[all - 1 - tail], share->mean) + INTERVAL_MARGIN, 1);
+        share->least = fmin(sorted[0], share->low);
+        anova->seen = anova->seen || sorted[0] > 0;
+    }
+    for (size_t i = 0; i < anova->pairs_len; i++) {
+        anova->pairs[i].share /= total;
+    }
 }
 
 /* Replaces the posterior in `anova` by that of so many chains of `len` draws. */
@@ -608,12 +636,13 @@ static void sample_posterior(struct anova *anova,
 {
     size_t all = chains * len;
     size_t trusted = chains == CHAINS ? all - len : all;
-    size_t tail = (size_t)(INTERVAL_TAIL * (double)all);
     AUTO_FREE double *shares = mem_alloc_array(anova->len * all, sizeof *shares);
     AUTO_FREE double *explained = mem_alloc_array(all, sizeof *explained);
-    struct draws draws = { .capacity = all, .shares = shares, .explained = explained };
+    AUTO_FREE double *totals = mem_alloc_array(all, sizeof *totals);
+    struct draws draws = {
+        .capacity = all, .totals = totals, .shares = shares, .explained = explained
+    };
     anova->mean = 0;
-    anova->seen = false;
     memset(anova->shares, 0, anova->len * sizeof *anova->shares);
     for (size_t f = 0; f < anova->len; f++) {
         memset(anova->curves[f], 0, anova->bases[f].cells * sizeof(double));
@@ -624,17 +653,7 @@ static void sample_posterior(struct anova *anova,
         set_priors(model, anova, draws.sceptical);
         run_chain(anova, model, design, len, &draws);
     }
-    for (size_t f = 0; f < anova->len; f++) {
-        struct share *share = &anova->shares[f];
-        double *sorted = shares + f * all;
-        qsort(sorted, all, sizeof *sorted, compare_doubles);
-        share->low = fmin(sorted[tail], share->mean);
-        share->least = fmin(sorted[0], share->mean);
-        anova->seen = anova->seen || share->least > 0;
-        share->high = fmax(sorted[all - 1 - tail], share->mean);
-    }
-    qsort(explained, all, sizeof *explained, compare_doubles);
-    anova->seen = anova->seen || explained[all / 4] > EXPLAINED_MIN;
+    summarize(anova, &draws, trusted);
 }
 
 void anova_fit(struct anova *anova,
@@ -655,7 +674,6 @@ void anova_fit(struct anova *anova,
     struct model model;
     size_t next[2] = { 0, 0 };
     design_init(&design, table);
-    measure_scatter(&design);
     model_init(&model, &design, anova);
     sample_posterior(anova, &model, &design, 1, DRAWS_MIN / 2);
     if (pair != NULL) {

@@ -8,8 +8,9 @@
  * sampler concentrated.
  *
  * The forecasts of stopped trials may be biased by parameters that only change how fast
- * a training starts. That bias has effects of its own, which are learned from the
- * trials that ran on and do not count for the shares. */
+ * a training starts. So each effect may grow, fade or vanish between the first rung and
+ * the end, which is learned from the trials that ran on. Only what is left at the end
+ * counts for the shares. */
 #ifndef ANALYSIS_ANOVA_H
 #define ANALYSIS_ANOVA_H
 
@@ -33,7 +34,7 @@ struct anova_pair {
 /* Posterior means, in the units of the table's `y`. */
 struct anova {
     size_t len;           /* factors of the table */
-    struct share *shares; /* of each factor, with 90 % credible intervals; owned */
+    struct share *shares; /* of each factor, with 90 % intervals; owned */
     struct anova_pair pairs[ANOVA_PAIRS_MAX];
     size_t pairs_len;
     bool seen; /* the effects are more than chance */
@@ -43,8 +44,8 @@ struct anova {
     double **curves; /* each factor's effect in the cells of its basis */
 };
 
-/* Whether the table is a case for this model. With many trials, nearly all of them
- * finished, a forest is faster and can follow any shape. */
+/* Whether the table is a case for this model. With many trials, spread over the space
+ * and nearly all finished, a forest is faster and can follow any shape. */
 bool anova_suits(const struct trials_table *table);
 
 /* `pair`: two factors whose pair must be in the model, or NULL. `part`: of so many

@@ -15,9 +15,8 @@
 /* Active terms; a block that does not fit stays inactive. */
 #define TERMS_MAX 192
 /* The prior variance of an active block is one of AMPLITUDES powers of 4. */
-#define AMPLITUDE_MIN (1.0 / 1024)
-#define AMPLITUDES    7
-#define CANDIDATES    (AMPLITUDES * BLOCK_SHAPES_MAX * BLOCK_VARIANTS_MAX)
+#define AMPLITUDES 7
+#define CANDIDATES (AMPLITUDES * BLOCK_SHAPES_MAX * BLOCK_VARIANTS_MAX)
 
 struct term {
     struct block *block;
@@ -26,9 +25,10 @@ struct term {
 
 struct regression {
     const double *y;
-    size_t rows, stride;
+    size_t rows, paired;
     double *weights;  /* 1 / noise variance */
-    double *weighted; /* scratch: one column times the weights */
+    double *carried;  /* of each dependent row */
+    double *weighted; /* scratch: one column times the noise precision W */
     size_t len;
     struct term terms[TERMS_MAX];
     double gram[TERMS_MAX][TERMS_MAX];   /* X'WX, lower triangle */
@@ -73,12 +73,13 @@ static double dot(const double *a, const double *b, size_t len)
            + short_dot(a + i, b + i, len - i);
 }
 
-struct regression *regression_create(const double *y, size_t rows, size_t stride)
+struct regression *regression_create(const double *y, size_t rows, size_t paired)
 {
     struct regression *r = mem_alloc(sizeof *r);
     r->y = y;
     r->rows = rows;
-    r->stride = stride;
+    r->paired = paired;
+    r->carried = mem_alloc_array(rows, sizeof *r->carried);
     r->weights = mem_alloc_array(rows, sizeof *r->weights);
     r->weighted = mem_alloc_array(rows, sizeof *r->weighted);
     return r;
@@ -88,6 +89,7 @@ void regression_destroy(struct regression *regression)
 {
     if (regression != NULL) {
         mem_free(regression->weights);
+        mem_free(regression->carried);
         mem_free(regression->weighted);
         mem_free(regression);
     }
@@ -96,22 +98,24 @@ void regression_destroy(struct regression *regression)
 static const double *column_of(const struct regression *r, size_t t)
 {
     const struct block *block = r->terms[t].block;
-    return block->columns
-           + (block->variant * block->len + r->terms[t].index) * r->stride;
+    return block->columns + (block->variant * block->len + r->terms[t].index) * r->rows;
 }
 
 static void fill_gram_row(struct regression *r, size_t t)
 {
     const double *column = column_of(r, t);
-    size_t rows = r->terms[t].block->rows < r->rows ? r->terms[t].block->rows : r->rows;
-    for (size_t i = 0; i < rows; i++) {
+    for (size_t i = r->paired; i < r->rows; i++) {
         r->weighted[i] = r->weights[i] * column[i];
     }
-    for (size_t u = 0; u <= t; u++) {
-        size_t other = r->terms[u].block->rows;
-        r->gram[t][u] = dot(r->weighted, column_of(r, u), other < rows ? other : rows);
+    for (size_t i = 0; i < r->paired; i++) {
+        size_t partner = r->rows - r->paired + i;
+        r->weighted[i] = r->weights[i] * (column[i] - r->carried[i] * column[partner]);
+        r->weighted[partner] -= r->carried[i] * r->weighted[i];
     }
-    r->moments[t] = dot(r->weighted, r->y, rows);
+    for (size_t u = 0; u <= t; u++) {
+        r->gram[t][u] = dot(r->weighted, column_of(r, u), r->rows);
+    }
+    r->moments[t] = dot(r->weighted, r->y, r->rows);
 }
 
 /* Columns [from, to) of row t of the factor, all left of the diagonal. */
@@ -135,8 +139,11 @@ static void factorize_from(struct regression *r, size_t first)
     }
 }
 
-void regression_set_noise(struct regression *regression, const double *variances)
+void regression_set_noise(struct regression *regression,
+                          const double *variances,
+                          const double *carried)
 {
+    memcpy(regression->carried, carried, regression->paired * sizeof *carried);
     for (size_t i = 0; i < regression->rows; i++) {
         regression->weights[i] = 1 / variances[i];
     }
@@ -207,7 +214,7 @@ static double log_evidence(const struct schur *schur, const double *variances)
 
 static void set_variances(struct block *block, size_t candidate)
 {
-    double amplitude = ldexp(AMPLITUDE_MIN, 2 * (int)(candidate % AMPLITUDES));
+    double amplitude = ldexp(BLOCK_AMPLITUDE_MIN, 2 * (int)(candidate % AMPLITUDES));
     for (size_t k = 0; k < block->len; k++) {
         block->variances[k] = amplitude * block->shapes[candidate / AMPLITUDES][k];
     }

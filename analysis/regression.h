@@ -14,6 +14,8 @@
 #define BLOCK_TERMS_MAX    48
 #define BLOCK_SHAPES_MAX   3
 #define BLOCK_VARIANTS_MAX 6
+/* The smallest common factor of a block's prior variances. */
+#define BLOCK_AMPLITUDE_MIN (1.0 / 1024)
 
 struct block {
     size_t len; /* terms */
@@ -21,7 +23,6 @@ struct block {
      * uses one of its variants, which are equally likely. */
     double *columns;
     size_t variants_len;
-    size_t rows; /* the columns are 0 from this row on */
     /* Candidates for the terms' prior variances, up to a common factor. */
     double shapes[BLOCK_SHAPES_MAX][BLOCK_TERMS_MAX];
     size_t shapes_len;
@@ -35,13 +36,17 @@ struct block {
 
 struct regression;
 
-/* `y` has `rows` values with a variance of about 1, and is borrowed. Columns are
- * `stride` long, at least `rows`. */
-struct regression *regression_create(const double *y, size_t rows, size_t stride);
+/* `y` has `rows` values with a variance of about 1, and is borrowed. The first `paired`
+ * rows each depend on one of the last `paired` rows, in the same order. */
+struct regression *regression_create(const double *y, size_t rows, size_t paired);
 void regression_destroy(struct regression *regression);
 
-/* Sets the noise variance of each row. Required before the first update. */
-void regression_set_noise(struct regression *regression, const double *variances);
+/* The error of a dependent row is `carried` times that of its partner plus noise; that
+ * of any other row is only noise. `variances` are those of the noise. Required before
+ * the first update. */
+void regression_set_noise(struct regression *regression,
+                          const double *variances,
+                          const double *carried);
 
 /* Draws whether the block is active, its variant and its variances. An active block is
  * borrowed until it is updated again or the regression is destroyed. */

@@ -278,6 +278,99 @@ static void test_concentrated(void **state)
     golden_set_fini(&set);
 }
 
+/* The same with more trials than the model takes: a forest would be misled by the few
+ * bad ones. */
+static void test_many_concentrated(void **state)
+{
+    (void)state;
+    struct golden_set set = made(400);
+    for (size_t i = 0; i < 400; i++) {
+        double *x = set.x + 3 * i;
+        x[0] = i < 10 ? ((double)i + 0.5) / 10 : 0.45 + 0.1 * x[0];
+        set.values[i] = 4 * (x[0] - 0.5) * (x[0] - 0.5) + 0.04 * x[2];
+    }
+    struct importance importance;
+    importance_find(&importance, &set.trials, false);
+    assert_near(weight_of(&importance, set.spec->space, "a")->share.mean, 0.893, 0.02);
+    assert_near(weight_of(&importance, set.spec->space, "c")->share.mean, 0.107, 0.02);
+    importance_fini(&importance);
+    golden_set_fini(&set);
+}
+
+#define HALVED 60
+
+/* Successive halving: a trial goes on if its report is in the best third so far. `a`
+ * adds to the first reports only, and `c` times `lasting` to all. Each trial has its
+ * own luck.
+ */
+static struct importance
+find_halved(struct golden_set *set, double lasting, size_t seed)
+{
+    static const double fades[] = { 0.9, 0.65, 0.2 };
+    double reports[HALVED][ARRAY_LEN(fades)];
+    struct learning_curve curves[HALVED];
+    struct extrapolation found[HALVED];
+    struct rng rng = rng_stream(1, seed, str_from("halved"), RNG_TEST);
+    for (size_t i = 0; i < HALVED; i++) {
+        double *x = set->x + 3 * i;
+        x[0] *= i < 15 ? 1 : 0.2; /* the sampler follows the first reports */
+        double final = lasting * x[2] + 0.05 * rng_normal(&rng);
+        struct learning_curve *curve = &curves[i];
+        *curve = (struct learning_curve){ .reports = reports[i] };
+        for (size_t k = 0; k < ARRAY_LEN(fades) && !curve->stopped; k++) {
+            size_t peers = 0;
+            size_t better = 0;
+            reports[i][curve->len++] =
+                final + fades[k] * x[0] + 0.02 * rng_normal(&rng);
+            for (size_t j = 0; j < i; j++) {
+                peers += curves[j].len > k ? 1 : 0;
+                better += curves[j].len > k && reports[j][k] < reports[i][k] ? 1 : 0;
+            }
+            curve->stopped = 3 * better > peers;
+        }
+        curve->final = curve->stopped ? (double)NAN : final;
+        set->states[i] = curve->stopped ? TRIAL_PRUNED : TRIAL_FINISHED;
+    }
+    extrapolate_curves(curves, HALVED, READ_LAST, false, found);
+    for (size_t i = 0; i < HALVED; i++) {
+        set->values[i] = found[i].value;
+    }
+    struct trials trials = set->trials;
+    struct importance importance;
+    trials.stopped = found;
+    importance_find(&importance, &trials, false);
+    return importance;
+}
+
+static void test_early_effect_only(void **state)
+{
+    (void)state;
+    for (size_t seed = 0; seed < 4; seed++) {
+        struct golden_set set = made(HALVED);
+        struct importance importance = find_halved(&set, 0, seed);
+        for (size_t i = 0; i < importance.len; i++) {
+            assert_false(importance.weights[i].important);
+            assert_near(importance.weights[i].share.low, 0, 0);
+        }
+        importance_fini(&importance);
+        golden_set_fini(&set);
+    }
+}
+
+/* At the first rung `a` has as much effect as `c`. */
+static void test_early_and_lasting_effect(void **state)
+{
+    (void)state;
+    for (size_t seed = 0; seed < 2; seed++) {
+        struct golden_set set = made(HALVED);
+        struct importance importance = find_halved(&set, 0.1, seed);
+        assert_int_equal(importance.weights[0].param, 2);
+        assert_false(weight_of(&importance, set.spec->space, "a")->important);
+        importance_fini(&importance);
+        golden_set_fini(&set);
+    }
+}
+
 /* b changes whenever a does, so the trials cannot tell which of them has the effect. */
 static void test_confounded(void **state)
 {
@@ -301,10 +394,16 @@ static void test_confounded(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_truth),        TEST(test_little),    TEST(test_constant),
-        TEST(test_diverged),     TEST(test_many),      TEST(test_edited),
-        TEST(test_concentrated), TEST(test_confounded)
-    };
+    const struct CMUnitTest tests[] = { TEST(test_truth),
+                                        TEST(test_little),
+                                        TEST(test_constant),
+                                        TEST(test_diverged),
+                                        TEST(test_many),
+                                        TEST(test_edited),
+                                        TEST(test_concentrated),
+                                        TEST(test_confounded),
+                                        TEST(test_many_concentrated),
+                                        TEST(test_early_effect_only),
+                                        TEST(test_early_and_lasting_effect) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
