@@ -282,7 +282,8 @@ static const struct rung *rung_of(const struct trial *trial,
 }
 
 /* Trials that were as good at that step and are as good in all else: those at the rung,
- * or those that ran to their end. */
+ * or those that ran to their end. With a forecast they must also have ended as well as
+ * that: a slow starter may still reach the front. */
 static uint32_t count_as_good(const struct trial *trial,
                               const struct prune_verdict *verdict,
                               const double *told)
@@ -302,8 +303,10 @@ static uint32_t count_as_good(const struct trial *trial,
         while (len > 0 && curve->steps[len - 1] > verdict->step) {
             len--;
         }
+        bool ends_worse = verdict->has_forecast
+                          && stopping->finished_losses.ptr[i] > verdict->forecast;
         found +=
-            losses_least(curve->losses, len) <= verdict->value
+            losses_least(curve->losses, len) <= verdict->value && !ends_worse
             && is_as_good(sweep->trials.ptr[stopping->finished_trials.ptr[i]], told);
     }
     return found;

@@ -18,24 +18,39 @@ def slow_optimum(params, step):
     return end + 2 * math.exp(-step * (0.25 + params["b"]))
 
 
+def search(lab, file):
+    """The points of 50 trials that were stopped, and those that finished."""
+    stopped, finished = [], []
+    with client(lab, file) as call:
+        for number in range(50):
+            params = call(ask=True)["params"]
+            for step in range(1, 17):
+                values = {"loss": slow_optimum(params, step), "size": params["a"]}
+                stop = call(report=number, step=step, values=values)["stop"]
+                if stop:
+                    break
+            call(tell=number, values=values)
+            (stopped if stop else finished).append(params)
+    return stopped, finished
+
+
 def the_sampler_leaves_stopped_points(lab):
     for sampler, pruner in ("auto", "asha"), ("gp", "median"):
         file = write_sweep(lab, sampler, CUBE, f"""constraints: [size < 0.4]
 search: {{sampler: {sampler}, seed: 1}}
 stop: {{pruner: {pruner}}}""", trials=50)
-        stopped = []
-        with client(lab, file) as call:
-            for number in range(50):
-                params = call(ask=True)["params"]
-                for step in range(1, 17):
-                    values = {"loss": slow_optimum(params, step), "size": params["a"]}
-                    if call(report=number, step=step, values=values)["stop"]:
-                        stopped.append(list(params.values()))
-                        break
-                call(tell=number, values=values)
+        stopped = [list(params.values()) for params in search(lab, file)[0]]
         crowd = max(sum(math.dist(a, b) < 0.02 for b in stopped) for a in stopped)
         assert crowd <= 10, (sampler, crowd, len(stopped))
         lab.winnow("replay", sampler, "--check")
+
+
+def slow_starters_reach_the_front(lab):
+    """The Pareto front is at b = 0, where trials start most slowly."""
+    file = write_sweep(lab, "s", CUBE, f"search: {{seed: 3}}\n{AUTO}", trials=50,
+                       objective="objectives: [{metric: loss}, {metric: size}]")
+    stopped, finished = ([p for p in points if p["b"] < 0.1] for points in search(lab, file))
+    assert len(finished) >= 15 and len(stopped) <= 5, (len(finished), len(stopped))
 
 
 def a_forecast_is_no_worse_than_the_best_report(lab):
@@ -97,6 +112,7 @@ def plan_promises_only_possible_savings(lab):
         assert text in lab.winnow("plan", file).out, (stop, trials)
 
 
-main(the_sampler_leaves_stopped_points, a_forecast_is_no_worse_than_the_best_report,
+main(the_sampler_leaves_stopped_points, slow_starters_reach_the_front,
+     a_forecast_is_no_worse_than_the_best_report,
      values_are_read_as_a_value_is, a_pruner_without_a_curve_is_reported,
      a_curve_needs_no_warning, plan_promises_only_possible_savings)
