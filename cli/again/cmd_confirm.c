@@ -17,6 +17,7 @@
 #include "cli/io/cmd.h"
 #include "cli/io/output.h"
 #include "cli/io/where.h"
+#include "cli/points/points_for.h"
 #include "cli/run/resume.h"
 #include "core/repeat.h"
 #include "core/spec/results.h"
@@ -55,6 +56,7 @@ struct confirm {
     json_t *best;            /* owned; the first trials of `winnow best` */
     json_int_t stopped;      /* pruned trials of the sweep */
     uint32_t wanted;         /* trials to compare */
+    uint32_t repeats;        /* further runs that the sweep itself gives a trial */
     bool maximize;
 };
 
@@ -154,8 +156,9 @@ static enum err_code read_misses(struct look *look,
     return ERR_OK;
 }
 
-/* What limits the comparison: an edit, and stopped trials that rank among the best. */
-static enum err_code read_context(struct look *look,
+/* What limits the comparison: an edit, `repeats`, and stopped trials among the best. */
+static enum err_code read_context(const struct where *where,
+                                  struct look *look,
                                   const char *sweep,
                                   struct confirm *confirm,
                                   struct err *err)
@@ -164,6 +167,12 @@ static enum err_code read_context(struct look *look,
     AUTO_JSON json_t *args = json_object();
     json_put_str(args, "sweep", sweep);
     json_put_i64(args, "count", (int64_t)confirm->len);
+    AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
+    AUTO_FREE char *id = NULL;
+    if (stored_sweep_read(where, sweep, &spec, &id, NULL) == ERR_OK
+        && spec->repeats.most > 1) {
+        confirm->repeats = spec->repeats.most - 1;
+    }
     enum err_code code = look_ask(look, "findings", "sweep", sweep, &findings, err);
     confirm->edit_time =
         json_integer_value(json_object_get(json_object_get(findings, "edit"), "time"));
@@ -198,8 +207,9 @@ static enum err_code read_all(const struct where *where,
          i++) {
         code = read_misses(look, confirm->spec, &confirm->rivals[i], err);
     }
-    return code == ERR_OK ? read_context(look, json_text(answer, "id"), confirm, err)
-                          : code;
+    return code == ERR_OK
+               ? read_context(where, look, json_text(answer, "id"), confirm, err)
+               : code;
 }
 
 /* ---- the judgement ---- */
@@ -402,6 +412,13 @@ static void say_left_out(const struct confirm *confirm)
     }
 }
 
+/* The runs of `repeats` helped to choose the trials, so they are no independent test.
+ */
+static bool is_biased(const struct confirm *confirm)
+{
+    return 2 * confirm->repeats > confirm->rivals[0].runs.len + confirm->rivals[0].lost;
+}
+
 static void say_warnings(const struct confirm *confirm)
 {
     size_t identical = 0;
@@ -418,6 +435,11 @@ static void say_warnings(const struct confirm *confirm)
                        rival->runs.len + rival->lost,
                        json_text(rival->trial, "sweep_id"), number_of(rival->trial));
         }
+    }
+    if (is_biased(confirm)) {
+        output_say(
+            "most of these runs are those of 'repeats', by which the trials were "
+            "chosen: raise --repeats for an independent test");
     }
     if (confirm->spec != NULL && objectives_len(confirm->spec) > 1) {
         output_say("the trials are compared in the first objective only");
@@ -466,7 +488,7 @@ static void say_winner(const struct confirm *confirm)
         output_say("trial %u leads among the trials that meet the constraints", number);
     } else if (unreliable > 0) {
         output_say("trial %u leads among the trials whose runs mostly succeed", number);
-    } else if (identical) {
+    } else if (identical || is_biased(confirm)) {
         output_say("trial %u leads in these runs", number);
     } else {
         output_say("trial %u is the best of them, beyond luck", number);
@@ -491,25 +513,28 @@ static int print(struct confirm *confirm, enum output_format format)
     return status;
 }
 
-/* The trial with the best value comes last, unless it is among them: what looks like
- * noise may only be rough. */
-static void
-keep_best(struct look *look, const char *sweep, uint32_t *numbers, size_t len)
+/* Appends the first `count` of `trials` that finished and are not there yet, up to
+ * `most`. */
+static size_t add_trials(
+    const json_t *trials, size_t count, uint32_t *numbers, size_t len, size_t most)
 {
-    AUTO_JSON json_t *best = NULL;
-    bool among =
-        len < 2 || look_ask(look, "best", "sweep", sweep, &best, NULL) != ERR_OK;
-    for (size_t i = 0; i < len; i++) {
-        among = among || numbers[i] == number_of(best);
+    for (size_t i = 0; i < count && i < json_array_size(trials) && len < most; i++) {
+        const json_t *trial = json_array_get(trials, i);
+        size_t at = 0;
+        numbers[len] = number_of(trial);
+        while (numbers[at] != numbers[len]) {
+            at++;
+        }
+        len += at == len && strcmp(json_text(trial, "state"), "finished") == 0;
     }
-    if (!among) {
-        numbers[len - 1] = number_of(best);
-    }
+    return len;
 }
 
 /* Where results are noisy, the best values are partly luck: then writes the trials that
- * a model of all expects to be the best. Else, and when nothing can be read, 0: the
- * coordinator knows the best values, and says what is wrong. */
+ * a model of all expects to be the best. The best value comes after the first of them,
+ * because what looks like noise may only be rough; so does the second best if there is
+ * room, or the values are means. Else, and when nothing can be read, 0: the coordinator
+ * knows the best values, and reports what is wrong. */
 static size_t choose(const struct where *where,
                      const struct ev_steer *steer,
                      uint32_t numbers[RUNS_MAX])
@@ -517,22 +542,24 @@ static size_t choose(const struct where *where,
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *best = NULL;
-    size_t len = 0;
-    if (look_open(where, &look, NULL) != ERR_OK) {
-        return 0;
-    }
+    AUTO_JSON json_t *expected = NULL;
+    size_t most = steer->confirm.best;
     json_put_str(args, "sweep", steer->sweep);
     json_put_i64(args, "count", steer->confirm.best);
-    json_put_bool(args, "expected", true);
-    if (look_query(look, "best", args, &best, NULL) != ERR_OK
-        || json_object_get(json_array_get(best, 0), "expected") == NULL) {
+    if (look_open(where, &look, NULL) != ERR_OK
+        || look_query(look, "best", args, &best, NULL) != ERR_OK) {
         return 0;
     }
-    for (; len < json_array_size(best) && len < RUNS_MAX; len++) {
-        numbers[len] = number_of(json_array_get(best, len));
+    json_put_bool(args, "expected", true);
+    if (look_query(look, "best", args, &expected, NULL) != ERR_OK
+        || json_object_get(json_array_get(expected, 0), "expected") == NULL) {
+        return 0;
     }
-    keep_best(look, steer->sweep, numbers, len);
-    return len;
+    size_t len = add_trials(expected, 1, numbers, 0, most);
+    bool means =
+        json_integer_value(json_object_get(json_array_get(best, 0), "runs")) > 1;
+    len = add_trials(best, means || most > 3 ? 2 : 1, numbers, len, most);
+    return add_trials(expected, most, numbers, len, most);
 }
 
 int cmd_confirm(const struct opts *opts)

@@ -3,6 +3,7 @@
  * Knows the JSON shape of a trial. Rows are streamed once; params are one look-up a
  * trial.
  */
+#include "analysis/findings/noise.h"
 #include "core/spec/results.h"
 #include "store/query/kept.h"
 #include "store/query/query_results.h"
@@ -280,16 +281,34 @@ struct best_ask {
     const char *prefer;
 };
 
+/* The model takes a rough objective for noise. Further runs of the best trial measure
+ * the noise, and may show that the expected one is worse. */
+static bool is_refuted(const json_t *expected, const json_t *best)
+{
+    const json_t *spread = json_object_get(best, "spread");
+    uint32_t runs = (uint32_t)json_integer_value(json_object_get(best, "runs"));
+    if (runs < 2 || !json_is_number(spread)) {
+        return false;
+    }
+    const struct noise noise = { .source = NOISE_REPEATS,
+                                 .deviation = json_number_value(spread),
+                                 .freedom = runs - 1 };
+    return fabs(json_number_value(json_object_get(expected, "value"))
+                - json_number_value(json_object_get(best, "value")))
+           > noise_margin(&noise, runs, 1);
+}
+
 static json_t *
 best_by_one(struct store_reader *reader, uint64_t sweep, const struct best_ask *ask)
 {
     int64_t count = ask->count > 0 ? ask->count : 1;
-    json_t *best = ask->expected ? expected_best(reader, sweep, count) : NULL;
-    if (json_array_size(best) > 0) {
-        return best;
-    }
-    json_decref(best);
-    return best_by_value(reader, sweep, count);
+    AUTO_JSON json_t *expected =
+        ask->expected ? expected_best(reader, sweep, count) : NULL;
+    AUTO_JSON json_t *best = best_by_value(reader, sweep, count);
+    bool by_model =
+        json_array_size(expected) > 0
+        && !is_refuted(json_array_get(expected, 0), json_array_get(best, 0));
+    return json_incref(by_model ? expected : best);
 }
 
 static json_t *find_best(struct store_reader *reader,

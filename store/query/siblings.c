@@ -7,6 +7,7 @@
 
 #include <math.h>
 
+#include "core/spec/results.h"
 #include "store/query/reader.h"
 #include "store/track/judged.h"
 
@@ -44,7 +45,9 @@ static void note_value(struct siblings *out, struct stmt *row, bool maximize)
     int64_t end_ms = col_i64(row, COL_END);
     bool better = maximize ? value > out->best_value : value < out->best_value;
     better = better || (value == out->best_value && end_ms < out->best_ms);
-    if (!out->has_best || better || (isnan(out->best_value) && !isnan(value))) {
+    const struct objective objective = { .goal = maximize ? GOAL_MAX : GOAL_MIN };
+    if (!objective_diverged(&objective, value)
+        && (!out->has_best || better || (isnan(out->best_value) && !isnan(value)))) {
         out->has_best = true;
         out->best_value = value;
         out->best_number = col_u32(row, COL_NUMBER);

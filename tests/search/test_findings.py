@@ -141,6 +141,17 @@ def stopped_trials_and_unknown_noise(lab):
          "only 2 trials finished")
 
 
+def rough_objective_with_repeats(lab):
+    """A model takes the scatter for noise, but the repeats show that there is little."""
+    program = 'print "y=" ({x} - 20)^2 / 800 + ({x} * {x} * 37 % 41) / 41 + r / 1e4'
+    run(lab, "rough", program, "{x: {int: [1, 40]}}", "search: {sampler: grid}\nrepeats: 3")
+    best = [trial["number"] for trial in lab.json("best", "rough", "-k", "2")]
+    equal(lab.json("best", "rough", "--expected")["number"], best[0])
+    verdicts, said = confirm(lab, "rough", 2, 2)
+    equal([number for number, _ in verdicts], best)
+    says(said, "most of these runs are those of 'repeats'")
+
+
 def collapsed_run(lab):
     program = 'print "y=" ({x} == 3 && r == 2 ? 0.1 : 1 - {x} / 50 + r / 1000)'
     result = run(lab, "drop", program, "{x: [1, 2, 3]}", "search: {sampler: grid}\nrepeats: 3",
@@ -169,4 +180,4 @@ def near_zero_and_edited(lab):
 
 main(bounds, noise_and_guess, failed_runs, confirm_constraints, infinite_run,
      stored_infinite_value, imported_results, stopped_trials_and_unknown_noise,
-     collapsed_run, near_zero_and_edited)
+     rough_objective_with_repeats, collapsed_run, near_zero_and_edited)
