@@ -57,17 +57,19 @@ static void put_note(json_t *row, const json_t *from)
 {
     const char *when = json_text(from, "when");
     const char *reason = json_text(from, "reason");
+    bool uncertain = json_object_get(from, "low") != NULL
+                     && json_object_get(from, "important") == NULL
+                     && number(from, "importance") >= UNCERTAIN_SHARE_MIN;
     AUTO_FREE char *some =
         when[0] != '\0'
-            ? mem_printf("of the %d trials when %s", (int)number(from, "trials"), when)
+            ? mem_printf("%sof the %d trials when %s", uncertain ? "uncertain; " : "",
+                         (int)number(from, "trials"), when)
             : NULL;
     if (reason[0] != '\0') {
         json_put_str(row, "note", reason);
     } else if (some != NULL) {
         json_put_str(row, "note", some);
-    } else if (json_object_get(from, "low") != NULL
-               && json_object_get(from, "important") == NULL
-               && number(from, "importance") >= UNCERTAIN_SHARE_MIN) {
+    } else if (uncertain) {
         json_put_str(row, "note", "uncertain: may have no effect");
     }
 }

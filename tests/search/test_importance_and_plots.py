@@ -43,6 +43,19 @@ def stopped_trials(lab):
     equal({point["state"] for point in points if "forecast" in point}, {"pruned"})
 
 
+def uncertain_conditional(lab):
+    """No trial finishes, so nothing shows that an effect lasts."""
+    def run_trial(call, number, params):
+        call(report=number, step=1, value=params.get("lr", 2))
+        call(tell=number, state="pruned")
+
+    study(lab, "early", "objective: {metric: loss}\nsearch: {sampler: random, seed: 1}\n"
+          "space: {model: {choice: [net, tree]}, lr: {float: [0, 1], when: model == net}}\n",
+          30, run_trial)
+    text = lab.winnow("importance", "early").out
+    assert "uncertain: may have no effect" in text and "uncertain; of the" in text, text
+
+
 def objectives(lab):
     text = lab.winnow("run", lab.write("two.yaml", """sweep: 1
 name: two
@@ -84,7 +97,7 @@ search: {sampler: grid}
 
 def main():
     lab = Lab()
-    for check in (stopped_trials, objectives, constraints):
+    for check in (stopped_trials, uncertain_conditional, objectives, constraints):
         check(lab)
 
 
