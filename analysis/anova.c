@@ -654,6 +654,13 @@ static void sample_posterior(struct anova *anova,
         run_chain(anova, model, design, len, &draws);
     }
     summarize(anova, &draws, trusted);
+    /* One trial cannot show that an effect lasts, though a short chain may never doubt
+     * it. */
+    for (size_t f = 0; f < anova->len && design->stopped; f++) {
+        if (!design_finished_differ(design, f)) {
+            anova->shares[f].low = anova->shares[f].least = 0;
+        }
+    }
 }
 
 void anova_fit(struct anova *anova,

@@ -113,7 +113,20 @@ void design_fini(struct design *design)
     mem_free(design->remaining);
 }
 
-double design_best(const struct design *design, const double *fit)
+bool design_finished_differ(const struct design *design, size_t f)
+{
+    const float *x = design->table->rows.factors[f].x;
+    AUTO_FREE double *places = mem_alloc_array(design->values, sizeof *places);
+    size_t len = 0;
+    for (size_t i = 0; i < design->values; i++) {
+        places[len] = (double)x[design->trial[i]];
+        len += design->remaining[i] == 0 && !isnan(places[len]) ? 1 : 0;
+    }
+    qsort(places, len, sizeof *places, compare_doubles);
+    return len > 2 && places[0] < places[len - 2] && places[1] < places[len - 1];
+}
+
+static double best_fit(const struct design *design, const double *fit)
 {
     double best = fit[0];
     for (size_t i = 0; i < design->values; i++) {
@@ -129,7 +142,7 @@ void design_set_residuals(const struct design *design,
                           const double *fit,
                           struct residuals *residuals)
 {
-    double best = design_best(design, fit);
+    double best = best_fit(design, fit);
     for (size_t i = 0; i < design->rows; i++) {
         double *amounts = residuals->amounts[i];
         double progress = design->stopped ? fmax(1 - design->remaining[i], 0) : 0;

@@ -41,8 +41,8 @@ void design_set_residuals(const struct design *design,
                           const double *fit,
                           struct residuals *residuals);
 
-/* The best fitted last value. */
-double design_best(const struct design *design, const double *fit);
+/* Whether the finished trials differ in factor f, even without any one of them. */
+bool design_finished_differ(const struct design *design, size_t f);
 
 /* The part of the variance of the last values that a fit with these errors explains. */
 double design_explained(const struct design *design, const double *errors);

@@ -371,6 +371,31 @@ static void test_early_and_lasting_effect(void **state)
     }
 }
 
+/* Trials with b = y or z are stopped, except for one that ends as badly as it began. */
+static void test_one_finished_differs(void **state)
+{
+    (void)state;
+    struct golden_set set = made(40);
+    struct extrapolation found[40];
+    size_t others = 0;
+    for (size_t i = 0; i < 40; i++) {
+        bool other = set.x[3 * i + 1] > 0;
+        bool stopped = other && others++ > 0;
+        set.values[i] += (other ? 1 : 0) - set.x[3 * i];
+        set.states[i] = stopped ? TRIAL_PRUNED : TRIAL_FINISHED;
+        found[i] = (struct extrapolation){ .value = set.values[i],
+                                           .remaining = stopped ? 1 : 0,
+                                           .revision = stopped ? (double)NAN : 0 };
+    }
+    set.trials.stopped = found;
+    struct importance importance;
+    importance_find(&importance, &set.trials, false);
+    assert_int_equal(importance.weights[0].param, 1);
+    assert_false(importance.weights[0].important);
+    importance_fini(&importance);
+    golden_set_fini(&set);
+}
+
 /* b changes whenever a does, so the trials cannot tell which of them has the effect. */
 static void test_confounded(void **state)
 {
@@ -402,6 +427,7 @@ int main(void)
                                         TEST(test_edited),
                                         TEST(test_concentrated),
                                         TEST(test_confounded),
+                                        TEST(test_one_finished_differs),
                                         TEST(test_many_concentrated),
                                         TEST(test_early_effect_only),
                                         TEST(test_early_and_lasting_effect) };
