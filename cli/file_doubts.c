@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "cli/io/output.h"
+#include "cli/start/source.h"
 #include "core/spec/command.h"
 #include "core/spec/guess.h"
 #include "core/spec/spec_doubts.h"
@@ -41,6 +42,25 @@ void file_warn_guess_off_grid(const struct spec_file *file,
     }
 }
 
+/* stop.goal defaults to the objective's goal, which is wrong for a loss beside an
+ * accuracy: the pruner would keep the worst trials. */
+static void warn_of_stop_goal(const struct spec_file *file,
+                              const struct sweep_spec *spec)
+{
+    if (!sweep_spec_stops(spec) || spec->stop_goal != spec->objective.goal
+        || strcmp(spec->stop_metric, spec->objective.metric) == 0) {
+        return;
+    }
+    bool known = false;
+    bool max = metric_is_max(str_from(spec->stop_metric), &known);
+    if (known && max != (spec->stop_goal == GOAL_MAX)) {
+        output_say("%s: early stopping keeps the trials with the %s '%s'; if these are "
+                   "the worst ones, set stop.goal to %s",
+                   file->source, max ? "lowest" : "highest", spec->stop_metric,
+                   max ? "max" : "min");
+    }
+}
+
 static void say(const struct spec_faults *faults, size_t len)
 {
     for (size_t i = 0; i < len && i < SPEC_FAULTS_MAX; i++) {
@@ -57,6 +77,7 @@ enum err_code file_doubts(const struct spec_file *file,
     spec_find_doubts(file->text, file->text_len, file->source, &doubts);
     doubt_archive(file, spec);
     file_warn_guess_off_grid(file, spec);
+    warn_of_stop_goal(file, spec);
     say(&doubts.hints, doubts.hints.len);
     size_t slips =
         doubts.slips.len < SPEC_FAULTS_MAX ? doubts.slips.len : SPEC_FAULTS_MAX;

@@ -14,6 +14,8 @@
 #define PAIR_SHARE_MIN 0.02
 /* A smaller share misleads nobody, even if it is chance. */
 #define UNCERTAIN_SHARE_MIN 0.1
+/* With fewer trials the best tenth, which --fast describes, is mostly chance. */
+#define FAST_TRIALS_MIN 200
 
 static const struct output_column share_columns[] = {
     { "parameter", "parameter", OUTPUT_TEXT },
@@ -267,6 +269,13 @@ int cmd_importance(const struct opts *opts)
                     &err)
         != ERR_OK) {
         return output_fail(&err);
+    }
+    if (strcmp(json_text(answer, "method"), "fast") == 0
+        && number(answer, "counted") < FAST_TRIALS_MIN) {
+        output_say(
+            "--fast often misses the dominant parameter with fewer than %d trials; "
+            "run winnow importance without it",
+            FAST_TRIALS_MIN);
     }
     return effects ? print_effects(answer, format)
                    : print_importance(answer, named, format);

@@ -51,6 +51,8 @@ struct trials {
     const json_t *number, *state, *value; /* arrays */
     const json_t *forecast, *missed;      /* arrays, or NULL */
     bool maximize;
+    bool
+        pruned_ranked; /* a result is a trial's best report, so pruned trials compete */
 };
 enum err_code trials_ask(const struct plot *plot,
                          const char *sweep,

@@ -25,8 +25,10 @@ static void read_best(struct history *h)
     for (size_t i = 0; i < h->trials.len; i++) {
         double value = trials_value(&h->trials, i);
         bool better = h->trials.maximize ? value > best : value < best;
-        bool counts =
-            trials_is(&h->trials, i, "finished") && !trials_misses(&h->trials, i);
+        bool ranked =
+            trials_is(&h->trials, i, "finished")
+            || (h->trials.pruned_ranked && trials_is(&h->trials, i, "pruned"));
+        bool counts = ranked && !trials_misses(&h->trials, i);
         h->missed = h->missed || trials_misses(&h->trials, i);
         if (counts && isfinite(value) && (isnan(best) || better)) {
             best = value;

@@ -60,6 +60,7 @@ enum err_code trials_ask(const struct plot *plot,
         out->value = json_object_get(out->json, "value");
         out->forecast = json_object_get(out->json, "forecast");
         out->missed = json_object_get(out->json, "missed");
+        out->pruned_ranked = json_is_true(json_object_get(out->json, "pruned_ranked"));
         out->len = json_array_size(out->number);
         out->maximize = strcmp(json_text(out->json, "goal"), "max") == 0;
     }

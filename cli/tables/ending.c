@@ -15,7 +15,7 @@
 #include "cli/tables/table.h"
 
 #define LINE_BYTES ((size_t)64 * 1024)
-/* Importance of so many values of parameters is found within 100 ms. */
+/* Beyond so many values of parameters the summary does not wait for importance. */
 #define VALUES_MAX 20000
 /* Digits of a sweep's id that name it. */
 #define ID_DIGITS 8

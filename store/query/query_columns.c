@@ -224,6 +224,10 @@ json_t *query_columns(struct store_reader *reader, struct json_reader *args)
     marks_thin(judged, columns, wanted.limit, keep);
     json_t *result = json_object();
     put_objective(reader, result, sweep.run);
+    struct objective objective = sweep_objective(reader, sweep.run);
+    if (objective_keeps_best(&objective)) {
+        json_put_bool(result, "pruned_ranked", true);
+    }
     json_put_i64(result, "trials", (int64_t)columns->rows);
     json_put_i64(result, "rows", (int64_t)put_runs(columns, keep, result));
     marks_put_columns(judged, columns, keep, result);

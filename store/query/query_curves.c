@@ -11,7 +11,6 @@
 
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/mem.h"
 #include "base/vec.h"
@@ -44,14 +43,16 @@ static int by_value(const void *a, const void *b)
     return x->row < y->row ? -1 : x->row > y->row;
 }
 
-/* Only what ran to its end is one of the best. */
-static double rank_value(const struct columns *columns, size_t row, bool maximize)
+/* A pruned trial is ranked only if its result is its best report. */
+static double
+rank_value(const struct columns *columns, size_t row, const struct objective *objective)
 {
     double value = columns->values[row];
-    if (columns->states[row] != TRIAL_FINISHED || !isfinite(value)) {
-        return (double)INFINITY;
-    }
-    return maximize ? -value : value;
+    bool ranked =
+        columns->states[row] == TRIAL_FINISHED
+        || (columns->states[row] == TRIAL_PRUNED && objective_keeps_best(objective));
+    return ranked && isfinite(value) ? objective_loss(objective, value)
+                                     : (double)INFINITY;
 }
 
 static void
@@ -111,17 +112,17 @@ static void put_curve(struct store_reader *reader,
 static void put_curves(struct store_reader *reader,
                        const struct columns *columns,
                        const bool *missed,
+                       struct objective objective,
                        size_t limit,
                        json_t *result)
 {
-    bool maximize = strcmp(json_text(result, "goal"), "max") == 0;
     int64_t key = search_name(&reader->db, json_text(result, "metric"));
     json_t *curves = put_array(result, "curves");
     AUTO_VEC candidates all = { 0 };
     for (size_t i = 0; i < columns->rows; i++) {
         if (columns->attempts[i] > 0) {
             double value =
-                missed[i] ? (double)INFINITY : rank_value(columns, i, maximize);
+                missed[i] ? (double)INFINITY : rank_value(columns, i, &objective);
             vec_push(&all, ((struct candidate){ i, value }));
         }
     }
@@ -162,6 +163,7 @@ json_t *query_curves(struct store_reader *reader, struct json_reader *args)
     AUTO_JUDGED struct judged own = { .spec = NULL };
     AUTO_FREE bool *missed =
         marks_missed(kept_judged(reader, sweep.run, &own), &columns);
-    put_curves(reader, &columns, missed, (size_t)limit, result);
+    put_curves(reader, &columns, missed, sweep_objective(reader, sweep.run),
+               (size_t)limit, result);
     return result;
 }

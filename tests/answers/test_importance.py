@@ -37,6 +37,7 @@ def importance(lab):
     text = lab.winnow("importance").out
     assert "80 of" in text and "trials count" in text, text
     equal(lab.json("importance", "known", "--fast")[0]["parameter"], "n")
+    assert "fewer than 200 trials" in lab.winnow("importance", "known", "--fast").err
 
 
 def effects(lab):

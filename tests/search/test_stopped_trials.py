@@ -112,7 +112,29 @@ def plan_promises_only_possible_savings(lab):
         assert text in lab.winnow("plan", file).out, (stop, trials)
 
 
-main(the_sampler_leaves_stopped_points, slow_starters_reach_the_front,
+def a_pruner_with_the_wrong_goal_is_reported(lab):
+    for goal, warned in ("", True), (", goal: min", False):
+        file = write_sweep(lab, "s", LINE, f"stop: {{pruner: asha, metric: val_loss{goal}}}",
+                           objective="objective: {metric: acc, goal: max}")
+        equal("set stop.goal to min" in lab.winnow("plan", file).err, warned)
+
+
+def plots_rank_pruned_trials_as_best_does(lab):
+    file = write_sweep(lab, "s", LINE, "stop: {pruner: patience, patience: 1}", trials=2,
+                       objective="objective: {metric: loss, read: best}")
+    with client(lab, file) as call:
+        for number, curve in enumerate([[3, 2], [1, 5, 6, 7]]):
+            call(ask=True)
+            for step, value in enumerate(curve):
+                call(report=number, step=step, value=value)
+            call(tell=number, value=curve[-1])
+    equal([trial["state"] for trial in lab.json("trials", "s")], ["finished", "pruned"])
+    equal([row["best"] for row in lab.json("plot", "history", "s")], [2, 1])
+    assert "1 trial 1," in lab.winnow("plot", "curves", "s").out
+
+
+main(a_pruner_with_the_wrong_goal_is_reported, plots_rank_pruned_trials_as_best_does,
+     the_sampler_leaves_stopped_points, slow_starters_reach_the_front,
      a_forecast_is_no_worse_than_the_best_report,
      values_are_read_as_a_value_is, a_pruner_without_a_curve_is_reported,
      a_curve_needs_no_warning, plan_promises_only_possible_savings)
