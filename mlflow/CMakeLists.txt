@@ -1,20 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Reads and writes what MLflow keeps, so that a team can move, or use its tools.
-add_library(mlflow STATIC
-  curl.c
-  db.c
-  folder.c
-  folder_read.c
-  folder_registry.c
-  local_files.c
-  meta.c
-  mlruns.c
-  mlruns_models.c
-  mlruns_run.c
-  server.c
-  server_points.c
-  source.c
-  target.c)
+add_module(mlflow .)
 # syncfs is not in POSIX.
 set_source_files_properties(target.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE)
 target_link_libraries(mlflow PUBLIC core base base_sys store)
