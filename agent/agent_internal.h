@@ -35,7 +35,7 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "base/strbuf.h"
-#include "package/blob.h"
+#include "project/package/blob.h"
 #include "proto/codec.h"
 
 struct agent;

@@ -16,7 +16,7 @@
 #include "base/map.h"
 #include "base/strbuf.h"
 #include "base/vec.h"
-#include "package/blob.h"
+#include "project/package/blob.h"
 
 struct captured {
     char *path; /* below the run's artifacts */

@@ -11,7 +11,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
-#include "package/blob.h"
+#include "project/package/blob.h"
 
 struct depot;
 

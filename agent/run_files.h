@@ -8,7 +8,7 @@
 
 #include "base/compiler.h"
 #include "base/json.h"
-#include "package/blob.h"
+#include "project/package/blob.h"
 
 struct run_files;
 

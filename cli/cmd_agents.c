@@ -9,7 +9,7 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/jobs/task.h"
 
 /* A cell of the table; -o json has all of them. */

@@ -17,9 +17,9 @@
 #include "base/str.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "coordinator/artifact_files.h"
-#include "package/blob.h"
+#include "project/package/blob.h"
 
 /* As in cmd_look.c. */
 #define ANSWER_BYTES_MAX ((size_t)512 * 1024 * 1024)

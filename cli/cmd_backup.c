@@ -10,7 +10,7 @@
 #include "base/num.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/pool/launch.h"
 #include "coordinator/collector.h"
 #include "store/away.h"

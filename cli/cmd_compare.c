@@ -15,7 +15,7 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/tables/list.h"
 #include "cli/tables/note.h"
 #include "cli/tables/pager.h"

@@ -13,7 +13,7 @@
 #include "base/mem.h"
 #include "cli/editor.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/project_send.h"
 #include "cli/spec_file.h"
 #include "core/spec/spec_secret.h"

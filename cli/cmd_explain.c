@@ -11,7 +11,7 @@
 #include "base/sys/clock.h"
 #include "cli/explain_text.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/pool/waiting.h"
 #include "cli/stop_warning.h"
 

@@ -13,9 +13,9 @@
 #include "base/vec.h"
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
-#include "cli/io/run_origins.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/mlflow/export_mlflow.h"
+#include "coordinator/client/run_origins.h"
 
 /* Text of one page; a run may have many long params. */
 #define PAGE_BYTES_MAX ((size_t)512 * 1024 * 1024)

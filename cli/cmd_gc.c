@@ -12,7 +12,7 @@
 #include "base/num.h"
 #include "base/sys/clock.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/packages.h"
 #include "store/store.h"

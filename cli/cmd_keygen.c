@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "proto/keys.h"
 
 int cmd_keygen(const struct opts *opts)

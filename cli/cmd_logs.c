@@ -14,7 +14,7 @@
 #include "base/times.h"
 #include "base/vec.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/log_view.h"
 
 /* How often logs that may grow are asked for. */

@@ -14,7 +14,7 @@
 #include "base/str.h"
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/pool/waiting.h"
 #include "cli/tables/ending.h"
 #include "cli/tables/list.h"

@@ -17,6 +17,7 @@
 #include "cli/file_doubts.h"
 #include "cli/io/output.h"
 #include "cli/io/shell_word.h"
+#include "cli/io/where_options.h"
 #include "cli/plan_rungs.h"
 #include "cli/plan_simulate.h"
 #include "cli/spec_file.h"
@@ -24,7 +25,7 @@
 #include "core/spec/command.h"
 #include "core/spec/guess.h"
 #include "core/spec/point.h"
-#include "package/pack.h"
+#include "project/package/pack.h"
 #include "samplers/cells.h"
 #include "samplers/fresh.h"
 

@@ -9,7 +9,7 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/mlflow/import_mlflow.h"
 #include "cli/points/import.h"
 #include "cli/points/import_rows.h"

@@ -11,7 +11,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "coordinator/engine/replay/replay_check.h"
 #include "coordinator/wiring.h"
 #include "core/states.h"

@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 
 /* "7" or "3-9". */
 static enum err_code

@@ -12,7 +12,7 @@
 #include "base/vec.h"
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/tables/list.h"
 #include "cli/tables/run_tree.h"
 

@@ -12,7 +12,7 @@
 #include "cli/file_doubts.h"
 #include "cli/follow.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/local_run.h"
 #include "cli/pool/pool_text.h"
 #include "cli/project_send.h"

@@ -5,7 +5,7 @@
 
 #include "base/err.h"
 #include "base/vec.h"
-#include "cli/io/where.h"
+#include "coordinator/client/where.h"
 #include "core/spec/sweep_spec.h"
 #include "pruners/simulate.h"
 

@@ -9,8 +9,8 @@
 #include "base/json_reader.h"
 #include "base/sys/clock.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
 #include "cli/progress.h"
+#include "coordinator/client/where.h"
 
 /* How often progress is asked for. */
 #define FOLLOW_NS (200 * NS_PER_MS)

@@ -28,7 +28,6 @@
 #include "cli/end_signals.h"
 #include "cli/in_process.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
 #include "cli/keep_project.h"
 #include "cli/offload/offload.h"
 #include "cli/pool/local_pool.h"
@@ -37,6 +36,7 @@
 #include "cli/stop_warning.h"
 #include "cli/tables/ending.h"
 #include "cli/verbs.h"
+#include "coordinator/client/where.h"
 #include "coordinator/coordinator.h"
 
 /* Below the redraw time of progress, so that it is the one that decides. */

@@ -15,6 +15,7 @@
 #include "base/vec.h"
 #include "cli/curves_file.h"
 #include "cli/explain_text.h"
+#include "cli/io/where_options.h"
 #include "pruners/pruners.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"

@@ -11,7 +11,7 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "cli/io/upload.h"
+#include "coordinator/client/upload.h"
 #include "core/entry.h"
 
 /* ---- tags ---- */

@@ -7,11 +7,11 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/json.h"
-#include "cli/io/where.h"
 #include "cli/spec_file.h"
+#include "coordinator/client/where.h"
 #include "coordinator/engine/event.h"
-#include "package/blob.h"
-#include "package/pack.h"
+#include "project/package/blob.h"
+#include "project/package/pack.h"
 
 #define SENT_TAGS_MAX 12
 

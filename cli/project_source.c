@@ -12,7 +12,7 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "package/unpack.h"
+#include "project/package/unpack.h"
 
 /* Where files lie that nobody needs for long. */
 static const char *temporary(void)

@@ -6,8 +6,8 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/json.h"
-#include "cli/io/where.h"
 #include "cli/project_source.h"
+#include "coordinator/client/where.h"
 #include "coordinator/engine/event.h"
 #include "core/spec/sweep_spec.h"
 

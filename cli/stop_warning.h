@@ -4,7 +4,7 @@
 #define CLI_STOP_WARNING_H
 
 #include "base/json.h"
-#include "cli/io/where.h"
+#include "coordinator/client/where.h"
 #include "core/spec/sweep_spec.h"
 
 /* `metrics` are those of a trial that ran to its end, as the look-up `metrics` returns

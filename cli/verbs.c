@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "cli/io/cmd.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/offer.h"
 #include "cli/pool/pool_text.h"
 #include "cli/tables/list.h"

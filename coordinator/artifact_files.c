@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* artifact_files.c – the folder of artifacts as a whole.
- * Owns nothing between calls. Knows the layout of package/blob.h and what lies beside a
- * file while it is not whole. Does not know who sends files. */
+ * Owns nothing between calls. Knows the layout of project/package/blob.h and what lies
+ * beside a file while it is not whole. Does not know who sends files. */
 #include "coordinator/artifact_files.h"
 
 #include <dirent.h>

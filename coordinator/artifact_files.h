@@ -11,7 +11,7 @@
 #include "base/err.h"
 #include "base/json.h"
 #include "base/strbuf.h"
-#include "package/blob.h"
+#include "project/package/blob.h"
 
 struct store_reader;
 

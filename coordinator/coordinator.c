@@ -18,7 +18,6 @@
 #include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "bucket/home.h"
 #include "coordinator/calls.h"
 #include "coordinator/collector.h"
 #include "coordinator/engine/engine.h"
@@ -35,6 +34,7 @@
 #include "coordinator/wiring.h"
 #include "proto/wire/files.h"
 #include "store/away.h"
+#include "store/s3/home.h"
 #include "store/store.h"
 
 bool coordinator_logs(const struct coordinator *c, enum log_level level)

@@ -86,7 +86,7 @@ struct coordinator_config {
  *   ERR_LOCKED   another process holds the home (its pid is in the message)
  *   ERR_DENIED   `listen` leaves this machine and there are no keys
  *   ERR_VERSION, ERR_CORRUPT, ERR_FULL, ERR_IO, ERR_INVALID (malformed endpoint)
- *   as bucket_choose of bucket/home.h, with `artifacts` */
+ *   as bucket_choose of store/s3/home.h, with `artifacts` */
 enum err_code coordinator_create(const struct coordinator_config *config,
                                  struct coordinator **out,
                                  struct err *err) MUST_USE;

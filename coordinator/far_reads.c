@@ -9,10 +9,10 @@
 #include "base/list.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
-#include "bucket/bucket.h"
-#include "bucket/home.h"
 #include "coordinator/artifact_files.h"
 #include "coordinator/crew.h"
+#include "store/s3/bucket.h"
+#include "store/s3/home.h"
 
 struct far_reads {
     struct crew *crew;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* movers.c – see movers.h. Owns when a mover works: at once when something arrived,
  * after a pause when the bucket did not take it, and now and then, as the store removes
- * files without a word. Does not know how files move (bucket/mover.h). */
+ * files without a word. Does not know how files move (store/s3/mover.h). */
 #include "coordinator/movers.h"
 
 #include <assert.h>
@@ -9,9 +9,9 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
-#include "bucket/mover.h"
-#include "bucket/trouble.h"
 #include "coordinator/crew.h"
+#include "store/s3/mover.h"
+#include "store/s3/trouble.h"
 
 /* Between two passes at least, and without a word from anybody. */
 #define AGAIN_MS 1000

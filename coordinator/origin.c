@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/sys/fsx.h"
-#include "package/blob.h"
+#include "project/package/blob.h"
 
 void origin_args_fini(struct origin_args *held)
 {

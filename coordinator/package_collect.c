@@ -17,7 +17,7 @@
 #include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "package/blob.h"
+#include "project/package/blob.h"
 #include "store/store.h"
 
 /* Between bringing a package and naming it lies one request; a person may interrupt it.

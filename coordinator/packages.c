@@ -10,7 +10,7 @@
 #include "base/num.h"
 #include "base/sys/fsx.h"
 #include "coordinator/artifact_files.h"
-#include "package/blob.h"
+#include "project/package/blob.h"
 
 #include <inttypes.h>
 

@@ -15,7 +15,7 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/times.h"
-#include "package/blob.h"
+#include "project/package/blob.h"
 
 struct uv_loop_s;
 struct uploads;

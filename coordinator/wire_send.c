@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "coordinator/wire.h"
-#include "package/blob.h"
+#include "project/package/blob.h"
 #include "proto/wire/attempt.h"
 #include "proto/wire/parts.h"
 #include "proto/wire/session.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* away.c – see away.h. Owns the folder HOME/bucket, but for what bucket/parts.c keeps
+/* away.c – see away.h. Owns the folder HOME/bucket, but for what store/s3/parts.c keeps
  * there. Does not know how bytes get into a bucket. */
 #include "store/away.h"
 

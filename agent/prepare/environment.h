@@ -12,7 +12,7 @@
 
 #include "agent/prepare/cache.h"
 #include "core/spec/environment.h"
-#include "package/blob.h"
+#include "project/package/blob.h"
 
 /* Folder of the cache, and what lies in that of an environment. */
 #define ENV_CACHE_KIND    "envs"

@@ -31,8 +31,8 @@
 #include "base/strbuf.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "package/seal.h"
-#include "package/unpack.h"
+#include "project/package/seal.h"
+#include "project/package/unpack.h"
 
 #define KIND    "projects"
 #define FOLDER  "tree"

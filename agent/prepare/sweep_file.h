@@ -10,7 +10,7 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "core/message.h"
-#include "package/blob.h"
+#include "project/package/blob.h"
 
 struct metric_rules;
 struct pruner_registry;

@@ -16,7 +16,7 @@
 #include "base/mem.h"
 #include "cli/io/cmd.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/points/points_for.h"
 #include "cli/run/resume.h"
 #include "core/repeat.h"

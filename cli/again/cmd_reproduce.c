@@ -2,7 +2,8 @@
 /* cmd_reproduce.c – `winnow reproduce RUN`: a trial once more, and what differs.
  * Owns the sweep file of the second run, the project's files of then while it lasts,
  * and the comparison. Knows the look-ups and how sweeps are run (local_run.h). Does not
- * know how files or histories are compared (package/manifest.h, metric_diff.h). */
+ * know how files or histories are compared (project/package/manifest.h, metric_diff.h).
+ */
 #include "cli/io/cmd.h"
 
 #include <errno.h>
@@ -17,14 +18,14 @@
 #include "cli/again/metric_diff.h"
 #include "cli/follow.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/local_run.h"
 #include "cli/project_send.h"
 #include "core/record.h"
 #include "core/spec/spec_again.h"
 #include "core/spec/spec_set.h"
-#include "package/blob.h"
-#include "package/manifest.h"
+#include "project/package/blob.h"
+#include "project/package/manifest.h"
 
 #define FILES_SHOWN_MAX 20
 

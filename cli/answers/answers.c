@@ -2,7 +2,7 @@
 /* answers.c – see answers.h. */
 #include "cli/answers/answers.h"
 
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 
 const char *answers_sweep(const struct opts *opts)
 {

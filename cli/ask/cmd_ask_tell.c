@@ -13,6 +13,7 @@
 #include "cli/ask/ask_tell.h"
 #include "cli/file_doubts.h"
 #include "cli/io/output.h"
+#include "cli/io/where_options.h"
 #include "cli/spec_file.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"

@@ -10,7 +10,7 @@
 #include "cli/check/check_trial.h"
 #include "cli/io/opt.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/mlflow/model_ref.h"
 #include "cli/serve/model_folder.h"
 #include "serving/measure/require.h"

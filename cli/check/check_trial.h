@@ -8,9 +8,9 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
-#include "cli/io/where.h"
 #include "cli/serve/model_folder.h"
-#include "package/blob.h"
+#include "coordinator/client/where.h"
+#include "project/package/blob.h"
 #include "serving/measure/measure.h"
 
 /* The rows and their right answers. */

@@ -15,6 +15,7 @@
 #include "base/num.h"
 #include "cli/check/check.h"
 #include "cli/check/held_out.h"
+#include "cli/io/where_options.h"
 #include "cli/mlflow/check_tags.h"
 #include "cli/serve/lab.h"
 

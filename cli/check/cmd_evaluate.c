@@ -9,6 +9,7 @@
 #include "base/num.h"
 #include "cli/check/evaluate.h"
 #include "cli/io/output.h"
+#include "cli/io/where_options.h"
 
 static int print_metrics(const struct metrics *metrics)
 {

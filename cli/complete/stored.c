@@ -11,7 +11,7 @@
 #include "base/mem.h"
 #include "base/yaml.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 
 /* More than anybody reads. */
 #define TRIALS_SHOWN 500

@@ -16,7 +16,7 @@
 #include "cli/follow_up/changes.h"
 #include "cli/follow_up/comments.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/spec_file.h"
 #include "core/spec/results.h"
 #include "core/spec/spec_set.h"

@@ -11,7 +11,7 @@
 #include "base/err.h"
 #include "base/json.h"
 #include "cli/io/opt.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 
 struct pages {
     struct look *look;         /* borrowed */

@@ -10,7 +10,7 @@
 #include "base/sys/fsx.h"
 #include "base/times.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/join/invite.h"
 #include "proto/invites.h"
 #include "proto/join_token.h"

@@ -14,10 +14,10 @@
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
-#include "cli/io/access.h"
 #include "cli/io/output.h"
 #include "cli/jobs/task.h"
-#include "coordinator/client.h"
+#include "coordinator/client/access.h"
+#include "coordinator/client/client.h"
 #include "proto/join_token.h"
 
 /* Each address has so long to answer; a thousand agents may join at once. Where nobody

@@ -2,7 +2,7 @@
 /* joining.h – an agent that joins with a token gets a key of its own, which it keeps in
  * its work-dir:
  *
- *   WORK_DIR/winnow.key   address and key, 0600, as in cli/io/access.h */
+ *   WORK_DIR/winnow.key   address and key, 0600, as in coordinator/client/access.h */
 #ifndef CLI_JOIN_JOINING_H
 #define CLI_JOIN_JOINING_H
 
@@ -12,7 +12,7 @@
 #include "base/err.h"
 #include "proto/keys.h"
 
-/* Named so that package/scan.c knows a work-dir by it. */
+/* Named so that project/package/scan.c knows a work-dir by it. */
 #define JOINED_FILE "winnow.key"
 
 struct joining {

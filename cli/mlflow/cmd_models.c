@@ -10,6 +10,7 @@
 
 #include "base/mem.h"
 #include "base/str.h"
+#include "cli/io/where_options.h"
 #include "cli/mlflow/models.h"
 
 /* As in cmd_look.c. */

@@ -4,7 +4,7 @@
 #define CLI_MLFLOW_EXPORT_MLFLOW_H
 
 #include "cli/io/opt.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 
 /* Writes what the options choose into the folder; everything without names and filter.
  * *complete_out: nothing had to be left out. */

@@ -15,7 +15,7 @@
 #include "base/vec.h"
 #include "cli/mlflow/tracker.h"
 #include "mlflow/source.h"
-#include "package/blob.h"
+#include "project/package/blob.h"
 
 /* What a write is about (struct tracker_note). */
 enum import_note {

@@ -14,7 +14,7 @@
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/mlflow/import.h"
 
 /* Lines about single things that are left out; the rest is counted. */

@@ -18,10 +18,10 @@
 #include "base/sys/fsx.h"
 #include "base/sys/memory_file.h"
 #include "cli/io/output.h"
-#include "cli/io/upload.h"
 #include "coordinator/artifact_files.h"
+#include "coordinator/client/upload.h"
 #include "coordinator/packages.h"
-#include "package/scan.h"
+#include "project/package/scan.h"
 #include "serving/model/lone_file.h"
 #include "serving/model/mlmodel.h"
 

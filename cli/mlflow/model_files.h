@@ -7,7 +7,7 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/vec.h"
-#include "cli/io/where.h"
+#include "coordinator/client/where.h"
 
 /* One of its files. All owned. */
 struct model_file {

@@ -8,7 +8,7 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/json.h"
-#include "cli/io/where.h"
+#include "coordinator/client/where.h"
 
 /* A model, or one version of it. */
 struct model_ref {

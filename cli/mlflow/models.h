@@ -19,7 +19,7 @@
 #include "base/strbuf.h"
 #include "cli/io/opt.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/mlflow/model_ref.h"
 
 /* The verb at work. */

@@ -9,7 +9,7 @@
 #include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/vec.h"
-#include "coordinator/client.h"
+#include "coordinator/client/client.h"
 #include "store/store.h"
 
 /* Of one commit, whose wait for the disk should not count: as a message to a

@@ -7,13 +7,13 @@
 
 #include "base/mem.h"
 #include "base/num.h"
-#include "bucket/home.h"
-#include "bucket/mover.h"
-#include "bucket/trouble.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/offload/offload.h"
 #include "store/away.h"
+#include "store/s3/home.h"
+#include "store/s3/mover.h"
+#include "store/s3/trouble.h"
 #include "store/store.h"
 #include "store/verify/verify.h"
 

@@ -12,9 +12,9 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/sys/clock.h"
-#include "bucket/mover.h"
 #include "cli/io/output.h"
 #include "store/away.h"
+#include "store/s3/mover.h"
 #include "store/store.h"
 
 #define LOOK_MS 100

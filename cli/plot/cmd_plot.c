@@ -9,6 +9,7 @@
 
 #include "base/mem.h"
 #include "cli/io/output.h"
+#include "cli/io/where_options.h"
 #include "cli/plot/kinds.h"
 #include "cli/plot/plot.h"
 #include "cli/plot/text_cells.h"

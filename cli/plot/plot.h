@@ -10,8 +10,8 @@
 #include "base/json.h"
 #include "base/strbuf.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
 #include "cli/plot/chart.h"
+#include "coordinator/client/where.h"
 
 /* One command line while it is carried out. */
 struct plot {

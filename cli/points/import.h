@@ -5,7 +5,7 @@
 #define CLI_POINTS_IMPORT_H
 
 #include "base/json.h"
-#include "cli/io/where.h"
+#include "coordinator/client/where.h"
 #include "core/spec/sweep_spec.h"
 
 /* The sweep that gets the results. */

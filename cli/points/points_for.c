@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "cli/io/run_origins.h"
+#include "coordinator/client/run_origins.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 

@@ -3,8 +3,8 @@
 #ifndef CLI_POINTS_POINTS_FOR_H
 #define CLI_POINTS_POINTS_FOR_H
 
-#include "cli/io/where.h"
 #include "cli/points/point_columns.h"
+#include "coordinator/client/where.h"
 
 struct points_for {
     const char *path;              /* or the other sweep; borrowed */

@@ -13,7 +13,7 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/pool/pool_text.h"
 #include "cli/pool/waiting.h"
 #include "coordinator/pool/pool_call.h"

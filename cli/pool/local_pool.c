@@ -6,8 +6,8 @@
 #include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "cli/io/access.h"
 #include "cli/io/output.h"
+#include "coordinator/client/access.h"
 #include "coordinator/coordinator.h"
 
 /* Batch systems give a job half a minute between TERM and KILL. */

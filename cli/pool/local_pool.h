@@ -7,7 +7,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
-#include "cli/io/access.h"
+#include "coordinator/client/access.h"
 
 struct coordinator;
 struct coordinator_config;

@@ -7,8 +7,8 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
-#include "cli/io/where.h"
 #include "cli/pool/coordinator_job.h"
+#include "coordinator/client/where.h"
 
 char *waiting_limit(const json_t *pool)
 {

@@ -14,7 +14,7 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "coordinator/http/page.h"
 
 #define REPORT_BYTES_MAX ((size_t)512 * 1024 * 1024)

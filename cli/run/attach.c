@@ -10,7 +10,7 @@
 #include "cli/follow.h"
 #include "cli/io/output.h"
 #include "cli/io/shell_word.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/pool/coordinator_job.h"
 #include "store/shared_home.h"
 

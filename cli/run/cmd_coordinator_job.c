@@ -19,7 +19,7 @@
 #include "base/sys/log.h"
 #include "base/sys/process.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/jobs/job.h"
 #include "cli/pool/coordinator_job.h"
 #include "cli/run/start.h"

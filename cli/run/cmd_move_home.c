@@ -5,9 +5,9 @@
 #include <unistd.h>
 
 #include "base/mem.h"
-#include "cli/io/folder_home.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
+#include "coordinator/client/default_home.h"
 #include "store/move_home.h"
 
 int cmd_move_home(const struct opts *opts)
@@ -16,16 +16,16 @@ int cmd_move_home(const struct opts *opts)
     struct where where;
     struct err err = { 0 };
     where_resolve_home(opts, &where);
-    bool is_old = where.home == folder_home_old();
+    bool is_old = where.home == default_home_old();
     const char *to = opts->args_len > 0 ? opts->args[0]
-                     : is_old           ? FOLDER_HOME
+                     : is_old           ? DEFAULT_HOME
                                         : where.home;
     if (where_check_home(&where, &err) != ERR_OK
         || home_move(where.home, to, &retired, &err) != ERR_OK) {
         return output_fail(&err);
     }
     if (is_old) {
-        unlink(FOLDER_HOME_POINTER);
+        unlink(DEFAULT_HOME_POINTER);
     }
     output_say(
         "'%s' is now a shared home, which a coordinator on any machine can continue",

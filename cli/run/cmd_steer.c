@@ -5,7 +5,7 @@
 
 #include "base/json_reader.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/run/resume.h"
 
 /* Prints the answer: one line for people, or the object. */

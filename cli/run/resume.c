@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
+#include "cli/io/where_options.h"
 #include "cli/pool/coordinator_job.h"
 #include "cli/run/start.h"
 

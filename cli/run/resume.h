@@ -5,7 +5,7 @@
 #define CLI_RUN_RESUME_H
 
 #include "cli/io/opt.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/local_run.h"
 
 /* For a home in which no coordinator runs: in the sweep's pool, else on this machine.

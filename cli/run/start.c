@@ -10,7 +10,7 @@
 #include "base/sys/process.h"
 #include "cli/io/output.h"
 #include "cli/io/shell_word.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/pool/coordinator_job.h"
 #include "cli/run/attach.h"
 #include "cli/run/background.h"

@@ -12,7 +12,7 @@
 #include "base/str.h"
 #include "base/strbuf.h"
 #include "base/vec.h"
-#include "package/blob.h"
+#include "project/package/blob.h"
 
 /* Texts, one behind the other. */
 struct lines {

@@ -19,7 +19,7 @@
 #include "cli/io/http_token.h"
 #include "cli/io/output.h"
 #include "cli/io/shell_word.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/project_source.h"
 #include "cli/serve/example.h"
 #include "cli/serve/keeper.h"

@@ -20,6 +20,7 @@
 #include "base/sys/fsx.h"
 #include "base/vec.h"
 #include "cli/io/output.h"
+#include "cli/io/where_options.h"
 #include "cli/serve/figures_sum.h"
 #include "cli/serve/note.h"
 #include "cli/serve/workers.h"

@@ -10,8 +10,8 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
-#include "cli/io/where.h"
 #include "cli/serve/model_folder.h"
+#include "coordinator/client/where.h"
 #include "serving/front.h"
 
 struct keeper;

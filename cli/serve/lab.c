@@ -19,6 +19,7 @@
 #include "base/sys/log.h"
 #include "cli/in_process.h"
 #include "cli/io/output.h"
+#include "cli/io/where_options.h"
 #include "proto/transport.h"
 
 struct lab {

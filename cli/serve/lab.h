@@ -10,7 +10,7 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "cli/io/opt.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 
 struct lab;
 

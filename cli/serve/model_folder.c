@@ -22,7 +22,7 @@
 #include "cli/mlflow/model_ref.h"
 #include "cli/project_source.h"
 #include "core/tracking/artifact_path.h"
-#include "package/blob.h"
+#include "project/package/blob.h"
 
 #define MODELS "models:/"
 #define RUNS   "runs:/"

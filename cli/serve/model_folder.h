@@ -8,7 +8,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
-#include "cli/io/where.h"
+#include "coordinator/client/where.h"
 #include "serving/model/mlmodel.h"
 
 /* All owned. */

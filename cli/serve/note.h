@@ -4,7 +4,7 @@
 #ifndef CLI_SERVE_NOTE_H
 #define CLI_SERVE_NOTE_H
 
-#include "cli/io/where.h"
+#include "coordinator/client/where.h"
 #include "serving/front.h"
 
 struct kept;

@@ -10,8 +10,8 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
-#include "cli/io/where.h"
 #include "cli/serve/model_folder.h"
+#include "coordinator/client/where.h"
 
 /* The tag of their sweep that says what they answer for: "digits/7", or a folder. */
 #define WORKERS_TAG_MODEL "winnow.serve.model"

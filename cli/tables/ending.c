@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "cli/io/output.h"
 #include "cli/io/shell_word.h"
+#include "cli/io/where_options.h"
 #include "cli/tables/note.h"
 #include "cli/tables/table.h"
 

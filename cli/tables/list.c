@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "base/yaml.h"
 #include "cli/io/pages.h"
+#include "cli/io/where_options.h"
 #include "cli/tables/pager.h"
 
 enum err_code list_open(const struct opts *opts,

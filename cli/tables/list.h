@@ -6,7 +6,7 @@
 #include "base/compiler.h"
 #include "base/json.h"
 #include "cli/io/opt.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/tables/table.h"
 
 /* The options of verbs that print such lists. */

@@ -8,7 +8,7 @@
 
 #include "base/compiler.h"
 #include "base/vec.h"
-#include "cli/io/where.h"
+#include "coordinator/client/where.h"
 
 struct run_tree_level; /* children of one run, as far as they have been read */
 

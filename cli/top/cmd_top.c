@@ -12,6 +12,7 @@
 #include "base/json_reader.h"
 #include "base/sys/clock.h"
 #include "cli/io/output.h"
+#include "cli/io/where_options.h"
 #include "cli/top/fetch.h"
 #include "cli/top/screen.h"
 #include "cli/top/view.h"

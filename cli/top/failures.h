@@ -4,7 +4,7 @@
 #define CLI_TOP_FAILURES_H
 
 #include "base/json.h"
-#include "cli/io/where.h"
+#include "coordinator/client/where.h"
 
 /* An array, newest first: {"number", "reason"}; the reason is in the program's own
  * words, if it left any. New reference. */

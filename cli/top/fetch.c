@@ -12,7 +12,7 @@
 #include "base/mem.h"
 #include "base/sys/clock.h"
 #include "cli/top/failures.h"
-#include "coordinator/client.h"
+#include "coordinator/client/client.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 

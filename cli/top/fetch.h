@@ -6,8 +6,8 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
-#include "cli/io/where.h"
 #include "cli/top/news.h"
+#include "coordinator/client/where.h"
 
 struct top_fetch;
 

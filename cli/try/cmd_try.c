@@ -19,7 +19,7 @@
 #include "base/times.h"
 #include "cli/file_doubts.h"
 #include "cli/io/output.h"
-#include "cli/io/where.h"
+#include "cli/io/where_options.h"
 #include "cli/local_run.h"
 #include "cli/project_send.h"
 #include "cli/stop_warning.h"

@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
-#include "package/blob.h"
+#include "project/package/blob.h"
 
 struct front;
 

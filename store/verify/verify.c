@@ -14,7 +14,7 @@
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/vec.h"
-#include "package/blob.h"
+#include "project/package/blob.h"
 #include "store/away.h"
 #include "store/query/reader.h"
 

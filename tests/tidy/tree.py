@@ -13,35 +13,35 @@ import sys
 import tempfile
 
 FOLDERS = ("base", "core", "analysis", "samplers", "pruners", "store", "mlflow", "proto",
-           "package", "bucket", "http", "serving", "agent", "coordinator", "cli", "tests", "bench")
+           "project", "http", "serving", "agent", "coordinator", "cli", "tests", "bench")
 FILE_LINES_MAX = 800
 FUNCTION_LINES_MAX = 70
 
-# The one list of rooms, for people and for this check.
-TABLE = os.path.join(os.path.dirname(os.path.abspath(__file__)),
-                     "../../docs/architecture.md")
-ROW = re.compile(r"^\| `([\w/]+)/` \|[^|]*\| *(pure)? *\| ([^|]*) \|$", re.M)
+TABLE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "modules.txt")
+ROW = re.compile(r"^(\w[\w/ ]*?)( pure)?:(.*)$", re.M)
 FOLDER_FILES_MAX = 80
 HEADER_ONLY = {"base/compiler.h", "base/limits.h"}
 
 
 class Rooms:
-    """The table `room | holds | pure | may include`. A room may include the rooms it names
-    and whatever these may. It names only rooms above its own row, so there is no cycle."""
+    """The table of modules.txt, which explains it."""
 
     def __init__(self, text):
-        self.reach = {}  # room -> rooms whose headers it may include
+        self.reach = {}  # directory -> directories whose headers it may include
         self.pure = set()
         self.faults = []
-        for name, pure, named in ROW.findall(text):
-            self.reach[name] = {name}
-            for other in re.findall(r"`([\w/]+)`", named):
-                if other not in self.reach or other == name:
+        for names, pure, named in ROW.findall(text):
+            name, *parts = names.split()
+            reach = {name, *("%s/%s" % (name, part) for part in parts)}
+            directories = set(reach)
+            for other in named.split():
+                if other not in self.reach:
                     self.faults.append("'%s' names '%s', which has no row above" % (name, other))
                 else:
-                    self.reach[name] |= self.reach[other]
+                    reach |= self.reach[other]
+            self.reach.update(dict.fromkeys(directories, reach))
             if pure:
-                self.pure.add(name)
+                self.pure |= directories
 
     def of(self, path):
         """The innermost room that holds the path; None: it is in none."""
@@ -61,8 +61,8 @@ ONLY_IN = {
     "sqlite3.h": r"^store/([a-z]+/)?[^/]+\.c$",
     "zmq.h": r"^proto/(zmq_|transport_zmq|curve|keys)\w*\.c$",
     "uv.h": r"^(proto|http|serving|agent|coordinator|cli)/",
-    "archive.h": r"^package/",
-    "archive_entry.h": r"^package/",
+    "archive.h": r"^project/package/",
+    "archive_entry.h": r"^project/package/",
     "microhttpd.h": r"^http/",
     "jansson.h": r"^base/json\.h$",
     "yaml.h": r"^base/yaml\.c$",
@@ -137,7 +137,7 @@ class Checker:
                 self.find(folder, 1, "folder-size",
                           "%d source files, at most %d" % (files, FOLDER_FILES_MAX))
             if not folder.startswith(("tests", "bench")) and folder not in self.rooms.reach:
-                self.find(folder, 1, "room", "has no row in docs/architecture.md")
+                self.find(folder, 1, "room", "has no row in tests/tidy/modules.txt")
         return self.findings
 
     def check_text(self, path, text):
@@ -234,7 +234,7 @@ class Checker:
 def check_made_up():
     """Faults that no stored tree can show: of the table itself, and of a crowded folder."""
     wrong = []
-    table = "| `a/` | x | | `b` |\n| `b/` | x | | `a` |\n"
+    table = "a: b\nb: a\n"
     if len(Rooms(table).faults) != 1:
         wrong.append("a cycle in the table was not found")
     with tempfile.TemporaryDirectory() as root:
@@ -276,8 +276,8 @@ def main(args):
     if len(args) != 2:
         print(__doc__.strip())
         return 2
-    rooms = read_rooms(os.path.join(args[1], "docs/architecture.md"))
-    findings = [("docs/architecture.md", 1, "cycle", fault) for fault in rooms.faults]
+    rooms = read_rooms()
+    findings = [("tests/tidy/modules.txt", 1, "cycle", fault) for fault in rooms.faults]
     findings += Checker(args[1], rooms).run()
     for path, line, rule, text in findings:
         print("%s:%d: %s (%s)" % (path, line, text, rule))

@@ -25,3 +25,5 @@ target_compile_definitions(test_store_fixtures PRIVATE
 # Not a test: makes the stores of tests/fixtures/stores.
 add_executable(make_store_fixture EXCLUDE_FROM_ALL make_fixture.c)
 target_link_libraries(make_store_fixture PRIVATE store_testlib)
+
+add_subdirectory(s3)

@@ -1,0 +1,340 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* scan.c – lists a project's folder.
+ * Owns: the list. Knows: folders through openat, .winnowignore, the limits, and how
+ * winnow's own folders look. Does not know: tar.
+ *
+ * The list is its own queue: folders are read in the order in which they were found. It
+ * is sorted at the end, a folder directly before what it holds. */
+#include "project/package/scan.h"
+
+#include "base/limits.h"
+#include "base/mem.h"
+#include "base/num.h"
+#include "base/sys/fsx.h"
+#include "project/package/ignore.h"
+#include "project/package/link.h"
+#include "project/package/show.h"
+#include "project/package/weigh.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define IGNORE_FILE ".winnowignore"
+#define OUT_OF_IT   "name it in " IGNORE_FILE
+
+struct scanner {
+    struct scan *scan;
+    struct ignore *ignore;
+    uint64_t files_max;
+    struct err *err;
+};
+
+/* ---- one entry ---- */
+
+static enum err_code read_target(struct scanner *s, struct scan_entry *entry)
+{
+    char target[PATH_BYTES_MAX + 1];
+    int root = s->scan->root;
+    ssize_t n = readlinkat(root, entry->path, target, sizeof target - 1);
+    if (n < 0) {
+        return err_set_errno(s->err, errno, "cannot read link '%s'",
+                             show_path(entry->path).text);
+    }
+    target[n] = '\0';
+    if (target[0] == '/' || !link_stays(root, entry->path)) {
+        return err_set(s->err, ERR_INVALID,
+                       "link '%s' leads to '%s', out of the project; " OUT_OF_IT,
+                       show_path(entry->path).text, show_path(target).text);
+    }
+    entry->target = mem_strdup(target);
+    return ERR_OK;
+}
+
+static enum err_code refuse_kind(struct scanner *s, const struct scan_entry *entry)
+{
+    mode_t mode = entry->stat.st_mode;
+    const char *kind = S_ISSOCK(mode)   ? "socket"
+                       : S_ISFIFO(mode) ? "named pipe"
+                                        : "device";
+    return err_set(s->err, ERR_UNSUPPORTED, "'%s' is a %s; " OUT_OF_IT,
+                   show_path(entry->path).text, kind);
+}
+
+/* Fills in what the kind of file asks for. */
+static enum err_code describe(struct scanner *s, struct scan_entry *entry)
+{
+    mode_t mode = entry->stat.st_mode;
+    if (S_ISDIR(mode)) {
+        entry->kind = PACKAGE_FOLDER;
+        return ERR_OK;
+    }
+    if (S_ISLNK(mode)) {
+        entry->kind = PACKAGE_LINK;
+        return read_target(s, entry);
+    }
+    if (!S_ISREG(mode)) {
+        return refuse_kind(s, entry);
+    }
+    entry->kind = PACKAGE_FILE;
+    entry->executable = (mode & S_IXUSR) != 0;
+    entry->size = (uint64_t)entry->stat.st_size;
+    return ERR_OK;
+}
+
+static enum err_code check_path(struct scanner *s, const char *path)
+{
+    size_t depth = 0;
+    for (const char *at = path; *at != '\0'; at++) {
+        depth += *at == '/' ? 1 : 0;
+    }
+    if (strlen(path) > PACKAGE_PATH_MAX || depth >= PACKAGE_DEPTH_MAX) {
+        return err_set(
+            s->err, ERR_TOOBIG,
+            "'%s' lies too deep: at most %zu bytes and %d folders; " OUT_OF_IT,
+            show_path(path).text, PACKAGE_PATH_MAX, PACKAGE_DEPTH_MAX);
+    }
+    return ERR_OK;
+}
+
+/* Lists one name of a folder, unless it is left out or gone again. Takes the path. */
+static enum err_code add_entry(struct scanner *s, char *path)
+{
+    struct scan_entry entry = { .path = path };
+    enum err_code code = ERR_OK;
+    if (fstatat(s->scan->root, path, &entry.stat, AT_SYMLINK_NOFOLLOW) != 0) {
+        int why = errno;
+        mem_free(path);
+        return why == ENOENT ? ERR_OK
+                             : err_set_errno(s->err, why, "cannot look at a file");
+    }
+    if (ignore_matches(s->ignore, path, S_ISDIR(entry.stat.st_mode))) {
+        mem_free(path);
+        return ERR_OK;
+    }
+    code = check_path(s, path);
+    if (code == ERR_OK) {
+        code = describe(s, &entry);
+    }
+    if (code != ERR_OK) {
+        mem_free(path);
+        return code;
+    }
+    s->scan->content_bytes = num_add_sat_u64(s->scan->content_bytes, entry.size);
+    vec_push(&s->scan->entries, entry);
+    return ERR_OK;
+}
+
+/* ---- one folder ---- */
+
+static bool has(int folder, const char *name)
+{
+    struct stat st;
+    return fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) == 0;
+}
+
+/* A home or an agent's work-dir that bears another name than .winnow. Nobody means to
+ * pack one, and it changes while it is read. */
+static bool is_winnows_own(int folder)
+{
+    return (has(folder, "lock")
+            && (has(folder, "store.db") || has(folder, "identity")
+                || has(folder, "winnow.key")))
+           || (has(folder, "journal/lease") && has(folder, "store.db"));
+}
+
+/* The next name; NULL at the end, or with errno. */
+static const char *next_name(DIR *dir)
+{
+    errno = 0;
+    const struct dirent *entry =
+        readdir(dir); /* NOLINT(concurrency-mt-unsafe): own DIR */
+    return entry != NULL ? entry->d_name : NULL;
+}
+
+/* Adds what the folder `path` holds ("" is the root). Takes fd. */
+static enum err_code read_names(struct scanner *s, int fd, const char *path)
+{
+    DIR *dir = fdopendir(fd);
+    if (dir == NULL) {
+        int why = errno;
+        close(fd);
+        return err_set_errno(s->err, why, "cannot read folder '%s'",
+                             show_path(path).text);
+    }
+    enum err_code code = ERR_OK;
+    const char *name = next_name(dir);
+    while (code == ERR_OK && name != NULL && s->scan->entries.len <= s->files_max) {
+        if (strcmp(name, ".") != 0 && strcmp(name, "..") != 0) {
+            code = add_entry(s, fsx_path_join(path, name));
+        }
+        name = code == ERR_OK ? next_name(dir) : NULL;
+    }
+    if (code == ERR_OK && name == NULL && errno != 0) {
+        code = err_set_errno(s->err, errno, "cannot read folder '%s'",
+                             show_path(path).text);
+    }
+    closedir(dir);
+    return code;
+}
+
+/* Lists what entry `at` holds, if it is a folder; forgets it if it is gone or winnow's
+ * own.
+ */
+static enum err_code read_folder(struct scanner *s, size_t at)
+{
+    struct scan_entry *entry = &s->scan->entries.ptr[at];
+    if (entry->kind != PACKAGE_FOLDER) {
+        return ERR_OK;
+    }
+    AUTO_FREE char *path = mem_strdup(entry->path); /* the list moves as it grows */
+    int fd =
+        openat(s->scan->root, path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0 && errno != ENOENT) {
+        return err_set_errno(s->err, errno, "cannot read folder '%s'",
+                             show_path(path).text);
+    }
+    if (fd < 0 || is_winnows_own(fd)) {
+        fsx_fd_cleanup(&fd);
+        mem_free(mem_take(&entry->path));
+        return ERR_OK;
+    }
+    return read_names(s, fd, path);
+}
+
+/* ---- the list ---- */
+
+int scan_path_cmp(const char *a, const char *b)
+{
+    while (*a == *b && *a != '\0') {
+        a++;
+        b++;
+    }
+    int left = *a == '/' ? 1 : (int)(unsigned char)*a * 2;
+    int right = *b == '/' ? 1 : (int)(unsigned char)*b * 2;
+    return left - right;
+}
+
+static int entry_cmp(const void *a, const void *b)
+{
+    return scan_path_cmp(((const struct scan_entry *)a)->path,
+                         ((const struct scan_entry *)b)->path);
+}
+
+/* Drops entries without a path, sorts the others. */
+static void put_in_order(struct scan *scan)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < scan->entries.len; i++) {
+        if (scan->entries.ptr[i].path != NULL) {
+            scan->entries.ptr[kept++] = scan->entries.ptr[i];
+        }
+    }
+    scan->entries.len = kept;
+    if (kept > 0) {
+        qsort(scan->entries.ptr, kept, sizeof *scan->entries.ptr, entry_cmp);
+    }
+}
+
+static enum err_code read_ignore(struct scanner *s)
+{
+    AUTO_FD int fd =
+        openat(s->scan->root, IGNORE_FILE, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0) {
+        return errno == ENOENT
+                   ? ERR_OK
+                   : err_set_errno(s->err, errno, "cannot read '%s'", IGNORE_FILE);
+    }
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(IGNORE_BYTES_MAX);
+    enum err_code code = fsx_read_text_fd(fd, IGNORE_FILE, &text, s->err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    code = ignore_parse(strbuf_str(&text), &s->ignore, s->err);
+    if (code != ERR_OK && s->err != NULL) {
+        err_wrap(s->err, "%s", IGNORE_FILE);
+    }
+    return code;
+}
+
+static enum err_code scan_all(struct scanner *s)
+{
+    enum err_code code = read_ignore(s);
+    int fd = code == ERR_OK
+                 ? openat(s->scan->root, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+                 : -1;
+    if (code == ERR_OK && fd < 0) {
+        return err_set_errno(s->err, errno, "cannot read the folder");
+    }
+    if (code == ERR_OK) {
+        code = read_names(s, fd, "");
+    }
+    for (size_t i = 0; code == ERR_OK && i < s->scan->entries.len; i++) {
+        code = read_folder(s, i);
+    }
+    return code;
+}
+
+struct package_limits package_limits_filled(const struct package_limits *limits)
+{
+    struct package_limits filled = { 0 };
+    if (limits != NULL) {
+        filled = *limits;
+    }
+    filled.bytes_max = filled.bytes_max > 0 ? filled.bytes_max : PACKAGE_BYTES_MAX;
+    filled.files_max = filled.files_max > 0 ? filled.files_max : PACKAGE_FILES_MAX;
+    return filled;
+}
+
+enum err_code scan_folder(const char *folder,
+                          const struct package_limits *limits,
+                          struct scan *scan_out,
+                          struct err *err)
+{
+    struct package_limits bounds = package_limits_filled(limits);
+    struct scan scan = { .root = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC) };
+    if (scan.root < 0) {
+        return err_set_errno(err, errno, "cannot open the project's folder '%s'",
+                             folder);
+    }
+    struct scanner s = { .scan = &scan, .files_max = bounds.files_max, .err = err };
+    enum err_code code = scan_all(&s);
+    ignore_destroy(s.ignore);
+    put_in_order(&scan);
+    if (code == ERR_OK) {
+        code = weigh_check(&scan, &bounds, err);
+    }
+    if (code != ERR_OK) {
+        scan_fini(&scan);
+        return code;
+    }
+    *scan_out = scan;
+    return ERR_OK;
+}
+
+void scan_fini(struct scan *scan)
+{
+    for (size_t i = 0; i < scan->entries.len; i++) {
+        mem_free(scan->entries.ptr[i].path);
+        mem_free(scan->entries.ptr[i].target);
+    }
+    vec_fini(&scan->entries);
+    fsx_fd_cleanup(&scan->root);
+}
+
+static bool time_eq(struct timespec a, struct timespec b)
+{
+    return a.tv_sec == b.tv_sec && a.tv_nsec == b.tv_nsec;
+}
+
+bool scan_is_same(const struct scan_entry *entry, const struct stat *now)
+{
+    const struct stat *then = &entry->stat;
+    return then->st_dev == now->st_dev && then->st_ino == now->st_ino
+           && then->st_mode == now->st_mode && then->st_size == now->st_size
+           && time_eq(then->st_mtim, now->st_mtim)
+           && time_eq(then->st_ctim, now->st_ctim);
+}

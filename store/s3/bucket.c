@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* bucket.c – see bucket.h. Knows keys and which request does what. Does not know how
+ * requests are signed, nor which files there are. */
+#include "store/s3/bucket.h"
+
+#include "base/mem.h"
+#include "project/package/blob.h"
+#include "store/s3/bucket_internal.h"
+
+enum err_code bucket_open(const char *address,
+                          const char *server,
+                          const atomic_bool *stop,
+                          struct bucket **out,
+                          struct err *err)
+{
+    struct bucket *bucket = mem_alloc(sizeof *bucket);
+    bucket->stop = stop;
+    enum err_code code = bucket_address_parse(address, &bucket->address, err);
+    if (code == ERR_OK) {
+        code =
+            bucket_link_open(bucket->address.bucket, server, stop, &bucket->link, err);
+    }
+    if (code != ERR_OK) {
+        bucket_close(bucket);
+        return code;
+    }
+    *out = bucket;
+    return ERR_OK;
+}
+
+void bucket_close(struct bucket *bucket)
+{
+    if (bucket != NULL) {
+        bucket_link_close(bucket->link);
+        bucket_address_fini(&bucket->address);
+        mem_free(bucket);
+    }
+}
+
+void bucket_on_stall(struct bucket *bucket, bucket_stall_fn fn, void *ctx)
+{
+    bucket_link_on_stall(bucket->link, fn, ctx);
+}
+
+char *bucket_key(const struct bucket *bucket, const char *folder, const char *name)
+{
+    AUTO_STRBUF struct strbuf key =
+        STRBUF_INIT(3 * (size_t)BUCKET_PREFIX_BYTES_MAX + 256);
+    bucket_escape(str_from(bucket->address.prefix), true, &key);
+    strbuf_addf(&key, "%s%s/%s", key.len > 0 ? "/" : "", folder, name);
+    return strbuf_take(&key);
+}
+
+enum err_code bucket_find(struct bucket *bucket, const char *folder, struct err *err)
+{
+    AUTO_FREE char *key = bucket_key(bucket, folder, BUCKET_ABOUT);
+    struct bucket_call get = { .method = "GET", .key = key };
+    return bucket_ask(bucket->link, &get, err);
+}
+
+enum err_code
+bucket_try(struct bucket *bucket, const char *folder, const char *home, struct err *err)
+{
+    struct blob_hash hash;
+    AUTO_FREE char *key = bucket_key(bucket, folder, BUCKET_ABOUT);
+    AUTO_FREE char *text =
+        mem_printf("Files of the winnow home %s, named by the SHA-256 of their bytes. "
+                   "Its store knows their names: winnow artifacts lists them.\n",
+                   home);
+    AUTO_STRBUF struct strbuf back = STRBUF_INIT(64 * (size_t)1024);
+    blob_of_bytes(text, str_from(text).len, &hash);
+    struct bucket_call put = {
+        .method = "PUT", .key = key, .hash = hash.hex, .text = str_from(text)
+    };
+    struct bucket_call get = { .method = "GET", .key = key, .answer = &back };
+    enum err_code code = bucket_ask(bucket->link, &put, err);
+    code = code == ERR_OK ? bucket_ask(bucket->link, &get, err) : code;
+    return code == ERR_OK && !str_eq(strbuf_str(&back), str_from(text))
+               ? err_set(err, ERR_INVALID, "what was written there reads differently")
+               : code;
+}
+
+enum err_code
+bucket_put(struct bucket *bucket, const struct bucket_file *file, struct err *err)
+{
+    struct bucket_parts parts = { .hashes = NULL };
+    enum err_code code = bucket_hash_parts(bucket, file, &parts, err);
+    if (code == ERR_OK && parts.len > 1) {
+        code = bucket_put_parts(bucket, file, &parts, err);
+    }
+    mem_free(parts.hashes);
+    if (code != ERR_OK || parts.len > 1) {
+        return code;
+    }
+    AUTO_FREE char *key = bucket_key(bucket, file->folder, file->hash);
+    struct bucket_call call = { .method = "PUT",
+                                .key = key,
+                                .hash = file->hash,
+                                .fd = file->fd,
+                                .len = file->size };
+    return bucket_ask(bucket->link, &call, err);
+}
+
+enum err_code bucket_read(struct bucket *bucket,
+                          const struct bucket_file *file,
+                          uint64_t offset,
+                          size_t limit,
+                          struct strbuf *out,
+                          struct err *err)
+{
+    AUTO_FREE char *key = bucket_key(bucket, file->folder, file->hash);
+    size_t before = out->len;
+    struct bucket_call call = {
+        .method = "GET", .key = key, .from = offset, .limit = limit, .answer = out
+    };
+    if (limit == 0) {
+        return ERR_OK;
+    }
+    enum err_code code = bucket_ask(bucket->link, &call, err);
+    return code == ERR_OK && out->len - before != limit
+               ? err_set(err, ERR_CORRUPT, "the file has another size in the bucket")
+               : code;
+}
+
+bool bucket_is_refusal(enum err_code code)
+{
+    return code == ERR_DENIED || code == ERR_INVALID;
+}
+
+enum err_code bucket_remove(struct bucket *bucket,
+                            const char *folder,
+                            const char *hash,
+                            struct err *err)
+{
+    AUTO_FREE char *key = bucket_key(bucket, folder, hash);
+    struct bucket_call call = { .method = "DELETE", .key = key };
+    enum err_code code = bucket_ask(bucket->link, &call, err);
+    return code == ERR_NOTFOUND ? ERR_OK : code;
+}

@@ -1,0 +1,305 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* home.c – see home.h. Knows both places of a file. Does not know when files move. */
+#include "store/s3/home.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "base/sys/clock.h"
+#include "base/sys/fsx.h"
+#include "base/vec.h"
+#include "project/package/blob.h"
+#include "store/away.h"
+#include "store/s3/access.h"
+#include "store/s3/address.h"
+#include "store/s3/bucket.h"
+#include "store/s3/mover.h"
+#include "store/s3/profile.h"
+
+/* Of a file that comes back. */
+#define PIECE_BYTES ((size_t)8 * 1024 * 1024)
+
+static void count(void *ctx, const char *hex, const struct away *away)
+{
+    size_t *files = ctx;
+    UNUSED(hex);
+    UNUSED(away);
+    (*files)++;
+}
+
+enum err_code bucket_of_home(const char *home,
+                             const atomic_bool *stop,
+                             struct bucket **out,
+                             struct err *err)
+{
+    AUTO_FREE char *address = away_address(home);
+    AUTO_FREE char *server = away_server(home);
+    return address == NULL ? err_set(err, ERR_STATE, "the home has no bucket")
+                           : bucket_open(address, server, stop, out, err);
+}
+
+/* What a home is to remember of the server that the settings name now (mem_free). */
+static enum err_code server_now(char **out, struct err *err)
+{
+    AUTO_AWS_PROFILE struct aws_profile profile = { .name = NULL };
+    AUTO_BUCKET_ACCESS struct bucket_access access = { .region = NULL };
+    enum err_code code = aws_profile_read(&profile, err);
+    code = code == ERR_OK ? bucket_access_read(&profile, "", &access, err) : code;
+    if (code == ERR_OK) {
+        *out = access.endpoint != NULL
+                   ? mem_printf("%s %s", access.region, access.endpoint)
+                   : mem_strdup(access.region);
+    }
+    return code;
+}
+
+/* Whether both have the same address; one that names none means the one before. */
+static bool is_same_server(const char *now, const char *before)
+{
+    const char *a = strchr(now, ' ');
+    const char *b = strchr(before, ' ');
+    return a == NULL || (b != NULL && strcmp(a, b) == 0);
+}
+
+/* `files` of the home are there, they say. */
+static enum err_code try_new(const char *home,
+                             const char *home_id,
+                             const char *address,
+                             const char *server,
+                             size_t files,
+                             struct err *err)
+{
+    struct bucket *bucket = NULL;
+    enum err_code code = bucket_open(address, server, NULL, &bucket, err);
+    if (code == ERR_OK && files > 0) {
+        code = bucket_find(bucket, home_id, err);
+    } else if (code == ERR_OK) {
+        code = bucket_try(bucket, home_id, home, err);
+    }
+    bucket_close(bucket);
+    if (code == ERR_NOTFOUND) {
+        return err_set(
+            err, ERR_STATE,
+            "%zu files of this home are in %.60s, but not at the server that "
+            "AWS_ENDPOINT_URL names now",
+            files, address);
+    }
+    return code == ERR_OK ? away_set_address(home, address, server, err) : code;
+}
+
+enum err_code bucket_choose(const char *home,
+                            const char *home_id,
+                            const char *address,
+                            struct err *err)
+{
+    AUTO_BUCKET_ADDRESS struct bucket_address parsed = { .bucket = NULL };
+    size_t files = 0;
+    AUTO_FREE char *server = NULL;
+    enum err_code code = bucket_address_parse(address, &parsed, err);
+    code = code == ERR_OK ? server_now(&server, err) : code;
+    if (code != ERR_OK) {
+        return code;
+    }
+    AUTO_FREE char *text = bucket_address_print(&parsed);
+    AUTO_FREE char *now = away_address(home);
+    AUTO_FREE char *before = away_server(home);
+    bool same = now != NULL && strcmp(now, text) == 0;
+    if (same && is_same_server(server, before)) {
+        return ERR_OK;
+    }
+    away_each(home, count, &files);
+    if (now != NULL && !same && files > 0) {
+        return err_set(err, ERR_STATE,
+                       "%zu files of this home are in %.100s: winnow offload --undo "
+                       "brings them back first",
+                       files, now);
+    }
+    return try_new(home, home_id, text, server, files, err);
+}
+
+static enum err_code need_bucket(struct bucket_source *source, struct err *err)
+{
+    return source->bucket != NULL
+               ? ERR_OK
+               : bucket_of_home(source->home, source->stop, &source->bucket, err);
+}
+
+enum err_code bucket_fetch(struct bucket_source *source,
+                           const struct bucket_piece *piece,
+                           struct strbuf *out,
+                           struct err *err)
+{
+    struct away away;
+    if (!away_find(source->home, piece->hash, &away)) {
+        return err_set(err, ERR_NOTFOUND, "the file's bytes are not here (yet)");
+    }
+    const struct bucket_file file = { .folder = away.folder, .hash = piece->hash };
+    uint64_t left = piece->offset < away.size ? away.size - piece->offset : 0;
+    size_t len = left < piece->limit ? (size_t)left : piece->limit;
+    enum err_code code = need_bucket(source, err);
+    return code == ERR_OK
+               ? bucket_read(source->bucket, &file, piece->offset, len, out, err)
+               : code;
+}
+
+static enum err_code
+check_object(struct bucket_source *source, const char *hash, struct err *err)
+{
+    AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(PIECE_BYTES);
+    struct away away = { .size = 0 };
+    struct blob_hash found;
+    bool large = away_find(source->home, hash, &away) && away.size > PIECE_BYTES;
+    const struct bucket_piece piece = { .hash = hash,
+                                        .offset = large ? away.size - 1 : 0,
+                                        .limit = PIECE_BYTES };
+    enum err_code code = bucket_fetch(source, &piece, &bytes, err);
+    if (code != ERR_OK || large) {
+        return code;
+    }
+    blob_of_bytes(strbuf_cstr(&bytes), bytes.len, &found);
+    return strcmp(found.hex, hash) == 0 ? ERR_OK : ERR_CORRUPT;
+}
+
+enum err_code bucket_check_file(void *checker, const char *hash)
+{
+    struct bucket_checker *self = checker;
+    struct mono began = clock_mono();
+    struct err err = { 0 };
+    if (self->left_ms <= 0 || self->failure.code != ERR_OK) {
+        return ERR_TIMEOUT;
+    }
+    enum err_code code = check_object(&self->source, hash, &err);
+    self->left_ms -= mono_until_ms(clock_mono(), began);
+    if (code != ERR_OK && code != ERR_NOTFOUND && code != ERR_CORRUPT) {
+        self->failure = err;
+    }
+    return code;
+}
+
+void bucket_check_server(struct bucket_checker *checker, const char *home_id)
+{
+    struct err err = { 0 };
+    if (checker->source.bucket != NULL || checker->failure.code != ERR_OK) {
+        return;
+    }
+    enum err_code code = need_bucket(&checker->source, &err);
+    code = code == ERR_OK ? bucket_find(checker->source.bucket, home_id, &err) : code;
+    if (code != ERR_OK && code != ERR_NOTFOUND) { /* a backup has no directory there */
+        checker->failure = err;
+    }
+}
+
+/* ---- back again ---- */
+
+struct back {
+    VEC(struct blob_hash) files;
+};
+
+static void note_file(void *ctx, const char *hex, const struct away *away)
+{
+    struct back *back = ctx;
+    struct blob_hash hash;
+    UNUSED(away);
+    if (blob_hash_parse(str_from(hex), &hash)) {
+        vec_push(&back->files, hash);
+    }
+}
+
+static enum err_code fill_part(struct bucket_source *source,
+                               const struct blob_hash *hash,
+                               struct blob_part *part,
+                               struct err *err)
+{
+    AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(PIECE_BYTES);
+    enum err_code code = ERR_OK;
+    do {
+        const struct bucket_piece piece = { .hash = hash->hex,
+                                            .offset = blob_part_have(part),
+                                            .limit = PIECE_BYTES };
+        strbuf_reset(&bytes);
+        code = bucket_fetch(source, &piece, &bytes, err);
+        if (code == ERR_OK && bytes.len > 0) {
+            code = blob_part_write(part, piece.offset, bytes.ptr, bytes.len, err);
+        }
+    } while (code == ERR_OK && bytes.len > 0);
+    return code == ERR_OK ? blob_part_finish(part, err) : code;
+}
+
+static enum err_code bring_back(struct bucket_source *source,
+                                const struct blob_hash *hash,
+                                uint64_t size,
+                                struct err *err)
+{
+    struct blob_part *part = NULL;
+    AUTO_FREE char *dir = fsx_path_join(source->home, "artifacts");
+    enum err_code code = blob_part_open(dir, hash, size, &part, err);
+    if (code == ERR_OK) {
+        code = fill_part(source, hash, part, err);
+    }
+    blob_part_close(part);
+    return code == ERR_EXISTS ? ERR_OK : code;
+}
+
+/* A refusal is only noted: it must not keep the files from coming back. */
+static enum err_code try_remove(struct bucket *bucket,
+                                const char *folder,
+                                const char *name,
+                                struct err *refusal,
+                                struct err *err)
+{
+    struct err own = { 0 };
+    enum err_code code = bucket_remove(bucket, folder, name, &own);
+    if (bucket_is_refusal(code)) {
+        *refusal = own;
+        return ERR_OK;
+    }
+    return code == ERR_OK ? ERR_OK : err_set(err, code, "%s", own.msg);
+}
+
+enum err_code bucket_leave(const char *home,
+                           const char *home_id,
+                           const struct bucket_progress *progress,
+                           struct err *refusal,
+                           struct err *err)
+{
+    struct back back = { .files = { 0 } };
+    struct bucket_source source = { .home = home };
+    size_t failed = 0;
+    enum err_code code = mover_clear(home, home_id, refusal, err);
+    code = code == ERR_OK ? need_bucket(&source, err) : code;
+    away_each(home, note_file, &back);
+    for (size_t i = 0; i < back.files.len && code == ERR_OK; i++) {
+        const struct blob_hash *hash = &back.files.ptr[i];
+        struct away away = { .size = 0 };
+        IGNORE_ERR(!away_find(home, hash->hex, &away), "it was listed");
+        code = bring_back(&source, hash, away.size, err);
+        if (code == ERR_NOTFOUND || code == ERR_CORRUPT || bucket_is_refusal(code)) {
+            progress->failed(progress->ctx, hash->hex, err->msg);
+            failed++;
+            code = ERR_OK;
+            continue;
+        }
+        if (code == ERR_OK && strcmp(away.folder, home_id) == 0) {
+            code = try_remove(source.bucket, away.folder, hash->hex, refusal, err);
+        }
+        if (code == ERR_OK) {
+            away_drop(home, hash->hex);
+            progress->fetched(progress->ctx, away.size);
+        }
+    }
+    if (code == ERR_OK && failed > 0) {
+        code = err_set(err, ERR_CORRUPT,
+                       "%zu file%s could not be fetched, so the home keeps its bucket: "
+                       "make the objects readable or remove their runs with winnow rm, "
+                       "then repeat winnow offload --undo",
+                       failed, failed == 1 ? "" : "s");
+    }
+    if (code == ERR_OK) {
+        code = try_remove(source.bucket, home_id, BUCKET_ABOUT, refusal, err);
+    }
+    bucket_close(source.bucket);
+    vec_fini(&back.files);
+    AUTO_FREE char *dir = away_dir(home);
+    return code == ERR_OK ? fsx_remove_tree(dir, err) : code;
+}

@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* home.h – the bucket of a home: choosing it, and reading what is there. Blocking. */
+#ifndef STORE_S3_HOME_H
+#define STORE_S3_HOME_H
+
+#include <stdatomic.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/compiler.h"
+#include "base/err.h"
+#include "base/strbuf.h"
+
+struct bucket;
+
+/* The bucket of a home, opened; see bucket_open. ERR_STATE: it has none. */
+enum err_code bucket_of_home(const char *home,
+                             const atomic_bool *stop,
+                             struct bucket **out,
+                             struct err *err) MUST_USE;
+
+/* From now on files of the home go to `address` at the server that the variables name;
+ * home_id names its folder there. The address that it has already is taken without a
+ * question, so that a coordinator starts while the bucket is away; another one is tried
+ * first, and another server must have its files. ERR_STATE: files of the home
+ * are in another bucket. Else as in request.h. */
+enum err_code bucket_choose(const char *home,
+                            const char *home_id,
+                            const char *address,
+                            struct err *err) MUST_USE;
+
+/* Where files of a home are read that are in its bucket. */
+struct bucket_source {
+    const char *home;        /* borrowed */
+    const atomic_bool *stop; /* see bucket_open */
+    struct bucket *bucket;   /* opened when it is first needed; bucket_close */
+};
+struct bucket_piece {
+    const char *hash;
+    uint64_t offset;
+    size_t limit;
+};
+/* Appends up to `limit` bytes of a file from `offset` on; none: it ends there.
+ * ERR_NOTFOUND: it is not there. */
+enum err_code bucket_fetch(struct bucket_source *source,
+                           const struct bucket_piece *piece,
+                           struct strbuf *out,
+                           struct err *err) MUST_USE;
+
+/* Checks files in a home's bucket until the time is up or the server fails. */
+struct bucket_checker {
+    struct bucket_source source;
+    int64_t left_ms;
+    struct err failure; /* why it stopped early; code ERR_OK: it did not */
+};
+/* ERR_NOTFOUND: the object is gone. ERR_CORRUPT: it has other bytes; of a large one
+ * only the length is checked. Any other error: it was not checked. `checker` is a
+ * struct bucket_checker. */
+enum err_code bucket_check_file(void *checker, const char *hash) MUST_USE;
+
+/* Unless a file was checked, sends one request to see whether the server can be read;
+ * checker->failure says why not. */
+void bucket_check_server(struct bucket_checker *checker, const char *home_id);
+
+/* One of the two is called for each file. */
+struct bucket_progress {
+    void (*fetched)(void *ctx, uint64_t bytes);
+    void (*failed)(void *ctx, const char *hash, const char *why);
+    void *ctx;
+};
+
+/* Brings all files back, then forgets the address. Can be repeated. The home must be
+ * locked. ERR_CORRUPT: some objects are missing, damaged or refused; the others were
+ * fetched, and the address is kept. If the server refuses to delete objects, they stay
+ * there and *refusal says why. `err` must not be NULL. */
+enum err_code bucket_leave(const char *home,
+                           const char *home_id,
+                           const struct bucket_progress *progress,
+                           struct err *refusal,
+                           struct err *err) MUST_USE;
+
+#endif

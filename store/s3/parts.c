@@ -1,0 +1,256 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* parts.c – a large file, which goes in parts.
+ *
+ *   begin ─▶ a line of notes: KEY ID ─▶ part, a line with its tag ─▶ … ─▶ finish
+ *
+ * Owns the notes: whoever tries again, also after kill -9, sends only what is missing.
+ * If the server does not know the upload any more, it begins anew. Knows the XML of
+ * these requests. */
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "base/sys/fsx.h"
+#include "project/package/blob.h"
+#include "store/s3/bucket_internal.h"
+
+/* Of the notes, and of the list of all parts. */
+#define NOTES_BYTES_MAX ((size_t)(PARTS_MAX + 8) * (BUCKET_ETAG_SIZE + 80))
+#define CHUNK_BYTES     ((size_t)256 * 1024)
+
+/* What the notes say. */
+struct upload {
+    char *key;          /* as in URLs; NULL: nothing is begun */
+    char *id;           /* of the upload, escaped for a query */
+    size_t len;         /* parts that are there */
+    struct strbuf list; /* of these, as it ends the upload */
+};
+
+static void upload_fini(struct upload *upload)
+{
+    mem_free(upload->key);
+    mem_free(upload->id);
+    strbuf_fini(&upload->list);
+}
+#define AUTO_UPLOAD CLEANUP(upload_fini)
+
+static void add_part(struct upload *upload, struct str tag)
+{
+    upload->len++;
+    strbuf_addf(&upload->list,
+                "<Part><PartNumber>%zu</PartNumber><ETag>%.*s</ETag></Part>",
+                upload->len, STR_ARG(tag));
+}
+
+/* A line that a crash has cut is none. */
+static void read_notes(const char *path, struct upload *out)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(NOTES_BYTES_MAX);
+    struct str line;
+    *out = (struct upload){ .list = STRBUF_INIT(NOTES_BYTES_MAX) };
+    if (fsx_read_file(path, &text, NULL) != ERR_OK) {
+        return;
+    }
+    struct str rest = strbuf_str(&text);
+    while (str_find(rest, STR_LIT("\n")) < rest.len
+           && str_split_next(&rest, '\n', &line)) {
+        size_t blank = str_chr(line, ' ');
+        if (out->key != NULL) {
+            add_part(out, line);
+        } else if (blank < line.len) {
+            out->key = mem_strndup(line.ptr, blank);
+            out->id = mem_strndup(line.ptr + blank + 1, line.len - blank - 1);
+        }
+    }
+}
+
+static enum err_code note(const char *path, const char *line, struct err *err)
+{
+    AUTO_FD int fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC | O_NOFOLLOW);
+    return fd < 0 ? err_set_errno(err, errno, "cannot open '%s'", path)
+                  : fsx_write_all(fd, line, strlen(line), err);
+}
+
+/* ---- hashing ---- */
+
+/* Adds the bytes [from, end) to both sums; the second may be NULL. */
+static enum err_code hash_range(const struct bucket *bucket,
+                                const struct bucket_file *file,
+                                uint64_t from,
+                                uint64_t end,
+                                struct blob_sum *const sums[2],
+                                struct err *err)
+{
+    AUTO_FREE char *bytes = mem_alloc(CHUNK_BYTES);
+    while (from < end) {
+        size_t want = end - from < CHUNK_BYTES ? (size_t)(end - from) : CHUNK_BYTES;
+        if (bucket->stop != NULL && atomic_load(bucket->stop)) {
+            return err_set(err, ERR_CLOSED, "it was stopped");
+        }
+        ssize_t n = pread(file->fd, bytes, want, (off_t)from);
+        if (n == 0 || (n < 0 && errno != EINTR)) {
+            return err_set_errno(err, n == 0 ? EIO : errno, "cannot read the file");
+        }
+        for (size_t i = 0; n > 0 && i < 2 && sums[i] != NULL; i++) {
+            blob_sum_add(sums[i], bytes, (size_t)n);
+        }
+        from += n > 0 ? (uint64_t)n : 0;
+    }
+    return ERR_OK;
+}
+
+/* The parts' hashes are of the same read that matched the file's own hash, so the
+ * server refuses a part that has changed since. */
+enum err_code bucket_hash_parts(const struct bucket *bucket,
+                                const struct bucket_file *file,
+                                struct bucket_parts *out,
+                                struct err *err)
+{
+    struct blob_sum *whole = blob_sum_create();
+    struct blob_hash hash;
+    enum err_code code = ERR_OK;
+    out->bytes = PART_BYTES;
+    while (file->size / out->bytes >= PARTS_MAX) {
+        out->bytes *= 2;
+    }
+    out->len = (size_t)((file->size + out->bytes - 1) / out->bytes);
+    out->hashes = mem_alloc_array(out->len, sizeof *out->hashes);
+    for (size_t i = 0; i < out->len && code == ERR_OK; i++) {
+        struct blob_sum *const sums[] = { whole,
+                                          out->len > 1 ? blob_sum_create() : NULL };
+        uint64_t end = i + 1 < out->len ? (i + 1) * out->bytes : file->size;
+        code = hash_range(bucket, file, i * out->bytes, end, sums, err);
+        if (sums[1] != NULL) {
+            blob_sum_end(sums[1], &out->hashes[i]);
+            blob_sum_destroy(sums[1]);
+        }
+    }
+    blob_sum_end(whole, &hash);
+    blob_sum_destroy(whole);
+    return code == ERR_OK && strcmp(hash.hex, file->hash) != 0
+               ? err_set(err, ERR_CORRUPT,
+                         "the file has been damaged: its bytes do not match its hash")
+               : code;
+}
+
+/* ---- steps ---- */
+
+static enum err_code begin(struct bucket *bucket,
+                           const struct bucket_file *file,
+                           struct upload *upload,
+                           struct err *err)
+{
+    AUTO_STRBUF struct strbuf answer = STRBUF_INIT(CHUNK_BYTES);
+    AUTO_STRBUF struct strbuf id = STRBUF_INIT(CHUNK_BYTES);
+    AUTO_FREE char *key = bucket_key(bucket, file->folder, file->hash);
+    struct bucket_call call = {
+        .method = "POST", .key = key, .query = "uploads=", .answer = &answer
+    };
+    enum err_code code = bucket_ask(bucket->link, &call, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    bucket_escape(bucket_element(strbuf_str(&answer), "UploadId"), false, &id);
+    if (id.len == 0) {
+        return err_set(err, ERR_INVALID, "the server gives no id for a large file");
+    }
+    AUTO_FREE char *line = mem_printf("%s %s\n", key, strbuf_cstr(&id));
+    code = fsx_write_atomic(file->notes, line, strlen(line), 0600, err);
+    if (code == ERR_OK) {
+        upload->key = mem_take(&key);
+        upload->id = strbuf_take(&id);
+    }
+    return code;
+}
+
+static enum err_code send_part(struct bucket *bucket,
+                               const struct bucket_file *file,
+                               struct upload *upload,
+                               const struct bucket_parts *parts,
+                               struct err *err)
+{
+    uint64_t from = parts->bytes * upload->len;
+    uint64_t left = file->size - from;
+    AUTO_FREE char *query =
+        mem_printf("partNumber=%zu&uploadId=%s", upload->len + 1, upload->id);
+    struct bucket_call call = { .method = "PUT",
+                                .key = upload->key,
+                                .query = query,
+                                .hash = parts->hashes[upload->len].hex,
+                                .fd = file->fd,
+                                .offset = from,
+                                .len = left < parts->bytes ? left : parts->bytes };
+    enum err_code code = bucket_ask(bucket->link, &call, err);
+    if (code == ERR_OK && call.etag[0] == '\0') {
+        code = err_set(err, ERR_INVALID, "the server gives no tag for a part");
+    }
+    if (code == ERR_OK) {
+        AUTO_FREE char *line = mem_printf("%s\n", call.etag);
+        add_part(upload, str_from(call.etag));
+        code = note(file->notes, line, err);
+    }
+    return code;
+}
+
+static enum err_code
+finish(struct bucket *bucket, const struct upload *upload, struct err *err)
+{
+    struct blob_hash hash;
+    AUTO_STRBUF struct strbuf answer = STRBUF_INIT(CHUNK_BYTES);
+    AUTO_FREE char *query = mem_printf("uploadId=%s", upload->id);
+    AUTO_FREE char *body =
+        mem_printf("<CompleteMultipartUpload>%s</CompleteMultipartUpload>",
+                   strbuf_cstr(&upload->list));
+    blob_of_bytes(body, strlen(body), &hash);
+    struct bucket_call call = { .method = "POST",
+                                .key = upload->key,
+                                .query = query,
+                                .hash = hash.hex,
+                                .text = str_from(body),
+                                .slow = true,
+                                .answer = &answer };
+    return bucket_ask(bucket->link, &call, err);
+}
+
+enum err_code bucket_put_parts(struct bucket *bucket,
+                               const struct bucket_file *file,
+                               const struct bucket_parts *parts,
+                               struct err *err)
+{
+    AUTO_UPLOAD struct upload upload = { .key = NULL };
+    read_notes(file->notes, &upload);
+    enum err_code code =
+        upload.key == NULL ? begin(bucket, file, &upload, err) : ERR_OK;
+    while (code == ERR_OK && upload.len < parts->len) {
+        code = send_part(bucket, file, &upload, parts, err);
+    }
+    code = code == ERR_OK ? finish(bucket, &upload, err) : code;
+    if (code == ERR_OK || code == ERR_NOTFOUND) {
+        unlink(file->notes);
+    }
+    /* The server has forgotten the upload, or had it whole before the answer came. */
+    return code == ERR_NOTFOUND
+               ? err_set(err, ERR_AGAIN, "the upload of a large file begins anew")
+               : code;
+}
+
+enum err_code bucket_give_up(struct bucket *bucket, const char *notes, struct err *err)
+{
+    AUTO_UPLOAD struct upload upload;
+    read_notes(notes, &upload);
+    enum err_code code = ERR_OK;
+    if (upload.key != NULL) {
+        AUTO_FREE char *query = mem_printf("uploadId=%s", upload.id);
+        struct bucket_call call = { .method = "DELETE",
+                                    .key = upload.key,
+                                    .query = query };
+        code = bucket_ask(bucket->link, &call, err);
+    }
+    if (code == ERR_OK || code == ERR_NOTFOUND) {
+        unlink(notes);
+        return ERR_OK;
+    }
+    return code;
+}

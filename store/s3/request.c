@@ -1,0 +1,521 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* request.c – see request.h. Owns a handle of libcurl, which signs.
+ *
+ * Versions of libcurl differ in what they bring into the form that is signed, so
+ * nothing is left to them: paths and queries are escaped and sorted, and each request
+ * names the hash of its body. A body goes as an upload, since 7.88 signs posted fields
+ * with a hash of its own.
+ *
+ * Does not know objects. */
+#include "store/s3/request.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <signal.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "base/sys/clock.h"
+#include "base/sys/libcurl.h"
+#include "store/s3/access.h"
+#include "store/s3/credentials.h"
+#include "store/s3/profile.h"
+#include "store/s3/refusal.h"
+
+/* The first version whose signatures S3 takes: 7.87. */
+#define VERSION_MIN 0x075700
+/* A request that makes no progress for so long is reported. A small one is then sent
+ * once more, with twice the time. */
+#define STALL_MS ((int64_t)5000)
+/* A larger body may still be in the buffers of a slow network, and joining the parts of
+ * a large file takes long: such requests are reported as early, but wait longer. */
+#define SMALL_BODY_BYTES ((uint64_t)256 * 1024)
+#define UPLOAD_STALL_MS  ((int64_t)30000)
+#define SLOW_STALL_MS    ((int64_t)600000)
+/* Before a retry; doubled each time. */
+#define RETRY_MS     ((int64_t)100)
+#define RETRY_MS_MAX ((int64_t)20000)
+/* What a server says of an error. */
+#define REFUSAL_BYTES_MAX ((size_t)16 * 1024)
+#define REGION_SIZE       64
+/* CURLOPT_PROTOCOLS_STR, which older headers do not name. */
+#define OPT_SCHEMES ((CURLoption)(CURLOPTTYPE_STRINGPOINT + 318))
+
+struct bucket_link {
+    struct libcurl lib;
+    CURL *curl;
+    char *bucket, *server;
+    const atomic_bool *stop;
+    struct aws_credentials credentials;
+    bucket_stall_fn stalled; /* NULL: none */
+    void *stalled_ctx;
+};
+
+/* One request under way. */
+struct exchange {
+    struct bucket_link *link;
+    struct bucket_call *call;
+    uint64_t sent;         /* bytes of the body */
+    struct strbuf refusal; /* the body of an answer that is an error */
+    char region[REGION_SIZE];
+    int errnum; /* of reading the file */
+    const char *endpoint;
+    int64_t timeout_ms;   /* without progress */
+    curl_off_t moved;     /* bytes in both directions … */
+    struct mono moved_at; /* … since then */
+    bool reported, timed_out;
+};
+
+enum err_code bucket_link_open(const char *bucket,
+                               const char *server,
+                               const atomic_bool *stop,
+                               struct bucket_link **out,
+                               struct err *err)
+{
+    struct libcurl lib;
+    enum err_code code = libcurl_load(&lib, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    const curl_version_info_data *version = lib.version(CURLVERSION_NOW);
+    if (version->version_num < VERSION_MIN) {
+        return err_set(err, ERR_INVALID,
+                       "libcurl %s cannot sign for buckets: 7.87 or newer is needed, "
+                       "as the portable archive has it",
+                       version->version);
+    }
+    CURL *curl = lib.init();
+    if (curl == NULL) {
+        return err_set(err, ERR_INVALID, "libcurl does not work");
+    }
+    struct bucket_link *link = mem_alloc(sizeof *link);
+    *link = (struct bucket_link){ .lib = lib,
+                                  .curl = curl,
+                                  .bucket = mem_strdup(bucket),
+                                  .server = mem_strdup(server),
+                                  .stop = stop };
+    *out = link;
+    return ERR_OK;
+}
+
+void bucket_link_close(struct bucket_link *link)
+{
+    if (link != NULL) {
+        link->lib.cleanup(link->curl);
+        aws_credentials_fini(&link->credentials);
+        mem_free(link->bucket);
+        mem_free(link->server);
+        mem_free(link);
+    }
+}
+
+void bucket_link_on_stall(struct bucket_link *link, bucket_stall_fn fn, void *ctx)
+{
+    link->stalled = fn;
+    link->stalled_ctx = ctx;
+}
+
+static bool is_stopped(const struct bucket_link *link)
+{
+    return link->stop != NULL && atomic_load(link->stop);
+}
+
+/* ---- what libcurl calls ---- */
+
+static size_t on_read(char *bytes, size_t size, size_t len, void *ctx)
+{
+    struct exchange *exchange = ctx;
+    const struct bucket_call *call = exchange->call;
+    uint64_t left = call->len - exchange->sent;
+    size_t want = size * len < left ? size * len : (size_t)left;
+    if (want == 0) {
+        return 0;
+    }
+    if (call->text.ptr != NULL) {
+        memcpy(bytes, call->text.ptr + exchange->sent, want);
+        exchange->sent += want;
+        return want;
+    }
+    ssize_t n = 0;
+    do {
+        n = pread(call->fd, bytes, want, (off_t)(call->offset + exchange->sent));
+    } while (n < 0 && errno == EINTR);
+    if (n <= 0) {
+        exchange->errnum = n < 0 ? errno : EIO;
+        return CURL_READFUNC_ABORT;
+    }
+    exchange->sent += (uint64_t)n;
+    return (size_t)n;
+}
+
+/* A connection that was closed meanwhile: the body is sent again over another. */
+static int on_seek(void *ctx, curl_off_t offset, int origin)
+{
+    struct exchange *exchange = ctx;
+    if (origin != SEEK_SET || offset < 0 || (uint64_t)offset > exchange->call->len) {
+        return CURL_SEEKFUNC_FAIL;
+    }
+    exchange->sent = (uint64_t)offset;
+    return CURL_SEEKFUNC_OK;
+}
+
+/* NOLINTNEXTLINE(readability-non-const-parameter): libcurl's type */
+static size_t on_write(char *bytes, size_t size, size_t len, void *ctx)
+{
+    struct exchange *exchange = ctx;
+    struct bucket_link *link = exchange->link;
+    long status = 0;
+    link->lib.get(link->curl, CURLINFO_RESPONSE_CODE, &status);
+    if (status >= 300) {
+        strbuf_add(&exchange->refusal, bytes, size * len); /* as much as fits */
+    } else if (exchange->call->answer != NULL) {
+        strbuf_add(exchange->call->answer, bytes, size * len);
+        return exchange->call->answer->toobig ? 0 : size * len;
+    }
+    return size * len;
+}
+
+static void take_header(struct str line, const char *name, char *out, size_t size)
+{
+    size_t len = strlen(name);
+    for (size_t i = 0; i < len; i++) {
+        int c = i < line.len ? line.ptr[i] : 0;
+        if ((c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c) != name[i]) {
+            return;
+        }
+    }
+    struct str value = str_trim(str_sub(line, len, line.len));
+    if (value.len < size) {
+        memcpy(out, value.ptr, value.len);
+        out[value.len] = '\0';
+    }
+}
+
+/* NOLINTNEXTLINE(readability-non-const-parameter): libcurl's type */
+static size_t on_header(char *bytes, size_t size, size_t len, void *ctx)
+{
+    struct exchange *exchange = ctx;
+    struct str line = str_from_n(bytes, size * len);
+    take_header(line, "etag:", exchange->call->etag, sizeof exchange->call->etag);
+    take_header(line, "x-amz-bucket-region:", exchange->region,
+                sizeof exchange->region);
+    return size * len;
+}
+
+/* Called at least once a second, also while connecting. */
+static int on_progress(void *ctx,
+                       curl_off_t to_receive,
+                       curl_off_t received,
+                       curl_off_t to_send,
+                       curl_off_t sent)
+{
+    struct exchange *exchange = ctx;
+    const struct bucket_link *link = exchange->link;
+    struct mono now = clock_mono();
+    UNUSED(to_receive);
+    UNUSED(to_send);
+    if (received + sent != exchange->moved) {
+        exchange->moved = received + sent;
+        exchange->moved_at = now;
+    }
+    int64_t silent_ms = mono_diff_ms(now, exchange->moved_at);
+    if (silent_ms >= STALL_MS && !exchange->reported && link->stalled != NULL) {
+        AUTO_FREE char *message =
+            mem_printf("'%s' has not responded for %d s", exchange->endpoint,
+                       (int)(STALL_MS / MS_PER_S));
+        exchange->reported = true;
+        link->stalled(link->stalled_ctx, message);
+    }
+    exchange->timed_out = silent_ms >= exchange->timeout_ms;
+    return exchange->timed_out || is_stopped(link) ? 1 : 0;
+}
+
+/* ---- asking ---- */
+
+static void set_callbacks(struct exchange *exchange)
+{
+    const struct bucket_link *link = exchange->link;
+    link->lib.set(link->curl, CURLOPT_WRITEFUNCTION, on_write);
+    link->lib.set(link->curl, CURLOPT_WRITEDATA, exchange);
+    link->lib.set(link->curl, CURLOPT_HEADERFUNCTION, on_header);
+    link->lib.set(link->curl, CURLOPT_HEADERDATA, exchange);
+    link->lib.set(link->curl, CURLOPT_READFUNCTION, on_read);
+    link->lib.set(link->curl, CURLOPT_READDATA, exchange);
+    link->lib.set(link->curl, CURLOPT_SEEKFUNCTION, on_seek);
+    link->lib.set(link->curl, CURLOPT_SEEKDATA, exchange);
+    link->lib.set(link->curl, CURLOPT_XFERINFOFUNCTION, on_progress);
+    link->lib.set(link->curl, CURLOPT_XFERINFODATA, exchange);
+    link->lib.set(link->curl, CURLOPT_NOPROGRESS, 0L);
+}
+
+static void set_access(const struct bucket_link *link,
+                       const struct bucket_access *access)
+{
+    AUTO_FREE char *sign = mem_printf("aws:amz:%s:s3", access->region);
+    const char *authorities = access->authorities != NULL
+                                  ? access->authorities
+                                  : libcurl_authorities(&link->lib);
+    link->lib.set(link->curl, CURLOPT_AWS_SIGV4, sign);
+    link->lib.set(link->curl, CURLOPT_USERNAME, link->credentials.key);
+    link->lib.set(link->curl, CURLOPT_PASSWORD, link->credentials.secret);
+    if (authorities != NULL) {
+        link->lib.set(link->curl, CURLOPT_CAINFO, authorities);
+    }
+    link->lib.set(link->curl, OPT_SCHEMES, "http,https");
+    link->lib.set(link->curl, CURLOPT_USERAGENT, "winnow");
+    link->lib.set(link->curl, CURLOPT_NOSIGNAL, 1L);
+}
+
+static void set_body(const struct bucket_link *link, const struct bucket_call *call)
+{
+    /* Also without a body: some servers require Content-Length then. */
+    if (strcmp(call->method, "GET") != 0) {
+        link->lib.set(link->curl, CURLOPT_UPLOAD, 1L);
+        link->lib.set(link->curl, CURLOPT_INFILESIZE_LARGE, (curl_off_t)call->len);
+    }
+    link->lib.set(link->curl, CURLOPT_CUSTOMREQUEST, call->method);
+    if (call->limit > 0) {
+        AUTO_FREE char *range =
+            mem_printf("%llu-%llu", (unsigned long long)call->from,
+                       (unsigned long long)(call->from + call->limit - 1));
+        link->lib.set(link->curl, CURLOPT_RANGE, range);
+    }
+}
+
+/* Why no answer came. */
+static enum err_code explain(const struct exchange *exchange,
+                             CURLcode done,
+                             const char *words,
+                             struct err *err)
+{
+    const struct bucket_link *link = exchange->link;
+    const char *endpoint = exchange->endpoint;
+    const char *text = words[0] != '\0' ? words : link->lib.words(done);
+    if (done == CURLE_ABORTED_BY_CALLBACK && exchange->errnum != 0) {
+        return err_set_errno(err, exchange->errnum, "cannot read the file");
+    }
+    if (exchange->timed_out) {
+        return err_set(err, ERR_TIMEOUT, "'%s' does not answer: timed out after %d s",
+                       endpoint, (int)(exchange->timeout_ms / MS_PER_S));
+    }
+    if (done == CURLE_ABORTED_BY_CALLBACK) {
+        return err_set(err, ERR_CLOSED, "it was stopped");
+    }
+    if (done == CURLE_PEER_FAILED_VERIFICATION || done == CURLE_SSL_CACERT_BADFILE) {
+        return err_set(err, ERR_INVALID,
+                       "%s (AWS_CA_BUNDLE names the file with the authority of '%s')",
+                       text, endpoint);
+    }
+    if (done == CURLE_SSL_CONNECT_ERROR && strstr(text, "wrong version") != NULL) {
+        return err_set(err, ERR_INVALID, "'%s' speaks http, not https", endpoint);
+    }
+    if (done == CURLE_WRITE_ERROR) {
+        return err_set(err, ERR_TOOBIG, "'%s' sends more than was asked for", endpoint);
+    }
+    return err_set(err, ERR_CLOSED, "'%s' does not answer: %s", endpoint, text);
+}
+
+static struct curl_slist *headers_of(const struct bucket_link *link,
+                                     const struct bucket_call *call)
+{
+    AUTO_FREE char *hash =
+        mem_printf("x-amz-content-sha256: %s",
+                   call->hash != NULL ? call->hash : BUCKET_HASH_EMPTY);
+    struct curl_slist *headers = link->lib.append(NULL, hash);
+    if (link->credentials.token != NULL) {
+        AUTO_FREE char *token =
+            mem_printf("x-amz-security-token: %s", link->credentials.token);
+        headers = link->lib.append(headers, token);
+    }
+    return headers;
+}
+
+/* A server that closes early must not end the process, which may be one whose output
+ * is a pipe: there the signal keeps its meaning. */
+static CURLcode perform_quietly(const struct bucket_link *link)
+{
+    const struct timespec now = { .tv_sec = 0 };
+    sigset_t pipes;
+    sigset_t before;
+    sigset_t pending;
+    sigemptyset(&pipes);
+    sigaddset(&pipes, SIGPIPE);
+    sigpending(&pending);
+    bool was_pending = sigismember(&pending, SIGPIPE) == 1;
+    pthread_sigmask(SIG_BLOCK, &pipes, &before);
+    CURLcode done = link->lib.perform(link->curl);
+    if (!was_pending) {
+        IGNORE_ERR(sigtimedwait(&pipes, NULL, &now), "there is none as a rule");
+    }
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    return done;
+}
+
+/* The response to a POST may be an error despite status 200, as the server continues to
+ * work after it has sent the status. */
+static enum err_code
+check_response(const struct exchange *exchange, long status, struct err *err)
+{
+    const struct bucket_call *call = exchange->call;
+    const struct aws_credentials *credentials = &exchange->link->credentials;
+    struct bucket_refusal refusal = { .status = status,
+                                      .body = strbuf_str(&exchange->refusal),
+                                      .region = exchange->region,
+                                      .bucket = exchange->link->bucket,
+                                      .endpoint = exchange->endpoint,
+                                      .key = credentials->key,
+                                      .key_is_fixed = credentials->from_environment };
+    if (status < 300 && call->answer != NULL && strcmp(call->method, "POST") == 0) {
+        refusal.body = strbuf_str(call->answer);
+    }
+    return status < 300 && bucket_element(refusal.body, "Code").len == 0
+               ? ERR_OK
+               : bucket_refused(&refusal, err);
+}
+
+static enum err_code
+perform(struct exchange *exchange, const struct bucket_access *access, struct err *err)
+{
+    struct bucket_link *link = exchange->link;
+    const struct bucket_call *call = exchange->call;
+    char words[CURL_ERROR_SIZE] = "";
+    long status = 0;
+    AUTO_FREE char *base = bucket_access_url(access, link->bucket);
+    AUTO_FREE char *url = mem_printf(
+        "%s%s%s%s%s", base, call->key[0] != '\0' ? "/" : "", call->key,
+        call->query != NULL ? "?" : "", call->query != NULL ? call->query : "");
+    struct curl_slist *headers = headers_of(link, call);
+    exchange->endpoint = access->endpoint != NULL ? access->endpoint : base;
+    exchange->moved_at = clock_mono();
+    link->lib.reset(link->curl);
+    link->lib.set(link->curl, CURLOPT_URL, url);
+    link->lib.set(link->curl, CURLOPT_HTTPHEADER, headers);
+    link->lib.set(link->curl, CURLOPT_ERRORBUFFER, words);
+    set_callbacks(exchange);
+    set_access(link, access);
+    set_body(link, call);
+    CURLcode done = perform_quietly(link);
+    link->lib.get(link->curl, CURLINFO_RESPONSE_CODE, &status);
+    link->lib.free_list(headers);
+    /* It may refuse a body and close before it has it all. */
+    return done != CURLE_OK && (status < 300 || exchange->refusal.len == 0)
+               ? explain(exchange, done, words, err)
+               : check_response(exchange, status, err);
+}
+
+/* ---- retrying ---- */
+
+/* All attempts of one request. */
+struct attempts {
+    unsigned made, max;
+    int64_t timeout_ms; /* of the next one */
+    int64_t pause_ms;   /* before the next one */
+    bool sent;          /* the last one got as far as the network */
+    bool renewed;       /* credentials were read again after a refusal */
+};
+
+/* Settings and credentials are read for each attempt, as they may change any time. */
+static enum err_code attempt(struct bucket_link *link,
+                             struct bucket_call *call,
+                             struct attempts *attempts,
+                             struct err *err)
+{
+    AUTO_AWS_PROFILE struct aws_profile profile = { .name = NULL };
+    AUTO_BUCKET_ACCESS struct bucket_access access = { .region = NULL };
+    struct exchange exchange = { .link = link,
+                                 .call = call,
+                                 .refusal = STRBUF_INIT(REFUSAL_BYTES_MAX),
+                                 .timeout_ms = attempts->timeout_ms };
+    enum err_code code = aws_profile_read(&profile, err);
+    if (code == ERR_OK) {
+        code = bucket_access_read(&profile, link->server, &access, err);
+    }
+    if (code == ERR_OK) {
+        code = aws_credentials_update(&link->credentials, &profile, err);
+    }
+    attempts->made++;
+    attempts->max = access.attempts;
+    attempts->sent = code == ERR_OK;
+    call->etag[0] = '\0';
+    code = code == ERR_OK ? perform(&exchange, &access, err) : code;
+    strbuf_fini(&exchange.refusal);
+    return code;
+}
+
+/* Adds up to a quarter at random, so that threads do not retry in step. */
+static void pause_before_retry(const struct bucket_link *link, int64_t ms)
+{
+    const struct timespec slice = { .tv_nsec = 20 * NS_PER_MS };
+    uint8_t random = 0;
+    clock_entropy(&random, sizeof random);
+    struct mono end = mono_add_ms(clock_mono(), ms + ms * random / 1024);
+    while (!is_stopped(link) && mono_before(clock_mono(), end)) {
+        IGNORE_ERR(nanosleep(&slice, NULL), "the clock is read again");
+    }
+}
+
+/* Decides whether another attempt follows that error, and prepares it. */
+static bool prepare_retry(struct bucket_link *link,
+                          const struct bucket_call *call,
+                          struct attempts *attempts,
+                          enum err_code code)
+{
+    if (!attempts->sent || is_stopped(link)) {
+        return false;
+    }
+    /* Servers report expired credentials with various codes. A refused DELETE is
+     * usually policy, and would run the credential_process for each object. */
+    if (code == ERR_DENIED && !attempts->renewed && !link->credentials.from_environment
+        && strcmp(call->method, "DELETE") != 0) {
+        aws_credentials_fini(&link->credentials);
+        attempts->renewed = true;
+        return true;
+    }
+    if (attempts->made >= attempts->max) {
+        return false;
+    }
+    if (code == ERR_TIMEOUT && attempts->timeout_ms == STALL_MS) {
+        attempts->timeout_ms *= 2;
+        return true;
+    }
+    if (code != ERR_AGAIN && code != ERR_CLOSED) {
+        return false;
+    }
+    pause_before_retry(link, attempts->pause_ms);
+    attempts->pause_ms =
+        2 * attempts->pause_ms < RETRY_MS_MAX ? 2 * attempts->pause_ms : RETRY_MS_MAX;
+    return true;
+}
+
+enum err_code
+bucket_ask(struct bucket_link *link, struct bucket_call *call, struct err *err)
+{
+    if (call->text.ptr != NULL) {
+        call->len = call->text.len;
+    }
+    struct attempts attempts = { .timeout_ms = call->slow ? SLOW_STALL_MS
+                                               : call->len > SMALL_BODY_BYTES
+                                                   ? UPLOAD_STALL_MS
+                                                   : STALL_MS,
+                                 .pause_ms = RETRY_MS };
+    size_t before = call->answer != NULL ? call->answer->len : 0;
+    enum err_code code = attempt(link, call, &attempts, err);
+    while (code != ERR_OK && prepare_retry(link, call, &attempts, code)) {
+        if (call->answer != NULL) {
+            strbuf_truncate(call->answer, before);
+        }
+        code = attempt(link, call, &attempts, err);
+    }
+    return code;
+}
+
+struct str bucket_element(struct str xml, const char *name)
+{
+    AUTO_FREE char *begin = mem_printf("<%s>", name);
+    AUTO_FREE char *end = mem_printf("</%s>", name);
+    size_t from = str_find(xml, str_from(begin)) + strlen(begin);
+    struct str rest = str_sub(xml, from, xml.len);
+    return str_sub(rest, 0, from < xml.len ? str_find(rest, str_from(end)) : 0);
+}
