@@ -11,8 +11,8 @@
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/mlflow/import_mlflow.h"
-#include "cli/points/import.h"
-#include "cli/points/import_rows.h"
+#include "project/points/import.h"
+#include "project/points/import_rows.h"
 
 /* Results sent in one request: a few hundred kilobytes. */
 #define IMPORT_ROWS_AT_ONCE 1000u

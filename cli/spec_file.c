@@ -12,10 +12,10 @@
 #include "base/strbuf.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "cli/points/import.h"
 #include "cli/project_check.h"
 #include "cli/start/convert.h"
 #include "core/spec/spec_read.h"
+#include "project/points/import.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 

@@ -17,10 +17,10 @@
 #include "cli/io/cmd.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "cli/points/points_for.h"
 #include "cli/run/resume.h"
 #include "core/repeat.h"
 #include "core/spec/results.h"
+#include "project/points/points_for.h"
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
 #define LOOK_AGAIN_MS  300

@@ -19,8 +19,8 @@
 #include "base/str.h"
 #include "base/times.h"
 #include "base/vec.h"
-#include "cli/io/csv_cell.h"
 #include "core/spec/sweep_spec.h"
+#include "core/table/csv_cell.h"
 
 /* A page of output; a million rows of csv fit. */
 #define CELL_BYTES_MAX ((size_t)256 * 1024)

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* form.c – values as text. Knows cells (cli/io/csv_cell.h) and JSON. Does not know
+/* form.c – values as text. Knows cells (core/table/csv_cell.h) and JSON. Does not know
  * which columns there are. */
 #include "cli/score/form.h"
 
 #include "base/json.h"
-#include "cli/io/csv_cell.h"
+#include "core/table/csv_cell.h"
 
 #define VALUE_BYTES_MAX ((size_t)256 * 1024 * 1024)
 

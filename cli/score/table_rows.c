@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* table_rows.c – a table's rows, cell by cell.
  * Owns how a file writes numbers: 1,5 and 1.234,5 become 1.5 and 1234.5 for the model,
- * while the output keeps what stands in the file. Knows headers (cli/io/csv.h). Does
- * not know where text comes from. */
+ * while the output keeps what stands in the file. Knows headers (core/table/csv.h).
+ * Does not know where text comes from. */
 #include "cli/score/table_rows.h"
 
 #include <string.h>
@@ -11,10 +11,10 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/plain_text.h"
-#include "cli/io/cell_text.h"
-#include "cli/io/csv.h"
-#include "cli/io/csv_cell.h"
 #include "cli/score/titles.h"
+#include "core/table/cell_text.h"
+#include "core/table/csv.h"
+#include "core/table/csv_cell.h"
 #include "core/table/number.h"
 
 /* Rows that tell how numbers are written. */

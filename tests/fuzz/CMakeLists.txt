@@ -25,7 +25,7 @@ add_fuzz_target(yaml fuzz_yaml.c LIBS base)
 add_fuzz_target(json fuzz_json.c LIBS base)
 # Parsers of the other folders, as they come.
 foreach(pair sweep_yaml:core mlproject:core filter:core metric_read:core metric_line:agent codec:proto link:serving
-    json_request:coordinator archive:packages points:cli
+    json_request:coordinator archive:packages points:points
     question:serving_model mlmodel:serving_model)
   string(REGEX MATCH "^[^:]+" name "${pair}")
   string(REGEX MATCH "[^:]+$" library "${pair}")

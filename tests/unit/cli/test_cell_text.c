@@ -3,9 +3,9 @@
  * and winnow reads back what it wrote. */
 #include "tests/lib/test.h"
 
-#include "cli/io/cell_text.h"
-#include "cli/io/csv.h"
 #include "cli/io/output.h"
+#include "core/table/cell_text.h"
+#include "core/table/csv.h"
 
 static const char *const formulas[] = {
     "=HYPERLINK(\"http://page.example/?\"&A1)",

@@ -6,7 +6,7 @@
 
 #include "base/mem.h"
 #include "base/str.h"
-#include "cli/io/csv.h"
+#include "core/table/csv.h"
 
 static void expect_rows(const char *text, const char *want)
 {

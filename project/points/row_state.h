@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* row_state.h – whether a row of another tool's table is a trial that finished, was
  * pruned, failed or is still running. */
-#ifndef CLI_POINTS_ROW_STATE_H
-#define CLI_POINTS_ROW_STATE_H
+#ifndef PROJECT_POINTS_ROW_STATE_H
+#define PROJECT_POINTS_ROW_STATE_H
 
 #include <stdbool.h>
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* points_for.h – the rows of a file or the trials of a sweep, read for a sweep. */
-#ifndef CLI_POINTS_POINTS_FOR_H
-#define CLI_POINTS_POINTS_FOR_H
+#ifndef PROJECT_POINTS_POINTS_FOR_H
+#define PROJECT_POINTS_POINTS_FOR_H
 
-#include "cli/points/point_columns.h"
 #include "coordinator/client/where.h"
+#include "project/points/point_columns.h"
 
 struct points_for {
     const char *path;              /* or the other sweep; borrowed */

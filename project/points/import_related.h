@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* import_related.h – the best points of a related task, as points of this sweep. */
-#ifndef CLI_POINTS_IMPORT_RELATED_H
-#define CLI_POINTS_IMPORT_RELATED_H
+#ifndef PROJECT_POINTS_IMPORT_RELATED_H
+#define PROJECT_POINTS_IMPORT_RELATED_H
 
-#include "cli/points/points_for.h"
+#include "project/points/points_for.h"
 
 /* points->spec has the space, sampler and seed of this sweep, and the objectives and
  * constraints of the related task. Appends {"params", "related": task} to `items` for

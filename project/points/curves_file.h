@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* curves_file.h – recorded learning curves, of a file or of an earlier sweep. */
-#ifndef CLI_CURVES_FILE_H
-#define CLI_CURVES_FILE_H
+#ifndef PROJECT_POINTS_CURVES_FILE_H
+#define PROJECT_POINTS_CURVES_FILE_H
 
 #include "base/err.h"
 #include "base/vec.h"

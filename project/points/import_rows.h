@@ -2,11 +2,11 @@
 /* import_rows.h – which rows have a result, and the report of those that are left out.
  *
  * A report is the JSON object that `winnow import -o json` prints (docs/json.md). */
-#ifndef CLI_POINTS_IMPORT_ROWS_H
-#define CLI_POINTS_IMPORT_ROWS_H
+#ifndef PROJECT_POINTS_IMPORT_ROWS_H
+#define PROJECT_POINTS_IMPORT_ROWS_H
 
 #include "base/strbuf.h"
-#include "cli/points/points_for.h"
+#include "project/points/points_for.h"
 
 struct row_result {
     bool usable; /* false: the row was counted in the report as left out */

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* csv_cell.c – quotes around cells. Knows RFC 4180. Does not know what a cell means. */
-#include "cli/io/csv_cell.h"
+#include "core/table/csv_cell.h"
 
 #include <stdbool.h>
 
 #include "base/printable.h"
-#include "cli/io/cell_text.h"
+#include "core/table/cell_text.h"
 
 /* A comma asks for quotes under each separator: programs guess which one it is. */
 static bool needs_quotes(struct str text, char sep)

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* json_rows.h – the rows of a table that is saved as JSON, whatever its shape. */
-#ifndef CLI_IO_JSON_ROWS_H
-#define CLI_IO_JSON_ROWS_H
+#ifndef CORE_TABLE_JSON_ROWS_H
+#define CORE_TABLE_JSON_ROWS_H
 
 #include "base/err.h"
-#include "cli/io/csv.h"
+#include "core/table/csv.h"
 
 /* Reads objects one after another, each on one line or over several, or an array of
  * them; or one object that holds all rows: {"trials": […]}, {"columns": […], "data":

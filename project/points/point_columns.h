@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* point_columns.h – what the columns of a user's table are for a sweep: its parameters,
  * its objective, the state of a trial. */
-#ifndef CLI_POINTS_POINT_COLUMNS_H
-#define CLI_POINTS_POINT_COLUMNS_H
+#ifndef PROJECT_POINTS_POINT_COLUMNS_H
+#define PROJECT_POINTS_POINT_COLUMNS_H
 
 #include "base/err.h"
 #include "base/json.h"
 #include "base/map.h"
-#include "cli/points/param_cell.h"
-#include "cli/points/points_file.h"
-#include "cli/points/row_state.h"
 #include "core/spec/sweep_spec.h"
+#include "project/points/param_cell.h"
+#include "project/points/points_file.h"
+#include "project/points/row_state.h"
 
 /* Names are owned; NULL: there is no such column. */
 struct point_columns {

@@ -5,8 +5,8 @@
  * Such text gets an apostrophe in front, with which spreadsheets mark text: `=A1` is
  * written as `'=A1`. So does text that begins like marked text, so that taking one
  * apostrophe away always gives back what was written. Numbers are never marked. */
-#ifndef CLI_IO_CELL_TEXT_H
-#define CLI_IO_CELL_TEXT_H
+#ifndef CORE_TABLE_CELL_TEXT_H
+#define CORE_TABLE_CELL_TEXT_H
 
 #include <stdbool.h>
 

@@ -2,7 +2,7 @@
 /* import_related.c – rows of a related task become points to try.
  * Owns the ranking of rows and how a point of another space is fitted into this one.
  * Does not know which of the ranked points are worth trying (analysis/related.h). */
-#include "cli/points/import_related.h"
+#include "project/points/import_related.h"
 
 #include <math.h>
 #include <string.h>
@@ -12,11 +12,11 @@
 #include "base/limits.h"
 #include "base/map.h"
 #include "base/mem.h"
-#include "cli/points/import_rows.h"
 #include "core/front.h"
 #include "core/spec/expr.h"
 #include "core/spec/guess.h"
 #include "core/spec/results.h"
+#include "project/points/import_rows.h"
 
 /* Only rows of the first class that the table has are candidates. */
 enum row_class {

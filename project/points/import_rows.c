@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* import_rows.c – rows that have a result, and counts of the others.
  * Owns the keys and the wording of the report. Does not know points or coordinators. */
-#include "cli/points/import_rows.h"
+#include "project/points/import_rows.h"
 
 #include <math.h>
 #include <stdarg.h>

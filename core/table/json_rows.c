@@ -5,7 +5,7 @@
  *
  * An object that stands alone may be a row or hold them all. It holds them if a member
  * is a list of objects: a row has numbers and texts, or lists of these. */
-#include "cli/io/json_rows.h"
+#include "core/table/json_rows.h"
 
 #include <string.h>
 

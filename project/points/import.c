@@ -2,16 +2,16 @@
 /* import.c – a sweep or a file becomes results to learn from, or points to try.
  * Owns the choice of the objectives by which a source is read. Does not know what
  * columns mean (point_columns.h); the engine has the last word on what fits. */
-#include "cli/points/import.h"
+#include "project/points/import.h"
 
 #include <string.h>
 
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "cli/points/import_related.h"
-#include "cli/points/import_rows.h"
 #include "core/spec/results.h"
+#include "project/points/import_related.h"
+#include "project/points/import_rows.h"
 
 /* ---- results to learn from ---- */
 

@@ -5,7 +5,7 @@
  * A table does not tell 7 from "007" or from 7.0; the parameter does. So a text is
  * first looked for among the choices as it stands, and is a number or a truth value
  * only where the parameter has such. */
-#include "cli/points/param_cell.h"
+#include "project/points/param_cell.h"
 
 #include <math.h>
 #include <string.h>

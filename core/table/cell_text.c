@@ -4,7 +4,7 @@
  *
  * Spaces, control characters and quotes in front do not help: some programs drop them.
  * The wide forms of the signs count where those are typed. */
-#include "cli/io/cell_text.h"
+#include "core/table/cell_text.h"
 
 #include <string.h>
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* points_file.h – points and results that the user has in a file. */
-#ifndef CLI_POINTS_POINTS_FILE_H
-#define CLI_POINTS_POINTS_FILE_H
+#ifndef PROJECT_POINTS_POINTS_FILE_H
+#define PROJECT_POINTS_POINTS_FILE_H
 
 #include "base/err.h"
 #include "base/json.h"
 #include "base/map.h"
-#include "cli/io/csv.h"
+#include "core/table/csv.h"
 
 struct points_file {
     struct csv_table table; /* rows of JSON have values, those of a table only texts */

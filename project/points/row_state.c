@@ -6,7 +6,7 @@
  *
  * Leaving out a good row costs little and is reported; learning from a failed one
  * misleads the sampler silently. So in doubt a row is left out. */
-#include "cli/points/row_state.h"
+#include "project/points/row_state.h"
 
 #include <string.h>
 
@@ -15,7 +15,7 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/strbuf.h"
-#include "cli/points/param_cell.h"
+#include "project/points/param_cell.h"
 
 /* Longer cells are sentences, not states. */
 #define WORD_SIZE 40

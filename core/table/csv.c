@@ -5,15 +5,15 @@
  *
  * What separates the cells is not said in the file. Under the right separator the
  * header has the names that the reader knows; under a wrong one they stick together. */
-#include "cli/io/csv.h"
+#include "core/table/csv.h"
 
 #include <string.h>
 
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/strbuf.h"
-#include "cli/io/cell_text.h"
 #include "core/table/cell_reader.h"
+#include "core/table/cell_text.h"
 
 /* Rows that may be the header; above it stand titles. */
 #define HEADER_ROWS 20

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* param_cell.h – a parameter's value as tables of other programs have it. */
-#ifndef CLI_POINTS_PARAM_CELL_H
-#define CLI_POINTS_PARAM_CELL_H
+#ifndef PROJECT_POINTS_PARAM_CELL_H
+#define PROJECT_POINTS_PARAM_CELL_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -2,7 +2,7 @@
 /* curves_file.c – recorded learning curves of a file or of an earlier sweep.
  * Owns them while they are put together. Knows the names of the columns, and makes rows
  * with the same names of what a sweep kept. Does not know rules. */
-#include "cli/curves_file.h"
+#include "project/points/curves_file.h"
 
 #include <math.h>
 #include <string.h>
@@ -11,9 +11,9 @@
 #include "base/limits.h"
 #include "base/map.h"
 #include "base/mem.h"
-#include "cli/points/point_columns.h"
-#include "cli/points/points_file.h"
 #include "core/spec/point.h"
+#include "project/points/point_columns.h"
+#include "project/points/points_file.h"
 
 /* Columns with a meaning of their own, besides the metric's. Of those that say the same
  * the first that is there counts. */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* import.h – reads earlier results, for `winnow import` and `import` of a sweep file.
  */
-#ifndef CLI_POINTS_IMPORT_H
-#define CLI_POINTS_IMPORT_H
+#ifndef PROJECT_POINTS_IMPORT_H
+#define PROJECT_POINTS_IMPORT_H
 
 #include "base/json.h"
 #include "coordinator/client/where.h"

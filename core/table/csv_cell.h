@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* csv_cell.h – one cell as CSV and TSV files have it. */
-#ifndef CLI_IO_CSV_CELL_H
-#define CLI_IO_CSV_CELL_H
+#ifndef CORE_TABLE_CSV_CELL_H
+#define CORE_TABLE_CSV_CELL_H
 
 #include "base/str.h"
 #include "base/strbuf.h"

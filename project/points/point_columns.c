@@ -5,7 +5,7 @@
  *
  * A name of the sweep comes before a name of ours: where `agent` or `value` is a
  * parameter, the column of that name is this parameter. */
-#include "cli/points/point_columns.h"
+#include "project/points/point_columns.h"
 
 #include <math.h>
 #include <string.h>

@@ -2,8 +2,8 @@
 /* csv.h – tables with a header, as people and programs save them
  * (core/table/cell_reader.h).
  */
-#ifndef CLI_IO_CSV_H
-#define CLI_IO_CSV_H
+#ifndef CORE_TABLE_CSV_H
+#define CORE_TABLE_CSV_H
 
 #include "base/err.h"
 #include "base/json.h"

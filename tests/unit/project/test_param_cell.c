@@ -8,10 +8,10 @@
 #include "base/mem.h"
 #include "base/rng.h"
 #include "base/strbuf.h"
-#include "cli/io/csv.h"
 #include "cli/io/output.h"
-#include "cli/points/param_cell.h"
 #include "core/spec/sweep_spec.h"
+#include "core/table/csv.h"
+#include "project/points/param_cell.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 

@@ -2,7 +2,7 @@
 /* points_for.c – rows of a file or of another sweep, and which of them are repeats.
  * Owns the rows. Knows who may be asked (where.h). Does not know what columns mean
  * (point_columns.h). */
-#include "cli/points/points_for.h"
+#include "project/points/points_for.h"
 
 #include <string.h>
 

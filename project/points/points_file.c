@@ -2,7 +2,7 @@
 /* points_file.c – rows of a user's file.
  * Owns the bytes while they are read. Knows the formats and tells them apart by what
  * the file holds, since a pipe has no name. Does not know what rows mean. */
-#include "cli/points/points_file.h"
+#include "project/points/points_file.h"
 
 #include <string.h>
 
@@ -13,7 +13,7 @@
 #include "base/str.h"
 #include "base/strbuf.h"
 #include "base/sys/fsx.h"
-#include "cli/io/json_rows.h"
+#include "core/table/json_rows.h"
 
 #define FILE_BYTES_MAX ((size_t)256 * 1024 * 1024)
 
