@@ -31,7 +31,7 @@ typedef void (*forward_done_fn)(void *ctx, enum err_code code, struct strbuf *an
 
 struct forward_question {
     uint64_t serial;  /* of the attempt that asks */
-    const char *verb; /* of coordinator/requests.h; borrowed for good */
+    const char *verb; /* of coordinator/requests/requests.h; borrowed for good */
     char *args;       /* taken */
     bool repeatable;  /* it changes nothing */
     forward_done_fn done;

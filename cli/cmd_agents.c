@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_agents.c – `winnow agents` and `winnow drain AGENT`.
  * Owns the word for what an agent is doing, and the table. Knows the JSON of
- * coordinator/look.h. Does not know what draining does. */
+ * coordinator/requests/look.h. Does not know what draining does. */
 #include "cli/io/cmd.h"
 
 #include <string.h>

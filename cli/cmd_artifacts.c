@@ -18,7 +18,7 @@
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "coordinator/artifact_files.h"
+#include "coordinator/files/artifact_files.h"
 #include "project/package/blob.h"
 
 /* As in cmd_look.c. */

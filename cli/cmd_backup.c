@@ -13,8 +13,8 @@
 #include "cli/io/where_options.h"
 #include "cli/pool/launch.h"
 #include "coordinator/collector.h"
-#include "store/away.h"
 #include "store/copy.h"
+#include "store/offloaded.h"
 #include "store/verify/verify.h"
 
 /* Snapshots of the database, before a home counts as changing too fast. */

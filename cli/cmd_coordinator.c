@@ -22,7 +22,7 @@
 #include "cli/pool/pool_text.h"
 #include "coordinator/client/access.h"
 #include "coordinator/coordinator.h"
-#include "coordinator/http/front.h"
+#include "coordinator/http/http_thread.h"
 #include "proto/keys.h"
 
 #define LISTEN_DEFAULT "tcp://127.0.0.1:5570"

@@ -29,7 +29,7 @@
 #include "coordinator/engine/engine.h"
 #include "coordinator/wiring.h"
 #include "proto/keys.h"
-#include "store/away.h"
+#include "store/offloaded.h"
 #include "store/s3/bucket.h"
 #include "store/s3/home.h"
 #include "store/s3/mover.h"

@@ -2,7 +2,7 @@
 /* cmd_edit.c – `winnow edit`: another file for a sweep that exists.
  * Owns the new text until the engine has it. Knows the three ways to give it: a file,
  * single keys, an editor. Does not know what may be edited
- * (coordinator/engine/engine_edit.c). */
+ * (coordinator/engine/commands/engine_edit.c). */
 #include "cli/io/cmd.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_gc.c – `winnow rm` and `winnow gc`: what is removed for good, and the packages
  * that no sweep names then. Knows who may do it: the process that holds the home, else
- * whoever locks it. Does not know which files go (coordinator/packages.c,
+ * whoever locks it. Does not know which files go (coordinator/files/packages.c,
  * store/remove.c). */
 #include "cli/io/cmd.h"
 
@@ -14,7 +14,7 @@
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "coordinator/coordinator.h"
-#include "coordinator/packages.h"
+#include "coordinator/files/packages.h"
 #include "store/store.h"
 
 /* ---- removing runs ---- */

@@ -21,7 +21,7 @@
 #include "cli/plan_rungs.h"
 #include "cli/plan_simulate.h"
 #include "cli/spec_file.h"
-#include "coordinator/engine/suggest.h"
+#include "coordinator/engine/schedule/suggest.h"
 #include "core/spec/command.h"
 #include "core/spec/guess.h"
 #include "core/spec/point.h"

@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "cli/jobs/job.h"
-#include "coordinator/http/front.h"
+#include "coordinator/http/http_thread.h"
 #include "proto/transport_loop.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"

@@ -2,7 +2,7 @@
 add_subdirectory(pool)
 add_subdirectory(engine)
 
-add_module(coordinator . http notify)
+add_module(coordinator . files http notify peers requests)
 target_compile_definitions(coordinator PRIVATE WINNOW_VERSION="${PROJECT_VERSION}")
 include(Embed)
 include(Web)
@@ -13,3 +13,7 @@ target_link_libraries(coordinator PUBLIC base base_sys core engine store proto_w
 # Sends requests to a coordinator, or carries them out on a home that has none running.
 add_module(client client)
 target_link_libraries(client PUBLIC coordinator)
+
+# Runs a sweep whose trials the caller evaluates (`winnow ask-tell`).
+add_module(ask_tell ask_tell)
+target_link_libraries(ask_tell PUBLIC coordinator agent_core PRIVATE samplers pruners)

@@ -65,7 +65,7 @@ struct coordinator_config {
     uint64_t artifact_quota_bytes; /* all artifacts together; 0: as the disk allows */
     int64_t log_age_ms;            /* older logs are cleaned; 0: never */
     uint64_t log_limit_bytes;      /* the output of one attempt; 0: LOG_BYTES_MAX */
-    /* For pools of jobs; see coordinator/site.h. */
+    /* For pools of jobs; see coordinator/batch_system.h. */
     struct {
         const char *programs, *folder, *winnow, *key, *access;
         bool no_jobs; /* none is submitted or cancelled */
@@ -177,8 +177,8 @@ enum err_code coordinator_offline_steer(const char *home,
                                         struct err *err) MUST_USE;
 
 /* Carries out a writing request of the tracking interface, with the arguments of
- * `track` (coordinator/requests.h), on a home that no coordinator holds. Answer and
- * errors as above; *json_out is never NULL on ERR_OK. */
+ * `track` (coordinator/requests/requests.h), on a home that no coordinator holds.
+ * Answer and errors as above; *json_out is never NULL on ERR_OK. */
 enum err_code coordinator_offline_track(const char *home,
                                         json_t *args,
                                         char **json_out,
@@ -190,8 +190,9 @@ enum err_code coordinator_offline_remove(const char *home,
                                          json_t **out,
                                          struct err *err) MUST_USE;
 
-/* As explain_json (coordinator/explain.h) from what a home's store holds, for when no
- * coordinator can be asked; reads only, also while the home is being written. */
+/* As explain_json (coordinator/requests/explain.h) from what a home's store holds, for
+ * when no coordinator can be asked; reads only, also while the home is being written.
+ */
 enum err_code coordinator_offline_explain(const char *home,
                                           const char *sweep,
                                           const uint32_t *trial,

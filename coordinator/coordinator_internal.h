@@ -19,19 +19,19 @@
 #include "base/times.h"
 #include "base/vec.h"
 #include "coordinator/coordinator.h"
-#include "coordinator/downloads.h"
 #include "coordinator/engine/effect.h"
 #include "coordinator/engine/event.h"
 #include "coordinator/engine/outbox.h"
-#include "coordinator/front.h"
+#include "coordinator/files/downloads.h"
+#include "coordinator/files/uploads.h"
+#include "coordinator/http_ops.h"
 #include "coordinator/inbox.h"
-#include "coordinator/queries.h"
-#include "coordinator/removals.h"
-#include "coordinator/sessions.h"
+#include "coordinator/peers/sessions.h"
+#include "coordinator/peers/wire.h"
+#include "coordinator/requests/queries.h"
+#include "coordinator/requests/removals.h"
+#include "coordinator/requests/tracking.h"
 #include "coordinator/store_thread.h"
-#include "coordinator/tracking.h"
-#include "coordinator/uploads.h"
-#include "coordinator/wire.h"
 #include "proto/codec.h"
 
 struct collector;
@@ -46,7 +46,7 @@ enum link_kind {
     LINK_IPC,
     LINK_TCP,
     LINK_LOOP,
-    LINK_CONTROL, /* see coordinator/control.h */
+    LINK_CONTROL, /* see coordinator/peers/control.h */
     LINK_NR
 };
 

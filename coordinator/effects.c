@@ -8,10 +8,10 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "coordinator/coordinator_internal.h"
-#include "coordinator/jobs.h"
 #include "coordinator/notices.h"
-#include "coordinator/registering.h"
-#include "coordinator/replies.h"
+#include "coordinator/peers/replies.h"
+#include "coordinator/pool_jobs.h"
+#include "coordinator/requests/model_registration.h"
 
 /* The peer does not read: what it missed is gone, so the engine must take it for lost.
  * It is asked for a hello with its next word. */

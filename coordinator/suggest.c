@@ -4,15 +4,16 @@
  * Owns: a suggestion from FX_SUGGEST to EV_SUGGESTED. Knows: which samplers are cheap
  * enough for the loop's thread. Does not know: algorithms.
  *
- * A job on the pool reads only what the engine lends (coordinator/engine/suggest.h),
- * which stands still until the answer; the engine is not destroyed while jobs are out.
+ * A job on the pool reads only what the engine lends
+ * (coordinator/engine/schedule/suggest.h), which stands still until the answer; the
+ * engine is not destroyed while jobs are out.
  */
 #include "coordinator/suggest.h"
 
 #include "base/assert.h"
 #include "base/mem.h"
 #include "coordinator/coordinator_internal.h"
-#include "coordinator/engine/suggest.h"
+#include "coordinator/engine/schedule/suggest.h"
 
 struct suggestion {
     uv_work_t work;

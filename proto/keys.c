@@ -274,7 +274,7 @@ keys_make_agent(const char *coordinator_key, struct keys_agent *out, struct err 
 
 /* Room for '.' and digits. */
 #define WANTED_BYTES_MAX 100
-/* Random digits of an agent's id, see coordinator/engine/engine_agent.c. */
+/* Random digits of an agent's id, see coordinator/engine/agents/engine_agent.c. */
 #define ID_DIGITS 8u
 
 /* What is no name becomes one. */

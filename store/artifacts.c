@@ -3,7 +3,7 @@
  * has any more.
  *
  * Owns the table `artifacts` and the end of files in HOME/artifacts. Knows where a hash
- * lies there. Does not know how bytes come in (coordinator/uploads.c).
+ * lies there. Does not know how bytes come in (coordinator/files/uploads.c).
  *
  * Bytes go after the commit that took their last name away, and before the next batch.
  * Whoever offers the same bytes again is answered after the commit that names them
@@ -17,7 +17,7 @@
 #include "base/glob.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "store/away.h"
+#include "store/offloaded.h"
 #include "store/shared_home.h"
 
 char *artifact_file(const char *home, const struct artifact_hash *hash)

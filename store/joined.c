@@ -2,10 +2,9 @@
 /* joined.c – runs whose newest attempt resumed from a checkpoint.
  *
  * Their history is the newest attempt's points and those of earlier attempts below the
- * first step of every later one, metric by metric (coordinator/engine/joined.h is the
- * same rule for the objective). Owns `latest` of
- * such runs: it is computed from all points whenever more than the history's end
- * changed. Does not know objectives.
+ * first step of every later one, metric by metric (coordinator/engine/trials/joined.h
+ * is the same rule for the objective). Owns `latest` of such runs: it is computed from
+ * all points whenever more than the history's end changed. Does not know objectives.
  */
 #include "store/store_internal.h"
 

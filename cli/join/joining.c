@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* joining.c – see joining.h. Owns the order in which addresses are tried. Knows the
- * request `join` of coordinator/guests.h. Does not know what an agent does. */
+ * request `join` of coordinator/peers/join_requests.h. Does not know what an agent
+ * does. */
 #include "cli/join/joining.h"
 
 #include <string.h>

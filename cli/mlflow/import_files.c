@@ -16,7 +16,7 @@
 
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "coordinator/artifact_files.h"
+#include "coordinator/files/artifact_files.h"
 
 struct bringing {
     struct import *import;

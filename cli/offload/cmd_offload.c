@@ -10,7 +10,7 @@
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/offload/offload.h"
-#include "store/away.h"
+#include "store/offloaded.h"
 #include "store/s3/home.h"
 #include "store/s3/mover.h"
 #include "store/s3/trouble.h"

@@ -13,7 +13,7 @@
 #include "base/num.h"
 #include "base/sys/clock.h"
 #include "cli/io/output.h"
-#include "store/away.h"
+#include "store/offloaded.h"
 #include "store/s3/mover.h"
 #include "store/store.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_pool.c – `winnow pool`: jobs at a site's batch system, in which agents run.
  * Owns the words of its subcommands and the table. Knows the JSON of
- * coordinator/jobs.h. Does not know how many jobs are wanted. */
+ * coordinator/pool_jobs.h. Does not know how many jobs are wanted. */
 #include "cli/io/cmd.h"
 
 #include <errno.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* waiting.c – see waiting.h. Knows the JSON of coordinator/jobs.h. A coordinator that
- * knows no pools, or none at all, has nothing to add. */
+/* waiting.c – see waiting.h. Knows the JSON of coordinator/pool_jobs.h. A coordinator
+ * that knows no pools, or none at all, has nothing to add. */
 #include "cli/pool/waiting.h"
 
 #include <string.h>

@@ -15,7 +15,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
-#include "coordinator/control.h"
+#include "coordinator/peers/control.h"
 #include "proto/codec.h"
 #include "proto/keys.h"
 #include "proto/transport.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* client.h – asks a running coordinator and waits for the answer. Blocking, with a loop
- * of its own; one thread per client. The verbs are those of coordinator/requests.h. */
+ * of its own; one thread per client. The verbs are those of
+ * coordinator/requests/requests.h. */
 #ifndef COORDINATOR_CLIENT_CLIENT_H
 #define COORDINATOR_CLIENT_CLIENT_H
 
@@ -17,8 +18,8 @@ struct keys_agent;
 
 struct client_config {
     const char *endpoint; /* "tcp://HOST:PORT" or "ipc://PATH"; NULL: `home` is used */
-    const char *home;     /* whose coordinator is meant, see coordinator/control.h */
-    const char *key_file; /* NAME.key made by keygen, for CURVE; NULL: none */
+    const char *home; /* whose coordinator is meant, see coordinator/peers/control.h */
+    const char *key_file;          /* NAME.key made by keygen, for CURVE; NULL: none */
     const struct keys_agent *keys; /* in place of key_file; borrowed for the call */
     int64_t timeout_ms;            /* of connecting, and of each request; 0: 10 s */
     int64_t connect_ms; /* in place of timeout_ms for connecting; 0: the same */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* upload.c – sends a file to a coordinator, piece by piece.
- * Owns: the connection while it sends. Knows: how the verbs of coordinator/packages.h
- * answer. Does not know: what the file is.
+ * Owns: the connection while it sends. Knows: how the verbs of
+ * coordinator/files/packages.h answer. Does not know: what the file is.
  *
  * The coordinator says how much it has, which is all there is to going on after a
  * break. Pieces grow while they are answered quickly, so that a slow line does not time
@@ -18,7 +18,7 @@
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "coordinator/client/client.h"
-#include "coordinator/packages.h"
+#include "coordinator/files/packages.h"
 
 #define PIECE_MIN ((size_t)64 * 1024)
 #define QUICK_MS  500

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* upload.h – sends a file to a coordinator, see coordinator/packages.h. */
+/* upload.h – sends a file to a coordinator, see coordinator/files/packages.h. */
 #ifndef COORDINATOR_CLIENT_UPLOAD_H
 #define COORDINATOR_CLIENT_UPLOAD_H
 

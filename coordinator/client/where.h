@@ -114,8 +114,8 @@ enum err_code where_track(const struct where *where,
                           struct err *err) MUST_USE;
 
 /* What the engine says of a sweep, or of its trial *trial when that is not NULL (see
- * coordinator/explain.h): whoever holds the place is asked, else the home's store is
- * replayed. */
+ * coordinator/requests/explain.h): whoever holds the place is asked, else the home's
+ * store is replayed. */
 enum err_code where_explain(const struct where *where,
                             const char *sweep,
                             const uint32_t *trial,

@@ -18,7 +18,7 @@
 #include "base/times.h"
 #include "coordinator/engine/effect.h"
 #include "coordinator/engine/event.h"
-#include "coordinator/engine/suggest.h"
+#include "coordinator/engine/schedule/suggest.h"
 #include "core/sampler.h"
 #include "core/spec/sweep_spec.h"
 

@@ -5,11 +5,11 @@
  */
 #include "base/assert.h"
 #include "base/compiler.h"
-#include "coordinator/engine/apply_edit.h"
+#include "coordinator/engine/agents/failure_streak.h"
+#include "coordinator/engine/apply/apply_edit.h"
 #include "coordinator/engine/engine_state.h"
-#include "coordinator/engine/placement.h"
-#include "coordinator/engine/standing.h"
-#include "coordinator/engine/strikes.h"
+#include "coordinator/engine/schedule/active_sweeps.h"
+#include "coordinator/engine/schedule/placement.h"
 
 /* What the books should say of one sweep. */
 struct recount {

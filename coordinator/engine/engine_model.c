@@ -13,8 +13,8 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "coordinator/engine/apply.h"
-#include "coordinator/engine/retention.h"
+#include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/trials/retention.h"
 
 /* Of several objectives the first one leads, as in every list of the best. */
 static const struct trial *best_of(const struct sweep *sweep)

@@ -8,7 +8,7 @@
 
 #include "base/compiler.h"
 #include "base/mem.h"
-#include "coordinator/engine/apply.h"
+#include "coordinator/engine/apply/apply.h"
 
 static void
 tell(const struct sweep *sweep, struct fx_notify what, struct effects *effects)

@@ -12,8 +12,8 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
-#include "coordinator/engine/apply.h"
-#include "coordinator/engine/apply_edit.h"
+#include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/apply/apply_edit.h"
 #include "coordinator/engine/engine_sweep.h"
 
 static bool has_tag(const struct sweep_spec *spec, const char *key)

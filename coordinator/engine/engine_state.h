@@ -17,7 +17,7 @@
 #include "base/map.h"
 #include "base/vec.h"
 #include "coordinator/engine/engine.h"
-#include "coordinator/engine/joined.h"
+#include "coordinator/engine/trials/joined.h"
 #include "coordinator/pool/pool.h"
 #include "core/open_trials.h"
 #include "core/promote.h"

@@ -21,16 +21,16 @@
 #include "base/num.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "coordinator/artifact_files.h"
-#include "coordinator/http/far_file.h"
+#include "coordinator/files/artifact_files.h"
 #include "coordinator/http/file_links.h"
-#include "coordinator/http/front_internal.h"
+#include "coordinator/http/http_thread_internal.h"
+#include "coordinator/http/s3_download.h"
 #include "core/tracking/artifact_path.h"
 #include "core/tracking/endpoint.h"
 #include "core/tracking/mlflow_words.h"
 #include "http/args.h"
 #include "http/file_type.h"
-#include "store/away.h"
+#include "store/offloaded.h"
 
 /* How long a count of all artifacts is believed: agents bring some, too. */
 #define COUNT_AGAIN_MS 10000

@@ -11,7 +11,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
-#include "coordinator/http/front_internal.h"
+#include "coordinator/http/http_thread_internal.h"
 
 /* A sign of life finds out who has left, and keeps proxies from giving up. */
 #define ALIVE_MS 15000

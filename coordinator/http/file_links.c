@@ -8,7 +8,7 @@
 
 #include "base/json.h"
 #include "coordinator/http/artifacts.h"
-#include "coordinator/http/front_internal.h"
+#include "coordinator/http/http_thread_internal.h"
 #include "core/tracking/endpoint.h"
 #include "core/tracking/path_form.h"
 

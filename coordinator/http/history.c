@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "coordinator/http/front_internal.h"
+#include "coordinator/http/http_thread_internal.h"
 #include "core/tracking/endpoint.h"
 
 /* Some 2 MB; a stream may have more waiting. */

@@ -12,7 +12,7 @@
 
 #include "base/mem.h"
 #include "base/strbuf.h"
-#include "coordinator/http/front_internal.h"
+#include "coordinator/http/http_thread_internal.h"
 
 #define FILE_BYTES_MAX ((size_t)16 * 1024 * 1024)
 

@@ -9,7 +9,7 @@
 
 #include "base/json.h"
 #include "base/mem.h"
-#include "coordinator/http/front_internal.h"
+#include "coordinator/http/http_thread_internal.h"
 #include "core/ids.h"
 #include "http/args.h"
 #include "store/track/track.h"

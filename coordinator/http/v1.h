@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* v1.h – winnow's own interface, below /api/winnow/v1/: sweeps, trials and agents, and
- * what can be done to them. One table from path to verb of coordinator/requests.h. */
+ * what can be done to them. One table from path to verb of
+ * coordinator/requests/requests.h. */
 #ifndef COORDINATOR_HTTP_V1_H
 #define COORDINATOR_HTTP_V1_H
 

@@ -14,7 +14,7 @@
 #include "base/sys/command.h"
 #include "base/vec.h"
 #include "coordinator/notify/notice_queue.h"
-#include "coordinator/notify/web.h"
+#include "coordinator/notify/webhook.h"
 
 /* Of what a command says only an error's line is wanted. */
 #define OUTPUT_BYTES_MAX ((size_t)16 * 1024)

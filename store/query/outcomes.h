@@ -6,7 +6,7 @@
 
 #include "analysis/table.h"
 #include "store/query/columns.h"
-#include "store/track/judged.h"
+#include "store/track/ranking.h"
 
 /* All borrowed. */
 struct outcome_source {

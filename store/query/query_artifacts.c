@@ -15,7 +15,7 @@
 #include "base/mem.h"
 #include "base/strbuf.h"
 #include "base/sys/fsx.h"
-#include "store/away.h"
+#include "store/offloaded.h"
 #include "store/store.h"
 #include "store/track/track.h"
 

@@ -20,9 +20,9 @@
 
 #include "base/mem.h"
 #include "core/states.h"
-#include "store/query/kept.h"
-#include "store/query/marks.h"
+#include "store/query/cache.h"
 #include "store/query/outcomes.h"
+#include "store/query/pareto_flags.h"
 
 static void push_number(json_t *array, double value)
 {

@@ -15,9 +15,9 @@
 #include "base/mem.h"
 #include "base/vec.h"
 #include "core/states.h"
-#include "store/query/kept.h"
-#include "store/query/marks.h"
-#include "store/query/thin.h"
+#include "store/query/cache.h"
+#include "store/query/downsample.h"
+#include "store/query/pareto_flags.h"
 #include "store/store_internal.h"
 #include "store/track/search.h"
 

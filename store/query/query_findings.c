@@ -21,7 +21,7 @@
 #include "store/query/columns.h"
 #include "store/query/findings_text.h"
 #include "store/query/outcomes.h"
-#include "store/track/judged.h"
+#include "store/track/ranking.h"
 
 /* The sample has so many of the best trials, of the first ones (which include the
  * guess), of the latest, and of all, evenly. */

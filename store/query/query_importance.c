@@ -24,7 +24,7 @@
 #include "base/mem.h"
 #include "core/spec/expr.h"
 #include "core/states.h"
-#include "store/query/kept.h"
+#include "store/query/cache.h"
 #include "store/query/outcomes.h"
 
 /* Points of an answer; of more trials some, and always the best and the worst. */

@@ -8,8 +8,8 @@
 
 #include "base/mem.h"
 #include "base/num.h"
-#include "store/query/kept.h"
-#include "store/query/marks.h"
+#include "store/query/cache.h"
+#include "store/query/pareto_flags.h"
 #include "store/query/reader.h"
 #include "store/track/search.h"
 

@@ -5,7 +5,7 @@
 #define STORE_QUERY_QUERY_RESULTS_H
 
 #include "store/query/reader.h"
-#include "store/track/judged.h"
+#include "store/track/ranking.h"
 
 /* `objectives`, each with its metric and goal. */
 void put_objectives(const struct sweep_spec *spec, json_t *object);

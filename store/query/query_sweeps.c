@@ -3,7 +3,7 @@
  * Knows the JSON shape of a sweep. Counts of trials are one pass over the sweep's runs.
  */
 #include "core/spec/results.h"
-#include "store/query/kept.h"
+#include "store/query/cache.h"
 #include "store/query/query_results.h"
 #include "store/query/reader.h"
 #include "store/store.h"

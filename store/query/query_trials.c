@@ -5,7 +5,7 @@
  */
 #include "analysis/findings/noise.h"
 #include "core/spec/results.h"
-#include "store/query/kept.h"
+#include "store/query/cache.h"
 #include "store/query/query_results.h"
 #include "store/query/reader.h"
 

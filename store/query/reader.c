@@ -11,7 +11,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "store/query/kept.h"
+#include "store/query/cache.h"
 #include "store/store.h"
 #include "store/track/search.h"
 #include "store/track/track.h"

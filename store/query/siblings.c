@@ -9,7 +9,7 @@
 
 #include "core/spec/results.h"
 #include "store/query/reader.h"
-#include "store/track/judged.h"
+#include "store/track/ranking.h"
 
 /* Columns of SQL_SIBLINGS. */
 enum {

@@ -10,7 +10,7 @@
 #include "base/sys/fsx.h"
 #include "base/vec.h"
 #include "project/package/blob.h"
-#include "store/away.h"
+#include "store/offloaded.h"
 #include "store/s3/access.h"
 #include "store/s3/address.h"
 #include "store/s3/bucket.h"

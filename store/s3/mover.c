@@ -20,7 +20,7 @@
 #include "base/sys/fsx.h"
 #include "base/vec.h"
 #include "project/package/blob.h"
-#include "store/away.h"
+#include "store/offloaded.h"
 #include "store/s3/bucket.h"
 #include "store/s3/home.h"
 

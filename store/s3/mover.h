@@ -3,8 +3,9 @@
  * what no run has any more.
  *
  * HOME/artifacts is where files wait. One is taken away from there only when the server
- * has confirmed it and a link says so (store/away.h), so that a process may end at any
- * moment. Several movers may work at once, each on its share of the files. Blocking. */
+ * has confirmed it and a link says so (store/offloaded.h), so that a process may end at
+ * any moment. Several movers may work at once, each on its share of the files.
+ * Blocking. */
 #ifndef STORE_S3_MOVER_H
 #define STORE_S3_MOVER_H
 

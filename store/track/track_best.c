@@ -12,7 +12,7 @@
 #include "base/str.h"
 #include "core/spec/sweep_spec.h"
 #include "core/states.h"
-#include "store/track/judged.h"
+#include "store/track/ranking.h"
 
 #define BEST "winnow.best."
 

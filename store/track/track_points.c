@@ -5,7 +5,7 @@
  * which stands where the points of trials have their sequence number: so what is sent
  * twice is stored once, as MLflow has it, mostly without a look-up, and points of one
  * step are in order of time. Owns this rule. Does not know early stopping: points for
- * trials that run come through the engine (coordinator/posted.h). */
+ * trials that run come through the engine (coordinator/requests/posted.h). */
 #include "store/track/track.h"
 
 #include <math.h>

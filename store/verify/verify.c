@@ -15,7 +15,7 @@
 #include "base/sys/fsx.h"
 #include "base/vec.h"
 #include "project/package/blob.h"
-#include "store/away.h"
+#include "store/offloaded.h"
 #include "store/query/reader.h"
 
 #define TEXT_BYTES_MAX ((size_t)64 * 1024)

@@ -15,7 +15,7 @@
 #include "base/rng.h"
 #include "base/strbuf.h"
 #include "base/sys/fsx.h"
-#include "coordinator/wire.h"
+#include "coordinator/peers/wire.h"
 #include "proto/codec.h"
 
 /* The codec's own limit is 64 KiB and 20 bytes a byte; translating adds tables. */

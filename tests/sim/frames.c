@@ -8,7 +8,7 @@
 
 #include "agent/wire.h"
 #include "base/mem.h"
-#include "coordinator/wire.h"
+#include "coordinator/peers/wire.h"
 #include "proto/codec.h"
 #include "proto/wire/attempt.h"
 #include "proto/wire/report.h"

@@ -11,7 +11,7 @@ macro(mutant name file from to)
   set(mutant_${name}_options ${ARGN})
 endmacro()
 
-mutant(ack_before_commit coordinator/engine/engine_trial.c
+mutant(ack_before_commit coordinator/engine/trials/engine_trial.c
   [==[    engine_send(effects, peer, message);
 }
 
@@ -30,42 +30,42 @@ mutant(commit_after_takeover store/journal/lease.c
   [==[    if (fsx_exists(new_path)) {]==]
   [==[    if (true) {]==] --store)
 
-mutant(no_dedupe coordinator/engine/engine_trial.c
+mutant(no_dedupe coordinator/engine/trials/engine_trial.c
   [==[    if (last > live->seq) {]==]
   [==[    if (last <= live->seq) {
         live->seq = report->first_seq - 1;
     }
     if (last > live->seq) {]==])
 
-mutant(no_fencing coordinator/engine/engine_trial.c
+mutant(no_fencing coordinator/engine/trials/engine_trial.c
   [==[return attempt != NULL && !attempt->suspect && attempt->number == key.attempt]==]
   [==[return attempt != NULL && (attempt->number == key.attempt || true)]==])
 
-mutant(fence_not_marked coordinator/engine/engine_trial.c
+mutant(fence_not_marked coordinator/engine/trials/engine_trial.c
   [==[report->key.attempt != trial->attempts),]==]
   [==[false),]==])
 
-mutant(keep_superseded coordinator/engine/engine_agent.c
+mutant(keep_superseded coordinator/engine/agents/engine_agent.c
   [==[verdict.verdict = VERDICT_STOP; /* superseded]==]
   [==[verdict.verdict = VERDICT_KEEP; /* superseded]==])
 
-mutant(gap_acknowledged coordinator/engine/engine_trial.c
+mutant(gap_acknowledged coordinator/engine/trials/engine_trial.c
   [==[        ack.seq = live->seq;
         ack.resend = true;]==]
   [==[]==])
 
-mutant(skipped_requeue coordinator/engine/engine_agent.c
+mutant(skipped_requeue coordinator/engine/agents/engine_agent.c
   [==[                                        agent->attempts.len));
     }
     requeue_all(engine, agent, effects);]==]
   [==[                                        agent->attempts.len));
     }]==])
 
-mutant(old_boots_live_on coordinator/engine/engine_agent.c
+mutant(old_boots_live_on coordinator/engine/agents/engine_agent.c
   [==[if (attempt->boot < hello->boot &&]==]
   [==[if (attempt->boot < hello->boot && attempt->boot == 0 &&]==])
 
-mutant(double_assignment coordinator/engine/sched.c
+mutant(double_assignment coordinator/engine/schedule/sched.c
   [==[    engine_send_assign(trial->live, effects);]==]
   [==[    engine_send_assign(trial->live, effects);
     struct attempt copy = *trial->live;
@@ -82,33 +82,33 @@ mutant(double_start agent/engine/core_start.c
   [==[    if (map_u64_has(&core->by_key, packed) || map_u64_has(&core->done, packed)) {]==]
   [==[    if (map_u64_has(&core->by_key, packed)) {]==])
 
-mutant(parallel_ignored coordinator/engine/sched.c
+mutant(parallel_ignored coordinator/engine/schedule/sched.c
   [==[return parallel == 0 || sweep->occupying + sweep->promised < parallel;]==]
   [==[return parallel == 0 || sweep->occupying + sweep->promised < parallel + 1;]==])
 
-mutant(user_slots_ignored coordinator/engine/sched.c
+mutant(user_slots_ignored coordinator/engine/schedule/sched.c
   [==[engine->user_slots > 0 ? engine->user_slots : UINT32_MAX;]==]
   [==[engine->user_slots > 0 ? engine->user_slots + 1 : UINT32_MAX;]==])
 
-mutant(budget_overrun coordinator/engine/sched.c
+mutant(budget_overrun coordinator/engine/schedule/sched.c
   [==[+ sweep->counts[TRIAL_RUNNING];
     return begun < budget]==]
   [==[;
     return begun < budget]==])
 
-mutant(cursor_forgotten coordinator/engine/apply.c
+mutant(cursor_forgotten coordinator/engine/apply/apply.c
   [==[sweep->cursor = created->cursor;]==]
   [==[sweep->cursor = engine->started ? created->cursor : 0;]==])
 
-mutant(backoff_ignored coordinator/engine/backoff.c
+mutant(backoff_ignored coordinator/engine/schedule/backoff.c
   [==[if (base_ms == 0 || !backs_off(end)) {]==]
   [==[if (base_ms == 0 || !backs_off(end) || sweep->key == 1) {]==])
 
-mutant(aside_ignored coordinator/engine/engine_aside.c
+mutant(aside_ignored coordinator/engine/agents/quarantine.c
   [==[(((agent->aside && !probe) || lacks != NULL)]==]
   [==[((lacks != NULL)]==])
 
-mutant(points_not_replayed coordinator/engine/apply_points.c
+mutant(points_not_replayed coordinator/engine/apply/apply_points.c
   [==[    for (size_t n = 0; n < points->names_len; n++) {
         if (strcmp(points->names[n], objective->metric) != 0) {]==]
   [==[    for (size_t n = points->first_seq % 3 == 0; n < points->names_len; n++) {
@@ -152,7 +152,7 @@ mutant(edited_space_ignored coordinator/engine/engine_sweep.c
   [==[    if (sweep->queue_outside > 0) { /* an edited]==]
   [==[    if (sweep->queue_outside > UINT32_MAX - 1) { /* an edited]==])
 
-mutant(lowered_budget_ignored coordinator/engine/sched.c
+mutant(lowered_budget_ignored coordinator/engine/schedule/sched.c
   [==[begun < budget || trial->retried]==]
   [==[begun < budget + 100 || trial->retried]==])
 
@@ -175,17 +175,17 @@ mutant(everybody_tells agent/engine/core_prepare.c
   [==[return told != NULL && list_is_empty(&told->reports);]==])
 
 # The history of several attempts.
-mutant(joined_ignored coordinator/engine/engine_trial.c
+mutant(joined_ignored coordinator/engine/trials/engine_trial.c
   [==[    if (joined != NULL) {
         return joined_value(]==]
   [==[    if (joined != NULL && trial->number % 2 == 9) {
         return joined_value(]==])
 
-mutant(joined_beyond_first_step coordinator/engine/joined.c
+mutant(joined_beyond_first_step coordinator/engine/trials/joined.c
   [==[size_t below = walk->limited ? best_at(part, walk->limit) : part->best.len;]==]
   [==[size_t below = part->best.len;]==])
 
-mutant(joined_over_fresh_start coordinator/engine/joined.c
+mutant(joined_over_fresh_start coordinator/engine/trials/joined.c
   [==[    if (!resumed) {]==]
   [==[    if (!resumed && attempt == 0) {]==])
 
@@ -193,24 +193,24 @@ mutant(joined_not_replayed store/query/replay.c
   [==[if (!live->over || live->joined) {]==]
   [==[if (!live->over) {]==])
 
-mutant(late_points_not_joined coordinator/engine/apply_attempt.c
+mutant(late_points_not_joined coordinator/engine/apply/apply_attempt.c
   [==[if (record->kind == REC_POINTS && trial != NULL && trial->joined != NULL) {]==]
   [==[if (record->kind == REC_POINTS && trial != NULL && trial->joined == NULL) {]==])
 
-mutant(checkpoint_gap_ignored coordinator/engine/joined.c
+mutant(checkpoint_gap_ignored coordinator/engine/trials/joined.c
   [==[    return distance(before->top_step, after->first_step) <= stride;]==]
   [==[    return distance(before->top_step, after->first_step) <= stride + 100;]==])
 
-mutant(fresh_not_said coordinator/engine/sched.c
+mutant(fresh_not_said coordinator/engine/schedule/sched.c
   [==[bool fresh = holder != NULL && holder != agent;]==]
   [==[bool fresh = holder != NULL && holder == agent;]==])
 
-mutant(checkpoint_dropped_early coordinator/engine/engine_trial.c
+mutant(checkpoint_dropped_early coordinator/engine/trials/engine_trial.c
   [==[(trial_state_is_final(trial->state) && trial->state != TRIAL_FAILED)]==]
   [==[(trial->state != TRIAL_FAILED)]==])
 
 # Trials that go on after a stop.
-mutant(standby_files_dropped coordinator/engine/engine_trial.c
+mutant(standby_files_dropped coordinator/engine/trials/engine_trial.c
   [==[(over && !stands_by)]==]
   [==[over]==])
 
@@ -218,28 +218,28 @@ mutant(promotion_unranked core/promote.c
   [==[if (entry->loss <= pass->now) {]==]
   [==[if (entry->loss <= pass->now || entry->trial % 5 == 4) {]==])
 
-mutant(sweep_ends_too_soon coordinator/engine/engine_promote.c
+mutant(sweep_ends_too_soon coordinator/engine/trials/engine_promote.c
   [==[return sweep->stopping.standby.len > 0 && sweep_promotions(sweep)->now.len > 0;]==]
   [==[return sweep->stopping.standby.len > 0 && sweep_promotions(sweep)->now.len > 1;]==])
 
 # Early stopping.
-mutant(stop_ignored coordinator/engine/engine_stop.c
+mutant(stop_ignored coordinator/engine/trials/engine_stop.c
   [==[if (verdict.stop) {]==]
   [==[if (verdict.stop && trial->number % 4 != 3) {]==])
 
-mutant(rung_not_recorded coordinator/engine/engine_stop.c
+mutant(rung_not_recorded coordinator/engine/trials/engine_stop.c
   [==[i < verdict->reached_len; i++) {
         double loss]==]
   [==[i + (verdict->stop ? 1 : 0) < verdict->reached_len; i++) {
         double loss]==])
 
-mutant(rung_forgotten coordinator/engine/engine_stop.c
+mutant(rung_forgotten coordinator/engine/trials/engine_stop.c
   [==[    rung_table_add(&trial->sweep->stopping.rungs, rung->key, entry);]==]
   [==[    if (rung->key.number != 1) {
         rung_table_add(&trial->sweep->stopping.rungs, rung->key, entry);
     }]==])
 
-mutant(exit_loses_to_stop coordinator/engine/engine_trial.c
+mutant(exit_loses_to_stop coordinator/engine/trials/engine_trial.c
   [==[        if (!was_stopped(attempt)) {]==]
   [==[        if (!was_stopped(attempt) && attempt->stop != STOP_PRUNED) {]==])
 
@@ -247,19 +247,19 @@ mutant(stop_loses_to_exit agent/engine/core_attempt.c
   [==[        && (ev->term_sent || ev->kill_sent || ev->signalled || ev->unknown)) {]==]
   [==[        && (ev->kill_sent || ev->signalled || ev->unknown)) {]==])
 
-mutant(curves_not_brought_back coordinator/engine/engine_stop.c
+mutant(curves_not_brought_back coordinator/engine/trials/engine_stop.c
   [==[    for (size_t k = 0; k < stopping->finished_trials.len; k++) {]==]
   [==[    for (size_t k = 1; k < stopping->finished_trials.len; k++) {]==])
 
-mutant(earlier_curves_not_brought_back coordinator/engine/engine_stop.c
+mutant(earlier_curves_not_brought_back coordinator/engine/trials/engine_stop.c
   [==[        for (size_t k = 0; k < parts; k++) {]==]
   [==[        for (size_t k = parts > 1 ? 1 : 0; k < parts; k++) {]==])
 
-mutant(finished_parts_forgotten coordinator/engine/engine_stop.c
+mutant(finished_parts_forgotten coordinator/engine/trials/engine_stop.c
   [==[    keep_parts(stopping, trial);]==]
   [==[    (void)keep_parts;]==])
 
-mutant(late_points_judged coordinator/engine/apply_points.c
+mutant(late_points_judged coordinator/engine/apply/apply_points.c
   [==[return known ? record->seq : INT64_MAX;]==]
   [==[return known ? INT64_MAX : INT64_MAX;]==])
 
@@ -271,15 +271,15 @@ mutant(agents_let_pass_ignored core/pruner.c
   [==[if (view->judged && rule->ops->limits != NULL && rule->children_len == 0) {]==]
   [==[if (view->judged && rule->ops->limits != NULL && rule->leaf > 9) {]==])
 
-mutant(excluded_gets_work coordinator/engine/engine_aside.c
+mutant(excluded_gets_work coordinator/engine/agents/quarantine.c
   [==[return (lacks != NULL && lacks->excluded)]==]
   [==[return (lacks != NULL && lacks->excluded && false)]==])
 
-mutant(old_curve_judged coordinator/engine/engine_stop.c
+mutant(old_curve_judged coordinator/engine/trials/engine_stop.c
   [==[        || trial->curve_old) { /* old: this attempt has said nothing */]==]
   [==[        || false) { /* old: this attempt has said nothing */]==])
 
-mutant(posted_answered_early coordinator/engine/engine_posted.c
+mutant(posted_answered_early coordinator/engine/trials/engine_posted.c
   [==[    vec_push(&engine->posted, posted);]==]
   [==[    vec_push(&engine->posted, posted);
     engine_reply(effects, event->token, ERR_OK, mem_strdup("{}"));]==])
@@ -293,16 +293,16 @@ mutant(killed_job_believed agent/engine/core_doubt.c
   [==[return killed]==]
   [==[return false]==])
 
-mutant(copy_takes_over coordinator/engine/engine_agent.c
+mutant(copy_takes_over coordinator/engine/agents/engine_agent.c
   [==[return hello->boot == known->boot && known->pid != 0 && hello->pid != 0]==]
   [==[return hello->boot == known->boot && known->pid != 0 && hello->pid == 0]==])
 
 # Failures cost no try at an agent that is set aside, and only there.
-mutant(failures_forgiven coordinator/engine/engine_trial.c
+mutant(failures_forgiven coordinator/engine/trials/engine_trial.c
   [==[    if (failed && attempt->agent->aside && attempt->stop == STOP_NONE]==]
   [==[    if (failed && attempt->agent->strikes.len > 2 && attempt->stop == STOP_NONE]==])
 
-mutant(failures_aside_cost_tries coordinator/engine/engine_trial.c
+mutant(failures_aside_cost_tries coordinator/engine/trials/engine_trial.c
   [==[    if (failed && attempt->agent->aside && attempt->stop == STOP_NONE]==]
   [==[    if (failed && attempt->agent->aside && attempt->stop == STOP_CANCELLED]==])
 
@@ -312,21 +312,21 @@ mutant(doubted_failures_pause coordinator/engine/engine_sweep.c
   [==[if (doubted < UINT32_MAX || ended == 0) {]==])
 
 # Who is drained gets nothing new, also as a new process.
-mutant(drained_gets_work coordinator/engine/placement.c
+mutant(drained_gets_work coordinator/engine/schedule/placement.c
   [==[    return agent->leaving || agent->drained;]==]
   [==[    return agent->leaving;]==])
 
-mutant(drain_ends_with_process coordinator/engine/apply.c
+mutant(drain_ends_with_process coordinator/engine/apply/apply.c
   [==[    agent->boot = said->boot;]==]
   [==[    agent->boot = said->boot;
     agent->drained = false;]==])
 
 # Jobs of a batch system.
-mutant(job_asked_before_record coordinator/engine/engine_pool.c
+mutant(job_asked_before_record coordinator/engine/schedule/engine_pool.c
   [==[.kind = FX_POOL, .after_commit = true,]==]
   [==[.kind = FX_POOL, .after_commit = false,]==] --jobs)
 
-mutant(job_missed_once coordinator/pool/pool_heard.c
+mutant(job_missed_once coordinator/pool/pool_response.c
   [==[#define MISSED_MAX 2u]==]
   [==[#define MISSED_MAX 1u]==] --jobs)
 
@@ -345,11 +345,11 @@ mutant(job_refused_for_ever coordinator/pool/pool.c
   [==[return pool->proven ? POOL_FAILS_MAX : POOL_FAILS_FIRST;]==]
   [==[return 1000;]==] --jobs)
 
-mutant(runs_judged_early coordinator/engine/runs.c
+mutant(runs_judged_early coordinator/engine/trials/repeats.c
   [==[    if (tale.open > 0) {]==]
   [==[    if (tale.open > 1) {]==])
 
-mutant(runs_judged_by_first coordinator/engine/runs.c
+mutant(runs_judged_by_first coordinator/engine/trials/repeats.c
   [==[            values[len++] = run->value;]==]
   [==[            values[len++] = values[0];]==])
 
@@ -357,7 +357,7 @@ mutant(assigned_while_collecting coordinator/engine/engine.c
   [==[engine->collecting = event->as.collecting;]==]
   [==[engine->collecting = false;]==])
 
-mutant(collected_not_adopted coordinator/engine/engine_agent.c
+mutant(collected_not_adopted coordinator/engine/agents/engine_agent.c
   [==[    if (attempt->suspect) {
         adopt(engine, attempt, false,]==]
   [==[    if (false) {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* oracle_records.c – what must be true of the committed records.
  * Owns the reading of records into the oracle's books. Knows budgets, grids and how an
- * objective is read, from the sweep file. Does not know coordinator/engine/apply.c. */
+ * objective is read, from the sweep file. Does not know
+ * coordinator/engine/apply/apply.c. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>

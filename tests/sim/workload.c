@@ -10,7 +10,7 @@
 #include "base/strbuf.h"
 #include "coordinator/engine/engine.h"
 #include "coordinator/engine/engine_state.h"
-#include "coordinator/engine/explain.h"
+#include "coordinator/engine/explain/explain.h"
 #include "tests/sim/coord.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/site.h"

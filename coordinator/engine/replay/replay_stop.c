@@ -19,10 +19,10 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/strbuf.h"
-#include "coordinator/engine/apply.h"
-#include "coordinator/engine/engine_promote.h"
+#include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/engine_state.h"
-#include "coordinator/engine/engine_stop.h"
+#include "coordinator/engine/trials/engine_promote.h"
+#include "coordinator/engine/trials/engine_stop.h"
 
 #define NOTHING "nothing"
 

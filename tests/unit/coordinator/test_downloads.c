@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/sys/fsx.h"
-#include "coordinator/downloads.h"
+#include "coordinator/files/downloads.h"
 #include "project/package/blob.h"
 #include "tests/unit/coordinator/world.h"
 

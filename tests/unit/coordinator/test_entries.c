@@ -9,7 +9,7 @@
 #include "agent/narrow.h"
 #include "base/limits.h"
 #include "base/mem.h"
-#include "coordinator/wire.h"
+#include "coordinator/peers/wire.h"
 #include "core/entry.h"
 #include "proto/wire/report.h"
 #include "store/store_internal.h"

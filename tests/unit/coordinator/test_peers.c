@@ -2,7 +2,7 @@
 /* test_peers.c – peers that do not keep to the protocol, and what the others notice. */
 #include <string.h>
 
-#include "coordinator/sessions.h"
+#include "coordinator/peers/sessions.h"
 #include "tests/unit/coordinator/world.h"
 
 struct wait {

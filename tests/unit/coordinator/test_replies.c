@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_replies.c – answers longer than a message and longer than a connection takes. */
-#include "coordinator/replies.h"
+#include "coordinator/peers/replies.h"
 
 #include <string.h>
 
 #include "base/mem.h"
-#include "coordinator/sessions.h"
+#include "coordinator/peers/sessions.h"
 #include "proto/transport_loop.h"
 #include "tests/unit/coordinator/world.h"
 

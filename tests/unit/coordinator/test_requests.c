@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "coordinator/requests.h"
+#include "coordinator/requests/requests.h"
 #include "tests/unit/coordinator/world.h"
 
 static json_t *answer(const struct world_peer *p)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_uploads.c – offers and pieces of files: once each, going on where they were cut,
  * within the quota, and nothing that nobody wants. */
-#include "coordinator/uploads.h"
+#include "coordinator/files/uploads.h"
 
 #include <string.h>
 #include <uv.h>

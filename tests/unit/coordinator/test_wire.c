@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_wire.c – what agents say becomes events unchanged, and nonsense becomes errors.
  */
-#include "coordinator/wire.h"
+#include "coordinator/peers/wire.h"
 
 #include <math.h>
 #include <string.h>

@@ -7,7 +7,7 @@
 
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "store/away.h"
+#include "store/offloaded.h"
 #include "store/store_internal.h"
 
 static const struct attempt_key FIRST = { 1, 0, 1 };

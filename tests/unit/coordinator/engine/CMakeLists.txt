@@ -7,7 +7,7 @@ add_unit_test(engine_edit test_engine_edit.c ../../../lib/engine_rig.c LIBS engi
 add_unit_test(engine_patience test_engine_patience.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_project test_engine_project.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_found test_engine_found.c ../../../lib/engine_rig.c LIBS engine)
-add_unit_test(engine_aside test_engine_aside.c ../../../lib/engine_rig.c LIBS engine)
+add_unit_test(engine_quarantine test_engine_quarantine.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_backoff test_engine_backoff.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_clock test_engine_clock.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_log test_engine_log.c ../../../lib/engine_rig.c LIBS engine)
@@ -25,7 +25,7 @@ add_unit_test(engine_results test_engine_results.c ../../../lib/engine_rig.c LIB
 add_unit_test(engine_promote test_engine_promote.c ../../../lib/engine_rig.c LIBS engine pruners)
 add_unit_test(engine_curves test_engine_curves.c ../../../lib/engine_rig.c LIBS engine pruners)
 add_unit_test(core_replay_stop test_replay_stop.c ../../../lib/engine_rig.c LIBS engine pruners)
-add_unit_test(engine_standing test_engine_standing.c ../../../lib/engine_rig.c LIBS engine)
+add_unit_test(engine_active_sweeps test_engine_active_sweeps.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_fair test_engine_fair.c explain_rig.c ../../../lib/engine_rig.c
   LIBS engine m)
 add_unit_test(engine_room test_engine_room.c explain_rig.c ../../../lib/engine_rig.c

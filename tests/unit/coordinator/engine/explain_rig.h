@@ -5,7 +5,7 @@
 
 #include <stddef.h>
 
-#include "coordinator/engine/explain.h"
+#include "coordinator/engine/explain/explain.h"
 
 /* In place of a trial's number: the sweep itself. */
 #define OF_SWEEP (-1)

@@ -3,7 +3,7 @@
  * long it waits, what the trial's value is, and what agents may throw away. */
 #include <string.h>
 
-#include "coordinator/engine/explain.h"
+#include "coordinator/engine/explain/explain.h"
 #include "tests/lib/engine_rig.h"
 #include "tests/lib/test.h"
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "coordinator/engine/engine_state.h"
-#include "coordinator/engine/explain.h"
+#include "coordinator/engine/explain/explain.h"
 #include "pruners/registry.h"
 #include "tests/lib/test.h"
 

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "coordinator/engine/apply.h"
+#include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/engine_state.h"
 #include "coordinator/engine/replay/replay_check.h"
 #include "pruners/registry.h"

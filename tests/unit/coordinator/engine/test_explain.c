@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* test_explain.c – every reason of coordinator/engine/explain.h: the state that brings
- * it about, what is told, and what would change it. */
-#include "coordinator/engine/explain.h"
+/* test_explain.c – every reason of coordinator/engine/explain/explain.h: the state that
+ * brings it about, what is told, and what would change it. */
+#include "coordinator/engine/explain/explain.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_joined.c – the objective over several attempts, against the rule written down
  * plainly over all points. */
-#include "coordinator/engine/joined.h"
+#include "coordinator/engine/trials/joined.h"
 
 #include <math.h>
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pool_rig.c – see pool_rig.h. Does what coordinator/engine/engine_pool.c does. */
+/* pool_rig.c – see pool_rig.h. Does what coordinator/engine/schedule/engine_pool.c
+ * does. */
 #include "tests/unit/coordinator/pool/pool_rig.h"
 
 #include "base/mem.h"

@@ -1,0 +1,618 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* engine_agent.c – agents: who is connected, what they hold, and when they are given
+ * up. Owns sessions, leases and verdicts on held attempts. Knows attempts. Does not
+ * know budgets or samplers.
+ *
+ * An agent is one process on a node: id (kept in its work-dir) and boot (grows with
+ * every start). A key may serve many agents, whose ids begin with its name. Its lease
+ * begins with each word from it and is looked at lazily: the heap holds the deadline
+ * that was true when it was pushed, a tick pushes it on if the agent was heard since.
+ * When the lease is over the connection is forgotten too, so that a thawed agent is
+ * asked to say hello and comes back through the same door as everybody else.
+ */
+#include "coordinator/engine/agents/engine_agent.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/compiler.h"
+#include "base/mem.h"
+#include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/schedule/active_sweeps.h"
+#include "coordinator/engine/schedule/engine_pool.h"
+#include "coordinator/engine/schedule/placement.h"
+#include "coordinator/engine/schedule/sched.h"
+#include "coordinator/engine/trials/engine_limits.h"
+#include "coordinator/engine/trials/engine_trial.h"
+#include "coordinator/pool/pool_call.h"
+
+/* Takes text. */
+static void
+/* NOLINTNEXTLINE(readability-non-const-parameter): the effect owns it */
+refuse(struct effects *effects, uint64_t peer, enum err_code code, char *text)
+{
+    struct message message = { .kind = TO_AGENT_REFUSE,
+                               .as.refuse = { .code = code, .text = text } };
+    engine_send(effects, peer, message);
+}
+
+static void agent_forget_peer(struct engine *engine, struct agent *agent)
+{
+    if (agent->peer != 0) {
+        map_u64_del(&engine->peers, agent->peer);
+        agent_index_remove(agent);
+        agent->peer = 0;
+        engine_stir_all(engine);
+    }
+}
+
+static void agent_touch(struct engine *engine, struct agent *agent)
+{
+    agent->seen = engine->now;
+    if (!agent->expected) {
+        engine_expect(engine, agent);
+    }
+}
+
+void engine_expect(struct engine *engine, struct agent *agent)
+{
+    agent->expected = true;
+    agent->seen = engine->now;
+    heap_update(&engine->leases, &agent->lease_node,
+                mono_add_ms(engine->now, engine->lease_ms).ns);
+}
+
+static void agent_stop_expecting(struct engine *engine, struct agent *agent)
+{
+    if (agent->expected) {
+        agent->expected = false;
+        heap_remove(&engine->leases, &agent->lease_node);
+    }
+}
+
+static void adopt(struct engine *engine,
+                  struct attempt *attempt,
+                  bool began,
+                  const char *cause,
+                  struct effects *effects)
+{
+    struct record record = { .kind = REC_ADOPTED,
+                             .key = attempt_key_of(attempt),
+                             .run_key = attempt->trial->run_key,
+                             .cause = cause,
+                             .as.adopted.began = began };
+    engine_emit(engine, effects, &record);
+}
+
+struct agent *
+engine_heard(struct engine *engine, const struct event *event, struct effects *effects)
+{
+    struct agent *agent = map_u64_get(&engine->peers, event->peer);
+    if (agent == NULL) {
+        struct message message = { .kind = TO_AGENT_HELLO_WANTED };
+        engine_send(effects, event->peer, message);
+        return NULL;
+    }
+    agent_touch(engine, agent);
+    return agent;
+}
+
+/* ---- results from a shared directory ---- */
+
+/* An earlier report is missing. Or the agent was restarted and is sending what it still
+ * has, which after a power loss may be numbered differently. */
+static bool must_wait(const struct attempt *attempt, const struct report *report)
+{
+    const struct agent *agent = attempt->agent;
+    return report->first_seq > attempt->seq + 1
+           || (attempt->boot < agent->boot && agent->peer != 0);
+}
+
+/* False: the report is recorded already or must wait, and has been responded to. */
+static bool admit_collected(struct engine *engine,
+                            struct attempt *attempt,
+                            const struct report *report,
+                            struct effects *effects)
+{
+    bool is_new = report->first_seq + report_entries(report) > attempt->seq + 1;
+    if (!is_new || must_wait(attempt, report)) {
+        struct message message = {
+            .kind = TO_AGENT_ACK,
+            .as.ack = { .key = report->key, .seq = attempt->seq, .resend = is_new }
+        };
+        engine_send(effects, engine->collector, message);
+        return false;
+    }
+    if (attempt->suspect) {
+        adopt(engine, attempt, false, "its results were collected", effects);
+    }
+    agent_touch(engine, attempt->agent);
+    return true;
+}
+
+/* Only the agent that an attempt was assigned to can have written its reports, so the
+ * collector needs no identity, and takes nothing away from an agent that is alive. New
+ * entries count as a sign of life from that agent. */
+bool engine_reporter(struct engine *engine,
+                     const struct event *event,
+                     struct agent **agent_out,
+                     struct effects *effects)
+{
+    if (engine->collector == 0 || event->peer != engine->collector) {
+        *agent_out = engine_heard(engine, event, effects);
+        return *agent_out != NULL;
+    }
+    bool is_report = event->kind == EV_REPORT;
+    struct attempt_key key = is_report ? event->as.report.key : event->as.log.key;
+    const struct trial *trial = engine_trial(engine, key);
+    struct attempt *live = trial != NULL ? trial->live : NULL;
+    *agent_out = live != NULL && live->number == key.attempt ? live->agent : NULL;
+    return *agent_out == NULL || !is_report
+           || admit_collected(engine, live, &event->as.report, effects);
+}
+
+void engine_after_report(const struct engine *engine,
+                         const struct event *event,
+                         struct effects *effects)
+{
+    if (engine->collector == 0 || event->peer != engine->collector
+        || !event->as.report.has_ended) {
+        return;
+    }
+    struct trial *trial = engine_trial(engine, event->as.report.key);
+    if (trial != NULL && trial->sweep->spec->run.checkpoint == CHECKPOINT_PATH
+        && checkpoint_is_over(trial, NULL)) {
+        const struct sweep *sweep = trial->sweep;
+        struct message message = {
+            .kind = TO_AGENT_DROP,
+            .as.drop = { .sweep = sweep->key,
+                         .sweep_id = sweep->run_id,
+                         .directory = sweep->directory,
+                         .path = sweep->spec->run.checkpoint_path,
+                         .trials = mem_dup(&trial->number, sizeof trial->number),
+                         .len = 1 },
+        };
+        engine_send(effects, engine->collector, message);
+    }
+}
+
+void engine_on_heartbeat(struct engine *engine,
+                         const struct event *event,
+                         struct effects *effects)
+{
+    struct agent *agent = engine_heard(engine, event, effects);
+    if (agent != NULL && event->as.leaving) {
+        agent->leaving = true;
+        agent_reindex(agent);
+        engine_stir_all(engine);
+    }
+}
+
+/* ---- the lease ---- */
+
+static void
+requeue_all(struct engine *engine, struct agent *agent, struct effects *effects)
+{
+    AUTO_FREE char *cause = mem_printf("agent '%s' silent for %lld s", agent->id,
+                                       (long long)(engine->lease_ms / MS_PER_S));
+    LIST_FOREACH (node, &agent->attempts) {
+        struct attempt *attempt = container_of(node, struct attempt, agent_node);
+        if (attempt->suspect) {
+            continue;
+        }
+        struct record record = { .kind = REC_REQUEUED,
+                                 .key = attempt_key_of(attempt),
+                                 .run_key = attempt->trial->run_key,
+                                 .cause = cause };
+        engine_emit(engine, effects, &record);
+    }
+}
+
+static void expire(struct engine *engine, struct agent *agent, struct effects *effects)
+{
+    agent_stop_expecting(engine, agent);
+    agent_forget_peer(engine, agent);
+    if (!list_is_empty(&agent->attempts)) {
+        engine_warn(effects, mem_printf("agent lost id=%s attempts=%zu", agent->id,
+                                        agent->attempts.len));
+    }
+    requeue_all(engine, agent, effects);
+}
+
+/* A lease ends with one record an attempt, and a crash can part them: no agent is left
+ * with suspect attempts beside others. */
+void engine_await(struct engine *engine, struct agent *agent, struct effects *effects)
+{
+    LIST_FOREACH (node, &agent->attempts) {
+        if (container_of(node, struct attempt, agent_node)->suspect) {
+            requeue_all(engine, agent, effects);
+            return;
+        }
+    }
+    engine_expect(engine, agent);
+}
+
+void engine_expire_leases(struct engine *engine, struct effects *effects)
+{
+    struct heap_node *node = heap_min(&engine->leases);
+    while (node != NULL && node->key <= engine->now.ns) {
+        struct agent *agent = container_of(node, struct agent, lease_node);
+        struct mono deadline = mono_add_ms(agent->seen, engine->lease_ms);
+        if (deadline.ns > engine->now.ns) {
+            heap_update(&engine->leases, node, deadline.ns);
+        } else {
+            expire(engine, agent, effects);
+        }
+        node = heap_min(&engine->leases);
+    }
+}
+
+/* ---- hello ---- */
+
+#define ID_DIGITS 8
+/* The pools learn of a hello 1 ms later for every so many jobs. */
+#define JOBS_PER_MS 100u
+
+/* The key's name, or that with random digits: no other key's agent has such an id. */
+static bool key_speaks_for(const char *user, const char *agent_id)
+{
+    size_t len = strlen(user);
+    if (strncmp(agent_id, user, len) != 0) {
+        return false;
+    }
+    const char *rest = agent_id + len;
+    return rest[0] == '\0'
+           || (rest[0] == '-' && strlen(rest + 1) == ID_DIGITS
+               && strspn(rest + 1, "0123456789abcdef") == ID_DIGITS);
+}
+
+static bool is_same_process(const struct agent *known, const struct msg_hello *hello)
+{
+    return hello->boot == known->boot && hello->pid == known->pid
+           && strcmp(hello->host, known->host) == 0;
+}
+
+/* Each start of an agent has a boot of its own, so two processes with one boot have
+ * copies of one work-dir. */
+static bool is_copy(const struct agent *known, const struct msg_hello *hello)
+{
+    return hello->boot == known->boot && known->pid != 0 && hello->pid != 0
+           && !is_same_process(known, hello);
+}
+
+/* The first agent of a key is called like it. */
+static bool takes_key_name(const struct engine *engine, const struct msg_hello *hello)
+{
+    const struct agent *known =
+        hello->may_take_name
+            ? map_str_get(&engine->agents_by_id, str_from(hello->key_name))
+            : NULL;
+    return hello->may_take_name && (known == NULL || is_same_process(known, hello));
+}
+
+/* Why this hello cannot be accepted; NULL when it can. *code_out says of what kind. */
+static char *hello_objection(const struct engine *engine,
+                             const struct msg_hello *hello,
+                             enum err_code *code_out)
+{
+    if (hello->agent_id == NULL || hello->agent_id[0] == '\0' || hello->slots == 0) {
+        *code_out = ERR_INVALID;
+        return mem_strdup("an agent needs an id and at least one slot");
+    }
+    if (hello->user != NULL && !key_speaks_for(hello->user, hello->agent_id)) {
+        *code_out = ERR_DENIED;
+        return mem_printf("key '%s' may not speak as agent '%s'", hello->user,
+                          hello->agent_id);
+    }
+    const struct agent *known =
+        map_str_get(&engine->agents_by_id, str_from(hello->agent_id));
+    if (known != NULL && hello->boot < known->boot) {
+        *code_out = ERR_STATE;
+        return mem_printf(
+            "a newer process of agent '%s' was seen (boot %llu, yours %llu)",
+            hello->agent_id, (unsigned long long)known->boot,
+            (unsigned long long)hello->boot);
+    }
+    if (known != NULL && is_copy(known, hello)) {
+        *code_out = ERR_STATE;
+        return mem_printf(
+            "agent '%s' is process %u on '%s'; this one has a copy of its "
+            "work-dir: remove the file 'identity' there",
+            known->id, known->pid, known->host);
+    }
+    return NULL;
+}
+
+/* The new process found more of the attempt in its spool than is recorded. The last
+ * entry is its end: the real one, or `lost`. */
+static bool has_spooled(const struct msg_hello *hello, const struct attempt *attempt)
+{
+    for (size_t i = 0; i < hello->held_len; i++) {
+        const struct held_attempt *held = &hello->held[i];
+        if (attempt_key_eq(held->key, attempt_key_of(attempt))) {
+            return held->boot == attempt->boot && held->next_seq > attempt->seq + 1;
+        }
+    }
+    return false;
+}
+
+/* Attempts of an earlier process of this agent died with it, unless their results are
+ * still to come. The newest first, so that the oldest comes to the head of the queue.
+ */
+static void lose_old_boots(struct engine *engine,
+                           struct agent *agent,
+                           const struct msg_hello *hello,
+                           struct effects *effects)
+{
+    AUTO_VEC VEC(struct attempt *) old = { 0 };
+    LIST_FOREACH (node, &agent->attempts) {
+        struct attempt *attempt = container_of(node, struct attempt, agent_node);
+        if (attempt->boot < hello->boot && !has_spooled(hello, attempt)) {
+            /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
+            vec_push(&old, attempt);
+        }
+    }
+    for (size_t i = old.len; i > 0; i--) {
+        engine_lose(engine, old.ptr[i - 1], old.ptr[i - 1]->started,
+                    "its agent was restarted", effects);
+    }
+}
+
+static struct agent *
+admit(struct engine *engine, const struct msg_hello *hello, struct effects *effects)
+{
+    struct agent *agent = map_str_get(&engine->agents_by_id, str_from(hello->agent_id));
+    if (agent != NULL) {
+        lose_old_boots(engine, agent, hello, effects);
+    }
+    if (agent != NULL && agent->boot == hello->boot) {
+        return agent;
+    }
+    struct record record = {
+        .kind = REC_AGENT,
+        .as.agent = { .agent = agent != NULL ? agent->key : engine->next_agent,
+                      .id = hello->agent_id,
+                      .host = hello->host,
+                      .boot = hello->boot,
+                      .pid = hello->pid,
+                      .slots = hello->slots },
+    };
+    engine_describe_job(engine, hello, &record.as.agent);
+    engine_emit(engine, effects, &record);
+    return map_str_get(&engine->agents_by_id, str_from(hello->agent_id));
+}
+
+/* The attempt that the agent holds, if it is still that trial's. */
+static struct attempt *held_live(const struct engine *engine,
+                                 const struct agent *agent,
+                                 const struct held_attempt *held)
+{
+    const struct trial *trial = engine_trial(engine, held->key);
+    struct attempt *live = trial != NULL ? trial->live : NULL;
+    return live != NULL && live->number == held->key.attempt && live->agent == agent
+                   && live->boot == held->boot
+               ? live
+               : NULL;
+}
+
+/* Whether an attempt that waited at the agent runs there now, and not in the place of
+ * one whose end is still to come: that end makes room for it in the books. */
+static bool began(const struct engine *engine,
+                  const struct agent *agent,
+                  const struct msg_hello *hello,
+                  const struct attempt *attempt)
+{
+    size_t ends = 0; /* to come */
+    size_t begun = 0;
+    for (size_t i = 0; i < hello->held_len; i++) {
+        const struct held_attempt *held = &hello->held[i];
+        const struct attempt *live = held_live(engine, agent, held);
+        if (live == NULL || live->trial->sweep != attempt->trial->sweep) {
+            continue;
+        }
+        ends += !live->prefetch && held->ended ? 1u : 0u;
+        begun += live->prefetch && held->started ? 1u : 0u;
+        if (live == attempt) {
+            return held->started && begun > ends;
+        }
+    }
+    return false;
+}
+
+static struct verdict judge(struct engine *engine,
+                            const struct agent *agent,
+                            const struct msg_hello *hello,
+                            const struct held_attempt *held,
+                            struct effects *effects)
+{
+    struct verdict verdict = { .key = held->key, .verdict = VERDICT_FORGET };
+    const struct trial *trial = engine_trial(engine, held->key);
+    if (trial == NULL || held->key.attempt == 0
+        || held->key.attempt > trial->attempts) {
+        return verdict;
+    }
+    struct attempt *live = held_live(engine, agent, held);
+    if (live == NULL) {
+        verdict.verdict = VERDICT_STOP; /* superseded: kept as its own history */
+        return verdict;
+    }
+    if (live->suspect) {
+        adopt(engine, live, live->prefetch && began(engine, agent, hello, live),
+              "its agent came back", effects);
+    }
+    verdict.verdict = VERDICT_KEEP;
+    verdict.acked_seq = live->seq;
+    verdict.log_acked = live->log_bytes;
+    return verdict;
+}
+
+static bool hello_holds(const struct msg_hello *hello, struct attempt_key key)
+{
+    for (size_t i = 0; i < hello->held_len; i++) {
+        if (attempt_key_eq(hello->held[i].key, key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Attempts the agent does not hold: the assignment never arrived, so it is repeated;
+ * one that had started and is gone was lost. */
+static void mend_missing(struct engine *engine,
+                         struct agent *agent,
+                         const struct msg_hello *hello,
+                         struct effects *effects)
+{
+    LIST_FOREACH_SAFE (node, next, &agent->attempts) {
+        struct attempt *attempt = container_of(node, struct attempt, agent_node);
+        if (hello_holds(hello, attempt_key_of(attempt))) {
+            continue;
+        }
+        if (attempt->started || attempt->suspect || attempt->stop != STOP_NONE) {
+            engine_lose(engine, attempt, attempt->started, "its agent does not have it",
+                        effects);
+        } else {
+            engine_send_assign(attempt, effects);
+        }
+    }
+}
+
+static void agent_set_offer(struct agent *agent, const struct msg_hello *hello)
+{
+    agent->pid = hello->pid;
+    agent->slots = hello->slots;
+    agent->cpus = hello->cpus;
+    agent->memory_bytes = hello->memory_bytes;
+    agent->gpu_mask = hello->gpu_mask;
+    agent->nodes = hello->nodes > 1 ? hello->nodes : 1;
+    agent->only_sweep = hello->only_sweep;
+    agent->wanted = 0;
+}
+
+static void send_pending_stops(struct agent *agent, struct effects *effects)
+{
+    LIST_FOREACH (node, &agent->attempts) {
+        const struct attempt *attempt = container_of(node, struct attempt, agent_node);
+        if (attempt->stop == STOP_NONE) {
+            continue;
+        }
+        struct message message = { .kind = TO_AGENT_STOP,
+                                   .as.stop = { .key = attempt_key_of(attempt),
+                                                .reason = attempt->stop,
+                                                .only_unstarted =
+                                                    attempt->stop == STOP_RECALLED } };
+        engine_send(effects, agent->peer, message);
+    }
+}
+
+/* The job that a pool asked for, and that the agent runs in. */
+static void note_job(struct engine *engine, struct agent *agent, const char *name)
+{
+    uint32_t job = pool_job_number(name, engine->home_id);
+    if (agent->job != job && map_u64_get(&engine->job_agents, agent->job) == agent) {
+        map_u64_del(&engine->job_agents, agent->job);
+    }
+    agent->job = job; /* its last one may have been queued again and run elsewhere */
+    if (job != 0) {
+        map_u64_set(&engine->job_agents, job, agent);
+        /* Running the pools visits every job, so with many it covers several hellos. */
+        struct mono soon = mono_add_ms(
+            engine->now, (int64_t)(map_u64_len(&engine->job_agents) / JOBS_PER_MS));
+        engine->pools_at =
+            mono_before(soon, engine->pools_at) ? soon : engine->pools_at;
+    }
+}
+
+void engine_on_hello(struct engine *engine,
+                     const struct event *event,
+                     struct effects *effects)
+{
+    struct msg_hello said = event->as.hello;
+    const struct msg_hello *hello = &said;
+    if (takes_key_name(engine, hello)) {
+        said.agent_id = said.key_name;
+    }
+    /* Its attempts of another home are not ours, even if their numbers are, as in a
+     * restored copy. It forgets them when it hears whose coordinator we are. */
+    if (said.home_id != NULL && strcmp(said.home_id, engine->home_id) != 0) {
+        said.held_len = 0;
+    }
+    enum err_code code = ERR_OK;
+    char *objection = hello_objection(engine, hello, &code);
+    if (objection != NULL) {
+        refuse(effects, event->peer, code, objection);
+        return;
+    }
+    struct agent *agent = admit(engine, hello, effects);
+    agent_forget_peer(engine, agent);
+    engine_on_peer_lost(engine, event->peer); /* a connection serves one agent */
+    agent->peer = event->peer;
+    map_u64_set(&engine->peers, agent->peer, agent);
+    map_u64_fini(&agent->sweeps_sent);
+    map_u64_init(&agent->sweeps_sent);
+    agent_set_offer(agent, hello);
+    note_job(engine, agent, hello->job);
+    agent->in_job = agent->job != 0 || hello->job_id != NULL;
+    agent->leaving = false;
+    agent_index_add(engine->index, agent);
+    agent_touch(engine, agent);
+    engine_stir_all(engine);
+
+    struct verdict *verdicts = mem_alloc_array(hello->held_len, sizeof *verdicts);
+    for (size_t i = 0; i < hello->held_len; i++) {
+        verdicts[i] = judge(engine, agent, hello, &hello->held[i], effects);
+    }
+    struct message welcome = {
+        .kind = TO_AGENT_WELCOME,
+        .as.welcome = { .verdicts = verdicts,
+                        .verdicts_len = hello->held_len,
+                        .has_key_name = hello->key_name != NULL
+                                        && strcmp(agent->id, hello->key_name) == 0 }
+    };
+    engine_send(effects, agent->peer, welcome);
+    mend_missing(engine, agent, hello, effects);
+    send_pending_stops(agent, effects);
+    LIST_FOREACH (node, &agent->attempts) {
+        engine_send_limits(container_of(node, struct attempt, agent_node), effects);
+    }
+}
+
+/* ---- on demand ---- */
+
+void engine_on_want(struct engine *engine,
+                    const struct event *event,
+                    struct effects *effects)
+{
+    struct agent *agent = engine_heard(engine, event, effects);
+    if (agent != NULL) {
+        agent->wanted = event->as.want;
+        agent_reindex(agent);
+    }
+}
+
+/* ---- goodbye ---- */
+
+void engine_on_bye(struct engine *engine,
+                   const struct event *event,
+                   struct effects *effects)
+{
+    struct agent *agent = map_u64_get(&engine->peers, event->peer);
+    if (agent == NULL) {
+        return;
+    }
+    LIST_FOREACH_SAFE (node, next, &agent->attempts) {
+        struct attempt *attempt = container_of(node, struct attempt, agent_node);
+        engine_lose(engine, attempt, attempt->started, "its agent said goodbye",
+                    effects);
+    }
+    agent_stop_expecting(engine, agent);
+    agent_forget_peer(engine, agent);
+}
+
+void engine_on_peer_lost(struct engine *engine, uint64_t peer)
+{
+    struct agent *agent = map_u64_get(&engine->peers, peer);
+    if (agent != NULL) {
+        agent_forget_peer(engine, agent);
+    }
+}

@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* engine_drain.c – a user empties an agent, for example before its machine is serviced.
+ * Owns which agent is meant, and the record. Does not know what follows: a drained
+ * agent counts as one that is leaving (placement.c), and what waits there for a slot is
+ * called back (engine_aside.c).
+ *
+ * It stays drained whatever is restarted, until the user takes it back: the machine may
+ * be started several times before it is in order. */
+#include "coordinator/engine/agents/engine_drain.h"
+
+#include <string.h>
+
+#include "base/json.h"
+#include "base/mem.h"
+#include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/engine_sweep.h"
+
+/* Agents whose ids begin so; those of the past count only when none is connected. */
+struct matches {
+    struct agent *connected, *known;
+    size_t connected_len, known_len;
+};
+
+static struct matches find_beginning(const struct engine *engine, const char *text)
+{
+    struct matches found = { .known = NULL };
+    size_t pos = 0;
+    void *item = NULL;
+    while (map_u64_next(&engine->agents, &pos, NULL, &item)) {
+        struct agent *agent = item;
+        if (strncmp(agent->id, text, strlen(text)) != 0) {
+            continue;
+        }
+        found.known = agent;
+        found.known_len++;
+        if (agent->peer != 0) {
+            found.connected = agent;
+            found.connected_len++;
+        }
+    }
+    return found;
+}
+
+static const char *nearest(const struct engine *engine, const char *text)
+{
+    AUTO_VEC VEC(const char *) ids = { 0 };
+    size_t pos = 0;
+    void *item = NULL;
+    while (map_u64_next(&engine->agents, &pos, NULL, &item)) {
+        const struct agent *agent = item;
+        /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
+        vec_push(&ids, agent->id);
+    }
+    return str_nearest(str_from(text), ids.ptr, ids.len);
+}
+
+static struct agent *
+find_agent(const struct engine *engine, const char *text, struct err *err)
+{
+    struct agent *agent = map_str_get(&engine->agents_by_id, str_from(text));
+    if (agent != NULL) {
+        return agent;
+    }
+    struct matches found = { .known = NULL };
+    if (text[0] != '\0') {
+        found = find_beginning(engine, text);
+    }
+    size_t len = found.connected_len > 0 ? found.connected_len : found.known_len;
+    if (len == 1) {
+        return found.connected_len > 0 ? found.connected : found.known;
+    }
+    const char *near = nearest(engine, text);
+    if (len > 1) {
+        err_set(err, ERR_NOTFOUND, "'%s' begins the names of %zu agents; give more",
+                text, len);
+    } else if (near != NULL) {
+        err_set(err, ERR_NOTFOUND, "no agent '%s', did you mean '%s'?", text, near);
+    } else {
+        err_set(err, ERR_NOTFOUND, "no agent '%s'", text);
+    }
+    return NULL;
+}
+
+static size_t running_at(const struct agent *agent)
+{
+    size_t running = 0;
+    LIST_FOREACH (node, &agent->attempts) {
+        const struct attempt *attempt = container_of(node, struct attempt, agent_node);
+        running += attempt->prefetch || attempt->suspect ? 0 : 1;
+    }
+    return running;
+}
+
+static void
+reply(const struct event *event, const struct agent *agent, struct effects *effects)
+{
+    AUTO_JSON json_t *answer = json_object();
+    json_put_str(answer, "agent", agent->id);
+    json_put_bool(answer, "drained", agent->drained);
+    json_put_i64(answer, "running", (int64_t)running_at(agent));
+    engine_reply(effects, event->token, ERR_OK, json_dump_line(answer));
+}
+
+void engine_on_drain(struct engine *engine,
+                     const struct event *event,
+                     struct effects *effects)
+{
+    const struct ev_drain *drain = &event->as.drain;
+    struct err err = { 0 };
+    const struct agent *agent = find_agent(engine, drain->agent, &err);
+    if (agent == NULL) {
+        engine_reply(effects, event->token, err.code, mem_strdup(err.msg));
+        return;
+    }
+    if (agent->only_sweep != 0) {
+        engine_reply(effects, event->token, ERR_STATE,
+                     mem_printf("agent '%s' asks for each trial by itself: end that "
+                                "program instead",
+                                agent->id));
+        return;
+    }
+    if (agent->drained == drain->undo) {
+        /* The newest record of an agent that is aside says why it is. */
+        const char *cause = agent->aside ? agent->aside_cause : drain->cause;
+        struct record record = { .kind = REC_AGENT_STATE,
+                                 .cause = cause,
+                                 .as.agent_state = { .agent = agent->key,
+                                                     .aside = agent->aside,
+                                                     .drained = !drain->undo } };
+        engine_emit(engine, effects, &record);
+    }
+    reply(event, agent, effects);
+}

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* quarantine.h – agents that are set aside. */
+#ifndef COORDINATOR_ENGINE_AGENTS_QUARANTINE_H
+#define COORDINATOR_ENGINE_AGENTS_QUARANTINE_H
+
+#include "coordinator/engine/engine_state.h"
+
+/* Sets agents aside, releases them, gives back what failed there. Idempotent. */
+void engine_watch_agents(struct engine *engine, struct effects *effects);
+/* Some other agent, connected or within its lease, may run attempts of the sweep. */
+bool others_can(const struct engine *engine,
+                const struct agent *agent,
+                const struct sweep *sweep);
+/* Calls back what waits at the agent; of one sweep only, or NULL: of all. */
+void engine_recall_waiting(struct engine *engine,
+                           const struct agent *agent,
+                           const struct sweep *sweep,
+                           const char *cause,
+                           struct effects *effects);
+/* Another agent ran trials of the sweep well, or has one under way. */
+bool others_work(const struct engine *engine,
+                 const struct agent *agent,
+                 const struct sweep *sweep);
+/* The agent is aside, or could not prepare the sweep, and gets no attempt of it now. */
+bool agent_rests(const struct engine *engine,
+                 const struct agent *agent,
+                 const struct sweep *sweep);
+/* When the next agent's rest is over; false when none rests. */
+bool engine_next_probe(const struct engine *engine, struct mono *at_out);
+
+/* Its newest attempts failed, and another agent shows or will show whether that is its
+ * own fault. */
+bool agent_is_doubted(const struct engine *engine,
+                      const struct agent *agent,
+                      const struct sweep *sweep);
+/* Failed trials of the sweep that such agents have on their account. */
+uint32_t failures_doubted(const struct engine *engine, const struct sweep *sweep);
+
+#endif

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* apply.h – changing state by records. */
+#ifndef COORDINATOR_ENGINE_APPLY_APPLY_H
+#define COORDINATOR_ENGINE_APPLY_APPLY_H
+
+#include "coordinator/engine/engine_state.h"
+
+/* Changes state by one record. ERR_CORRUPT when it does not fit. */
+MUST_USE
+enum err_code
+engine_apply(struct engine *engine, const struct record *record, struct err *err);
+
+/* Stamps, applies and persists a decision. It must fit: a bug otherwise. */
+void engine_emit(struct engine *engine, struct effects *effects, struct record *record);
+
+void sweep_destroy(struct sweep *sweep);
+
+/* Its value may be the sweep's best: it finished, or was pruned and the objective keeps
+ * the best of its steps. The one definition for the engine; the store's is in
+ * query_best. */
+bool trial_ranks(const struct trial *trial);
+
+/* Trials that budgets count: finished and pruned ones. */
+uint32_t sweep_done(const struct sweep *sweep);
+
+/* Its results by the newest file, core/spec/results.h; out: RESULTS_MAX doubles. */
+void trial_results(const struct trial *trial, double *out);
+/* By how much it misses constraints, see results_missed. */
+double trial_missed(const struct trial *trial);
+/* a stands before b when trials are listed by their results, see results_before. */
+bool trial_is_before(const struct trial *a, const struct trial *b);
+/* The newest file may judge values otherwise than the one before. */
+void sweep_rank_again(struct sweep *sweep);
+
+/* The attempt reported a point of the i-th result that is gathered. */
+void attempt_see(struct attempt *attempt, size_t i, int64_t step, double value);
+/* What its points of that result come to; false: there is none. *value_out may be NaN.
+ */
+bool attempt_told(const struct attempt *attempt,
+                  size_t i,
+                  double *value_out,
+                  int64_t *step_out);
+/* apply_points.c, for apply.c: the record's points, of the live attempt `attempt`;
+ * NULL: of another one of the trial. */
+void points_take(struct trial *trial,
+                 struct attempt *attempt,
+                 const struct record *record);
+/* The live attempt's entries that were recorded when the record was made: what is
+ * numbered above came later, perhaps after it was given up. Earlier versions did not
+ * say it of lost attempts; then all of them. */
+uint64_t entries_in_time(const struct attempt *attempt, const struct record *record);
+
+/* ---- backoff.c: retry causes, back-off ---- */
+
+/* Which retry limit an end counts against; RETRY_CAUSE_NR: none. */
+enum retry_cause retry_cause_of(enum attempt_end end);
+/* The trial is tried again after an attempt that ended so on this agent and counted. */
+void past_count(struct trial *trial, const struct agent *agent, enum retry_cause cause);
+/* What the agent's failures cost the trial is given back. */
+void past_forgive(struct trial *trial, const struct agent *agent);
+/* Takes back one past_count, if there was one. */
+void past_uncount(struct trial *trial,
+                  const struct agent *agent,
+                  enum retry_cause cause);
+/* No attempt counts against that limit any more. */
+void past_reset(struct trial *trial, enum retry_cause cause);
+/* Holds the trial, which is queued, back: the back-off began at `since`. */
+void past_hold(struct engine *engine, struct trial *trial, struct wall since);
+/* Before all others of its sweep's queue. */
+void queue_add_head(struct trial *trial);
+/* Takes the trial, which is queued, off its list. */
+void past_unlink(struct trial *trial);
+/* NULL allowed. */
+void past_destroy(struct past *past);
+/* "lost 11 times: a ×8, b ×3" of a trial whose attempt ends so on `agent` now and
+ * counts; appends nothing when it is the first. */
+void past_print(const struct trial *trial,
+                const struct agent *agent,
+                enum retry_cause cause,
+                struct strbuf *out);
+/* After a restart: what is left of each back-off, by the clock of today. */
+void engine_resume_holds(struct engine *engine);
+/* Trials whose back-off is over may be given out. */
+void engine_release_holds(struct engine *engine);
+
+#endif

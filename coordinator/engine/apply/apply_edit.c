@@ -1,0 +1,363 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* apply_edit.c – revisions of a sweep's file, and the records that concern a sweep as a
+ * whole: an edit, a late package, a result from elsewhere.
+ * Owns the list of revisions and which trials the newest space allows. Part of
+ * apply.c's door: called from engine_apply only. Does not know who may edit what
+ * (engine_edit.c) or what becomes of trials that are outside.
+ *
+ * A trial's point is never rewritten: it stays in the layout of the revision it was
+ * created under. Attempts are given out with the newest revision of that layout. */
+#include "coordinator/engine/apply/apply_edit.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/json.h"
+#include "base/mem.h"
+#include "coordinator/engine/agents/exclusion.h"
+#include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/schedule/engine_suggest.h"
+#include "coordinator/engine/trials/engine_stop.h"
+#include "core/spec/expr.h"
+#include "core/spec/space_map.h"
+#include "core/spec/spec_again.h"
+#include "core/spec/spec_sections.h"
+#include "core/spec/spec_set.h"
+
+struct sweep_spec_input engine_spec_input(const struct engine *engine,
+                                          const char *source,
+                                          const char *text,
+                                          const char *mlproject)
+{
+    return (struct sweep_spec_input){
+        .text = text,
+        .text_len = strlen(text),
+        .source = source,
+        .mlproject = mlproject,
+        .mlproject_len = mlproject != NULL ? strlen(mlproject) : 0,
+        .mlproject_source = "MLproject",
+        .samplers = engine->samplers,
+        .pruners = engine->pruners,
+    };
+}
+
+const struct revision *sweep_newest(const struct sweep *sweep)
+{
+    ASSERT(sweep->revisions.len > 0);
+    return sweep->revisions.ptr[sweep->revisions.len - 1];
+}
+
+const struct revision *trial_file(const struct trial *trial)
+{
+    const struct revision *file = trial->revision->runs_as;
+    if (trial->of == NULL || trial->of->ran_as == 0) {
+        return file;
+    }
+    /* The runs of a trial are averaged, so all must be of one program. */
+    const struct revision *first = trial->sweep->revisions.ptr[trial->of->ran_as - 1];
+    return first->program == file->program ? file : first;
+}
+
+static bool same_program(const struct revision *a, const struct revision *b)
+{
+    AUTO_STRBUF struct strbuf keys = STRBUF_INIT(YAML_BYTES_MAX);
+    (void)sweep_spec_diff(a->spec, b->spec, &keys);
+    return !spec_keys_change_program(strbuf_cstr(&keys))
+           && (a->project == NULL || b->project == NULL
+               || strcmp(a->project, b->project) == 0);
+}
+
+bool spec_same_rules(const struct sweep_spec *a, const struct sweep_spec *b)
+{
+    AUTO_STRBUF struct strbuf text_a = STRBUF_INIT(YAML_BYTES_MAX);
+    AUTO_STRBUF struct strbuf text_b = STRBUF_INIT(YAML_BYTES_MAX);
+    spec_print_stop(a, &text_a);
+    spec_print_stop(b, &text_b);
+    return strcmp(strbuf_cstr(&text_a), strbuf_cstr(&text_b)) == 0;
+}
+
+/* Agents measure what trials use only when somebody wants to know it. */
+static bool measures_more(const struct sweep_spec *spec)
+{
+    bool found = false;
+    for (size_t i = 1; i < results_len(spec); i++) {
+        found = found
+                || str_starts(str_from(results_at(spec, i)->metric),
+                              STR_LIT(SYSTEM_METRICS));
+    }
+    return found;
+}
+
+static void put_first_objective(const struct sweep_spec *spec, struct strbuf *out)
+{
+    strbuf_adds(out, "{metric: ");
+    spec_print_text(spec->objective.metric, out);
+    strbuf_addf(out, ", goal: %s}", goal_name(spec->objective.goal));
+}
+
+static void
+change_sent(const char *text, const char *key, const char *value, char **sent)
+{
+    AUTO_STRBUF struct strbuf out = STRBUF_INIT(YAML_BYTES_MAX);
+    const char *now = *sent != NULL ? *sent : text;
+    if (spec_text_set(now, "sweep.yaml", key, value, &out, NULL) == ERR_OK) {
+        mem_free(*sent);
+        *sent = strbuf_take(&out);
+    }
+}
+
+/* Parameters whose bounds are others, with numbers. */
+static void number_bounds(const char *text, const struct space *space, char **sent)
+{
+    for (size_t i = 0; i < space->len && space->bounds_len > 0; i++) {
+        const struct param *param = &space->params[i];
+        if (param->low_name != NULL || param->high_name != NULL) {
+            AUTO_FREE char *key = mem_printf("space.%s", param->name);
+            AUTO_STRBUF struct strbuf value = STRBUF_INIT(YAML_BYTES_MAX);
+            strbuf_addf(&value, "{%s: [%.17g, %.17g]",
+                        param->kind == PARAM_INT ? "int" : "float", param->low,
+                        param->high);
+            if (param->when != NULL) {
+                strbuf_adds(&value, ", when: ");
+                json_emit_str(str_from(expr_text(param->when)), &value);
+            }
+            strbuf_addc(&value, '}');
+            change_sent(text, key, strbuf_cstr(&value), sent);
+        }
+    }
+}
+
+/* Who is notified, whose turn it is, which points are tried, what their results are
+ * compared by and what becomes of a model are not the agents' business, and those of
+ * earlier releases do not know the keys. NULL: the text as it is. */
+static char *text_for_agents(const char *text, const struct sweep_spec *spec)
+{
+    const bool spans = spec->run.resources.nodes > 1;
+    const bool judges = results_len(spec) > 1 && !measures_more(spec);
+    AUTO_STRBUF struct strbuf first = STRBUF_INIT(YAML_BYTES_MAX);
+    AUTO_STRBUF struct strbuf kept = STRBUF_INIT(YAML_BYTES_MAX);
+    const bool registers = spec->model.path != NULL;
+    put_first_objective(spec, &first);
+    spec_print_kept(spec, &kept);
+    const struct {
+        const char *key, *value, *word; /* which the text has if it needs the change */
+    } changes[] = {
+        { "notify", NULL, "notify" },
+        { "model", NULL, registers ? "model" : NULL },
+        { "artifacts", strbuf_cstr(&kept), registers ? "" : NULL },
+        { "pools", NULL, "pools" },
+        { "order", NULL, "order" },
+        { "sum", NULL, "sum" },
+        { "repeats", NULL, "repeats" },
+        { "run.weight", NULL, "weight" },
+        { "run.priority", NULL, "priority" },
+        { "run.resources.nodes", NULL, spans ? NULL : "nodes" },
+        { "budget", "{trials: 1}", spec->budget.patience.trials > 0 ? "budget" : NULL },
+        { "constraints", NULL, judges ? "constraints" : NULL },
+        { "objectives", NULL, judges ? "objectives" : NULL },
+        { "objective", strbuf_cstr(&first), judges ? "" : NULL },
+    };
+    AUTO_FREE char *sent = NULL;
+    for (size_t i = 0; i < ARRAY_LEN(changes); i++) {
+        if (changes[i].word != NULL && strstr(text, changes[i].word) != NULL) {
+            change_sent(text, changes[i].key, changes[i].value, &sent);
+        }
+    }
+    number_bounds(text, spec->space, &sent);
+    return mem_take(&sent);
+}
+
+/* Which of the gathered results are those of the revision; false: one is not. */
+static bool find_gathered(const struct sweep_spec *gathers,
+                          const struct sweep_spec *spec,
+                          uint8_t *from)
+{
+    for (size_t i = 0; i < results_len(spec); i++) {
+        const struct objective *result = results_at(spec, i);
+        int32_t at = results_find(
+            gathers, (struct result_of){ result->metric, objective_reads(result) });
+        if (at < 0) {
+            return false;
+        }
+        from[i] = (uint8_t)at;
+    }
+    return true;
+}
+
+bool sweep_gathers(const struct sweep *sweep, const struct sweep_spec *spec)
+{
+    uint8_t from[RESULTS_MAX];
+    return find_gathered(sweep->gathers->spec, spec, from);
+}
+
+/* An edit adds results only while there are no values (engine_edit.c). */
+static void gather(struct sweep *sweep, struct revision *revision)
+{
+    if (sweep->gathers == NULL
+        || !find_gathered(sweep->gathers->spec, revision->spec, revision->from)) {
+        sweep->gathers = revision;
+        bool found = find_gathered(revision->spec, revision->spec, revision->from);
+        ASSERT(found);
+    }
+}
+
+void sweep_add_revision(struct sweep *sweep,
+                        const char *text,
+                        const char *mlproject,
+                        const char *project,
+                        struct sweep_spec *spec)
+{
+    struct revision *revision = mem_alloc(sizeof *revision);
+    revision->number = (uint32_t)sweep->revisions.len + 1;
+    revision->text = mem_strdup(text);
+    revision->sent = text_for_agents(text, spec);
+    revision->mlproject = mem_strdup(mlproject);
+    revision->project = mem_strdup(project);
+    revision->spec = spec;
+    revision->program =
+        revision->number > 1 && same_program(sweep_newest(sweep), revision)
+            ? sweep_newest(sweep)->program
+            : revision->number;
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
+    vec_push(&sweep->revisions, revision);
+    const struct sweep_spec *before = sweep->spec;
+    sweep->spec = spec;
+    gather(sweep, revision);
+    if (before != NULL && !spec_same_rules(before, spec)) {
+        stopping_rules_changed(sweep, before);
+    }
+    sweep->trials_total = sweep_spec_trials(spec);
+    for (size_t i = 0; i < sweep->revisions.len; i++) {
+        struct revision *older = sweep->revisions.ptr[i];
+        if (space_same_layout(older->spec->space, spec->space)) {
+            older->runs_as = revision;
+        }
+    }
+    ASSERT(revision->runs_as == revision);
+    sweep_learn_again(sweep);
+}
+
+void sweep_free_revisions(struct sweep *sweep)
+{
+    for (size_t i = 0; i < sweep->revisions.len; i++) {
+        struct revision *revision = sweep->revisions.ptr[i];
+        sweep_spec_destroy(revision->spec);
+        mem_free(revision->text);
+        mem_free(revision->sent);
+        mem_free(revision->mlproject);
+        mem_free(revision->project);
+        mem_free(revision);
+    }
+    vec_fini(&sweep->revisions);
+}
+
+/* Which trials the newest space allows, whatever state they are in: one that has ended
+ * may be tried again. */
+static void mark_outside(struct sweep *sweep)
+{
+    const struct revision *newest = sweep_newest(sweep);
+    sweep->queue_outside = 0;
+    for (size_t i = 0; i < sweep->trials.len; i++) {
+        struct trial *trial = sweep->trials.ptr[i];
+        if (space_allows_point(trial->revision->spec->space, newest->spec->space,
+                               trial->x)) {
+            trial->outside = 0;
+        } else if (trial->outside == 0) {
+            trial->outside = newest->number;
+        }
+        sweep->queue_outside += trial->state == TRIAL_QUEUED && trial->outside != 0;
+    }
+}
+
+static bool same_model(const struct model_rule *a, const struct model_rule *b)
+{
+    return str_eq(str_from(a->path), str_from(b->path))
+           && str_eq(str_from(a->name), str_from(b->name));
+}
+
+static enum err_code apply_edited(const struct engine *engine,
+                                  struct sweep *sweep,
+                                  const struct record *record,
+                                  struct err *err)
+{
+    const struct rec_sweep_edited *edited = &record->as.sweep_edited;
+    struct sweep_spec *spec = NULL;
+    if (edited->revision != sweep->revisions.len + 1) {
+        return err_set(err, ERR_CORRUPT, "revision %u of sweep '%s' is out of order",
+                       edited->revision, sweep->spec->name);
+    }
+    struct sweep_spec_input input =
+        engine_spec_input(engine, sweep->spec->name, edited->text, edited->mlproject);
+    input.command_optional = true; /* it was checked when it was edited */
+    input.old_rules = sweep->rules < 2;
+    input.previous_algorithms = sweep->rules < 3;
+    enum err_code code = sweep_spec_parse(&input, &spec, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (edited->enqueued_used > spec->enqueued_len) {
+        sweep_spec_destroy(spec);
+        return err_set(err, ERR_CORRUPT, "revision %u of sweep '%s' lists too little",
+                       edited->revision, sweep->spec->name);
+    }
+    unprepared_forget(sweep);
+    const struct sweep_spec *before = sweep->spec;
+    sweep_add_revision(sweep, edited->text, edited->mlproject, edited->project, spec);
+    sweep->cursor = edited->cursor;
+    sweep->enqueued_used = edited->enqueued_used;
+    sweep->exhausted = false;
+    mark_outside(sweep);
+    if (spec->constraints_len + before->constraints_len > 0) {
+        sweep_rank_again(sweep);
+    }
+    sweep->model.known = sweep->model.known && same_model(&before->model, &spec->model);
+    return ERR_OK;
+}
+
+static enum err_code
+apply_project(struct sweep *sweep, const struct rec_project *said, struct err *err)
+{
+    struct revision *newest = sweep->revisions.ptr[sweep->revisions.len - 1];
+    if (said->project == NULL) {
+        return ERR_OK; /* only tags */
+    }
+    if (newest->project != NULL) {
+        return err_set(err, ERR_CORRUPT, "a package of sweep '%s' is out of order",
+                       sweep->spec->name);
+    }
+    newest->project = mem_strdup(said->project);
+    return ERR_OK;
+}
+
+static enum err_code
+apply_prior(struct sweep *sweep, const struct rec_prior *prior, struct err *err)
+{
+    if (prior->x_len != sweep->spec->space->len) {
+        return err_set(err, ERR_CORRUPT, "an imported point of sweep '%s' does not fit",
+                       sweep->spec->name);
+    }
+    sweep_learn_prior(sweep, prior);
+    return ERR_OK;
+}
+
+enum err_code apply_to_sweep(const struct engine *engine,
+                             struct sweep *sweep,
+                             const struct record *record,
+                             struct err *err)
+{
+    if (record->kind == REC_SWEEP_EDITED) {
+        return apply_edited(engine, sweep, record, err);
+    }
+    if (record->kind == REC_PROJECT) {
+        return apply_project(sweep, &record->as.project, err);
+    }
+    if (record->kind == REC_MODEL) {
+        sweep->model.known = true;
+        sweep->model.trial = record->as.model.trial;
+        mem_free(sweep->model.cause);
+        sweep->model.cause = mem_strdup(record->cause);
+        return ERR_OK;
+    }
+    ASSERT(record->kind == REC_PRIOR);
+    return apply_prior(sweep, &record->as.prior, err);
+}

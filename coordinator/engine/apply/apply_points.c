@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* apply_points.c – what reported points do to the engine's state.
+ * Owns the results as each attempt reports them, and the names of metrics that help
+ * when it is missing. Part of apply.c, which alone calls it. Does not decide.
+ */
+#include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/engine_state.h"
+#include "coordinator/engine/trials/engine_stop.h"
+
+#include <math.h>
+#include <string.h>
+
+#define SWEEP_NAMES_MAX                                                                \
+    200u /* names remembered to help when the objective is missing */
+
+/* ---- results as one attempt reports them ---- */
+
+/* The last value is the one that came last: steps may begin anew in each epoch. */
+static void seen_add(struct objective_seen *seen, int64_t step, double value)
+{
+    seen->last = value;
+    seen->last_step = step;
+    seen->any = true;
+    if (isnan(value)) {
+        return;
+    }
+    if (!seen->any_number || value < seen->min) {
+        seen->min = value;
+        seen->min_step = step;
+    }
+    if (!seen->any_number || value > seen->max) {
+        seen->max = value;
+        seen->max_step = step;
+    }
+    seen->any_number = true;
+}
+
+void attempt_see(struct attempt *attempt, size_t i, int64_t step, double value)
+{
+    seen_add(i == 0 ? &attempt->seen : &attempt->more[i - 1], step, value);
+}
+
+bool attempt_told(const struct attempt *attempt,
+                  size_t i,
+                  double *value_out,
+                  int64_t *step_out)
+{
+    const struct objective *of = results_at(attempt->trial->sweep->gathers->spec, i);
+    const struct objective_seen *seen = i == 0 ? &attempt->seen : &attempt->more[i - 1];
+    enum objective_read read = objective_reads(of);
+    if (!seen->any) {
+        return false;
+    }
+    if (read == READ_LAST || !seen->any_number) {
+        *value_out = seen->last;
+        *step_out = seen->last_step;
+    } else {
+        *value_out = read == READ_MAX ? seen->max : seen->min;
+        *step_out = read == READ_MAX ? seen->max_step : seen->min_step;
+    }
+    return true;
+}
+
+static void sweep_remember_names(struct sweep *sweep, const struct rec_points *points)
+{
+    for (size_t i = 0; i < points->names_len; i++) {
+        struct str name = str_from(points->names[i]);
+        if (str_starts(name, STR_LIT(SYSTEM_METRICS))) {
+            continue; /* nobody reported it */
+        }
+        if (map_str_len(&sweep->names) < SWEEP_NAMES_MAX
+            && !map_str_has(&sweep->names, name)) {
+            map_str_set(&sweep->names, name, sweep);
+        }
+    }
+}
+
+/* Points of any attempt of the trial, `attempt` if it is the live one, else NULL; of
+ * the i-th result that is gathered. */
+static void result_add(struct trial *trial,
+                       struct attempt *attempt,
+                       const struct record *record,
+                       size_t i_result)
+{
+    const struct rec_points *points = &record->as.points;
+    const struct objective *objective =
+        results_at(trial->sweep->gathers->spec, i_result);
+    for (size_t n = 0; n < points->names_len; n++) {
+        if (strcmp(points->names[n], objective->metric) != 0) {
+            continue;
+        }
+        for (size_t i = 0; i < points->len; i++) {
+            struct joined_point point = { .attempt = record->key.attempt,
+                                          .seq = points->first_seq + i,
+                                          .step = points->step[i],
+                                          .value = points->value[i] };
+            if (points->name[i] == n && attempt != NULL) {
+                attempt_see(attempt, i_result, point.step, point.value);
+            }
+            if (points->name[i] == n && trial->joined != NULL) {
+                joined_add(i_result == 0 ? trial->joined
+                                         : &trial->joined->more[i_result - 1],
+                           objective, point);
+            }
+        }
+    }
+}
+
+void points_take(struct trial *trial,
+                 struct attempt *attempt,
+                 const struct record *record)
+{
+    struct sweep *sweep = trial->sweep;
+    for (size_t i = 0; i < results_len(sweep->gathers->spec); i++) {
+        result_add(trial, attempt, record, i);
+    }
+    if (attempt != NULL) {
+        trial_add_points(trial, &record->as.points);
+    }
+    if (attempt != NULL
+        && sweep->counts[TRIAL_FINISHED] + sweep->counts[TRIAL_PRUNED] == 0) {
+        sweep_remember_names(sweep, &record->as.points);
+    }
+}
+
+uint64_t entries_in_time(const struct attempt *attempt, const struct record *record)
+{
+    bool known = record->seq != 0 || !attempt->started;
+    return known ? record->seq : INT64_MAX;
+}

@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* engine_confirm.c – `winnow confirm`: the best trials run again, also of a sweep that
+ * is over.
+ * Owns which they are, unless the user says it, and the answer. Knows further runs from
+ * runs.h. Does not know what they tell: who asks finds their values in the store. */
+#include "coordinator/engine/trials/repeats.h"
+
+#include <math.h>
+
+#include "base/mem.h"
+#include "base/strbuf.h"
+#include "coordinator/engine/commands/engine_retry.h"
+#include "coordinator/engine/engine_sweep.h"
+#include "coordinator/engine/trials/retention.h"
+
+/* Further runs that finished, or may. */
+static uint32_t further_runs(const struct trial *trial)
+{
+    uint32_t runs = 0;
+    for (size_t i = 0; trial->runs != NULL && i < trial->runs->more.len; i++) {
+        enum trial_state state = trial->runs->more.ptr[i]->state;
+        runs += state != TRIAL_FAILED && state != TRIAL_CANCELLED ? 1 : 0;
+    }
+    return runs;
+}
+
+static enum err_code
+check(const struct sweep *sweep, struct trial *const *best, size_t len, struct err *err)
+{
+    const char *name = sweep->spec->name;
+    if (sweep->misfit) {
+        return err_set(err, ERR_STATE, "the records of sweep '%s' do not fit together",
+                       name);
+    }
+    if (sweep->state == SWEEP_STOPPED || sweep->state == SWEEP_FAILED) {
+        return err_set(err, ERR_STATE,
+                       "sweep '%s' is %s and would go on: end it with winnow edit %s "
+                       "--resume --set budget.trials=%u",
+                       name, sweep_state_name(sweep->state), name,
+                       sweep->counts[TRIAL_FINISHED] + sweep->counts[TRIAL_PRUNED]);
+    }
+    if (len == 0) {
+        return err_set(err, ERR_STATE, "sweep '%s' has no finished trial yet", name);
+    }
+    for (size_t i = 0; i < len; i++) {
+        if (best[i]->number >= RUNS_TRIALS_MAX) {
+            return err_set(err, ERR_TOOBIG, "only the first %u trials can run again",
+                           RUNS_TRIALS_MAX);
+        }
+    }
+    return ERR_OK;
+}
+
+/* The best ones that finished come first in the list; how many, at most `most`. */
+static size_t pick_finished(struct trial **best, size_t len, size_t most)
+{
+    size_t picked = 0;
+    for (size_t i = 0; i < len && picked < most; i++) {
+        if (best[i]->state == TRIAL_FINISHED && isfinite(best[i]->value)) {
+            best[picked++] = best[i];
+        }
+    }
+    return picked;
+}
+
+/* Those that the user names, or the best. */
+static enum err_code pick(const struct sweep *sweep,
+                          const struct steer_confirm *confirm,
+                          struct trial ***picked_out,
+                          size_t *len_out,
+                          struct err *err)
+{
+    if (confirm->trials_len == 0) {
+        *picked_out = keep_best_now(sweep, len_out);
+        *len_out = pick_finished(*picked_out, *len_out, confirm->best);
+        return ERR_OK;
+    }
+    *picked_out = mem_alloc_array(confirm->trials_len, sizeof(struct trial *));
+    *len_out = confirm->trials_len;
+    for (size_t i = 0; i < confirm->trials_len; i++) {
+        struct trial *trial = sweep_trial(sweep, confirm->trials[i]);
+        if (trial == NULL || trial->state != TRIAL_FINISHED) {
+            return err_set(err, ERR_NOTFOUND, "sweep '%s' has no finished trial %u",
+                           sweep->spec->name, confirm->trials[i]);
+        }
+        (*picked_out)[i] = trial;
+    }
+    return ERR_OK;
+}
+
+static char *
+print_reply(const struct sweep *sweep, struct trial *const *best, size_t len)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
+    strbuf_addf(&text, "{\"id\":\"%s\",\"name\":\"%s\",\"state\":\"%s\",\"trials\":[",
+                sweep->run_id.hex, sweep->spec->name, sweep_state_name(sweep->state));
+    for (size_t i = 0; i < len; i++) {
+        strbuf_addf(&text, "%s%u", i > 0 ? "," : "", best[i]->number);
+    }
+    strbuf_adds(&text, "]}");
+    return strbuf_take(&text);
+}
+
+void engine_on_confirm(struct engine *engine,
+                       struct sweep *sweep,
+                       const struct event *event,
+                       struct effects *effects)
+{
+    const struct ev_steer *steer = &event->as.steer;
+    struct err err = { 0 };
+    size_t len = 0;
+    AUTO_FREE struct trial **best = NULL;
+    if (pick(sweep, &steer->confirm, &best, &len, &err) != ERR_OK
+        || check(sweep, best, len, &err) != ERR_OK) {
+        engine_reply(effects, event->token, err.code, mem_strdup(err.msg));
+        return;
+    }
+    for (size_t i = 0; i < len; i++) {
+        uint32_t has = further_runs(best[i]);
+        uint32_t lacks = steer->confirm.runs > has ? steer->confirm.runs - has : 0;
+        if (lacks > 0 && sweep_state_is_final(sweep->state)) {
+            engine_reopen_sweep(engine, sweep, steer->cause, effects);
+        }
+        engine_run_again(engine, best[i], lacks, true, effects);
+    }
+    engine_reply(effects, event->token, ERR_OK, print_reply(sweep, best, len));
+}

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* engine_remove.c – sweeps that are removed for good.
+ * Owns which may be, and what points at them. Knows that nothing runs in them any more.
+ * Does not know what the store has of them.
+ *
+ * No record says it: the sweep's own records go, so a restart never hears of it. Its
+ * key is not given again; agents may still name it.
+ */
+#include "coordinator/engine/agents/failure_streak.h"
+#include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/schedule/active_sweeps.h"
+
+#include "base/assert.h"
+
+enum err_code engine_remove_begin(struct engine *engine,
+                                  const char *run_id,
+                                  bool *found_out,
+                                  struct err *err)
+{
+    struct sweep *sweep = engine_sweep_by_run(engine, run_id);
+    *found_out = sweep != NULL;
+    if (sweep == NULL) {
+        return ERR_OK;
+    }
+    const char *name = sweep->spec->name;
+    if (!sweep_state_is_final(sweep->state)) {
+        return err_set(err, ERR_STATE, "sweep '%s' is %s: end it first, winnow stop %s",
+                       name, sweep_state_name(sweep->state), name);
+    }
+    if (sweep->live > 0) {
+        return err_set(err, ERR_STATE, "%u attempts of sweep '%s' have not ended yet",
+                       sweep->live, name);
+    }
+    if (sweep->suggesting) {
+        return err_set(err, ERR_AGAIN, "the sampler of sweep '%s' is still at work",
+                       name);
+    }
+    sweep->leaving = true;
+    return ERR_OK;
+}
+
+static struct sweep *find_leaving(const struct engine *engine, const char *run_id)
+{
+    size_t pos = 0;
+    void *item = NULL;
+    while (map_u64_next(&engine->sweeps, &pos, NULL, &item)) {
+        struct sweep *sweep = item;
+        if (sweep->leaving && strcmp(sweep->run_id.hex, run_id) == 0) {
+            return sweep;
+        }
+    }
+    return NULL;
+}
+
+void engine_remove_end(struct engine *engine, const char *run_id, bool removed)
+{
+    struct sweep *sweep = find_leaving(engine, run_id);
+    size_t pos = 0;
+    void *item = NULL;
+    ASSERT(sweep != NULL);
+    if (!removed) {
+        sweep->leaving = false;
+        return;
+    }
+    while (map_u64_next(&engine->agents, &pos, NULL, &item)) {
+        strikes_forget_sweep(engine, item, sweep);
+    }
+    map_u64_del(&engine->sweeps, sweep->key);
+    sweep_destroy(sweep);
+}

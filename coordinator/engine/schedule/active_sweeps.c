@@ -1,0 +1,615 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* active_sweeps.c – how each active sweep stands, in a few bytes.
+ *
+ * A step changes one sweep, seldom more, and thousands may be active. So a step looks
+ * closely only at those that were stirred: by a record, by an agent that came or went,
+ * or by the clock. Of the others it knows what was noted when they were looked at last,
+ * and never goes through all of them: heaps have those first that are next.
+ *
+ * What such a sweep could do depends on the agents' room alone, and that is the same
+ * for all sweeps that need the same. So room is counted once for each kind of needs,
+ * and each kind has its own heaps. Sweeps for which some agent is an exception are
+ * `odd`, and are asked about by themselves.
+ *
+ * Who is next follows from accounts of time (core/turn.h), which grow while slots are
+ * held. Keys in the heaps are as old as the last look, so they are never too high, and
+ * only the first one is renewed, until it stays first. Kinds of needs are told apart by
+ * what makes such keys comparable, too.
+ *
+ * Owns the list of active sweeps and the notes. Knows what scheduling asks of a sweep.
+ * Decides nothing.
+ */
+#include "coordinator/engine/schedule/active_sweeps.h"
+
+#include <stdlib.h>
+
+#include "base/assert.h"
+#include "base/compiler.h"
+#include "coordinator/engine/engine_model.h"
+#include "coordinator/engine/engine_sweep.h"
+#include "coordinator/engine/schedule/placement.h"
+#include "coordinator/engine/schedule/sched.h"
+#include "coordinator/engine/trials/engine_limits.h"
+#include "coordinator/engine/trials/engine_promote.h"
+
+/* Of a sweep that has not been looked at since they were forgotten. */
+#define NEEDS_NONE UINT32_MAX
+
+/* ---- who is active ---- */
+
+static bool is_active(const struct engine *engine, const struct sweep *sweep)
+{
+    return sweep->at < engine->active.len && engine->active.ptr[sweep->at] == sweep;
+}
+
+static void place(struct engine *engine, size_t at, struct sweep *sweep)
+{
+    engine->active.ptr[at] = sweep;
+    sweep->at = at;
+}
+
+static void count(struct engine *engine, const struct standing *at, uint32_t one)
+{
+    engine->active.ptr[at - engine->standings.ptr]->user->load += at->load * one;
+    engine->works += at->works ? one : 0;
+    engine->keeps += at->keeps ? one : 0;
+    if (at->needs != NEEDS_NONE && at->occupying > 0) {
+        engine->needs.ptr[at->needs].busy += one;
+    }
+}
+
+void sweep_activate(struct engine *engine, struct sweep *sweep)
+{
+    struct standing none = { .needs = NEEDS_NONE };
+    if (is_active(engine, sweep)) {
+        return;
+    }
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
+    vec_push(&engine->active, sweep);
+    vec_push(&engine->standings, none);
+    size_t at = engine->active.len - 1;
+    for (; at > 0 && engine->active.ptr[at - 1]->key > sweep->key; at--) {
+        place(engine, at, engine->active.ptr[at - 1]);
+        engine->standings.ptr[at] = engine->standings.ptr[at - 1];
+    }
+    place(engine, at, sweep);
+    engine->standings.ptr[at] = none;
+    sweep->turn.weight = sweep->spec->run.weight;
+    sweep_stir(engine, sweep);
+}
+
+static void put(struct heap *heap, struct heap_node *node, bool in, int64_t key)
+{
+    if (in) {
+        heap_update(heap, node, key);
+    } else if (heap_node_is_queued(node)) {
+        heap_remove(heap, node);
+    }
+}
+
+/* Takes it from where only sweeps with the same standing are. */
+static void leave_peers(struct engine *engine, struct sweep *sweep)
+{
+    const struct standing *at = &engine->standings.ptr[sweep->at];
+    turn_count(&sweep->turn, at->load, engine->now.ns);
+    if (sweep->turn.waits && at->needs != NEEDS_NONE) {
+        turn_line_leave(&engine->needs.ptr[at->needs].line, &sweep->turn, at->load);
+    }
+    if (heap_node_is_queued(&sweep->gives_node)) {
+        heap_remove(&engine->needs.ptr[at->needs].gives, &sweep->gives_node);
+    }
+    if (heap_node_is_queued(&sweep->asks_node)) {
+        heap_remove(&engine->needs.ptr[at->needs].asks, &sweep->asks_node);
+    }
+    if (heap_node_is_queued(&sweep->short_node)) {
+        heap_remove(&engine->needs.ptr[at->needs].shorts, &sweep->short_node);
+    }
+    if (list_node_is_linked(&sweep->odd_node)) {
+        list_remove(&engine->odd, &sweep->odd_node);
+    }
+}
+
+static void deactivate(struct engine *engine, struct sweep *sweep)
+{
+    count(engine, &engine->standings.ptr[sweep->at], UINT32_MAX); /* minus one */
+    leave_peers(engine, sweep);
+    sweep->turn.waits = false;
+    put(&engine->due, &sweep->due_node, false, 0);
+    put(&engine->time_ends, &sweep->ends_node, false, 0);
+    room_release(sweep);
+}
+
+void engine_drop_ended(struct engine *engine)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < engine->active.len; i++) {
+        struct sweep *sweep = engine->active.ptr[i];
+        if (!sweep_state_is_final(sweep->state) || sweep->live > 0
+            || sweep_registers(sweep)) {
+            engine->standings.ptr[kept] = engine->standings.ptr[i];
+            place(engine, kept++, sweep);
+        } else {
+            deactivate(engine, sweep);
+        }
+    }
+    engine->active.len = kept;
+    engine->standings.len = kept;
+    kept = 0;
+    for (size_t i = 0; i < engine->stirred.len; i++) {
+        if (is_active(engine, engine_sweep(engine, engine->stirred.ptr[i]))) {
+            engine->stirred.ptr[kept++] = engine->stirred.ptr[i];
+        }
+    }
+    engine->stirred.len = kept;
+}
+
+/* ---- who must be looked at ---- */
+
+void sweep_stir(struct engine *engine, const struct sweep *sweep)
+{
+    if (!is_active(engine, sweep) || engine->standings.ptr[sweep->at].stirred) {
+        return;
+    }
+    engine->standings.ptr[sweep->at].stirred = true;
+    /* In order of creation, whatever stirred them. */
+    size_t at = engine->stirred.len;
+    vec_push(&engine->stirred, sweep->key);
+    for (; at > 0 && engine->stirred.ptr[at - 1] > sweep->key; at--) {
+        engine->stirred.ptr[at] = engine->stirred.ptr[at - 1];
+    }
+    engine->stirred.ptr[at] = sweep->key;
+}
+
+static void forget_needs(struct engine *engine)
+{
+    for (size_t i = 0; i < engine->needs.len; i++) {
+        heap_fini(&engine->needs.ptr[i].gives);
+        heap_fini(&engine->needs.ptr[i].asks);
+        heap_fini(&engine->needs.ptr[i].shorts);
+    }
+    for (size_t i = 0; i < engine->standings.len; i++) {
+        engine->standings.ptr[i].needs = NEEDS_NONE;
+    }
+    vec_reset(&engine->needs);
+}
+
+void standings_fini(struct engine *engine)
+{
+    forget_needs(engine);
+    heap_fini(&engine->due);
+    heap_fini(&engine->time_ends);
+    vec_fini(&engine->needs);
+    vec_fini(&engine->active);
+    vec_fini(&engine->standings);
+    vec_fini(&engine->stirred);
+    vec_fini(&engine->blocked);
+    vec_fini(&engine->promises);
+}
+
+void engine_stir_all(struct engine *engine)
+{
+    forget_needs(engine); /* found again, without those that nobody has now */
+    for (size_t i = 0; i < engine->active.len; i++) {
+        sweep_stir(engine, engine->active.ptr[i]);
+    }
+}
+
+int64_t engine_next_due_ns(const struct engine *engine)
+{
+    const struct heap_node *due = heap_min(&engine->due);
+    const struct heap_node *ends = heap_min(&engine->time_ends);
+    int64_t due_ns = due != NULL ? due->key : INT64_MAX;
+    if (ends != NULL) {
+        int64_t at_ns = mono_add_ms(engine->now, ends->key - engine->wall.ms).ns;
+        due_ns = at_ns < due_ns ? at_ns : due_ns;
+    }
+    return due_ns;
+}
+
+void engine_stir_due(struct engine *engine)
+{
+    struct heap_node *node = NULL;
+    size_t pos = 0;
+    while ((node = heap_next_below(&engine->due, &pos, engine->now.ns + 1)) != NULL) {
+        sweep_stir(engine, container_of(node, struct sweep, due_node));
+    }
+    pos = 0;
+    while ((node = heap_next_below(&engine->time_ends, &pos, engine->wall.ms + 1))
+           != NULL) {
+        sweep_stir(engine, container_of(node, struct sweep, ends_node));
+    }
+}
+
+void engine_settle(struct engine *engine)
+{
+    engine_look_at_stirred(engine);
+    for (size_t i = 0; i < engine->stirred.len; i++) {
+        const struct sweep *sweep = engine_sweep(engine, engine->stirred.ptr[i]);
+        engine->standings.ptr[sweep->at].stirred = false;
+    }
+    vec_reset(&engine->stirred);
+}
+
+/* ---- notes ---- */
+
+static int64_t due_ns_of(const struct sweep *sweep)
+{
+    int64_t due_ns = INT64_MAX;
+    struct mono at;
+    const struct heap_node *held = heap_min(&sweep->holds);
+    if (held != NULL) {
+        due_ns = held->key;
+    }
+    if (sweep_limits_due(sweep, &at) && at.ns < due_ns) {
+        due_ns = at.ns;
+    }
+    return due_ns;
+}
+
+/* When the time budget is used up; INT64_MAX: there is none, or it does not run. */
+static int64_t sweep_ends_ms(const struct sweep *sweep)
+{
+    int64_t budget_ms = sweep->spec->budget.time_ms;
+    return budget_ms > 0 && sweep->state == SWEEP_RUNNING
+               ? sweep->running_since_ms + budget_ms - sweep->elapsed_ms
+               : INT64_MAX;
+}
+
+/* An agent works for this sweep alone, keeps room for it, or gets nothing of it. */
+static bool is_odd(const struct engine *engine, const struct sweep *sweep)
+{
+    return sweep->keeper != NULL || sweep->unprepared.len > 0
+           || engine_has_on_demand(engine, sweep);
+}
+
+static const struct user *counted_user(const struct engine *engine,
+                                       const struct sweep *sweep)
+{
+    return engine->user_slots > 0 ? sweep->user : NULL;
+}
+
+static bool is_of_kind(const struct engine *engine,
+                       const struct needs *needs,
+                       const struct sweep *sweep)
+{
+    return needs->runs == (sweep->spec->command != NULL)
+           && needs->priority == sweep->spec->run.priority
+           && needs->pace_s == turn_pace_s(&sweep->turn)
+           && needs->user == counted_user(engine, sweep)
+           && same_needs(&needs->next, sweep_next_needs(sweep))
+           && same_needs(&needs->all, &sweep->spec->run.resources);
+}
+
+/* Index of the kind of needs that the sweep has; `hint` is where it was found last. */
+static uint32_t
+needs_of(struct engine *engine, const struct sweep *sweep, uint32_t hint)
+{
+    if (hint < engine->needs.len
+        && is_of_kind(engine, &engine->needs.ptr[hint], sweep)) {
+        return hint;
+    }
+    uint32_t i = 0;
+    while (i < engine->needs.len && !is_of_kind(engine, &engine->needs.ptr[i], sweep)) {
+        i++;
+    }
+    if (i == engine->needs.len) {
+        struct needs needs = { .next = *sweep_next_needs(sweep),
+                               .all = sweep->spec->run.resources,
+                               .runs = sweep->spec->command != NULL,
+                               .user = counted_user(engine, sweep),
+                               .priority = sweep->spec->run.priority,
+                               .pace_s = turn_pace_s(&sweep->turn) };
+        vec_push(&engine->needs, needs);
+    }
+    return i;
+}
+
+static void note_times(struct engine *engine, struct sweep *sweep)
+{
+    int64_t due_ns = due_ns_of(sweep);
+    int64_t ends_ms = sweep_ends_ms(sweep);
+    put(&engine->due, &sweep->due_node, due_ns < INT64_MAX, due_ns);
+    /* What is over is acted on now, and once. */
+    put(&engine->time_ends, &sweep->ends_node,
+        ends_ms < INT64_MAX && ends_ms > engine->wall.ms, ends_ms);
+}
+
+/* ---- accounts ---- */
+
+/* All that wait for the same with the same priority. */
+static struct turn_line line_of(const struct engine *engine, const struct needs *like)
+{
+    struct turn_line line = { 0 };
+    for (size_t i = 0; i < engine->needs.len; i++) {
+        const struct needs *needs = &engine->needs.ptr[i];
+        if (same_needs(&needs->next, &like->next) && needs->priority == like->priority
+            && (needs->user == NULL || !needs->user->full)) {
+            turn_line_add(&line, &needs->line, engine->now.ns);
+            line.used +=
+                needs->user != NULL ? needs->user->shift * needs->line.weight : 0;
+        }
+    }
+    return line;
+}
+
+/* Where an account begins that neither is owed anything nor owes it. */
+static double level_of(struct engine *engine, const struct needs *needs)
+{
+    struct turn_line line = line_of(engine, needs);
+    double level = turn_line_level(&line);
+    engine->level = level > engine->level ? level : engine->level;
+    return line.len > 0 ? level : engine->level;
+}
+
+/* Who had as many slots as a user may have, and has not now, is not owed what others
+ * got meanwhile. */
+static void look_at_users(struct engine *engine)
+{
+    for (size_t i = 0; engine->user_slots > 0 && i < engine->users.len; i++) {
+        struct user *user = engine->users.ptr[i];
+        struct turn_line line = { 0 };
+        bool full = user_slots_left(engine, user) == 0;
+        for (size_t k = 0; user->full && !full && k < engine->needs.len; k++) {
+            if (engine->needs.ptr[k].user == user) {
+                turn_line_add(&line, &engine->needs.ptr[k].line, engine->now.ns);
+            }
+        }
+        double lacks = engine->level - turn_line_level(&line) - user->shift;
+        user->shift += line.len > 0 && lacks > 0 ? lacks : 0;
+        user->full = full;
+    }
+}
+
+/* Slots that those with this priority hold for each weight of 1. */
+static double share_among(const struct engine *engine, int32_t priority)
+{
+    struct turn_line line = { 0 };
+    for (size_t i = 0; i < engine->needs.len; i++) {
+        const struct needs *needs = &engine->needs.ptr[i];
+        if (needs->priority == priority) {
+            turn_line_add(&line, &needs->line, engine->now.ns);
+        }
+    }
+    return turn_line_share(&line);
+}
+
+/* Nothing is owed for the time in which a sweep wanted no slot. */
+static void stand_in_line(struct engine *engine, struct sweep *sweep, bool waits)
+{
+    struct needs *needs = &engine->needs.ptr[engine->standings.ptr[sweep->at].needs];
+    struct turn *turn = &sweep->turn;
+    if (waits && !turn->waits) {
+        double level = level_of(engine, needs) - sweep->user->shift;
+        turn->used = turn->used > level ? turn->used : level;
+    }
+    turn->waits = waits;
+    if (waits) {
+        turn_line_join(&needs->line, turn, sweep->load);
+    }
+}
+
+/* ---- looking ---- */
+
+/* Puts it among its peers. has: trials; wants: more of them. */
+static void join_peers(struct engine *engine, struct sweep *sweep, bool has, bool wants)
+{
+    const struct standing *at = &engine->standings.ptr[sweep->at];
+    struct needs *needs = &engine->needs.ptr[at->needs];
+    bool may_begin = sweep_below_parallel(sweep);
+    bool may_ask = !sweep->suggesting || sweep_enqueued_left(sweep) > 0;
+    stand_in_line(engine, sweep, may_begin && (has || wants));
+    if (at->odd) {
+        list_add_tail(&engine->odd, &sweep->odd_node);
+    } else {
+        needs->like = sweep->key;
+    }
+    if (sweep->turn.waits && !at->blocked && !at->odd) {
+        heap_push(&needs->gives, &sweep->gives_node, sweep_turn_key(engine, sweep));
+    }
+    if (sweep->is_short && !at->odd) {
+        heap_push(&needs->shorts, &sweep->short_node, sweep->short_until.ns);
+    }
+    if (wants && may_begin && may_ask && !at->odd) {
+        heap_push(&needs->asks, &sweep->asks_node,
+                  (int64_t)sweep->queue.len - (int64_t)sweep->waiting);
+    }
+}
+
+/* Its kind of needs, which may be another one than before: what it was owed of other
+ * agents it is not owed of these. */
+static void find_needs(struct engine *engine, struct sweep *sweep)
+{
+    struct standing *at = &engine->standings.ptr[sweep->at];
+    uint32_t before = at->needs;
+    at->needs = needs_of(engine, sweep, before);
+    if (before != NEEDS_NONE
+        && !same_needs(&engine->needs.ptr[before].next,
+                       &engine->needs.ptr[at->needs].next)) {
+        sweep->turn.waits = false;
+    }
+}
+
+void sweep_look(struct engine *engine, struct sweep *sweep)
+{
+    struct standing *at = &engine->standings.ptr[sweep->at];
+    leave_peers(engine, sweep);
+    count(engine, at, UINT32_MAX); /* minus one */
+    bool may_run = sweep_may_run(engine, sweep);
+    bool has = may_run && (!list_is_empty(&sweep->queue) || sweep_goes_on(sweep));
+    bool wants = may_run && sweep_wants(engine, sweep) > 0;
+    sweep->turn.weight = sweep->spec->run.weight;
+    at->occupying = sweep->occupying;
+    at->load = sweep->load;
+    at->works = has || wants;
+    at->odd = is_odd(engine, sweep);
+    at->keeps = sweep->keeper != NULL || sweep->is_short;
+    find_needs(engine, sweep);
+    engine->worker = at->works ? sweep->key : engine->worker;
+    count(engine, at, 1);
+    note_times(engine, sweep);
+    join_peers(engine, sweep, has, wants);
+}
+
+void engine_look_at_stirred(struct engine *engine)
+{
+    for (size_t i = 0; i < engine->stirred.len; i++) {
+        sweep_look(engine, engine_sweep(engine, engine->stirred.ptr[i]));
+    }
+}
+
+/* ---- room ---- */
+
+static bool stands_for(const struct engine *engine, size_t at, uint32_t kind)
+{
+    const struct standing *standing = &engine->standings.ptr[at];
+    return standing->needs == kind && !standing->odd;
+}
+
+const struct sweep *engine_sweep_like(struct engine *engine, uint32_t kind)
+{
+    struct needs *needs = &engine->needs.ptr[kind];
+    const struct sweep *like = engine_sweep(engine, needs->like);
+    if (needs->like == 0) {
+        return NULL;
+    }
+    if (like != NULL && is_active(engine, like) && stands_for(engine, like->at, kind)) {
+        return like;
+    }
+    size_t i = 0;
+    while (i < engine->active.len && !stands_for(engine, i, kind)) {
+        i++;
+    }
+    like = i < engine->active.len ? engine->active.ptr[i] : NULL;
+    needs->like = like != NULL ? like->key : 0;
+    return like;
+}
+
+bool engine_look_for_room(struct engine *engine)
+{
+    bool any = false;
+    look_at_users(engine);
+    for (uint32_t i = 0; i < engine->needs.len; i++) {
+        struct needs *needs = &engine->needs.ptr[i];
+        bool full = needs->user != NULL && needs->user->full;
+        const struct sweep *like = full ? NULL : engine_sweep_like(engine, i);
+        needs->room = like != NULL ? engine_room(engine, like) : 0;
+        any = any || engine->needs.ptr[i].room > 0;
+    }
+    return any;
+}
+
+/* ---- who is next ---- */
+
+int64_t sweep_turn_key(const struct engine *engine, const struct sweep *sweep)
+{
+    return turn_key(&sweep->turn, sweep->load, engine->now.ns);
+}
+
+void engine_consider(const struct engine *engine,
+                     const struct sweep *sweep,
+                     struct chance *best)
+{
+    struct chance chance = { .sweep = sweep, .priority = sweep->spec->run.priority };
+    bool same = best->sweep != NULL && best->priority == chance.priority;
+    if (user_slots_left(engine, sweep->user) == 0
+        || (best->sweep != NULL && best->priority > chance.priority)) {
+        return;
+    }
+    chance.share = same ? best->share : share_among(engine, chance.priority);
+    chance.key = sweep_turn_key(engine, sweep)
+                 + (int64_t)(sweep->user->shift * (double)MS_PER_S)
+                 - turn_key_share(turn_pace_s(&sweep->turn), chance.share);
+    if (!same || chance.key < best->key
+        || (chance.key == best->key && sweep->key < best->sweep->key)) {
+        *best = chance;
+    }
+}
+
+/* The first with such needs; what was noted of those before it was old. */
+static const struct sweep *first_of(struct engine *engine, struct needs *needs)
+{
+    struct heap_node *node = heap_min(&needs->gives);
+    while (node != NULL) {
+        const struct sweep *sweep = container_of(node, struct sweep, gives_node);
+        int64_t key = sweep_turn_key(engine, sweep);
+        if (key <= node->key) {
+            return sweep;
+        }
+        heap_update(&needs->gives, node, key);
+        node = heap_min(&needs->gives);
+    }
+    return NULL;
+}
+
+struct sweep *engine_neediest(struct engine *engine)
+{
+    struct chance best = { 0 };
+    for (size_t i = 0; i < engine->needs.len; i++) {
+        struct needs *needs = &engine->needs.ptr[i];
+        const struct sweep *first = needs->room > 0 ? first_of(engine, needs) : NULL;
+        if (first != NULL) {
+            engine_consider(engine, first, &best);
+        }
+    }
+    LIST_FOREACH (node, &engine->odd) {
+        const struct sweep *sweep = container_of(node, struct sweep, odd_node);
+        if (sweep->turn.waits && !engine->standings.ptr[sweep->at].blocked) {
+            engine_consider(engine, sweep, &best);
+        }
+    }
+    if (best.sweep == NULL) {
+        return NULL;
+    }
+    /* So that the level is known when nobody waits. */
+    (void)level_of(engine,
+                   &engine->needs.ptr[engine->standings.ptr[best.sweep->at].needs]);
+    return engine_sweep(engine, best.sweep->key);
+}
+
+struct sweep *engine_worker(struct engine *engine)
+{
+    struct sweep *sweep = engine_sweep(engine, engine->worker);
+    if (engine->works != 1) {
+        return NULL;
+    }
+    if (sweep == NULL || !is_active(engine, sweep)
+        || !engine->standings.ptr[sweep->at].works) {
+        size_t i = 0;
+        while (!engine->standings.ptr[i].works) {
+            i++;
+        }
+        sweep = engine->active.ptr[i];
+        engine->worker = sweep->key;
+    }
+    return sweep;
+}
+
+static int by_key(const void *a, const void *b)
+{
+    uint32_t first = *(const uint32_t *)a;
+    uint32_t second = *(const uint32_t *)b;
+    return first < second ? -1 : first > second;
+}
+
+void engine_find_wanting(const struct engine *engine, bool asking, sweep_keys *out)
+{
+    size_t stirred = engine->stirred.len;
+    for (size_t i = 0; i < stirred; i++) {
+        vec_push(out, engine->stirred.ptr[i]);
+    }
+    LIST_FOREACH (node, &engine->odd) {
+        vec_push(out, container_of(node, struct sweep, odd_node)->key);
+    }
+    for (size_t i = 0; asking && i < engine->needs.len; i++) {
+        const struct needs *needs = &engine->needs.ptr[i];
+        struct heap_node *node = NULL;
+        size_t pos = 0;
+        int64_t room = needs->room < INT64_MAX ? (int64_t)needs->room : INT64_MAX;
+        while ((node = heap_next_below(&needs->asks, &pos, room)) != NULL) {
+            vec_push(out, container_of(node, struct sweep, asks_node)->key);
+        }
+    }
+    if (out->len > stirred) {
+        qsort(out->ptr, out->len, sizeof *out->ptr, by_key);
+    }
+}

@@ -1,0 +1,455 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* engine_pool.c – what sweeps and agents mean for pools of jobs.
+ * Owns counting the trials that nobody has room for, and the records about pools. Knows
+ * which agent runs in which job. Does not decide how many jobs are wanted:
+ * coordinator/pool/ does. */
+#include "coordinator/engine/schedule/engine_pool.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/json.h"
+#include "base/mem.h"
+#include "base/num.h"
+#include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/engine_sweep.h"
+#include "coordinator/engine/schedule/placement.h"
+#include "coordinator/engine/schedule/sched.h"
+#include "coordinator/pool/pool_call.h"
+
+typedef VEC(struct pool_need) pool_needs;
+
+/* ---- what is needed ---- */
+
+/* How many points there can still be; UINT64_MAX: no end to them. Until the sampler has
+ * said so, one more is always possible. */
+static uint64_t untried_points(const struct sweep *sweep)
+{
+    const struct sweep_spec *spec = sweep->spec;
+    uint64_t points = 1;
+    for (size_t i = 0; i < spec->space->len; i++) {
+        uint64_t len = spec->sampler->count != NULL ? space_grid_len(spec->space, i)
+                                                    : space_cardinality(spec->space, i);
+        points = num_mul_sat_u64(points, len);
+    }
+    if (points == 0 || (!spec->avoid_duplicates && spec->sampler->count == NULL)) {
+        return UINT64_MAX;
+    }
+    return points > sweep->trials.len ? points - sweep->trials.len : 1;
+}
+
+/* Trials of the sweep that could run now if there were more agents. */
+static uint64_t waiting_trials(const struct engine *engine, const struct sweep *sweep)
+{
+    if (!sweep_may_run(engine, sweep) || sweep->spec->command == NULL) {
+        return 0; /* without a command somebody asks for its points */
+    }
+    uint64_t wants = sweep_wants(engine, sweep);
+    uint64_t untried = wants > 0 ? untried_points(sweep) : 0;
+    wants = wants < untried ? wants : untried;
+    uint64_t waiting = sweep->queue.len;
+    waiting = wants > UINT32_MAX ? UINT32_MAX : waiting + wants;
+    uint64_t left = sweep_slots_left(engine, sweep);
+    waiting = waiting < left ? waiting : left;
+    uint64_t room = engine_room(engine, sweep);
+    return waiting > room ? waiting - room : 0;
+}
+
+static void find_needs(const struct engine *engine, pool_needs *out)
+{
+    for (size_t i = 0; i < engine->active.len; i++) {
+        const struct sweep *sweep = engine->active.ptr[i];
+        uint64_t trials = waiting_trials(engine, sweep);
+        const struct resources *need = sweep_next_needs(sweep);
+        struct pool_need found = { .sweep = sweep->key,
+                                   .cpus = need->cpus,
+                                   .gpus = need->gpus,
+                                   .memory_bytes = need->memory_bytes,
+                                   .nodes = need->nodes,
+                                   .trials = trials };
+        if (trials > 0) {
+            vec_push(out, found);
+        }
+    }
+}
+
+/* ---- records ---- */
+
+static void emit_pool(struct engine *engine,
+                      struct effects *effects,
+                      const struct rec_pool *pool,
+                      uint32_t sweep,
+                      const char *cause)
+{
+    struct record record = {
+        .kind = REC_POOL, .key.sweep = sweep, .cause = cause, .as.pool = *pool
+    };
+    engine_emit(engine, effects, &record);
+}
+
+static void emit_job(struct engine *engine,
+                     struct effects *effects,
+                     const struct rec_job *job,
+                     const char *cause)
+{
+    struct record record = { .kind = REC_JOB, .cause = cause, .as.job = *job };
+    engine_emit(engine, effects, &record);
+}
+
+/* ---- pools that stand in a sweep's file ---- */
+
+static struct pool *
+pool_of_sweep(const struct engine *engine, const struct sweep *sweep, const char *name)
+{
+    for (size_t i = 0; i < engine->pools.list.len; i++) {
+        struct pool *pool = engine->pools.list.ptr[i];
+        if (pool->sweep == sweep->key && strcmp(pool->spec->name, name) == 0) {
+            return pool;
+        }
+    }
+    return NULL;
+}
+
+static bool is_in_file(const struct sweep *sweep, const struct pool *pool)
+{
+    for (size_t i = 0; i < sweep->spec->pools_len; i++) {
+        if (strcmp(sweep->spec->pools[i]->name, pool->spec->name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* As the newest file has them; a changed one may ask again after it was stopped. One
+ * that only lets its last trials end needs none. */
+static void adopt_files(struct engine *engine, struct effects *effects)
+{
+    for (size_t i = 0; i < engine->active.len; i++) {
+        const struct sweep *sweep = engine->active.ptr[i];
+        bool over = sweep_state_is_final(sweep->state);
+        for (size_t k = 0; !over && k < sweep->spec->pools_len; k++) {
+            AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
+            pool_spec_print(sweep->spec->pools[k], &text);
+            const struct pool *pool =
+                pool_of_sweep(engine, sweep, sweep->spec->pools[k]->name);
+            if (pool == NULL || strcmp(pool->text, strbuf_cstr(&text)) != 0) {
+                struct rec_pool made = { .pool = pool != NULL ? pool->key
+                                                              : engine->pools.next_pool,
+                                         .text = strbuf_cstr(&text) };
+                emit_pool(engine, effects, &made, sweep->key, NULL);
+            }
+        }
+    }
+}
+
+/* Such a pool asks for nothing more and goes with its last job. Those that run may have
+ * trials of others, and end when they are idle. */
+static void find_unused(const struct engine *engine)
+{
+    for (size_t i = 0; i < engine->pools.list.len; i++) {
+        struct pool *pool = engine->pools.list.ptr[i];
+        const struct sweep *sweep = engine_sweep(engine, pool->sweep);
+        pool->unused = pool->sweep != 0
+                       && (sweep == NULL || sweep_state_is_final(sweep->state)
+                           || !is_in_file(sweep, pool));
+    }
+}
+
+static void let_go_of_unused(struct engine *engine, struct effects *effects)
+{
+    for (size_t i = engine->pools.list.len; i-- > 0;) {
+        const struct pool *pool = engine->pools.list.ptr[i];
+        if (pool->unused && pool->jobs.len == 0) {
+            emit_pool(engine, effects, &(struct rec_pool){ .pool = pool->key },
+                      pool->sweep, "no file has it any more");
+        }
+    }
+}
+
+/* ---- the next things to do ---- */
+
+static void see_agents(struct engine *engine, struct effects *effects)
+{
+    for (size_t i = 0; i < engine->pools.list.len; i++) {
+        struct pool *pool = engine->pools.list.ptr[i];
+        for (size_t k = 0; k < pool->jobs.len; k++) {
+            struct pool_job *job = pool->jobs.ptr[k];
+            const struct agent *agent = map_u64_get(&engine->job_agents, job->number);
+            bool connected = agent != NULL && agent->peer != 0;
+            bool busy =
+                connected && (!list_is_empty(&agent->attempts) || agent->proven);
+            pool_job_seen(pool, job, connected, busy, engine->now);
+            if (connected && !job->spoke) {
+                struct rec_job said = { .pool = pool->key,
+                                        .job = job->number,
+                                        .state = JOB_RUNS,
+                                        .spoke = true,
+                                        .size = job->size };
+                emit_job(engine, effects, &said, NULL);
+            }
+        }
+    }
+}
+
+static void call(struct effects *effects, struct pool_call *made)
+{
+    struct effect effect = { .kind = FX_POOL, .after_commit = true, .as.pool = made };
+    vec_push(&effects->list, effect);
+}
+
+static void
+ask(struct engine *engine, const struct pool_act *act, struct effects *effects)
+{
+    struct pool *pool = act->pool;
+    uint32_t number = engine->pools.next_job;
+    struct rec_job asked = {
+        .pool = pool->key, .job = number, .state = JOB_ASKED, .size = act->size
+    };
+    emit_job(engine, effects, &asked, NULL);
+    call(effects,
+         pool_call_make(pool, POOL_ASK, pools_job(&engine->pools, number, NULL),
+                        engine->home_id));
+}
+
+static void
+stop(struct engine *engine, const struct pool *pool, struct effects *effects)
+{
+    AUTO_FREE char *text = mem_strdup(pool->text);
+    AUTO_FREE char *cause =
+        mem_printf("%u jobs in a row came to nothing: %s", pool->fails,
+                   pool->last_words != NULL ? pool->last_words : "no cause known");
+    struct rec_pool stopped = { .pool = pool->key, .text = text, .stopped = true };
+    engine_warn(effects, mem_printf("pool '%s' stopped: %s", pool->spec->name, cause));
+    emit_pool(engine, effects, &stopped, pool->sweep, cause);
+}
+
+static void
+carry_out(struct engine *engine, const struct pool_act *act, struct effects *effects)
+{
+    struct rec_pool gone = { .pool = act->pool->key };
+    switch (act->kind) {
+    case POOL_ASK:
+        ask(engine, act, effects);
+        return;
+    case POOL_LOOK:
+    case POOL_BACK:
+        call(effects, pool_call_make(act->pool, act->kind, NULL, engine->home_id));
+        return;
+    case POOL_STOP:
+        stop(engine, act->pool, effects);
+        return;
+    case POOL_DROP:
+        emit_pool(engine, effects, &gone, act->pool->sweep, NULL);
+        return;
+    case POOL_ACT_NR:
+        break;
+    }
+    UNREACHABLE();
+}
+
+static bool has_pools(const struct engine *engine)
+{
+    bool found = engine->pools.list.len > 0;
+    for (size_t i = 0; !found && i < engine->active.len; i++) {
+        found = engine->active.ptr[i]->spec->pools_len > 0;
+    }
+    return found;
+}
+
+void engine_run_pools(struct engine *engine, struct effects *effects)
+{
+    if (engine->no_jobs || !has_pools(engine)
+        || (engine->pools_looked && mono_before(engine->now, engine->pools_at))) {
+        return;
+    }
+    AUTO_VEC pool_needs needs = { 0 };
+    struct pool_act act;
+    engine->pools_looked = true;
+    engine->pools_at = mono_add_ms(engine->now, POOL_TICK_MS);
+    adopt_files(engine, effects);
+    find_unused(engine);
+    see_agents(engine, effects);
+    engine->pools.held = engine->draining || engine->disk_full;
+    if (!engine->pools.held) {
+        find_needs(engine, &needs);
+    }
+    while (pools_next(&engine->pools, needs.ptr, needs.len, engine->now, &act)) {
+        carry_out(engine, &act, effects);
+    }
+    let_go_of_unused(engine, effects);
+}
+
+bool engine_pools_due(const struct engine *engine, struct mono *at_out)
+{
+    *at_out = engine->pools_looked ? engine->pools_at : engine->now;
+    return !engine->no_jobs && has_pools(engine)
+           && (engine->active.len > 0 || pools_stir(&engine->pools));
+}
+
+/* ---- agents in jobs ---- */
+
+/* The pool's id also names the cluster. An agent may connect before `ask` has printed
+ * it. */
+void engine_describe_job(const struct engine *engine,
+                         const struct msg_hello *hello,
+                         struct rec_agent *agent)
+{
+    const struct pool_job *job =
+        pools_job(&engine->pools, pool_job_number(hello->job, engine->home_id), NULL);
+    agent->job = hello->job_id;
+    if (job != NULL && job->id != NULL && job->id[0] != '\0') {
+        agent->job = job->id;
+    } else if (job != NULL && agent->job == NULL) {
+        agent->job = hello->job;
+    }
+    if (agent->job != NULL) {
+        agent->node = hello->job_node != NULL ? hello->job_node : hello->host;
+        agent->gpus = gpus_in(hello->gpu_mask);
+    }
+}
+
+void engine_warn_idle_gpus(const struct attempt *attempt, struct effects *effects)
+{
+    const struct agent *agent = attempt->agent;
+    struct sweep *sweep = attempt->trial->sweep;
+    if (!agent->in_job || sweep->idle_gpus_told) {
+        return;
+    }
+    /* What other sweeps' trials use is not idle. */
+    uint64_t others = agent->used_gpus & ~attempt->gpu_mask;
+    AUTO_FREE char *why =
+        pool_idle_gpus(gpus_in(agent->gpu_mask & ~others), agent->slots,
+                       attempt->revision->spec->run.resources.gpus);
+    if (why != NULL) {
+        sweep->idle_gpus_told = true;
+        engine_warn(effects, mem_printf("sweep '%s': the job on %s has GPUs, but %s",
+                                        sweep->spec->name, agent->host, why));
+    }
+}
+
+/* ---- what the site said ---- */
+
+void engine_on_pool_said(struct engine *engine,
+                         const struct event *event,
+                         struct effects *effects)
+{
+    const struct pool_answer *said = &event->as.pool_said;
+    pool_changes changes = { 0 };
+    pools_heard(&engine->pools, said, engine->now, &changes);
+    for (size_t i = 0; i < changes.len; i++) {
+        emit_job(engine, effects, &changes.ptr[i].job, changes.ptr[i].cause);
+    }
+    pool_changes_fini(&changes);
+    struct pool *pool = pools_find(&engine->pools, said->pool);
+    bool limited = said->limited && said->call == POOL_ASK;
+    if (pool != NULL && limited && !pool->limit_warned) {
+        pool->limit_warned = true;
+        engine_warn(effects, mem_printf("pool '%s' waits at a submit limit: %s",
+                                        pool->spec->name, said->text));
+    } else if (pool != NULL && !limited && !said->ok) {
+        engine_warn(effects, mem_printf("pool '%s': %s", pool->spec->name, said->text));
+    }
+    engine->pools_looked = false;
+}
+
+/* ---- what people say ---- */
+
+static struct pool *
+find_by_name(const struct engine *engine, const char *name, struct err *err)
+{
+    AUTO_VEC VEC(const char *) names = { 0 };
+    for (size_t i = 0; i < engine->pools.list.len; i++) {
+        struct pool *pool = engine->pools.list.ptr[i];
+        if (strcmp(pool->spec->name, name) == 0) {
+            return pool;
+        }
+        /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
+        vec_push(&names, pool->spec->name);
+    }
+    const char *near = str_nearest(str_from(name), names.ptr, names.len);
+    IGNORE_ERR(near != NULL ? err_set(err, ERR_NOTFOUND,
+                                      "no pool '%s', did you mean '%s'?", name, near)
+                            : err_set(err, ERR_NOTFOUND, "no pool '%s'", name),
+               "NULL says it");
+    return NULL;
+}
+
+/* The same name again changes that pool, and lets it ask again. */
+static enum err_code add_pool(struct engine *engine,
+                              const struct ev_pool *ev,
+                              struct effects *effects,
+                              struct err *err)
+{
+    AUTO_POOL_SPEC struct pool_spec *spec = NULL;
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
+    enum err_code code = pool_spec_parse(ev->text, "pool", &spec, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    pool_spec_print(spec, &text);
+    const struct pool *pool = find_by_name(engine, spec->name, NULL);
+    if (pool != NULL && pool->sweep != 0) {
+        return err_set(err, ERR_STATE,
+                       "pool '%s' stands in the file of a sweep: edit that, or give "
+                       "this one another --name",
+                       spec->name);
+    }
+    struct rec_pool made = { .pool = pool != NULL ? pool->key : engine->pools.next_pool,
+                             .text = strbuf_cstr(&text) };
+    emit_pool(engine, effects, &made, 0, ev->cause);
+    return ERR_OK;
+}
+
+static enum err_code change_pool(struct engine *engine,
+                                 const struct ev_pool *ev,
+                                 struct effects *effects,
+                                 struct err *err)
+{
+    const struct pool *pool = find_by_name(engine, ev->name, err);
+    if (pool == NULL) {
+        return ERR_NOTFOUND;
+    }
+    if (ev->verb == POOL_VERB_REMOVE && pool->sweep != 0 && !pool->unused) {
+        return err_set(err, ERR_STATE,
+                       "pool '%s' stands in the file of sweep '%s': take it out there "
+                       "with winnow edit, or use winnow pool stop %s",
+                       pool->spec->name, engine_sweep(engine, pool->sweep)->spec->name,
+                       pool->spec->name);
+    }
+    AUTO_FREE char *text = mem_strdup(pool->text);
+    struct rec_pool changed = { .pool = pool->key,
+                                .text = text,
+                                .stopped = ev->verb != POOL_VERB_START,
+                                .leaving = ev->verb == POOL_VERB_REMOVE };
+    emit_pool(engine, effects, &changed, pool->sweep, ev->cause);
+    return ERR_OK;
+}
+
+static void remove_all(struct engine *engine, struct effects *effects)
+{
+    for (size_t i = engine->pools.list.len; i-- > 0;) {
+        const struct pool *pool = engine->pools.list.ptr[i];
+        AUTO_FREE char *text = mem_strdup(pool->text);
+        struct rec_pool leaves = { .pool = pool->key, .text = text, .leaving = true };
+        emit_pool(engine, effects, &leaves, pool->sweep, "all are given up");
+    }
+}
+
+void engine_on_pool(struct engine *engine,
+                    const struct event *event,
+                    struct effects *effects)
+{
+    const struct ev_pool *ev = &event->as.pool;
+    struct err err = { 0 };
+    enum err_code code = ERR_OK;
+    engine->pools_looked = false;
+    if (ev->verb == POOL_VERB_REMOVE && ev->name == NULL) {
+        remove_all(engine, effects);
+    } else if (ev->verb == POOL_VERB_ADD) {
+        code = add_pool(engine, ev, effects, &err);
+    } else {
+        code = change_pool(engine, ev, effects, &err);
+    }
+    engine_reply(effects, event->token, code,
+                 mem_strdup(code == ERR_OK ? "{}" : err.msg));
+}

@@ -1,0 +1,669 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* placement.c – what an agent has room for, and for whom it keeps some.
+ *
+ * Small trials that end one by one never leave room for a big one. So a sweep that has
+ * work, holds no slot, and finds enough free nowhere waits one lease; then an agent
+ * that could run it begins to keep room for it: others get there only what would still
+ * leave enough, until it has begun. That is one attempt's room for a sweep that has
+ * none: it goes on, but does not push the others out.
+ *
+ * No step visits all agents. An ordinary agent's room depends only on what an attempt
+ * needs, so the index keeps one ranking of these agents for each kind of needs, built
+ * on first use and updated when an agent changes. The few special agents, whose room
+ * also depends on the sweep or the time, are in a list and are evaluated on every
+ * query.
+ *
+ * Owns the books of agents' room. Knows needs and queues. Does not know who is next.
+ */
+#include "coordinator/engine/schedule/placement.h"
+
+#include <math.h>
+
+#include "base/assert.h"
+#include "base/compiler.h"
+#include "base/mem.h"
+#include "base/priority_set.h"
+#include "coordinator/engine/agents/failure_streak.h"
+#include "coordinator/engine/agents/quarantine.h"
+#include "coordinator/engine/apply/apply_edit.h"
+#include "coordinator/engine/schedule/active_sweeps.h"
+#include "coordinator/engine/schedule/sched.h"
+
+/* ---- needs ---- */
+
+uint32_t gpus_in(uint64_t mask)
+{
+    uint32_t n = 0;
+    for (; mask != 0; mask &= mask - 1) {
+        n++;
+    }
+    return n;
+}
+
+static uint64_t at_most(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static struct trial *queue_head(const struct sweep *sweep)
+{
+    struct list_node *node = list_first(&sweep->queue);
+    ASSERT(node != NULL);
+    return container_of(node, struct trial, queue_node);
+}
+
+const struct resources *sweep_next_needs(const struct sweep *sweep)
+{
+    return list_is_empty(&sweep->queue)
+               ? &sweep->spec->run.resources
+               : &trial_file(queue_head(sweep))->spec->run.resources;
+}
+
+bool same_needs(const struct resources *a, const struct resources *b)
+{
+    return a->cpus == b->cpus && a->gpus == b->gpus
+           && a->memory_bytes == b->memory_bytes && a->nodes == b->nodes;
+}
+
+bool agent_is_leaving(const struct agent *agent)
+{
+    return agent->leaving || agent->drained;
+}
+
+bool agent_is_usable(const struct agent *agent)
+{
+    return agent->peer != 0 && !agent_is_leaving(agent) && agent->only_sweep == 0;
+}
+
+bool agent_could(const struct agent *agent, const struct resources *need)
+{
+    return agent_is_usable(agent) && agent->cpus >= need->cpus
+           && agent->memory_bytes >= need->memory_bytes
+           && gpus_in(agent->gpu_mask) >= need->gpus && agent->nodes >= need->nodes;
+}
+
+/* ---- room ---- */
+
+/* The part of `slots` that is used of `all`, rounded up. */
+static uint64_t slots_of(uint64_t slots, uint64_t used, uint64_t all)
+{
+    double part = all > used ? (double)used / (double)all : 1.0;
+    return used > 0 ? (uint64_t)ceil((double)slots * part) : 0;
+}
+
+uint32_t agent_slots_for(const struct agent *agent, const struct resources *need)
+{
+    if (need->nodes > 1) { /* after a restart nothing is known of it until it speaks */
+        return agent->slots > 1 ? agent->slots : 1;
+    }
+    uint64_t by_cpus = slots_of(agent->slots, need->cpus, agent->cpus);
+    uint64_t by_memory =
+        slots_of(agent->slots, need->memory_bytes, agent->memory_bytes);
+    uint64_t slots = by_cpus > by_memory ? by_cpus : by_memory;
+    return slots > 1 ? (uint32_t)slots : 1;
+}
+
+static uint64_t left_of(uint64_t all, uint64_t used, uint64_t kept)
+{
+    return all > used && all - used > kept ? all - used - kept : 0;
+}
+
+/* Attempts with these needs that fit beside those that run, and beside the room that is
+ * kept for another sweep's attempt (`keeps`; NULL: none). */
+static uint64_t room_beside(const struct agent *agent,
+                            const struct resources *need,
+                            const struct resources *keeps)
+{
+    if (agent_is_leaving(agent) || agent->used_whole > 0) {
+        return 0;
+    }
+    bool shares = keeps != NULL;
+    struct resources kept = shares ? *keeps : (struct resources){ 0 };
+    uint64_t room = left_of(agent->slots, agent->used_slots, shares ? 1 : 0);
+    if (need->nodes > 1 || (shares && kept.nodes > 1)) { /* all of it, or nothing */
+        bool whole = !shares && agent->used_slots == 0 && agent->prefetched == 0;
+        room = whole && agent->nodes >= need->nodes ? 1 : 0;
+    }
+    /* One that is aside is taken last: for a probe, or when nobody else can. */
+    room = agent->aside ? at_most(room, 1) : room;
+    if (need->cpus > 0) {
+        uint64_t left = left_of(agent->cpus, agent->used_cpus, kept.cpus);
+        room = at_most(room, left / need->cpus);
+    }
+    if (need->memory_bytes > 0) {
+        uint64_t left =
+            left_of(agent->memory_bytes, agent->used_memory, kept.memory_bytes);
+        room = at_most(room, left / need->memory_bytes);
+    }
+    if (need->gpus > 0) {
+        uint64_t left =
+            left_of(gpus_in(agent->gpu_mask), gpus_in(agent->used_gpus), kept.gpus);
+        room = at_most(room, left / need->gpus);
+    }
+    return room;
+}
+
+uint64_t agent_room(const struct engine *engine,
+                    const struct agent *agent,
+                    const struct sweep *sweep)
+{
+    if (agent->only_sweep != 0) {
+        return agent->only_sweep == sweep->key && agent->peer != 0 ? agent->wanted : 0;
+    }
+    if (sweep->spec->command == NULL) {
+        return 0; /* made to be asked for points: there is nothing to run */
+    }
+    if (agent->peer == 0 || agent->used_slots >= agent->slots
+        || agent_rests(engine, agent, sweep)) {
+        return 0;
+    }
+    bool shares = agent->keeps_for != NULL && agent->keeps_for != sweep
+                  && agent->keeps_for->spec->run.priority >= sweep->spec->run.priority;
+    return room_beside(agent, sweep_next_needs(sweep),
+                       shares ? sweep_next_needs(agent->keeps_for) : NULL);
+}
+
+void agent_take_room(struct agent *agent, const struct attempt *attempt)
+{
+    const struct resources *need = &attempt->revision->spec->run.resources;
+    if (attempt->prefetch) {
+        agent->prefetched++;
+    } else {
+        agent->used_slots++;
+        agent->used_whole += need->nodes > 1 ? 1 : 0;
+        agent->used_cpus += need->cpus;
+        agent->used_memory += need->memory_bytes;
+        agent->used_gpus |= attempt->gpu_mask;
+    }
+    agent_reindex(agent);
+}
+
+void agent_give_room(struct agent *agent, const struct attempt *attempt)
+{
+    const struct resources *need = &attempt->revision->spec->run.resources;
+    if (attempt->prefetch) {
+        ASSERT(agent->prefetched > 0);
+        agent->prefetched--;
+        agent_reindex(agent);
+        return;
+    }
+    ASSERT(agent->used_slots > 0);
+    ASSERT(agent->used_cpus >= need->cpus);
+    ASSERT(agent->used_memory >= need->memory_bytes);
+    agent->used_slots--;
+    agent->used_whole -= need->nodes > 1 ? 1 : 0;
+    agent->used_cpus -= need->cpus;
+    agent->used_memory -= need->memory_bytes;
+    agent->used_gpus &= ~attempt->gpu_mask;
+    agent_reindex(agent);
+}
+
+/* ---- the index ---- */
+
+/* Updates that a ranking survives without a query, beyond one for each agent: after so
+ * many, building it again is no more work than they were. */
+#define IDLE_UPDATES_MIN 64u
+
+enum rank_by {
+    RANK_ROOM,   /* ordinary agents with room for `need`, the emptiest first */
+    RANK_WANTED, /* agents that work on demand for `sweep`, likewise */
+    RANK_LOAD    /* ordinary agents big enough for `need`, the least busy first */
+};
+
+struct rank_query {
+    enum rank_by by;
+    struct resources need;
+    uint32_t sweep;
+};
+
+struct ranked_agents {
+    struct rank_query query;
+    struct priority_set ranking; /* weights are room */
+    size_t idle_updates;         /* since the last query */
+};
+
+struct agent_index {
+    struct map_u64 rankings;  /* hash of a query → struct ranked_agents */
+    struct map_u64 on_demand; /* sweep key → size_t: agents that work only for it */
+    struct list special;      /* agents that are in no ranking */
+    struct heap visits[VISIT_NR];
+    uint64_t slots;
+    uint64_t last_order;
+    size_t len; /* agents */
+};
+
+static bool agent_is_special(const struct agent *agent)
+{
+    return agent->only_sweep == 0
+           && (agent->aside || agent->keeps_for != NULL || agent->unprepared > 0);
+}
+
+/* Smaller is better. Room is at most an agent's slots, so it fits in 32 bits. */
+static int64_t room_key(const struct agent *agent, uint64_t room)
+{
+    return (agent_is_struck(agent) ? (int64_t)1 << 32 : 0) - (int64_t)room;
+}
+
+static void rank_agent(struct ranked_agents *ranked, struct agent *agent)
+{
+    const struct rank_query *query = &ranked->query;
+    uint64_t id = agent->entry.order;
+    uint64_t room = 0;
+    bool belongs = agent->only_sweep == query->sweep && !agent_is_special(agent);
+    if (belongs && query->by != RANK_LOAD) {
+        room = query->by == RANK_WANTED ? agent->wanted
+                                        : room_beside(agent, &query->need, NULL);
+    }
+    if (room > 0) {
+        priority_set_put(&ranked->ranking, id, agent, room_key(agent, room), room);
+    } else if (belongs && query->by == RANK_LOAD && agent_could(agent, &query->need)) {
+        priority_set_put(&ranked->ranking, id, agent, agent->used_slots, 0);
+    } else {
+        priority_set_remove(&ranked->ranking, id);
+    }
+}
+
+static void ranked_destroy(struct ranked_agents *ranked)
+{
+    if (ranked != NULL) {
+        priority_set_fini(&ranked->ranking);
+        mem_free(ranked);
+    }
+}
+
+static uint64_t query_hash(const struct rank_query *query)
+{
+    const uint64_t prime = 0x9e3779b97f4a7c15u;
+    const struct resources *need = &query->need;
+    uint64_t hash = (need->memory_bytes * prime + need->cpus) * prime + need->gpus;
+    return ((hash * prime + need->nodes) * prime + query->sweep) * prime + query->by;
+}
+
+/* Valid until the next query or change of an agent. The index is a cache, so a query
+ * may change it although the engine is const. */
+static const struct priority_set *ranking_for(const struct engine *engine,
+                                              struct rank_query query)
+{
+    struct map_u64 *rankings = &engine->index->rankings;
+    uint64_t hash = query_hash(&query);
+    struct ranked_agents *ranked = map_u64_get(rankings, hash);
+    if (ranked == NULL || ranked->query.by != query.by
+        || ranked->query.sweep != query.sweep
+        || !same_needs(&ranked->query.need, &query.need)) {
+        size_t pos = 0;
+        void *agent = NULL;
+        ranked = mem_alloc(sizeof *ranked);
+        ranked->query = query;
+        ranked_destroy(map_u64_set(rankings, hash, ranked));
+        while (map_u64_next(&engine->peers, &pos, NULL, &agent)) {
+            rank_agent(ranked, agent);
+        }
+    }
+    ranked->idle_updates = 0;
+    return &ranked->ranking;
+}
+
+static void update_rankings(struct agent_index *index, struct agent *agent)
+{
+    size_t pos = 0;
+    uint64_t hash = 0;
+    void *item = NULL;
+    while (map_u64_next(&index->rankings, &pos, &hash, &item)) {
+        struct ranked_agents *ranked = item;
+        if (++ranked->idle_updates > index->len + IDLE_UPDATES_MIN) {
+            ranked_destroy(map_u64_del(&index->rankings, hash));
+        } else {
+            rank_agent(ranked, agent);
+        }
+    }
+}
+
+struct agent_index *agent_index_create(void)
+{
+    struct agent_index *index = mem_alloc(sizeof *index);
+    list_init(&index->special);
+    return index;
+}
+
+void agent_index_destroy(struct agent_index *index)
+{
+    size_t pos = 0;
+    void *item = NULL;
+    while (map_u64_next(&index->rankings, &pos, NULL, &item)) {
+        ranked_destroy(item);
+    }
+    pos = 0;
+    while (map_u64_next(&index->on_demand, &pos, NULL, &item)) {
+        mem_free(item);
+    }
+    for (size_t i = 0; i < VISIT_NR; i++) {
+        heap_fini(&index->visits[i]);
+    }
+    map_u64_fini(&index->rankings);
+    map_u64_fini(&index->on_demand);
+    mem_free(index);
+}
+
+void agent_index_add(struct agent_index *index, struct agent *agent)
+{
+    ASSERT(agent->entry.index == NULL);
+    agent->entry = (struct agent_entry){ .index = index, .order = ++index->last_order };
+    index->len++;
+    if (agent->only_sweep != 0) {
+        size_t *count = map_u64_get(&index->on_demand, agent->only_sweep);
+        count = count != NULL ? count : mem_alloc(sizeof *count);
+        (*count)++;
+        map_u64_set(&index->on_demand, agent->only_sweep, count);
+    }
+    agent_reindex(agent);
+}
+
+void agent_index_remove(struct agent *agent)
+{
+    struct agent_entry *entry = &agent->entry;
+    struct agent_index *index = entry->index;
+    size_t *count = map_u64_get(&index->on_demand, agent->only_sweep);
+    size_t pos = 0;
+    void *item = NULL;
+    if (count != NULL && --*count == 0) {
+        mem_free(map_u64_del(&index->on_demand, agent->only_sweep));
+    }
+    while (map_u64_next(&index->rankings, &pos, NULL, &item)) {
+        priority_set_remove(&((struct ranked_agents *)item)->ranking, entry->order);
+    }
+    if (list_node_is_linked(&entry->special_node)) {
+        list_remove(&index->special, &entry->special_node);
+    }
+    for (size_t i = 0; i < VISIT_NR; i++) {
+        if (heap_node_is_queued(&entry->visit_nodes[i])) {
+            heap_remove(&index->visits[i], &entry->visit_nodes[i]);
+        }
+    }
+    index->slots -= entry->slots;
+    index->len--;
+    entry->index = NULL;
+}
+
+void agent_reindex(struct agent *agent)
+{
+    struct agent_entry *entry = &agent->entry;
+    struct agent_index *index = entry->index;
+    if (index == NULL) {
+        return;
+    }
+    index->slots -= entry->slots;
+    entry->slots = agent_is_usable(agent) && !agent->aside ? agent->slots : 0;
+    index->slots += entry->slots;
+    if (list_node_is_linked(&entry->special_node)) {
+        list_remove(&index->special, &entry->special_node);
+    }
+    if (agent_is_special(agent)) {
+        list_add_tail(&index->special, &entry->special_node);
+    }
+    update_rankings(index, agent);
+    if (agent->used_slots > 0) {
+        agent_revisit(agent, VISIT_PREFETCH);
+    }
+    if (agent->prefetched > 0) {
+        agent_revisit(agent, VISIT_RECALL);
+    }
+}
+
+void agent_revisit(struct agent *agent, enum agent_visit visit)
+{
+    struct agent_entry *entry = &agent->entry;
+    entry->visit_nodes[visit].tie = entry->order;
+    heap_update(&entry->index->visits[visit], &entry->visit_nodes[visit], 0);
+}
+
+struct agent *engine_next_visit(struct engine *engine, enum agent_visit visit)
+{
+    struct heap_node *node = heap_min(&engine->index->visits[visit]);
+    if (node == NULL) {
+        return NULL;
+    }
+    heap_remove(&engine->index->visits[visit], node);
+    return container_of(node - visit, struct agent, entry.visit_nodes);
+}
+
+/* ---- all agents together ---- */
+
+uint64_t engine_slots(const struct engine *engine)
+{
+    return engine->index->slots;
+}
+
+bool engine_has_on_demand(const struct engine *engine, const struct sweep *sweep)
+{
+    return map_u64_has(&engine->index->on_demand, sweep->key);
+}
+
+/* The best agent seen so far. */
+struct choice {
+    struct agent *agent; /* NULL: none */
+    int64_t key;
+};
+
+static void choice_offer(struct choice *choice, struct agent *agent, int64_t key)
+{
+    if (choice->agent == NULL || key < choice->key
+        || (key == choice->key && agent->entry.order < choice->agent->entry.order)) {
+        *choice = (struct choice){ .agent = agent, .key = key };
+    }
+}
+
+/* Room for one sweep at the agents seen so far. */
+struct survey {
+    const struct engine *engine;
+    const struct sweep *sweep;
+    uint64_t room;
+    struct choice emptiest;
+};
+
+static uint64_t survey_agent(struct survey *survey, struct agent *agent)
+{
+    uint64_t room = agent_room(survey->engine, agent, survey->sweep);
+    if (room > 0) {
+        choice_offer(&survey->emptiest, agent, room_key(agent, room));
+    }
+    return room;
+}
+
+static void survey_ranking(struct survey *survey, struct rank_query query)
+{
+    const struct priority_set *ranking = ranking_for(survey->engine, query);
+    survey->room += ranking->weight;
+    if (ranking->weight > 0) {
+        (void)survey_agent(survey, priority_set_first(ranking));
+    }
+}
+
+static struct survey survey_all(const struct engine *engine, const struct sweep *sweep)
+{
+    struct survey survey = { .engine = engine, .sweep = sweep };
+    if (engine_has_on_demand(engine, sweep)) {
+        survey_ranking(&survey,
+                       (struct rank_query){ .by = RANK_WANTED, .sweep = sweep->key });
+    }
+    if (sweep->spec->command != NULL) {
+        survey_ranking(
+            &survey,
+            (struct rank_query){ .by = RANK_ROOM, .need = *sweep_next_needs(sweep) });
+    }
+    LIST_FOREACH (node, &engine->index->special) {
+        survey.room +=
+            survey_agent(&survey, container_of(node, struct agent, entry.special_node));
+    }
+    return survey;
+}
+
+uint64_t engine_room(const struct engine *engine, const struct sweep *sweep)
+{
+    return survey_all(engine, sweep).room;
+}
+
+struct agent *engine_emptiest(const struct engine *engine, const struct sweep *sweep)
+{
+    return survey_all(engine, sweep).emptiest.agent;
+}
+
+/* ---- keeping room ---- */
+
+/* a needs less of something than b. */
+static bool needs_less(const struct resources *a, const struct resources *b)
+{
+    return a->cpus < b->cpus || a->gpus < b->gpus || a->memory_bytes < b->memory_bytes
+           || a->nodes < b->nodes;
+}
+
+/* Who could run it if fewer attempts ran there, and of several the one where the fewest
+ * do; NULL: nobody. */
+static struct agent *find_keeper(const struct engine *engine, const struct sweep *sweep)
+{
+    struct rank_query query = { .by = RANK_LOAD, .need = *sweep_next_needs(sweep) };
+    struct agent *first = priority_set_first(ranking_for(engine, query));
+    struct choice best = { .agent = first,
+                           .key = first != NULL ? first->used_slots : 0 };
+    LIST_FOREACH (node, &engine->index->special) {
+        struct agent *agent = container_of(node, struct agent, entry.special_node);
+        if (agent_could(agent, &query.need) && agent->keeps_for == NULL && !agent->aside
+            && !agent_rests(engine, agent, sweep)) {
+            choice_offer(&best, agent, agent->used_slots);
+        }
+    }
+    return best.agent;
+}
+
+void room_release(struct sweep *sweep)
+{
+    if (sweep->keeper != NULL) {
+        sweep->keeper->keeps_for = NULL;
+        agent_reindex(sweep->keeper);
+        sweep->keeper = NULL;
+    }
+    sweep->is_short = false;
+}
+
+/* Has an agent keep room for the sweep if it needs that. wants: it has work, and so
+ * have others. crowded: others run that need less of something, so that the end of one
+ * of them is not enough; else it is, and it goes to who is next. */
+static void
+room_keep(struct engine *engine, struct sweep *sweep, bool wants, bool crowded)
+{
+    if (sweep->keeper != NULL && !agent_could(sweep->keeper, sweep_next_needs(sweep))) {
+        room_release(sweep);
+    }
+    if (!wants || sweep->occupying > 0
+        || (sweep->keeper == NULL && (!crowded || engine_room(engine, sweep) > 0))) {
+        room_release(sweep);
+        return;
+    }
+    if (sweep->keeper != NULL) {
+        return;
+    }
+    struct agent *agent = find_keeper(engine, sweep);
+    if (agent == NULL) {
+        sweep->is_short = false;
+        return;
+    }
+    if (!sweep->is_short) {
+        sweep->is_short = true;
+        sweep->short_until = mono_add_ms(engine->now, engine->lease_ms);
+    }
+    if (mono_before(engine->now, sweep->short_until)) {
+        engine_wait(engine, sweep->short_until);
+        return;
+    }
+    sweep->keeper = agent;
+    agent->keeps_for = sweep;
+    agent_reindex(agent);
+}
+
+/* The least that any sweep at work needs of each thing. */
+static struct resources least_needs(const struct engine *engine)
+{
+    struct resources least = { .cpus = UINT32_MAX,
+                               .gpus = UINT32_MAX,
+                               .memory_bytes = UINT64_MAX,
+                               .nodes = UINT32_MAX };
+    for (size_t i = 0; i < engine->needs.len; i++) {
+        const struct resources *next = &engine->needs.ptr[i].next;
+        if (engine->needs.ptr[i].busy > 0) {
+            least.cpus = next->cpus < least.cpus ? next->cpus : least.cpus;
+            least.gpus = next->gpus < least.gpus ? next->gpus : least.gpus;
+            least.memory_bytes = at_most(next->memory_bytes, least.memory_bytes);
+            least.nodes = next->nodes < least.nodes ? next->nodes : least.nodes;
+        }
+    }
+    return least;
+}
+
+/* Of sweeps that need the same, those that wait are all short of room or none is. True
+ * when that has changed, or the time of one is over. */
+static bool
+kind_changes(struct engine *engine, uint32_t kind, const struct resources *least)
+{
+    const struct sweep *like = engine_sweep_like(engine, kind);
+    struct needs *needs = &engine->needs.ptr[kind];
+    bool was_short = needs->is_short;
+    needs->is_short = like != NULL && needs_less(least, &needs->next)
+                      && engine_room(engine, like) == 0
+                      && find_keeper(engine, like) != NULL;
+    const struct heap_node *first = heap_min(&needs->shorts);
+    return needs->is_short
+               ? !was_short || (first != NULL && first->key <= engine->now.ns)
+               : first != NULL;
+}
+
+/* Whether it may be otherwise now for sweeps that nothing has stirred. An agent that
+ * keeps room, or does so no longer, matters to all. */
+static bool all_concerned(struct engine *engine, const struct resources *least)
+{
+    bool all = false;
+    for (size_t i = 0; i < engine->stirred.len; i++) {
+        all |= engine_sweep(engine, engine->stirred.ptr[i])->keeper != NULL;
+    }
+    LIST_FOREACH (node, &engine->odd) {
+        const struct sweep *sweep = container_of(node, struct sweep, odd_node);
+        all |= sweep->keeper == NULL && (sweep->is_short || sweep->occupying == 0);
+    }
+    for (uint32_t i = 0; i < engine->needs.len; i++) {
+        all |= kind_changes(engine, i, least);
+    }
+    return all;
+}
+
+/* Alone a sweep has nobody to wait for but itself. And where an agent has room, or none
+ * can keep any, the same is true of all that need the same. */
+void engine_keep_room(struct engine *engine, bool alone)
+{
+    if (engine->keeps == 0 && (alone || engine->needs.len < 2)) {
+        return;
+    }
+    struct resources least = least_needs(engine);
+    bool all = alone || all_concerned(engine, &least);
+    for (size_t i = 0; i < engine->needs.len; i++) {
+        engine->needs.ptr[i].settled = false;
+    }
+    for (size_t i = 0; i < (all ? engine->active.len : engine->stirred.len); i++) {
+        struct sweep *sweep =
+            all ? engine->active.ptr[i] : engine_sweep(engine, engine->stirred.ptr[i]);
+        struct standing *at = &engine->standings.ptr[sweep->at];
+        struct needs *needs = &engine->needs.ptr[at->needs];
+        bool works = !alone && at->works;
+        bool crowded = at->occupying == 0 && needs_less(&least, &needs->next);
+        bool wants = works && crowded;
+        if (!at->keeps && (!wants || (needs->settled && !at->odd))) {
+            continue;
+        }
+        room_keep(engine, sweep, works, crowded);
+        sweep_look(engine, sweep);
+        needs->settled = needs->settled || (wants && !at->odd && !at->keeps);
+    }
+    for (size_t i = 0; i < engine->needs.len; i++) {
+        const struct heap_node *first = heap_min(&engine->needs.ptr[i].shorts);
+        if (first != NULL) {
+            engine_wait(engine, (struct mono){ first->key });
+        }
+    }
+}

@@ -1,0 +1,703 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* sched.c – giving out work: which trial runs where, and when to ask for more trials.
+ * Owns fairness and prefetch. Knows sweeps' queues, and agents' room from placement.c.
+ * Does not know how work gets to an agent or what a sampler is.
+ *
+ * Fairness: the next free slot goes to the sweep with the highest priority, and of
+ * those to the one that lacks most of its share (core/turn.h). When its sampler has no
+ * point ready the slot waits for that: samplers that learn never have one in stock, and
+ * would get no slot beside others. Among agents with room the emptiest is taken. An
+ * agent may hold one prefetched attempt for each slot in use: it starts in place of one
+ * of the same sweep that ends there, without asking. That would let a sweep keep its
+ * slots for ever, so prefetching is done only while a single sweep has work, and called
+ * back when a second one comes.
+ *
+ * With `run.checkpoint: local` a trial goes on where its files are. It waits for that
+ * agent, connected and free, up to one lease from the first moment it could have begun
+ * anywhere; trials behind it do not wait. Then it begins elsewhere, with an empty
+ * folder. A restart gives a full lease again, as it does to agents.
+ */
+#include "coordinator/engine/schedule/sched.h"
+
+#include "base/assert.h"
+#include "base/compiler.h"
+#include "base/limits.h"
+#include "base/mem.h"
+#include "coordinator/engine/agents/failure_streak.h"
+#include "coordinator/engine/agents/quarantine.h"
+#include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/apply/apply_edit.h"
+#include "coordinator/engine/engine_sweep.h"
+#include "coordinator/engine/schedule/active_sweeps.h"
+#include "coordinator/engine/schedule/engine_pool.h"
+#include "coordinator/engine/schedule/engine_suggest.h"
+#include "coordinator/engine/schedule/placement.h"
+#include "coordinator/engine/trials/engine_limits.h"
+#include "coordinator/engine/trials/engine_promote.h"
+#include "coordinator/engine/trials/engine_stop.h"
+#include "coordinator/engine/trials/engine_trial.h"
+#include "coordinator/engine/trials/repeats.h"
+#include "core/spec/guess.h"
+
+/* Most trials asked of a sampler at once, so that one request stays short. */
+#define SUGGEST_MAX 256u
+/* Slots that wait for points at once: each is looked for anew in every step. */
+#define PROMISES_MAX 64u
+
+static uint64_t at_most(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* ---- what a sweep wants ---- */
+
+uint32_t sweep_enqueued_left(const struct sweep *sweep)
+{
+    return (uint32_t)(sweep->spec->enqueued_len - sweep->enqueued_used);
+}
+
+uint64_t sweep_budget_left(const struct sweep *sweep)
+{
+    uint64_t budget = sweep->spec->budget.trials;
+    if (budget == 0) {
+        return UINT64_MAX;
+    }
+    uint64_t begun = (uint64_t)sweep->counts[TRIAL_FINISHED]
+                     + sweep->counts[TRIAL_PRUNED] + sweep->counts[TRIAL_QUEUED]
+                     + sweep->counts[TRIAL_RUNNING];
+    return begun < budget ? budget - begun : 0;
+}
+
+uint64_t sweep_wants(const struct engine *engine, const struct sweep *sweep)
+{
+    if (sweep->state != SWEEP_RUNNING || sweep_is_over(engine, sweep, NULL)) {
+        return 0;
+    }
+    uint64_t most = sweep->exhausted ? sweep_enqueued_left(sweep) : UINT64_MAX;
+    return at_most(sweep_budget_left(sweep), most);
+}
+
+bool sweep_below_parallel(const struct sweep *sweep)
+{
+    uint32_t parallel = sweep->spec->run.parallel;
+    return parallel == 0 || sweep->occupying + sweep->promised < parallel;
+}
+
+uint32_t user_slots_left(const struct engine *engine, const struct user *user)
+{
+    uint32_t most = engine->user_slots > 0 ? engine->user_slots : UINT32_MAX;
+    return most > user->load ? most - user->load : 0;
+}
+
+bool user_is_above(const struct engine *engine, const struct user *user)
+{
+    return engine->user_slots > 0 && user->load > engine->user_slots;
+}
+
+uint64_t sweep_slots_left(const struct engine *engine, const struct sweep *sweep)
+{
+    uint32_t parallel = sweep->spec->run.parallel;
+    uint64_t left = user_slots_left(engine, sweep->user);
+    return parallel == 0
+               ? left
+               : at_most(left, parallel - at_most(parallel, sweep->occupying));
+}
+
+bool sweep_may_run(const struct engine *engine, const struct sweep *sweep)
+{
+    return sweep->state == SWEEP_RUNNING
+           && (sweep->retried_open > 0 || !sweep_is_over(engine, sweep, NULL));
+}
+
+/* ---- picking an agent ---- */
+
+/* The lowest n free devices; the caller knows that there are as many. */
+static uint64_t pick_gpus(const struct agent *agent, uint32_t n)
+{
+    uint64_t free_gpus = agent->gpu_mask & ~agent->used_gpus;
+    uint64_t picked = 0;
+    for (uint32_t i = 0; i < n; i++) {
+        ASSERT(free_gpus != 0);
+        uint64_t lowest = free_gpus & (~free_gpus + 1);
+        picked |= lowest;
+        free_gpus &= ~lowest;
+    }
+    return picked;
+}
+
+/* ---- assigning ---- */
+
+void engine_wait(struct engine *engine, struct mono until)
+{
+    if (!engine->waits || mono_before(until, engine->patience)) {
+        engine->waits = true;
+        engine->patience = until;
+    }
+}
+
+static uint64_t sent_key(const struct sweep *sweep, const struct revision *revision)
+{
+    return (uint64_t)sweep->key << 32 | revision->number;
+}
+
+void engine_forget_sent(const struct attempt *attempt)
+{
+    map_u64_del(&attempt->agent->sweeps_sent,
+                sent_key(attempt->trial->sweep, attempt->revision));
+}
+
+static void send_sweep(struct agent *agent,
+                       const struct sweep *sweep,
+                       const struct revision *revision,
+                       struct effects *effects)
+{
+    uint64_t key = sent_key(sweep, revision);
+    if (map_u64_has(&agent->sweeps_sent, key)) {
+        return;
+    }
+    map_u64_set(&agent->sweeps_sent, key, agent);
+    struct message message = {
+        .kind = TO_AGENT_SWEEP,
+        .as.sweep = { .sweep = sweep->key,
+                      .revision = revision->number,
+                      .sweep_id = sweep->run_id.hex,
+                      .name = sweep->spec->name,
+                      .spec = revision->sent != NULL ? revision->sent : revision->text,
+                      .mlproject = revision->mlproject,
+                      .directory = sweep->directory,
+                      .project = revision->project }
+    };
+    engine_send(effects, agent->peer, message);
+}
+
+/* Until an attempt is known to have started, whatever is in the checkpoint directory is
+ * not this trial's: a home that is restored from a backup uses trial numbers again. */
+static bool has_no_checkpoint(const struct trial *trial)
+{
+    const struct joined *joined = trial->joined;
+    bool shared = trial->sweep->spec->run.checkpoint != CHECKPOINT_LOCAL;
+    return joined != NULL && joined->holder == NULL
+           && !(shared && joined_has_points(joined));
+}
+
+void engine_send_assign(struct attempt *attempt, struct effects *effects)
+{
+    const struct trial *trial = attempt->trial;
+    const struct sweep *sweep = trial->sweep;
+    const struct revision *revision = attempt->revision;
+    bool fresh = attempt->fresh || has_no_checkpoint(trial);
+    send_sweep(attempt->agent, sweep, revision, effects);
+    struct message message = { .kind = TO_AGENT_ASSIGN,
+                               .as.assign = { .key = attempt_key_of(attempt),
+                                              .run_id = run_id_of_trial(&sweep->run_id,
+                                                                        trial->number),
+                                              .x = trial->x,
+                                              .x_len = revision->spec->space->len,
+                                              .gpu_mask = attempt->gpu_mask,
+                                              .prefetch = attempt->prefetch,
+                                              .fresh = fresh,
+                                              .revision = revision->number } };
+    engine_send(effects, attempt->agent->peer, message);
+    engine_send_limits(attempt, effects);
+}
+
+/* Given out so often and never through: nobody knows larger numbers of attempts. */
+static void give_up(struct engine *engine, struct trial *trial, struct effects *effects)
+{
+    AUTO_FREE char *cause = mem_printf("given out %d times", ATTEMPTS_MAX);
+    struct record record = { .kind = REC_TRIAL_STATE,
+                             .key = { .sweep = trial->sweep->key,
+                                      .trial = trial->number },
+                             .run_key = trial->run_key,
+                             .cause = cause,
+                             .as.trial_state.state = TRIAL_FAILED };
+    bool retried = trial->retried;
+    engine_emit(engine, effects, &record);
+    engine_run_over(engine, trial, retried, effects);
+    engine_check_failures(engine, trial->sweep, effects);
+}
+
+struct agent *trial_holder(const struct trial *trial)
+{
+    bool local = trial->sweep->spec->run.checkpoint == CHECKPOINT_LOCAL;
+    return local && trial->joined != NULL ? trial->joined->holder : NULL;
+}
+
+/* Gives the trial to the agent. An older attempt that is still suspect is lost by that;
+ * if it was lost once too often the trial fails instead. */
+static void assign(struct engine *engine,
+                   struct trial *trial,
+                   struct agent *agent,
+                   bool prefetch,
+                   struct effects *effects)
+{
+    if (trial->live != NULL) {
+        engine_lose(engine, trial->live, trial->live->started,
+                    "its agent did not come back in time", effects);
+        if (trial->state != TRIAL_QUEUED) {
+            return;
+        }
+    }
+    if (trial->attempts >= ATTEMPTS_MAX) {
+        give_up(engine, trial, effects);
+        return;
+    }
+    const struct revision *revision = trial_file(trial);
+    bool on_demand = agent->only_sweep != 0;
+    if (on_demand) {
+        agent->wanted--;
+    }
+    const struct agent *holder = trial_holder(trial);
+    bool fresh = holder != NULL && holder != agent;
+    AUTO_STRBUF struct strbuf why = STRBUF_INIT(CAUSE_BYTES_MAX);
+    struct rec_verdict promotion = { .rule = NULL };
+    if (trial->state == TRIAL_PRUNED) {
+        promotion = trial_promotion(trial, &why);
+    }
+    fresh = fresh || (trial->joined != NULL && trial->joined->from_scratch);
+    if (fresh) {
+        strbuf_addf(&why, "%s%s", why.len > 0 ? "; " : "", trial_fresh_cause(trial));
+    }
+    struct record record = {
+        .kind = REC_ASSIGNED,
+        .key = { .sweep = trial->sweep->key,
+                 .trial = trial->number,
+                 .attempt = trial->attempts + 1 },
+        .run_key = trial->run_key,
+        .cause = why.len > 0 ? strbuf_cstr(&why) : NULL,
+        .as.assigned = { .agent = agent->key,
+                         .boot = agent->boot,
+                         .gpu_mask =
+                             on_demand
+                                 ? 0
+                                 : pick_gpus(agent, revision->spec->run.resources.gpus),
+                         .prefetch = prefetch,
+                         .revision = revision->number,
+                         .checkpoint =
+                             trial->sweep->spec->run.checkpoint != CHECKPOINT_NONE,
+                         .fresh = fresh,
+                         .promotion = promotion },
+    };
+    engine_emit(engine, effects, &record);
+    ASSERT(trial->live != NULL);
+    engine_send_assign(trial->live, effects);
+    engine_warn_idle_gpus(trial->live, effects);
+}
+
+bool trial_is_in_budget(const struct trial *trial)
+{
+    const struct sweep *sweep = trial->sweep;
+    uint32_t budget = sweep->spec->budget.trials;
+    uint32_t begun = sweep->counts[TRIAL_FINISHED] + sweep->counts[TRIAL_PRUNED]
+                     + sweep->counts[TRIAL_RUNNING];
+    return budget == 0 || begun < budget || trial->retried || trial->of != NULL;
+}
+
+/* Room was looked for as the head of the queue needs it. */
+static bool is_next(const struct sweep *sweep, const struct trial *trial)
+{
+    return trial_is_in_budget(trial)
+           && same_needs(&trial_file(trial)->spec->run.resources,
+                         sweep_next_needs(sweep));
+}
+
+/* True when it need not wait (any more) for the agent that has its checkpoint. */
+static bool may_begin_elsewhere(struct engine *engine, struct trial *trial)
+{
+    struct joined *joined = trial->joined;
+    if (!joined->waits) {
+        joined->waits = true;
+        trial->sweep->waiting++;
+        sweep_stir(engine, trial->sweep);
+        joined->waits_until = mono_add_ms(engine->now, engine->lease_ms);
+    }
+    if (!mono_before(engine->now, joined->waits_until)) {
+        return true;
+    }
+    engine_wait(engine, joined->waits_until);
+    return false;
+}
+
+/* The first queued trial of the sweep that may begin at the agent, or NULL. */
+static struct trial *
+queue_first_for(struct engine *engine, const struct sweep *sweep, struct agent *agent)
+{
+    LIST_FOREACH (node, &sweep->queue) {
+        struct trial *trial = container_of(node, struct trial, queue_node);
+        const struct agent *holder = trial_holder(trial);
+        if (is_next(sweep, trial) && trial->of == NULL
+            && (holder == NULL || holder == agent
+                || may_begin_elsewhere(engine, trial))) {
+            return trial;
+        }
+    }
+    return NULL;
+}
+
+/* The first trial of the sweep that may begin now, or NULL. `agent` has most room for
+ * it; *agent_out gets the one to use. Those that go on from a rung come before new
+ * ones. */
+static struct trial *queue_first(struct engine *engine,
+                                 const struct sweep *sweep,
+                                 struct agent *agent,
+                                 struct agent **agent_out)
+{
+    struct trial *promoted = engine_next_promotion(engine, sweep, agent, agent_out);
+    if (promoted != NULL) {
+        return promoted;
+    }
+    LIST_FOREACH (node, &sweep->queue) {
+        struct trial *trial = container_of(node, struct trial, queue_node);
+        struct agent *holder = trial_holder(trial);
+        bool at_home = holder != NULL && agent_room(engine, holder, sweep) > 0;
+        if (is_next(sweep, trial)
+            && (holder == NULL || at_home || may_begin_elsewhere(engine, trial))) {
+            *agent_out = at_home ? holder : agent;
+            return trial;
+        }
+    }
+    return NULL;
+}
+
+/* Nothing more of the sweep begins in this round. Where no agent has room for it, the
+ * same is true of all that need the same. */
+static void block(struct engine *engine, const struct sweep *sweep, bool no_room)
+{
+    struct standing *at = &engine->standings.ptr[sweep->at];
+    at->blocked = true;
+    vec_push(&engine->blocked, sweep->key);
+    if (no_room && !at->odd) {
+        engine->needs.ptr[at->needs].room = 0;
+    }
+}
+
+static void unblock_all(struct engine *engine)
+{
+    while (engine->blocked.len > 0) {
+        struct sweep *sweep = engine_sweep(engine, vec_pop(&engine->blocked));
+        engine->standings.ptr[sweep->at].blocked = false;
+        sweep_look(engine, sweep);
+    }
+}
+
+/* Points that the user listed go before the sampler's. */
+static void create_listed(struct engine *engine,
+                          struct sweep *sweep,
+                          uint64_t most,
+                          struct effects *effects)
+{
+    size_t stride = sweep->spec->space->len;
+    for (; most > 0 && sweep_enqueued_left(sweep) > 0; most--) {
+        struct new_trial made = { .x = sweep->spec->enqueued
+                                       + sweep->enqueued_used * stride,
+                                  .cursor = sweep->cursor,
+                                  .enqueued = true };
+        made.guess = sweep->spec->guess != NULL
+                     && point_equals(sweep->spec->space, sweep->spec->guess, made.x);
+        engine_create_trial(engine, sweep, made, effects);
+    }
+}
+
+/* A trial that counts for more slots than a user may have runs alone. */
+static bool user_may_begin(const struct engine *engine,
+                           const struct sweep *sweep,
+                           const struct agent *agent)
+{
+    return sweep->user->load == 0
+           || agent_slots_for(agent, sweep_next_needs(sweep))
+                  <= user_slots_left(engine, sweep->user);
+}
+
+/* Has the agent keep room for a trial that the sweep is to make. False: it makes none.
+ */
+static bool promise(struct engine *engine,
+                    struct sweep *sweep,
+                    struct agent *agent,
+                    struct effects *effects)
+{
+    const struct revision *file = sweep_newest(sweep);
+    const struct resources *need = &file->spec->run.resources;
+    if (engine->works < 2 || engine->promises.len == PROMISES_MAX
+        || agent->only_sweep != 0 || !same_needs(sweep_next_needs(sweep), need)
+        || sweep_wants(engine, sweep) <= sweep->promised) {
+        return false;
+    }
+    if (sweep_enqueued_left(sweep) > 0) {
+        create_listed(engine, sweep, 1, effects);
+        return true;
+    }
+    struct promise made = { .sweep = sweep->key,
+                            .room = { .agent = agent,
+                                      .revision = file,
+                                      .size = agent_slots_for(agent, need),
+                                      .gpu_mask = pick_gpus(agent, need->gpus) } };
+    agent_take_room(agent, &made.room);
+    sweep->promised++;
+    sweep->load += made.room.size;
+    vec_push(&engine->promises, made);
+    return true;
+}
+
+/* Asks for the points that slots wait for. */
+static void ask_for_promised(struct engine *engine, struct effects *effects)
+{
+    for (size_t i = 0; i < engine->promises.len; i++) {
+        struct sweep *sweep = engine_sweep(engine, engine->promises.ptr[i].sweep);
+        if (!sweep->suggesting && sweep_may_run(engine, sweep)) {
+            engine_ask_sampler(engine, sweep,
+                               (uint32_t)at_most(sweep->promised, SUGGEST_MAX),
+                               effects);
+        }
+    }
+}
+
+/* The next step makes them again, if it still is their turn. */
+static void forget_promises(struct engine *engine)
+{
+    while (engine->promises.len > 0) {
+        struct promise made = vec_pop(&engine->promises);
+        struct sweep *sweep = engine_sweep(engine, made.sweep);
+        agent_give_room(made.room.agent, &made.room);
+        sweep->promised--;
+        sweep->load -= made.room.size;
+        sweep_look(engine, sweep);
+    }
+}
+
+static void fill_slots(struct engine *engine, struct effects *effects)
+{
+    struct sweep *sweep = NULL;
+    if (!engine_look_for_room(engine) && list_is_empty(&engine->odd)) {
+        return;
+    }
+    while ((sweep = engine_neediest(engine)) != NULL) {
+        struct agent *agent = engine_emptiest(engine, sweep);
+        bool may = agent != NULL && user_may_begin(engine, sweep, agent);
+        struct trial *trial = may ? queue_first(engine, sweep, agent, &agent) : NULL;
+        if (trial != NULL) {
+            assign(engine, trial, agent, false, effects);
+        } else if (!may || !promise(engine, sweep, agent, effects)) {
+            block(engine, sweep, agent == NULL);
+        }
+        sweep_look(engine, sweep);
+    }
+    unblock_all(engine);
+}
+
+/* ---- prefetching ---- */
+
+/* Not where the next trial depends on results, and not before one has finished: a sweep
+ * that cannot work should stop with few begun.
+ * Not above `parallel` either, where adopted attempts can bring it: prefetching hands
+ * places on, so it would stay there. */
+static bool may_prefetch(const struct engine *engine, const struct sweep *sweep)
+{
+    uint32_t parallel = sweep->spec->run.parallel;
+    return sweep->counts[TRIAL_FINISHED] > 0 && !sweep->spec->sampler->learns
+           && !sweep_promotes(sweep) && sweep->spec->run.resources.gpus == 0
+           && sweep->spec->run.resources.nodes == 1
+           && (parallel == 0 || sweep->occupying <= parallel)
+           && !user_is_above(engine, sweep->user);
+}
+
+/* Attempts of the sweep that run at the agent, less those that wait there already. One
+ * that waits takes over the room of whichever ends first, so all must need the same. */
+static uint32_t prefetch_room(const struct agent *agent, const struct sweep *sweep)
+{
+    uint32_t running = 0;
+    uint32_t waiting = 0;
+    const struct resources *need = sweep_next_needs(sweep);
+    LIST_FOREACH (node, &agent->attempts) {
+        const struct attempt *attempt = container_of(node, struct attempt, agent_node);
+        if (attempt->trial->sweep == sweep && !attempt->suspect) {
+            if (!same_needs(&attempt->revision->spec->run.resources, need)) {
+                return 0;
+            }
+            waiting += attempt->prefetch ? 1u : 0u;
+            running += attempt->prefetch ? 0u : 1u;
+        }
+    }
+    return running > waiting ? running - waiting : 0;
+}
+
+/* Only agents that changed since their last visit can have new prefetch room, unless
+ * the sweep or its needs are different now. */
+static struct agent *next_to_prefetch(struct engine *engine, const struct sweep *sweep)
+{
+    const struct resources *need = sweep_next_needs(sweep);
+    if (list_is_empty(&sweep->queue) || !sweep_may_run(engine, sweep)) {
+        return NULL;
+    }
+    if (engine->prefetch_sweep != sweep->key
+        || !same_needs(&engine->prefetch_needs, need)) {
+        size_t pos = 0;
+        void *agent = NULL;
+        engine->prefetch_sweep = sweep->key;
+        engine->prefetch_needs = *need;
+        while (map_u64_next(&engine->peers, &pos, NULL, &agent)) {
+            agent_revisit(agent, VISIT_PREFETCH);
+        }
+    }
+    return engine_next_visit(engine, VISIT_PREFETCH);
+}
+
+/* Returns false if the agent has prefetch room that could not be filled now. */
+static bool prefetch_at(struct engine *engine,
+                        struct sweep *sweep,
+                        struct agent *agent,
+                        struct effects *effects)
+{
+    if (!agent_is_usable(agent) || agent_is_struck(agent)
+        || agent->prefetched >= agent->slots) {
+        return true;
+    }
+    uint32_t room = prefetch_room(agent, sweep);
+    const struct resources *need = sweep_next_needs(sweep);
+    if (agent_rests(engine, agent, sweep)) {
+        return room == 0;
+    }
+    /* A trial that is given up instead may have paused the sweep. */
+    for (; room > 0 && sweep_may_run(engine, sweep); room--) {
+        struct trial *trial = queue_first_for(engine, sweep, agent);
+        if (trial == NULL || !same_needs(sweep_next_needs(sweep), need)) {
+            break;
+        }
+        assign(engine, trial, agent, true, effects);
+    }
+    return room == 0;
+}
+
+static void
+fill_prefetch(struct engine *engine, struct sweep *sweep, struct effects *effects)
+{
+    AUTO_VEC VEC(struct agent *) unfilled = { 0 };
+    struct agent *agent = NULL;
+    bool local = sweep->spec->run.checkpoint == CHECKPOINT_LOCAL;
+    while ((agent = next_to_prefetch(engine, sweep)) != NULL) {
+        if (prefetch_at(engine, sweep, agent, effects)) {
+            continue;
+        }
+        /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
+        vec_push(&unfilled, agent);
+        /* Without local checkpoints the queue is the same for every agent. */
+        if (!local && queue_first_for(engine, sweep, agent) == NULL) {
+            break;
+        }
+    }
+    for (size_t i = 0; i < unfilled.len; i++) {
+        agent_revisit(unfilled.ptr[i], VISIT_PREFETCH);
+    }
+}
+
+void engine_recall_prefetched(struct engine *engine,
+                              const char *cause,
+                              struct effects *effects)
+{
+    const struct agent *agent = NULL;
+    while ((agent = engine_next_visit(engine, VISIT_RECALL)) != NULL) {
+        LIST_FOREACH (node, &agent->attempts) {
+            struct attempt *attempt = container_of(node, struct attempt, agent_node);
+            if (attempt->prefetch && attempt->stop == STOP_NONE) {
+                engine_stop_attempt(engine, attempt, STOP_RECALLED, cause, effects);
+            }
+        }
+    }
+}
+
+/* ---- asking for more trials ---- */
+
+/* Trials the sweep should have queued: room that waits, and for samplers that do not
+ * learn a stock of one for each slot, so that a slot never waits for a suggestion. Of
+ * that each sweep with work has its share: what others take first would grow old. */
+static uint64_t queue_target(const struct engine *engine, const struct sweep *sweep)
+{
+    uint64_t room =
+        at_most(engine_room(engine, sweep), sweep_slots_left(engine, sweep));
+    uint64_t slots = engine_slots(engine);
+    if (sweep->spec->run.parallel > 0) {
+        slots = at_most(slots, sweep->spec->run.parallel);
+    }
+    bool learns = sweep->spec->sampler->learns;
+    uint64_t target = learns || slots < room ? room : slots;
+    uint64_t shares = engine->works > 1 ? engine->works : 1;
+    return target / shares + (target % shares > 0);
+}
+
+/* How many trials to add to the queue now; 0 while it is full enough. */
+static uint64_t queue_lacks(const struct engine *engine, const struct sweep *sweep)
+{
+    uint64_t target = queue_target(engine, sweep);
+    uint64_t queued = sweep->queue.len - sweep->waiting;
+    bool low = sweep->spec->sampler->learns ? queued < target : queued * 2 < target;
+    return low ? at_most(at_most(target - queued, sweep_wants(engine, sweep)),
+                         SUGGEST_MAX)
+               : 0;
+}
+
+static void
+create_enqueued(struct engine *engine, struct sweep *sweep, struct effects *effects)
+{
+    if (sweep_enqueued_left(sweep) > 0) {
+        create_listed(engine, sweep, queue_lacks(engine, sweep), effects);
+    }
+}
+
+static void
+ask_sampler(struct engine *engine, struct sweep *sweep, struct effects *effects)
+{
+    if (sweep->suggesting || sweep->exhausted || sweep_enqueued_left(sweep) > 0) {
+        return;
+    }
+    uint64_t n = queue_lacks(engine, sweep);
+    if (n == 0) {
+        return;
+    }
+    engine_ask_sampler(engine, sweep, (uint32_t)n, effects);
+}
+
+typedef void (*sweep_fn)(struct engine *engine,
+                         struct sweep *sweep,
+                         struct effects *effects);
+
+/* Calls for the running sweeps that may want more trials now, and did not before. While
+ * slots wait for points there is room that all sweeps could use: only who is asked for
+ * them (`asking`) need be looked at, when that room is taken. */
+static void
+each_wanting(struct engine *engine, bool asking, sweep_fn fn, struct effects *effects)
+{
+    AUTO_VEC sweep_keys found = { 0 };
+    uint32_t last = 0; /* some are found twice */
+    (void)engine_look_for_room(engine);
+    engine_find_wanting(engine, asking, &found);
+    for (size_t i = 0; i < found.len; i++) {
+        struct sweep *sweep = engine_sweep(engine, found.ptr[i]);
+        if (sweep->key != last && sweep_may_run(engine, sweep)) {
+            fn(engine, sweep, effects);
+            sweep_look(engine, sweep);
+        }
+        last = sweep->key;
+    }
+}
+
+void engine_dispatch(struct engine *engine, struct effects *effects)
+{
+    engine->waits = false;
+    if (engine->disk_full || engine->draining || engine->collecting
+        || map_u64_len(&engine->peers) == 0) {
+        return;
+    }
+    engine_look_at_stirred(engine);
+    each_wanting(engine, engine->works < 2, create_enqueued, effects);
+    fill_slots(engine, effects);
+    struct sweep *sweep = engine_worker(engine);
+    size_t with_work = engine->works;
+    engine_keep_room(engine, with_work < 2);
+    if (sweep != NULL && may_prefetch(engine, sweep)) {
+        fill_prefetch(engine, sweep, effects);
+    } else if (with_work > 1) {
+        engine_recall_prefetched(engine, "another sweep wants the slot", effects);
+    }
+    each_wanting(engine, true, ask_sampler, effects);
+    ask_for_promised(engine, effects);
+    forget_promises(engine);
+}

@@ -1,0 +1,788 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* engine_trial.c – what attempts report, and what becomes of their trials.
+ * Owns dedupe by sequence number, fencing, the objective's reading and the retry
+ * decision. Knows the space of states an attempt can end in. Does not know connections.
+ *
+ * Entries of an attempt are numbered from 1 without gaps. A report that begins behind
+ * what is recorded is cut, one that begins beyond it is answered with "send again from
+ * …". What a superseded attempt says is kept as its own history and acknowledged, so
+ * that its agent can let go of it.
+ */
+#include "coordinator/engine/trials/engine_trial.h"
+
+#include <math.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/compiler.h"
+#include "base/mem.h"
+#include "base/strbuf.h"
+#include "coordinator/engine/agents/engine_agent.h"
+#include "coordinator/engine/agents/quarantine.h"
+#include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/apply/apply_edit.h"
+#include "coordinator/engine/engine_model.h"
+#include "coordinator/engine/engine_sweep.h"
+#include "coordinator/engine/schedule/sched.h"
+#include "coordinator/engine/trials/engine_posted.h"
+#include "coordinator/engine/trials/engine_promote.h"
+#include "coordinator/engine/trials/engine_stop.h"
+#include "coordinator/engine/trials/repeats.h"
+#include "coordinator/engine/trials/retention.h"
+#include "core/tracking/endpoint.h"
+
+/* ---- reading a report ---- */
+
+/* A report cut down to the entries that are not recorded yet. */
+struct fresh {
+    bool started;
+    size_t point_from;
+    size_t note_from;
+    bool ended;
+    uint64_t seq; /* number of the entry before the first fresh one */
+};
+
+/* Entries of one sort are skipped before those of the next. */
+static size_t skip(uint64_t *skipped, size_t available)
+{
+    size_t n = *skipped < available ? (size_t)*skipped : available;
+    *skipped -= n;
+    return n;
+}
+
+static struct fresh report_cut(const struct report *report, uint64_t recorded)
+{
+    uint64_t behind = recorded + 1 - report->first_seq;
+    struct fresh fresh = { .seq = recorded };
+    fresh.started =
+        skip(&behind, report->has_started ? 1 : 0) == 0 && report->has_started;
+    fresh.point_from = skip(&behind, report->points.len);
+    fresh.note_from = skip(&behind, report->notes.len);
+    fresh.ended = report->has_ended;
+    return fresh;
+}
+
+static void send_ack(struct effects *effects, uint64_t peer, struct msg_ack ack)
+{
+    struct message message = { .kind = TO_AGENT_ACK, .as.ack = ack };
+    engine_send(effects, peer, message);
+}
+
+/* ---- recording it ---- */
+
+static struct record
+record_for(const struct trial *trial, struct attempt_key key, enum record_kind kind)
+{
+    return (struct record){ .kind = kind, .key = key, .run_key = trial->run_key };
+}
+
+const char *trial_fresh_cause(const struct trial *trial)
+{
+    bool gap = trial->joined != NULL && trial->joined->from_scratch;
+    return gap ? CAUSE_FROM_SCRATCH : CAUSE_FRESH;
+}
+
+static void keep_started(struct engine *engine,
+                         const struct trial *trial,
+                         const struct report *report,
+                         uint64_t seq,
+                         struct effects *effects)
+{
+    struct record record = record_for(trial, report->key, REC_STARTED);
+    record.seq = seq;
+    record.as.started = report->started;
+    record.cause = trial->live->fresh ? trial_fresh_cause(trial) : NULL;
+    engine_emit(engine, effects, &record);
+}
+
+/* The points from index `from` on, numbered from first_seq. */
+static struct rec_points
+points_from(const struct report *report, size_t from, uint64_t first_seq, bool fenced)
+{
+    struct rec_points points = report->points;
+    points.first_seq = first_seq;
+    points.fenced = fenced;
+    points.len -= from;
+    points.name += from;
+    points.step += from;
+    points.time_ms += from;
+    points.value += from;
+    return points;
+}
+
+static void keep_points(struct engine *engine,
+                        const struct trial *trial,
+                        struct attempt_key key,
+                        struct rec_points points,
+                        struct effects *effects)
+{
+    struct record record = record_for(trial, key, REC_POINTS);
+    points.joined = trial->resumed;
+    record.as.points = points;
+    record.seq = points.first_seq + points.len - 1;
+    engine_emit(engine, effects, &record);
+}
+
+static void keep_notes(struct engine *engine,
+                       const struct trial *trial,
+                       const struct report *report,
+                       size_t from,
+                       uint64_t last_seq,
+                       struct effects *effects)
+{
+    struct record record = record_for(trial, report->key, REC_NOTES);
+    size_t len = report->notes.len - from;
+    AUTO_FREE struct rec_note *notes =
+        mem_dup(report->notes.notes + from, len * sizeof *notes);
+    for (size_t i = 0; i < len; i++) {
+        if (notes[i].kind == NOTE_REQUEST
+            && endpoint_makes_run(endpoint_named(notes[i].name))) {
+            notes[i].run_key = engine_take_run_key(engine);
+        }
+    }
+    record.seq = last_seq;
+    record.as.notes.notes = notes;
+    record.as.notes.len = len;
+    engine_emit(engine, effects, &record);
+}
+
+/* ---- the end of an attempt ---- */
+
+static bool may_retry(const struct trial *trial, enum attempt_end end)
+{
+    const struct retry_limits *limits = &trial->sweep->spec->run.retry;
+    switch (end) {
+    case END_EXITED:
+    case END_FAILED:
+        return trial->retries[RETRY_FAILED] < limits->failed;
+    case END_LOST:
+        return trial->retries[RETRY_LOST] < limits->lost;
+    case END_PREEMPTED:
+        return trial->retries[RETRY_PREEMPTED] < limits->preempted;
+    case END_OOM:
+        return trial->retries[RETRY_OOM] < limits->oom;
+    case END_TIMEOUT:
+        return trial->retries[RETRY_TIMEOUT] < limits->timeout;
+    case END_CANCELLED: /* recalled before it started */
+        return true;
+    case END_NONE:
+    case END_PRUNED:
+    case ATTEMPT_END_NR:
+        return false;
+    }
+    UNREACHABLE();
+}
+
+/* Queued again if the limits and the sweep allow it; what it is otherwise. */
+static enum trial_state state_after_failure(const struct engine *engine,
+                                            const struct attempt *attempt,
+                                            enum attempt_end end)
+{
+    const struct sweep *sweep = attempt->trial->sweep;
+    bool over = sweep_is_over(engine, sweep, NULL)
+                && !(attempt->trial->retried && sweep->state == SWEEP_RUNNING);
+    if (attempt->stop == STOP_CANCELLED || (over && end != END_FAILED)) {
+        return TRIAL_CANCELLED;
+    }
+    if (!over && may_retry(attempt->trial, end)) {
+        return TRIAL_QUEUED;
+    }
+    return TRIAL_FAILED;
+}
+
+/* The i-th result that is gathered so far, over all attempts that the trial's live one
+ * goes on from. */
+static bool result_so_far(const struct attempt *attempt,
+                          size_t i,
+                          double *value_out,
+                          int64_t *step_out)
+{
+    const struct trial *trial = attempt->trial;
+    const struct objective *of = results_at(trial->sweep->gathers->spec, i);
+    const struct joined *joined = trial->joined;
+    if (joined != NULL) {
+        return joined_value(i == 0 ? joined : &joined->more[i - 1], of,
+                            joined->steps_counted || attempt->steps_counted, value_out,
+                            step_out);
+    }
+    return attempt_told(attempt, i, value_out, step_out);
+}
+
+static bool
+objective_so_far(const struct attempt *attempt, double *value_out, int64_t *step_out)
+{
+    return result_so_far(attempt, 0, value_out, step_out);
+}
+
+/* Whether a value of the newest file's i-th result is unusable. Sweeps with earlier
+ * rules take infinite objectives as they are. */
+static bool is_unusable(const struct sweep *sweep, size_t i, double value)
+{
+    return isnan(value)
+           || (sweep->rules >= 3 && i < objectives_len(sweep->spec)
+               && objective_diverged(results_at(sweep->spec, i), value));
+}
+
+/* The first result of the newest file that the trial has not reported, or whose value
+ * is unusable; NULL: none. *value_out is that value, or 0 if it was not reported. */
+static const char *result_missing(const struct attempt *attempt, double *value_out)
+{
+    const struct sweep *sweep = attempt->trial->sweep;
+    const struct revision *newest = sweep_newest(sweep);
+    for (size_t i = 0; i < results_len(newest->spec); i++) {
+        double value = 0;
+        int64_t step = 0;
+        bool has = result_so_far(attempt, newest->from[i], &value, &step);
+        if (!has || is_unusable(sweep, i, value)) {
+            *value_out = has ? value : 0;
+            return results_at(newest->spec, i)->metric;
+        }
+    }
+    return NULL;
+}
+
+/* What an exit status of 0 means: finished when all results were seen and are numbers.
+ */
+static void judge_exit(const struct engine *engine,
+                       const struct attempt *attempt,
+                       struct rec_ended *ended,
+                       struct strbuf *cause)
+{
+    double value = 0;
+    const char *missing = result_missing(attempt, &value);
+    if (missing != NULL) {
+        strbuf_addf(cause,
+                    isnan(value)   ? "'%s' is not a number"
+                    : isinf(value) ? "'%s' diverged to infinity"
+                                   : "exit status 0 without '%s'",
+                    missing);
+        ended->state = state_after_failure(engine, attempt, END_EXITED);
+        return;
+    }
+    ended->has_value = objective_so_far(attempt, &ended->value, &ended->step);
+    ended->state = trial_runs_again(attempt->trial, ended->value, cause)
+                       ? TRIAL_RUNNING
+                       : TRIAL_FINISHED;
+}
+
+/* An agent says that a program ended by itself only when no signal went to it. One that
+ * a rule wanted to stop had done all its work by then, unless it diverged. */
+static bool was_stopped(const struct attempt *attempt)
+{
+    double value = 0;
+    return attempt->stop == STOP_PRUNED && result_missing(attempt, &value) != NULL;
+}
+
+/* The results besides the objective that are known; room: RESULTS_MAX. */
+static size_t list_results(const struct attempt *attempt, struct rec_result *list)
+{
+    const struct sweep_spec *gathers = attempt->trial->sweep->gathers->spec;
+    size_t len = 0;
+    for (size_t i = 1; i < results_len(gathers); i++) {
+        const struct objective *of = results_at(gathers, i);
+        int64_t step = 0;
+        list[len].metric = of->metric;
+        list[len].read = (uint32_t)objective_reads(of);
+        len += result_so_far(attempt, i, &list[len].value, &step)
+                       && !isnan(list[len].value)
+                   ? 1
+                   : 0;
+    }
+    return len;
+}
+
+/* An attempt that would give its trial a value counts as lost if reports that the value
+ * depends on are missing. */
+static void
+judge_gap(const struct attempt *attempt, struct rec_ended *ended, struct strbuf *cause)
+{
+    const struct trial *trial = attempt->trial;
+    const struct joined *joined = trial->joined;
+    struct joined_gap gap;
+    if (joined == NULL || (ended->end != END_EXITED && ended->end != END_PRUNED)
+        || !joined_gap(joined, trial->sweep->gathers->spec,
+                       joined->steps_counted || attempt->steps_counted, &gap)) {
+        return;
+    }
+    ended->end = END_LOST;
+    ended->from_scratch = true;
+    joined_gap_print(&gap, cause);
+}
+
+/* A program may have been ended between its last checkpoint and the report after it,
+ * which nobody can detect. */
+static void warn_of_old_value(const struct attempt *attempt,
+                              const struct rec_ended *ended,
+                              struct strbuf *cause)
+{
+    if (ended->state == TRIAL_FINISHED && !attempt->seen.any && cause->len == 0) {
+        strbuf_addf(
+            cause,
+            "attempt %u resumed and reported no '%s': the value is that of step %lld",
+            attempt->number,
+            results_at(attempt->trial->sweep->gathers->spec, 0)->metric,
+            (long long)ended->step);
+    }
+}
+
+static void judge_end(const struct engine *engine,
+                      const struct attempt *attempt,
+                      struct rec_ended *ended,
+                      struct strbuf *cause)
+{
+    if (ended->unprepared
+        && others_work(engine, attempt->agent, attempt->trial->sweep)) {
+        /* Nothing of it ran, and it is the agent's fault: as if it was given back. */
+        ended->state = state_after_failure(engine, attempt, END_CANCELLED);
+        ended->counts = false;
+        return;
+    }
+    bool failed = ended->end == END_FAILED || ended->end == END_OOM;
+    if (failed && attempt->agent->aside && attempt->stop == STOP_NONE
+        && others_can(engine, attempt->agent, attempt->trial->sweep)) {
+        ended->state = state_after_failure(engine, attempt, END_CANCELLED);
+        ended->counts = false; /* as all that fails there */
+        return;
+    }
+    if ((ended->log_actions & LOG_EXCLUDE_AGENT) != 0 && ended->end == END_FAILED) {
+        ended->state = state_after_failure(engine, attempt, END_CANCELLED);
+        ended->counts = false; /* the agent's fault as well */
+        return;
+    }
+    switch (ended->end) {
+    case END_EXITED:
+        if (!was_stopped(attempt)) {
+            judge_exit(engine, attempt, ended, cause);
+            warn_of_old_value(attempt, ended, cause);
+            return;
+        }
+        ended->end = END_PRUNED;
+        /* fall through */
+    case END_PRUNED:
+        ended->state = TRIAL_PRUNED;
+        ended->standby = attempt_may_return(attempt);
+        ended->has_value = objective_so_far(attempt, &ended->value, &ended->step)
+                           && !is_unusable(attempt->trial->sweep, 0, ended->value);
+        return;
+    case END_FAILED:
+    case END_CANCELLED:
+    case END_LOST:
+    case END_PREEMPTED:
+    case END_OOM:
+    case END_TIMEOUT:
+        ended->state = state_after_failure(
+            engine, attempt, ended->advanced ? END_CANCELLED : ended->end);
+        return;
+    case END_NONE:
+    case ATTEMPT_END_NR:
+        break;
+    }
+    UNREACHABLE();
+}
+
+/* "'acc', 'loss'", the one nearest to the wanted name first. */
+static void
+print_names(const struct sweep *sweep, const char *wanted, struct strbuf *out)
+{
+    size_t len = map_str_len(&sweep->names);
+    AUTO_FREE const char **names = mem_alloc_array(len, sizeof *names);
+    size_t pos = 0;
+    for (size_t i = 0; i < len; i++) {
+        (void)map_str_next(&sweep->names, &pos, &names[i], NULL);
+    }
+    const char *nearest = str_nearest(str_from(wanted), names, len);
+    if (nearest != NULL) {
+        strbuf_addf(out, "'%s'", nearest);
+    }
+    for (size_t i = 0; i < len; i++) {
+        if (names[i] != nearest) {
+            strbuf_addf(out, "%s'%s'", out->len > 0 ? ", " : "", names[i]);
+        }
+    }
+}
+
+/* A result never came and no trial before produced it: most likely its name is wrong,
+ * so stop before more is spent. */
+static void pause_without_result(struct engine *engine,
+                                 struct sweep *sweep,
+                                 uint32_t number,
+                                 const char *wanted,
+                                 struct effects *effects)
+{
+    AUTO_STRBUF struct strbuf seen = STRBUF_INIT(CAUSE_BYTES_MAX / 2);
+    print_names(sweep, wanted, &seen);
+    AUTO_FREE char *cause =
+        seen.len > 0 ? mem_printf("trial %u ended without '%s'; it reported %s", number,
+                                  wanted, strbuf_cstr(&seen))
+                     : mem_printf("trial %u ended without '%s' and reported no metric",
+                                  number, wanted);
+    engine_set_sweep_state(engine, sweep, SWEEP_PAUSED, cause, effects);
+}
+
+/* Its programs cannot run at that agent, and nobody else is at work on it. */
+static void pause_unprepared(struct engine *engine,
+                             struct sweep *sweep,
+                             const struct agent *agent,
+                             const char *why,
+                             struct effects *effects)
+{
+    AUTO_FREE char *cause = mem_printf("agent '%s' could not prepare it: %s", agent->id,
+                                       why != NULL ? why : "no reason given");
+    engine_set_sweep_state(engine, sweep, SWEEP_PAUSED, cause, effects);
+}
+
+/* True when a rule keeps it from being tried again; an attempt that was given up or
+ * taken away is another matter. */
+static bool judge_log(struct rec_ended *ended)
+{
+    bool failed = ended->end == END_EXITED || ended->end == END_FAILED
+                  || ended->end == END_OOM || ended->end == END_TIMEOUT;
+    bool final = failed && ended->state == TRIAL_QUEUED
+                 && (ended->log_actions & (LOG_NO_RETRY | LOG_FAIL_SWEEP)) != 0;
+    if (final) {
+        ended->state = TRIAL_FAILED;
+    }
+    return final;
+}
+
+/* What rules of `on_log` demand beyond the trial. */
+static void obey_log(struct engine *engine,
+                     const struct trial *trial,
+                     const struct agent *agent,
+                     unsigned actions,
+                     const char *why,
+                     struct effects *effects)
+{
+    struct sweep *sweep = trial->sweep;
+    if ((actions & LOG_EXCLUDE_AGENT) != 0) {
+        engine_recall_waiting(engine, agent, sweep, "its agent was excluded", effects);
+    }
+    if ((actions & LOG_FAIL_SWEEP) != 0 && !sweep_state_is_final(sweep->state)) {
+        AUTO_FREE char *cause = mem_printf("trial %u: %s", trial->number, why);
+        engine_set_sweep_state(engine, sweep, SWEEP_FAILED, cause, effects);
+    } else if ((actions & LOG_EXCLUDE_AGENT) != 0 && sweep->state == SWEEP_RUNNING
+               && !others_can(engine, agent, sweep)) {
+        AUTO_FREE char *cause = mem_printf(
+            "agent '%s' was excluded and no other can run it: %s", agent->id, why);
+        engine_set_sweep_state(engine, sweep, SWEEP_PAUSED, cause, effects);
+    }
+}
+
+/* What the limit counted goes before the cause of the last end. */
+static void add_evidence(const struct attempt *attempt,
+                         const struct rec_ended *ended,
+                         struct strbuf *why)
+{
+    enum retry_cause counted = retry_cause_of(ended->end);
+    if (ended->state != TRIAL_FAILED || !ended->counts || counted == RETRY_CAUSE_NR) {
+        return;
+    }
+    AUTO_STRBUF struct strbuf all = STRBUF_INIT(CAUSE_BYTES_MAX);
+    past_print(attempt->trial, attempt->agent, counted, &all);
+    if (counted == RETRY_PREEMPTED && attempt->trial->joined != NULL) {
+        strbuf_addf(
+            &all,
+            "%sits checkpoint did not advance: save more often, or use longer jobs",
+            all.len > 0 ? "; " : "");
+    }
+    if (all.len > 0) {
+        strbuf_addf(&all, "%s%s", why->len > 0 ? "; " : "", strbuf_cstr(why));
+        strbuf_reset(why);
+        strbuf_add(why, all.ptr, all.len);
+    }
+}
+
+/* Decides what becomes of the trial and records it. `ended` holds what the agent said
+ * (or what was concluded about it). */
+static void end_attempt(struct engine *engine,
+                        struct attempt *attempt,
+                        struct rec_ended ended,
+                        uint64_t seq,
+                        const char *cause,
+                        struct effects *effects)
+{
+    struct trial *trial = attempt->trial;
+    struct sweep *sweep = trial->sweep;
+    AUTO_STRBUF struct strbuf why = STRBUF_INIT(CAUSE_BYTES_MAX);
+    attempt->steps_counted = ended.steps_counted;
+    judge_gap(attempt, &ended, &why);
+    double value = 0;
+    const char *missing =
+        ended.end == END_EXITED ? result_missing(attempt, &value) : NULL;
+    struct rec_result results[RESULTS_MAX];
+    judge_end(engine, attempt, &ended, &why);
+    bool no_retry = judge_log(&ended);
+    ended.stop_undone = attempt->stop == STOP_PRUNED
+                        && (ended.state == TRIAL_QUEUED || ended.state == TRIAL_FAILED);
+    if (why.len == 0 && cause != NULL) {
+        strbuf_adds(&why, cause);
+    }
+    strbuf_adds(&why, no_retry ? "; not tried again, by on_log" : "");
+    add_evidence(attempt, &ended, &why);
+    warn_of_lost_files(trial, &ended, &why);
+    const struct agent *agent = attempt->agent;
+    bool unprepared = ended.unprepared && ended.end == END_FAILED
+                      && !others_work(engine, agent, sweep);
+    if (ended.unprepared) {
+        engine_forget_sent(attempt);
+    }
+    struct record record = record_for(trial, attempt_key_of(attempt), REC_ENDED);
+    record.seq = seq;
+    record.cause = why.len > 0 ? strbuf_cstr(&why) : NULL;
+    record.as.ended = ended;
+    bool retried = trial->retried;
+    if (ended.has_value) {
+        record.as.ended.results = results;
+        record.as.ended.results_len = list_results(attempt, results);
+    }
+    engine_emit(engine, effects, &record); /* attempt is gone now */
+    keep_decide(engine, trial, effects);
+    engine_run_over(engine, trial, retried, effects);
+
+    bool first_try =
+        trial->of == NULL
+        && sweep->counts[TRIAL_FINISHED] + sweep->counts[TRIAL_PRUNED] == 0;
+    if (missing != NULL && isfinite(value) && first_try && sweep->state == SWEEP_RUNNING
+        && !agent_is_doubted(engine, agent, sweep)) {
+        pause_without_result(engine, sweep, trial->number, missing, effects);
+    }
+    if (unprepared && sweep->state == SWEEP_RUNNING) {
+        pause_unprepared(engine, sweep, agent, cause, effects);
+    }
+    if (ended.log_actions != 0) {
+        obey_log(engine, trial, agent, ended.log_actions,
+                 cause != NULL ? cause : "a line of its output", effects);
+    }
+    if (trial->state == TRIAL_FAILED) {
+        engine_check_failures(engine, sweep, effects);
+    }
+}
+
+void engine_lose(struct engine *engine,
+                 struct attempt *attempt,
+                 bool counts,
+                 const char *cause,
+                 struct effects *effects)
+{
+    struct rec_ended ended = { .end = END_LOST,
+                               .counts = counts,
+                               .end_ms = engine->wall.ms };
+    end_attempt(engine, attempt, ended, attempt->seq, cause, effects);
+}
+
+/* ---- reports ---- */
+
+/* What did not start costs no try, nor does what we ended by shutting down. */
+static bool end_counts(const struct engine *engine,
+                       const struct attempt *attempt,
+                       const struct report *report)
+{
+    bool started = attempt->started || report->has_started;
+    switch (report->ended.end) {
+    case END_CANCELLED:
+        return false;
+    case END_PREEMPTED:
+        return started && !engine->draining;
+    case END_NONE:
+    case END_EXITED:
+    case END_FAILED:
+    case END_PRUNED:
+    case END_LOST:
+    case END_TIMEOUT:
+    case END_OOM:
+    case ATTEMPT_END_NR:
+        return true;
+    }
+    UNREACHABLE();
+}
+
+static bool has_advanced(const struct trial *trial, const struct report *report)
+{
+    return report->ended.end == END_PREEMPTED && trial->joined != NULL
+           && joined_advanced(trial->joined, report->key.attempt, &report->ended);
+}
+
+static struct rec_ended ended_from_report(const struct engine *engine,
+                                          const struct attempt *attempt,
+                                          const struct report *report)
+{
+    struct rec_ended ended = report->ended;
+    ended.fenced = false;
+    ended.standby = false;
+    ended.has_value = false;
+    ended.value = 0;
+    ended.step = 0;
+    /* A local checkpoint that is left behind in each job gets the trial nowhere. */
+    bool moved = attempt->fresh && trial_holder(attempt->trial) != NULL;
+    ended.advanced = !moved && has_advanced(attempt->trial, report);
+    ended.counts = !ended.advanced && end_counts(engine, attempt, report);
+    return ended;
+}
+
+static void take_fresh(struct engine *engine,
+                       struct attempt *attempt,
+                       const struct report *report,
+                       struct effects *effects)
+{
+    struct fresh fresh = report_cut(report, attempt->seq);
+    struct trial *trial = attempt->trial;
+    uint64_t last = report->first_seq + report_entries(report) - 1;
+    uint64_t seq = fresh.seq;
+    if (fresh.started) {
+        seq++;
+        /* Else the end carries the start's time. */
+        if (!fresh.ended || trial->joined != NULL) {
+            keep_started(engine, trial, report, seq, effects);
+        }
+    }
+    if (report->points.len > fresh.point_from) {
+        int64_t behind = trial_last_step(trial);
+        keep_points(engine, trial, report->key,
+                    points_from(report, fresh.point_from, seq + 1, false), effects);
+        engine_judge(engine, attempt, behind, report->judged, effects);
+    }
+    if (report->notes.len > fresh.note_from) {
+        trial_note_files(trial, &report->notes);
+        keep_notes(engine, trial, report, fresh.note_from,
+                   last - (fresh.ended ? 1u : 0u), effects);
+    }
+    if (fresh.ended && report->stopped_by.rule != NULL) {
+        engine_stopped_by_agent(engine, attempt, &report->stopped_by, report->cause,
+                                effects);
+    }
+    if (fresh.ended) {
+        end_attempt(engine, attempt, ended_from_report(engine, attempt, report), last,
+                    report->cause, effects);
+    }
+}
+
+/* Words of an attempt that is not, or no longer, its trial's live one. */
+static void take_superseded(struct engine *engine,
+                            const struct trial *trial,
+                            const struct report *report,
+                            struct effects *effects)
+{
+    if (report->points.len > 0) {
+        keep_points(engine, trial, report->key,
+                    points_from(report, 0,
+                                report->first_seq + (report->has_started ? 1u : 0u),
+                                report->key.attempt != trial->attempts),
+                    effects);
+    }
+    engine_take_late_files(engine, trial, report, effects);
+    /* A restarted agent makes up an end for an attempt whose exit it did not see. */
+    const struct rec_ended *ended = &report->ended;
+    bool seen = ended->end != END_LOST || ended->exit_status >= 0 || ended->signal != 0;
+    if (report->has_ended && seen && trial->joined != NULL
+        && joined_awaits(trial->joined, report->key.attempt)) {
+        struct record record = record_for(trial, report->key, REC_LATE_END);
+        record.as.ended = (struct rec_ended){ .end = ended->end,
+                                              .steps_counted = ended->steps_counted,
+                                              .advanced = has_advanced(trial, report) };
+        engine_emit(engine, effects, &record);
+    }
+}
+
+static bool attempt_is_agents(const struct attempt *attempt,
+                              const struct agent *agent,
+                              struct attempt_key key)
+{
+    return attempt != NULL && !attempt->suspect && attempt->number == key.attempt
+           && attempt->agent == agent;
+}
+
+bool checkpoint_is_over(const struct trial *trial, const struct agent *agent)
+{
+    enum checkpoint_kind kind = trial->sweep->spec->run.checkpoint;
+    bool moved = kind == CHECKPOINT_LOCAL && trial->joined != NULL
+                 && trial->joined->holder != NULL && trial->joined->holder != agent;
+    bool over = trial_awaits_runs(trial)
+                || (trial_state_is_final(trial->state) && trial->state != TRIAL_FAILED);
+    bool stands_by = standby_rung(&trial->sweep->stopping.standby, trial->number) >= 0
+                     && !trial->joined->let_go;
+    return kind != CHECKPOINT_NONE && (moved || (over && !stands_by));
+}
+
+void engine_on_report(struct engine *engine,
+                      const struct event *event,
+                      struct effects *effects)
+{
+    const struct report *report = &event->as.report;
+    struct agent *agent = NULL;
+    uint64_t len = report_entries(report);
+    if (!engine_reporter(engine, event, &agent, effects) || len == 0
+        || report->first_seq == 0 || report->first_seq > UINT64_MAX - len) {
+        return;
+    }
+    uint64_t last = report->first_seq + len - 1;
+    struct trial *trial = engine_trial(engine, report->key);
+    struct msg_ack ack = { .key = report->key, .seq = last };
+    if (trial == NULL || report->key.attempt == 0
+        || report->key.attempt > trial->attempts) {
+        send_ack(effects, event->peer, ack);
+        return;
+    }
+    struct attempt *live = trial->live;
+    if (!attempt_is_agents(live, agent, report->key)) {
+        take_superseded(engine, trial, report, effects);
+        engine_posted_reported(engine, report, effects);
+        ack.drop_checkpoint = checkpoint_is_over(trial, agent);
+        send_ack(effects, event->peer, ack);
+        return;
+    }
+    if (report->first_seq > live->seq + 1) {
+        ack.seq = live->seq;
+        ack.resend = true;
+        send_ack(effects, event->peer, ack);
+        return;
+    }
+    if (last > live->seq) {
+        take_fresh(engine, live, report, effects);
+    }
+    engine_posted_reported(engine, report, effects);
+    ack.drop_checkpoint = checkpoint_is_over(trial, agent);
+    send_ack(effects, event->peer, ack);
+}
+
+/* ---- logs ---- */
+
+static void keep_log(struct engine *engine,
+                     const struct trial *trial,
+                     const struct msg_log *log,
+                     uint64_t from,
+                     struct effects *effects)
+{
+    struct record record = record_for(trial, log->key, REC_LOG);
+    uint64_t behind = from - log->offset;
+    record.as.log.offset = from;
+    record.as.log.data = log->data + behind;
+    record.as.log.len = log->len - (size_t)behind;
+    engine_emit(engine, effects, &record);
+}
+
+void engine_on_log(struct engine *engine,
+                   const struct event *event,
+                   struct effects *effects)
+{
+    const struct msg_log *log = &event->as.log;
+    struct agent *agent = NULL;
+    if (!engine_reporter(engine, event, &agent, effects)
+        || log->offset > UINT64_MAX - log->len) {
+        return;
+    }
+    uint64_t end = log->offset + log->len;
+    const struct trial *trial = engine_trial(engine, log->key);
+    if (trial != NULL && log->key.attempt > 0 && log->key.attempt <= trial->attempts) {
+        const struct attempt *live = trial->live;
+        uint64_t from =
+            attempt_is_agents(live, agent, log->key) ? live->log_bytes : log->offset;
+        if (log->offset <= from && end > from) {
+            keep_log(engine, trial, log, from, effects);
+        } else {
+            end = from; /* all of it is kept already, or it lies behind a gap */
+        }
+    }
+    struct message message = { .kind = TO_AGENT_LOG_ACK,
+                               .as.log_ack = { .key = log->key, .offset = end } };
+    engine_send(effects, event->peer, message);
+}

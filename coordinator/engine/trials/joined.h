@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* joined.h – the objective's history over the attempts of one trial.
+ *
+ * An attempt that resumed from a checkpoint goes on where an earlier one was. The
+ * trial's history is then the newest attempt's points and, of the attempts before it,
+ * the points below the first (least) step of every later one; it reaches back to the
+ * newest attempt that is known to have started without a checkpoint.
+ *
+ * Kept for trials of sweeps with `run.checkpoint` until they finish or are pruned. An
+ * attempt costs some 100 bytes, and where the objective is the least or greatest of all
+ * steps up to JOINED_BEST_MAX points that were better than all at lower steps. Beyond
+ * that older ones are thinned: a resume from far back may then find a value that is a
+ * little worse than the best one below its first step, never one that was not reported.
+ *
+ * An attempt that was given up may have saved checkpoints beyond the points that
+ * arrived, also while later attempts ran. joined_gap finds where the history then
+ * misses steps that the value depends on.
+ *
+ * The order in which points come does not matter, nor does it when one comes twice. */
+#ifndef COORDINATOR_ENGINE_TRIALS_JOINED_H
+#define COORDINATOR_ENGINE_TRIALS_JOINED_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/times.h"
+#include "base/vec.h"
+#include "core/record.h"
+#include "core/spec/sweep_spec.h"
+
+struct agent;
+
+#define JOINED_BEST_MAX 512u
+
+struct joined_best {
+    int64_t step;
+    double value;
+};
+
+/* Which of an attempt's reports arrived. */
+enum joined_delivery {
+    DELIVERY_COMPLETE, /* all, before the next attempt was assigned */
+    DELIVERY_LATE,     /* all, but it may have run alongside later attempts */
+    DELIVERY_PARTIAL,  /* it was given up, and its last report is missing */
+    DELIVERY_RESTORED, /* all, but the home is a backup from before the next attempt:
+                          the original may have run attempts that it does not know */
+};
+
+/* One attempt's points of the objective. */
+struct joined_part {
+    uint32_t attempt;
+    bool resumed;  /* it is known to have gone on from a checkpoint */
+    uint64_t upto; /* entries that came before it was given up; all: INT64_MAX */
+    enum joined_delivery delivery;
+    const struct agent *lost_at; /* its loss there used a retry; NULL: it did not */
+    bool files_arrived;          /* although it is DELIVERY_PARTIAL */
+    bool any;                    /* a point came; first … last mean something */
+    int64_t first_step;          /* least */
+    int64_t second_step;         /* the least above it; first_step: there is none */
+    int64_t top_step;            /* greatest */
+    int64_t below_top;           /* the greatest below it; top_step: there is none */
+    uint64_t first_seq;          /* of one point at first_step */
+    bool repeats;                /* first_step has several points */
+    int64_t last_step;           /* of the point numbered last */
+    uint64_t last_seq;
+    double last;
+    VEC(struct joined_best) best; /* by step, each better than all before */
+};
+
+struct joined {
+    VEC(struct joined_part) parts; /* by attempt */
+    struct joined *more; /* the same of what else the sweep gathers: only their parts */
+    size_t more_len;
+    struct agent *holder; /* where an attempt started last; NULL: nowhere */
+    bool steps_counted;   /* as in rec_ended, of any attempt */
+    bool strays;          /* an attempt before the first part may still have saved */
+    bool from_scratch; /* the checkpoint is unusable until an attempt starts without */
+    /* not recorded: */
+    bool has_files; /* an attempt left some */
+    bool let_go;    /* engine_promote.c: its files are not needed, and that was said */
+    bool waits;     /* sched.c: queued, waits for the holder … */
+    struct mono waits_until; /* … so long, then begins elsewhere */
+};
+
+/* more: results that are gathered besides the objective. */
+struct joined *joined_create(size_t more);
+/* NULL allowed. */
+void joined_destroy(struct joined *joined);
+
+/* A newer attempt than all before. */
+void joined_assigned(struct joined *joined, uint32_t attempt);
+/* It started; what lies behind a fresh start is forgotten. */
+void joined_started(struct joined *joined, uint32_t attempt, bool resumed);
+/* It ended; entries numbered above `upto` come late. */
+void joined_ended(struct joined *joined, uint32_t attempt, uint64_t upto);
+/* It ended without its last report; lost_at: see joined_part. */
+void joined_given_up(struct joined *joined,
+                     uint32_t attempt,
+                     const struct agent *lost_at);
+/* True for a part that was given up and whose last report has not arrived. */
+bool joined_awaits(const struct joined *joined, uint32_t attempt);
+/* That report arrived. Returns its lost_at. */
+const struct agent *joined_delivered(struct joined *joined, uint32_t attempt);
+/* The home was restored from a backup that ends with the newest attempt. */
+void joined_restored(struct joined *joined);
+/* True when some attempt has reported the objective. */
+bool joined_has_points(const struct joined *joined);
+
+/* The files of a part that was given up arrived without that report. */
+void joined_files_arrived(struct joined *joined, uint32_t attempt);
+/* True if the attempt is part of the history. */
+bool joined_has(const struct joined *joined, uint32_t attempt);
+/* Appends "files of attempt 2 were lost …" if the history rests on such attempts. */
+void joined_print_lost_files(const struct joined *joined, struct strbuf *out);
+
+struct joined_point {
+    uint32_t attempt;
+    uint64_t seq; /* number among the attempt's entries */
+    int64_t step;
+    double value; /* may be NaN, which is never best */
+};
+
+/* Points of attempts that are not, or no longer, part of it are left out. Of other
+ * results `joined` is one of its `more`, here and below. */
+void joined_add(struct joined *joined,
+                const struct objective *objective,
+                struct joined_point point);
+
+/* The objective as the sweep file says it is read, over the history that ends with the
+ * newest attempt. False when there is no point. *value_out may be NaN. With
+ * steps_counted (see rec_ended) an attempt whose steps restart replaces no points. */
+bool joined_value(const struct joined *joined,
+                  const struct objective *objective,
+                  bool steps_counted,
+                  double *value_out,
+                  int64_t *step_out);
+
+/* Points that a result depends on and that may have been lost. */
+struct joined_gap {
+    const char *metric;
+    uint32_t attempt; /* that was given up; 0: one before the last fresh start */
+    bool restored;    /* the points are missing from a backup instead */
+    bool has_from, has_to;
+    int64_t from, to; /* the steps around the gap */
+};
+
+/* The first gap in any of the spec's results, once the newest attempt has ended. */
+bool joined_gap(const struct joined *joined,
+                const struct sweep_spec *gathers,
+                bool steps_counted,
+                struct joined_gap *gap_out);
+
+/* Appends "reports of 'loss' after step 2 were lost with attempt 1, …". */
+void joined_gap_print(const struct joined_gap *gap, struct strbuf *out);
+
+/* Whether the attempt left the checkpoint further than it found it, by its steps of the
+ * objective and by what its agent saw. */
+bool joined_advanced(const struct joined *joined,
+                     uint32_t attempt,
+                     const struct rec_ended *ended);
+
+#endif

@@ -1,0 +1,266 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* repeats.c – whether a trial's point runs again, and what its runs came to.
+ * Owns both decisions. Knows what runs tell together from core/repeat.h. Does not know
+ * how a run gets to an agent.
+ *
+ * With `stop: clear` a trial runs as often again as it has, up to the file's number, as
+ * long as it may be better than the best one. */
+#include "coordinator/engine/trials/repeats.h"
+
+#include <math.h>
+
+#include "base/assert.h"
+#include "base/limits.h"
+#include "base/mem.h"
+#include "base/strbuf.h"
+#include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/engine_sweep.h"
+#include "coordinator/engine/schedule/engine_suggest.h"
+#include "coordinator/engine/trials/retention.h"
+
+/* ---- the runs of a trial ---- */
+
+/* What has become of them so far. */
+struct tale {
+    uint32_t total;
+    uint32_t open;   /* queued or running */
+    uint32_t failed; /* by themselves */
+    uint32_t cancelled;
+    struct run_summary runs; /* that finished */
+};
+
+static struct tale tell(const struct trial *trial)
+{
+    double values[RUNS_MAX] = { trial->runs->first };
+    size_t len = 1;
+    struct tale tale = { .total = 1 + (uint32_t)trial->runs->more.len };
+    for (size_t i = 0; i < trial->runs->more.len; i++) {
+        const struct trial *run = trial->runs->more.ptr[i];
+        tale.open += trial_state_is_final(run->state) ? 0 : 1;
+        tale.failed += run->state == TRIAL_FAILED && run->at_fault ? 1 : 0;
+        tale.cancelled += run->state == TRIAL_CANCELLED ? 1 : 0;
+        if (run->state == TRIAL_FINISHED) {
+            values[len++] = run->value;
+        }
+    }
+    tale.runs = runs_summarize(&trial->sweep->spec->repeats, values, len);
+    return tale;
+}
+
+/* What they came to besides the objective; list has room for RESULTS_MAX. */
+static size_t tell_results(const struct trial *trial, struct rec_result *list)
+{
+    const struct sweep *sweep = trial->sweep;
+    const struct sweep_spec *gathers = sweep->gathers->spec;
+    for (size_t i = 1; i < results_len(gathers); i++) {
+        const struct objective *of = results_at(gathers, i);
+        double values[RUNS_MAX] = { trial->runs->first_more[i - 1] };
+        size_t len = 1;
+        for (size_t k = 0; k < trial->runs->more.len; k++) {
+            const struct trial *run = trial->runs->more.ptr[k];
+            if (run->state == TRIAL_FINISHED) {
+                values[len++] = run->more[i - 1];
+            }
+        }
+        list[i - 1] = (struct rec_result){
+            .metric = of->metric,
+            .read = (uint32_t)objective_reads(of),
+            .value = runs_summarize(&sweep->spec->repeats, values, len).value,
+        };
+    }
+    return results_len(gathers) - 1;
+}
+
+/* ---- once more? ---- */
+
+/* The best trial, if the results leave no doubt that it is better. */
+static const struct trial *clearly_better(const struct trial *trial,
+                                          const struct run_summary *runs)
+{
+    const struct sweep *sweep = trial->sweep;
+    const struct trial *best = sweep->best;
+    /* With several results none alone leaves no doubt. */
+    if (!sweep->spec->repeats.clear || results_len(sweep->spec) > 1 || best == NULL
+        || best == trial
+        || !objective_better(&sweep->spec->objective, best->value, runs->value)) {
+        return NULL;
+    }
+    uint32_t len = best->runs != NULL ? tell(best).runs.len : 1;
+    return fabs(runs->value - best->value)
+                   > run_noise_margin(&sweep->noise, runs->len, len)
+               ? best
+               : NULL;
+}
+
+/* Runs to add to the `total` that it has. */
+static uint32_t
+lacks(const struct trial *trial, uint32_t total, const struct run_summary *runs)
+{
+    const struct repeat_rules *rules = &trial->sweep->spec->repeats;
+    if (total >= rules->most || trial->number >= RUNS_TRIALS_MAX
+        || clearly_better(trial, runs) != NULL) {
+        return 0;
+    }
+    uint32_t left = rules->most - total;
+    return rules->clear && left > total ? total : left;
+}
+
+/* "2 of 10 runs: clearly worse than trial 3", if that is why there are no more. */
+static void print_why(const struct trial *trial,
+                      uint32_t total,
+                      const struct run_summary *runs,
+                      struct strbuf *out)
+{
+    uint32_t most = trial->sweep->spec->repeats.most;
+    const struct trial *best = total < most ? clearly_better(trial, runs) : NULL;
+    if (best != NULL) {
+        strbuf_addf(out, "%u of %u runs: clearly worse than trial %u", total, most,
+                    best->number);
+    }
+}
+
+/* The sweep has not ended for it. */
+static bool
+may_go_on(const struct engine *engine, const struct sweep *sweep, bool retried)
+{
+    return !sweep_is_over(engine, sweep, NULL)
+           || (retried && sweep->state == SWEEP_RUNNING);
+}
+
+bool trial_runs_again(const struct trial *trial, double value, struct strbuf *cause)
+{
+    const struct run_summary own = { .len = 1, .value = value };
+    if (trial->of != NULL) {
+        return false;
+    }
+    print_why(trial, 1, &own, cause);
+    return lacks(trial, 1, &own) > 0;
+}
+
+void engine_run_again(struct engine *engine,
+                      const struct trial *trial,
+                      uint32_t count,
+                      bool by_user,
+                      struct effects *effects)
+{
+    uint32_t total = 1 + (trial->runs != NULL ? (uint32_t)trial->runs->more.len : 0);
+    for (uint32_t i = 1; i <= count && total + i <= RUNS_MAX; i++) {
+        struct new_trial made = { .x = trial->x,
+                                  .enqueued = true,
+                                  .by_user = by_user,
+                                  .again = trial,
+                                  .run = total + i };
+        engine_create_trial(engine, trial->sweep, made, effects);
+    }
+}
+
+/* ---- the end ---- */
+
+static void conclude(struct engine *engine,
+                     const struct trial *trial,
+                     const struct tale *tale,
+                     bool cut_short,
+                     struct effects *effects)
+{
+    AUTO_STRBUF struct strbuf why = STRBUF_INIT(CAUSE_BYTES_MAX);
+    struct record record = { .kind = REC_TRIAL_STATE,
+                             .key = { .sweep = trial->sweep->key,
+                                      .trial = trial->number },
+                             .run_key = trial->run_key };
+    struct rec_trial_state *to = &record.as.trial_state;
+    struct rec_result results[RESULTS_MAX];
+    bool had_ended = trial->state == TRIAL_FINISHED;
+    if (!had_ended && tale->failed > tale->runs.len) {
+        to->state = TRIAL_FAILED;
+        strbuf_addf(&why, "%u of %u runs failed", tale->failed, tale->total);
+    } else if (!had_ended && cut_short) {
+        to->state = TRIAL_CANCELLED;
+        strbuf_addf(&why, "ended after %u of %u runs", tale->runs.len,
+                    trial->sweep->spec->repeats.most);
+    } else {
+        to->state = TRIAL_FINISHED;
+        to->runs = tale->runs;
+        to->first = trial->runs->first;
+        to->step = trial->runs->step;
+        to->results = results;
+        to->results_len = tell_results(trial, results);
+        print_why(trial, tale->total, &tale->runs, &why);
+        if (tale->failed > 0) {
+            strbuf_addf(&why, "%s%u of %u runs failed", why.len > 0 ? "; " : "",
+                        tale->failed, tale->total);
+        }
+    }
+    record.cause = why.len > 0 ? strbuf_cstr(&why) : NULL;
+    engine_emit(engine, effects, &record);
+    if (to->state == TRIAL_FINISHED) { /* else its own run's files stay for a retry */
+        keep_decide(engine, trial, effects);
+    }
+    if (to->state == TRIAL_FAILED) {
+        engine_check_failures(engine, trial->sweep, effects);
+    }
+}
+
+void engine_run_over(struct engine *engine,
+                     const struct trial *run,
+                     bool retried,
+                     struct effects *effects)
+{
+    const struct trial *trial = run->of != NULL ? run->of : run;
+    bool waits = trial_awaits_runs(trial);
+    bool confirms = run != trial && trial->state == TRIAL_FINISHED;
+    if (trial->runs == NULL || !(waits || confirms)) {
+        return;
+    }
+    struct tale tale = tell(trial);
+    if (tale.open > 0) {
+        return;
+    }
+    uint32_t more = waits ? lacks(trial, tale.total, &tale.runs) : 0;
+    bool hopeless = tale.failed > tale.runs.len;
+    if (more > 0 && !hopeless && tale.cancelled == 0
+        && may_go_on(engine, trial->sweep, retried)) {
+        engine_run_again(engine, trial, more, retried, effects);
+    } else {
+        conclude(engine, trial, &tale, more > 0 || tale.cancelled > 0, effects);
+    }
+}
+
+/* ---- the user's retry ---- */
+
+static void queue(struct engine *engine,
+                  const struct trial *trial,
+                  enum trial_state state,
+                  bool by_user,
+                  const char *cause,
+                  struct effects *effects)
+{
+    struct record record = { .kind = REC_TRIAL_STATE,
+                             .key = { .sweep = trial->sweep->key,
+                                      .trial = trial->number },
+                             .run_key = trial->run_key,
+                             .cause = cause,
+                             .as.trial_state = { .state = state, .by_user = by_user } };
+    engine_emit(engine, effects, &record);
+}
+
+void engine_queue_again(struct engine *engine,
+                        const struct trial *trial,
+                        bool by_user,
+                        const char *cause,
+                        struct effects *effects)
+{
+    if (trial->runs == NULL) {
+        queue(engine, trial, TRIAL_QUEUED, by_user, cause, effects);
+        return;
+    }
+    queue(engine, trial, TRIAL_RUNNING, by_user, cause, effects);
+    for (size_t i = 0; i < trial->runs->more.len; i++) {
+        const struct trial *run = trial->runs->more.ptr[i];
+        bool missing =
+            run->state == TRIAL_CANCELLED || (by_user && run->state == TRIAL_FAILED);
+        if (missing && run->attempts < ATTEMPTS_MAX) {
+            queue(engine, run, TRIAL_QUEUED, by_user, cause, effects);
+        }
+    }
+    engine_run_over(engine, trial, by_user, effects); /* none may run again */
+}

@@ -1,0 +1,292 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* retention.c – which trials keep the files that `artifacts` of the sweep's file names.
+ *
+ * Owns sweep->leaders: the best trials (trial_ranks), the best first, ARTIFACT_KEEP_MAX
+ * and one more, so that whoever is pushed out is known. With several objectives the
+ * best ones are sweep->front instead, and one end may push out many. Both follow from
+ * the records of ends alone, whatever the rules are, so they outlive a restart and an
+ * edit of the rules. Knows the rules. Does not know which files there are: the store
+ * does what REC_ARTIFACTS_DROPPED says. */
+#include "coordinator/engine/trials/retention.h"
+
+#include <inttypes.h>
+
+#include "base/limits.h"
+#include "coordinator/engine/apply/apply.h"
+
+/* ---- of one objective ---- */
+
+/* Brings the last of the list to its place. */
+static void settle_last(struct trial **list, size_t len)
+{
+    struct trial *trial = list[len - 1];
+    size_t at = len - 1;
+    while (at > 0 && trial_is_before(trial, list[at - 1])) {
+        list[at] = list[at - 1];
+        at--;
+    }
+    list[at] = trial;
+}
+
+static void lead(struct sweep *sweep, struct trial *trial)
+{
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
+    vec_push(&sweep->leaders, trial);
+    settle_last(sweep->leaders.ptr, sweep->leaders.len);
+    if (sweep->leaders.len > ARTIFACT_KEEP_MAX + 1) {
+        sweep->leaders.len--;
+    }
+}
+
+/* ---- of several: the front ---- */
+
+static bool beats(const struct trial *a, const struct trial *b)
+{
+    double of_a[RESULTS_MAX];
+    double of_b[RESULTS_MAX];
+    trial_results(a, of_a);
+    trial_results(b, of_b);
+    return results_beat(a->sweep->spec, of_a, of_b);
+}
+
+static void join_front(struct sweep *sweep, struct trial *trial)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < sweep->front.len; i++) {
+        if (beats(sweep->front.ptr[i], trial)) {
+            return; /* then it beats none of them */
+        }
+    }
+    for (size_t i = 0; i < sweep->front.len; i++) {
+        struct trial *other = sweep->front.ptr[i];
+        if (beats(trial, other)) {
+            /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
+            vec_push(&sweep->left, other);
+        } else {
+            sweep->front.ptr[kept++] = other;
+        }
+    }
+    sweep->front.len = kept;
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
+    vec_push(&sweep->front, trial);
+    settle_last(sweep->front.ptr, sweep->front.len);
+}
+
+static void find_front(struct sweep *sweep)
+{
+    vec_reset(&sweep->front);
+    for (size_t i = 0; i < sweep->trials.len; i++) {
+        if (trial_ranks(sweep->trials.ptr[i])) {
+            join_front(sweep, sweep->trials.ptr[i]);
+        }
+    }
+    vec_reset(&sweep->left);
+}
+
+/* ---- both ---- */
+
+void keep_rank(struct trial *trial)
+{
+    struct sweep *sweep = trial->sweep;
+    vec_reset(&sweep->left);
+    if (!trial_ranks(trial)
+        || (trial->state == TRIAL_PRUNED
+            && sweep->rules == 0)) { /* has lost its files */
+        return;
+    }
+    if (sweep->spec->more_len > 0) {
+        join_front(sweep, trial);
+    } else {
+        lead(sweep, trial);
+    }
+}
+
+bool keep_is_news(const struct trial *trial)
+{
+    const struct sweep *sweep = trial->sweep;
+    bool found = false;
+    for (size_t i = 0; i < sweep->front.len; i++) {
+        const struct trial *other = sweep->front.ptr[i];
+        if (other == trial) {
+            found = true;
+        } else if (!trial_is_before(other, trial) && !trial_is_before(trial, other)) {
+            return false;
+        }
+    }
+    return found;
+}
+
+void keep_rank_again(struct sweep *sweep)
+{
+    for (size_t i = 1; i < sweep->leaders.len; i++) {
+        settle_last(sweep->leaders.ptr, i + 1);
+    }
+    if (sweep->spec->more_len > 0) {
+        find_front(sweep);
+    }
+}
+
+/* True when it was in the list. */
+static bool forget(struct trial **list, size_t *len, const struct trial *trial)
+{
+    size_t to = 0;
+    size_t before = *len;
+    for (size_t i = 0; i < before; i++) {
+        if (list[i] != trial) {
+            list[to++] = list[i];
+        }
+    }
+    *len = to;
+    return to < before;
+}
+
+void keep_forget(const struct trial *trial)
+{
+    struct sweep *sweep = trial->sweep;
+    (void)forget(sweep->leaders.ptr, &sweep->leaders.len, trial);
+    if (forget(sweep->front.ptr, &sweep->front.len, trial)) {
+        find_front(sweep); /* whom it beat may be there again */
+    }
+}
+
+/* ---- whose files go ---- */
+
+struct keeping {
+    struct engine *engine;
+    const struct artifact_rule *rule;
+    struct effects *effects;
+};
+
+static void drop(const struct keeping *keeping, const struct trial *trial)
+{
+    const struct artifact_rule *rule = keeping->rule;
+    bool best = rule->keep == KEEP_BEST;
+    AUTO_FREE char *cause =
+        mem_printf(best ? "%s: only the best %" PRIu32 " trials keep it"
+                        : "%s: only the last %" PRIu32 " are kept",
+                   rule->path, rule->keep_len);
+    struct record record = { .kind = REC_ARTIFACTS_DROPPED,
+                             .key = { .sweep = trial->sweep->key,
+                                      .trial = trial->number },
+                             .run_key = trial->run_key,
+                             .cause = cause };
+    record.as.artifacts_dropped.path = rule->path;
+    record.as.artifacts_dropped.keep = best ? 0 : rule->keep_len;
+    engine_emit(keeping->engine, keeping->effects, &record);
+}
+
+/* Because this trial has ended: its own, or those of the one that it pushed out. */
+static void drop_loser(const struct keeping *keeping, const struct trial *trial)
+{
+    const struct sweep *sweep = trial->sweep;
+    uint32_t len = keeping->rule->keep_len;
+    for (size_t i = 0; i < len && i < sweep->leaders.len; i++) {
+        if (sweep->leaders.ptr[i] == trial) {
+            if (sweep->leaders.len > len) {
+                drop(keeping, sweep->leaders.ptr[len]);
+            }
+            return;
+        }
+    }
+    drop(keeping, trial);
+}
+
+static size_t
+before(const struct trial *const *list, size_t len, const struct trial *of)
+{
+    size_t before = 0;
+    for (size_t i = 0; i < len; i++) {
+        before += list[i] != of && trial_is_before(list[i], of) ? 1 : 0;
+    }
+    return before;
+}
+
+/* The trial was among the first `len` of the front until the newest one came. */
+static bool was_kept(const struct trial *trial, const struct trial *newest, size_t len)
+{
+    const struct sweep *sweep = trial->sweep;
+    const struct trial *const *front = (const struct trial *const *)sweep->front.ptr;
+    const struct trial *const *left = (const struct trial *const *)sweep->left.ptr;
+    size_t place =
+        before(front, sweep->front.len, trial) + before(left, sweep->left.len, trial);
+    return place - (trial_is_before(newest, trial) ? 1 : 0) < len;
+}
+
+/* The same with a front: its first ones keep their files. */
+static void drop_beaten(const struct keeping *keeping, const struct trial *trial)
+{
+    const struct sweep *sweep = trial->sweep;
+    size_t len = keeping->rule->keep_len;
+    size_t at = 0;
+    while (at < sweep->front.len && sweep->front.ptr[at] != trial) {
+        at++;
+    }
+    if (at >= len || at == sweep->front.len) {
+        drop(keeping, trial);
+    } else if (sweep->front.len > len && was_kept(sweep->front.ptr[len], trial, len)) {
+        drop(keeping, sweep->front.ptr[len]);
+    }
+    for (size_t i = 0; at < sweep->front.len && i < sweep->left.len; i++) {
+        if (was_kept(sweep->left.ptr[i], trial, len)) {
+            drop(keeping, sweep->left.ptr[i]);
+        }
+    }
+}
+
+void keep_decide(struct engine *engine,
+                 const struct trial *trial,
+                 struct effects *effects)
+{
+    const struct sweep_spec *spec = trial->sweep->spec;
+    bool over = trial_state_is_final(trial->state);
+    for (size_t i = 0; i < spec->artifacts_len && over; i++) {
+        const struct keeping keeping = { engine, &spec->artifacts[i], effects };
+        if (keeping.rule->keep == KEEP_LAST) {
+            drop(&keeping, trial);
+        } else if (keeping.rule->keep == KEEP_BEST && spec->more_len > 0) {
+            drop_beaten(&keeping, trial);
+        } else if (keeping.rule->keep == KEEP_BEST) {
+            drop_loser(&keeping, trial);
+        }
+    }
+}
+
+/* ---- after an edit ---- */
+
+struct trial **keep_best_now(const struct sweep *sweep, size_t *len_out)
+{
+    bool front = sweep->spec->more_len > 0;
+    *len_out = front ? sweep->front.len : sweep->leaders.len;
+    return mem_dup(front ? sweep->front.ptr : sweep->leaders.ptr,
+                   *len_out * sizeof(struct trial *));
+}
+
+static bool
+is_among(struct trial *const *list, size_t len, size_t most, const struct trial *trial)
+{
+    for (size_t i = 0; i < len && i < most; i++) {
+        if (list[i] == trial) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void keep_decide_again(struct engine *engine,
+                       const struct sweep *sweep,
+                       struct trial *const *before,
+                       size_t len,
+                       struct effects *effects)
+{
+    size_t now_len = 0;
+    AUTO_FREE struct trial **now = keep_best_now(sweep, &now_len);
+    for (size_t i = 0; i < sweep->spec->artifacts_len; i++) {
+        const struct keeping keeping = { engine, &sweep->spec->artifacts[i], effects };
+        size_t most = keeping.rule->keep == KEEP_BEST ? keeping.rule->keep_len : 0;
+        for (size_t k = 0; k < len && k < most; k++) {
+            if (!is_among(now, now_len, most, before[k])) {
+                drop(&keeping, before[k]);
+            }
+        }
+    }
+}

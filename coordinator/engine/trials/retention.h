@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* retention.h – which trials keep their files. */
+#ifndef COORDINATOR_ENGINE_TRIALS_RETENTION_H
+#define COORDINATOR_ENGINE_TRIALS_RETENTION_H
+
+#include "coordinator/engine/engine_state.h"
+
+/* A trial ended with a value. */
+void keep_rank(struct trial *trial);
+/* It is on the front, and no other trial there has the same results. */
+bool keep_is_news(const struct trial *trial);
+/* Results are judged otherwise since an edit. */
+void keep_rank_again(struct sweep *sweep);
+/* A pruned trial goes on. */
+void keep_forget(const struct trial *trial);
+/* The best trials now, the best first; the caller frees the list. */
+struct trial **keep_best_now(const struct sweep *sweep, size_t *len_out);
+/* An edit judges results otherwise: drops files of those that were among the best
+ * `before` and are not any longer. */
+void keep_decide_again(struct engine *engine,
+                       const struct sweep *sweep,
+                       struct trial *const *before,
+                       size_t len,
+                       struct effects *effects);
+/* An attempt or a trial ended: drops files that the sweep's rules do not keep. */
+void keep_decide(struct engine *engine,
+                 const struct trial *trial,
+                 struct effects *effects);
+
+#endif

@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* artifact_files.c – the folder of artifacts as a whole.
+ * Owns nothing between calls. Knows the layout of project/package/blob.h and what lies
+ * beside a file while it is not whole. Does not know who sends files. */
+#include "coordinator/files/artifact_files.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "base/str.h"
+#include "base/sys/fsx.h"
+#include "store/offloaded.h"
+#include "store/shared_home.h"
+#include "store/store.h"
+
+/* Left free for the store: so much, or on a small disk one part in SPARE_PART. */
+#define SPARE_BYTES ((uint64_t)1024 * 1024 * 1024)
+#define SPARE_PART  20u
+
+char *artifact_files_dir(const char *home)
+{
+    return fsx_path_join(home, "artifacts");
+}
+
+static bool is_wanted(struct store_reader *reader, const struct blob_hash *hash)
+{
+    bool wanted = true;
+    IGNORE_ERR(store_artifact_wanted(reader, hash->hex, &wanted, NULL),
+               "what is in doubt stays");
+    return wanted;
+}
+
+/* Bytes that the entry of a folder takes up; it may be removed. */
+static uint64_t tidy_entry(const char *home,
+                           const char *folder,
+                           const char *name,
+                           struct store_reader *reader)
+{
+    struct blob_hash hash;
+    struct stat status;
+    AUTO_FREE char *path = fsx_path_join(folder, name);
+    if (!blob_hash_parse(str_sub(str_from(name), 0, BLOB_HEX_LEN), &hash)) {
+        return 0;
+    }
+    if (reader != NULL && !is_wanted(reader, &hash)) {
+        IGNORE_ERR(home_remove_file(home, path, NULL), "it only takes space");
+        return 0;
+    }
+    bool whole = strlen(name) == BLOB_HEX_LEN;
+    return whole && lstat(path, &status) == 0 ? (uint64_t)status.st_size : 0;
+}
+
+static uint64_t
+tidy_folder(const char *home, const char *path, struct store_reader *reader)
+{
+    uint64_t bytes = 0;
+    DIR *dir = opendir(path);
+    const struct dirent *entry = NULL;
+    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
+    while (dir != NULL && (entry = readdir(dir)) != NULL) {
+        bytes += tidy_entry(home, path, entry->d_name, reader);
+    }
+    if (dir != NULL) {
+        closedir(dir);
+    }
+    return bytes;
+}
+
+struct away_tidy {
+    const char *home;
+    struct store_reader *reader;
+};
+
+static void tidy_away(void *ctx, const char *hex, const struct away *away)
+{
+    const struct away_tidy *tidy = ctx;
+    struct blob_hash hash;
+    UNUSED(away);
+    if (blob_hash_parse(str_from(hex), &hash) && !is_wanted(tidy->reader, &hash)) {
+        away_release(tidy->home, hex);
+    }
+}
+
+void artifact_files_release(const char *home, const struct blob_hash *hash)
+{
+    AUTO_FREE char *dir = artifact_files_dir(home);
+    AUTO_FREE char *path = blob_path(dir, hash);
+    AUTO_FD int lock = away_lock(home);
+    IGNORE_ERR(home_remove_file(home, path, NULL), "it only takes space");
+    if (lock >= 0) {
+        away_release(home, hash->hex);
+    }
+}
+
+bool artifact_files_have(const char *home, const struct blob_hash *hash)
+{
+    AUTO_FREE char *dir = artifact_files_dir(home);
+    return blob_size(dir, hash, NULL, NULL) == ERR_OK
+           || away_find(home, hash->hex, NULL);
+}
+
+uint64_t artifact_files_tidy(const char *home, struct store_reader *reader)
+{
+    AUTO_FREE char *path = artifact_files_dir(home);
+    uint64_t bytes = 0;
+    AUTO_FD int lock = reader != NULL ? away_lock(home) : -1;
+    if (lock >= 0) {
+        struct away_tidy tidy = { .home = home, .reader = reader };
+        away_each(home, tidy_away, &tidy);
+    }
+    DIR *dir = opendir(path);
+    const struct dirent *entry = NULL;
+    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
+    while (dir != NULL && (entry = readdir(dir)) != NULL) {
+        if (strlen(entry->d_name) == 2 && entry->d_name[0] != '.') {
+            AUTO_FREE char *folder = fsx_path_join(path, entry->d_name);
+            bytes += tidy_folder(home, folder, reader);
+        }
+    }
+    if (dir != NULL) {
+        closedir(dir);
+    }
+    return bytes;
+}
+
+void artifact_files_refuse(const char *home,
+                           const struct blob_hash *hash,
+                           const char *why)
+{
+    AUTO_FREE char *dir = artifact_files_dir(home);
+    AUTO_FREE char *file = blob_path(dir, hash);
+    AUTO_FREE char *path = mem_printf("%s.refused", file);
+    if (why == NULL) {
+        unlink(path);
+        return;
+    }
+    AUTO_FREE char *folder = mem_strndup(path, (size_t)(strrchr(path, '/') - path));
+    IGNORE_ERR(fsx_mkdirs(folder, 0700, NULL), "the next step fails then");
+    IGNORE_ERR(fsx_write_atomic(path, why, strlen(why), 0600, NULL),
+               "then the file only seems to be late");
+}
+
+enum err_code artifact_files_fit(const char *home, uint64_t bytes, struct err *err)
+{
+    struct statvfs disk;
+    if (statvfs(home, &disk) != 0) {
+        return err_set_errno(err, errno, "cannot look at the disk of '%s'", home);
+    }
+    uint64_t total = (uint64_t)disk.f_blocks * disk.f_frsize;
+    uint64_t free = (uint64_t)disk.f_bavail * disk.f_frsize;
+    uint64_t spare =
+        total / SPARE_PART < SPARE_BYTES ? total / SPARE_PART : SPARE_BYTES;
+    return free > spare && bytes <= free - spare
+               ? ERR_OK
+               : err_set(err, ERR_FULL,
+                         "the disk of the home has no room left for artifacts");
+}
+
+/* Appends up to `limit` bytes from offset on. */
+static enum err_code read_at(
+    const char *path, int64_t offset, size_t limit, struct strbuf *out, struct err *err)
+{
+    AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
+    char *room = fd >= 0 ? strbuf_reserve(out, limit) : NULL;
+    if (fd < 0 || room == NULL) {
+        return fd >= 0 ? err_set(err, ERR_TOOBIG, "too much at once")
+               : errno == ENOENT
+                   ? err_set(err, ERR_NOTFOUND, "the file's bytes are not here (yet)")
+                   : err_set_errno(err, errno, "cannot open '%s'", path);
+    }
+    ssize_t n = -1;
+    do {
+        n = pread(fd, room, limit, (off_t)offset);
+    } while (n < 0 && errno == EINTR);
+    if (n < 0) {
+        return err_set_errno(err, errno, "cannot read '%s'", path);
+    }
+    strbuf_commit(out, (size_t)n);
+    return ERR_OK;
+}
+
+enum err_code
+artifact_piece_parse(const json_t *args, struct artifact_piece *out, struct err *err)
+{
+    const char *text = NULL;
+    int64_t offset = 0;
+    int64_t limit = ARTIFACT_READ_MAX;
+    enum err_code code = json_get_str(args, "hash", "", &text, err);
+    if (code == ERR_OK) {
+        code = json_get_i64(args, "offset", "", &offset, err);
+    }
+    if (code == ERR_OK) {
+        code = json_opt_i64(args, "limit", "", &limit, err);
+    }
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (!blob_hash_parse(str_from(text), &out->hash) || offset < 0 || limit <= 0) {
+        return err_set(err, ERR_INVALID, "expected a hash, an offset and a limit");
+    }
+    out->offset = (uint64_t)offset;
+    out->limit = limit < (int64_t)ARTIFACT_READ_MAX ? (size_t)limit : ARTIFACT_READ_MAX;
+    return ERR_OK;
+}
+
+enum err_code artifact_read(const char *home,
+                            const struct artifact_piece *piece,
+                            struct strbuf *out,
+                            struct err *err)
+{
+    /* A name says what the bytes are, so packages of projects are given too. */
+    AUTO_FREE char *artifacts = artifact_files_dir(home);
+    AUTO_FREE char *packages = fsx_path_join(home, BLOB_FOLDER);
+    bool is_package = blob_size(packages, &piece->hash, NULL, NULL) == ERR_OK;
+    AUTO_FREE char *path = blob_path(is_package ? packages : artifacts, &piece->hash);
+    return read_at(path, (int64_t)piece->offset, piece->limit, out, err);
+}

@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* artifact_files.h – HOME/artifacts as a whole: how much is in it, what nobody wants,
+ * whether more fits. Blocking; for the pool. */
+#ifndef COORDINATOR_FILES_ARTIFACT_FILES_H
+#define COORDINATOR_FILES_ARTIFACT_FILES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/compiler.h"
+#include "base/err.h"
+#include "base/json.h"
+#include "base/strbuf.h"
+#include "project/package/blob.h"
+
+struct store_reader;
+
+/* HOME/artifacts (mem_free). */
+char *artifact_files_dir(const char *home) MUST_USE;
+
+/* Bytes of all files that are whole and here. With a reader, files that no run has are
+ * removed, also begun ones and those in a bucket: nobody may be told meanwhile that
+ * they are there. */
+uint64_t artifact_files_tidy(const char *home, struct store_reader *reader);
+
+/* The whole file is kept: here, or in the home's bucket. */
+bool artifact_files_have(const char *home, const struct blob_hash *hash);
+
+/* No run has the file any more. */
+void artifact_files_release(const char *home, const struct blob_hash *hash);
+
+/* Leaves word why the file is not here, for those who ask for it; NULL takes it back.
+ * Best effort. */
+void artifact_files_refuse(const char *home,
+                           const struct blob_hash *hash,
+                           const char *why);
+
+/* So many bytes fit beside everything else: the last part of the disk is the store's.
+ * ERR_FULL with words. */
+enum err_code
+artifact_files_fit(const char *home, uint64_t bytes, struct err *err) MUST_USE;
+
+/* The verb of clients that is answered with the bytes themselves. */
+#define ARTIFACT_READ_VERB "artifact_bytes"
+/* Most of them at once. */
+#define ARTIFACT_READ_MAX ((size_t)4 * 1024 * 1024)
+struct artifact_piece {
+    struct blob_hash hash;
+    uint64_t offset;
+    size_t limit;
+};
+/* {"hash", "offset", "limit"?} */
+enum err_code artifact_piece_parse(const json_t *args,
+                                   struct artifact_piece *out,
+                                   struct err *err) MUST_USE;
+/* Appends up to `limit` bytes of the file from offset on; none: it ends there.
+ * ERR_NOTFOUND: its bytes are not here. */
+enum err_code artifact_read(const char *home,
+                            const struct artifact_piece *piece,
+                            struct strbuf *out,
+                            struct err *err) MUST_USE;
+
+#endif

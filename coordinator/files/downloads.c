@@ -1,0 +1,271 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* downloads.c – pieces of files for agents.
+ *
+ * Owns: the questions that wait, by agent, and whose turn it is.
+ * Knows: how a piece is read and packed, both on the pool.
+ * Does not know: why an agent wants a file.
+ *
+ *   asked ──▶ its agent's list ──▶ (turn) ──▶ being read ──▶ answered
+ *                    ▲                              │
+ *                    └── the agent's next question ─┘ */
+#include "coordinator/files/downloads.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <uv.h>
+
+#include "base/assert.h"
+#include "base/list.h"
+#include "base/map.h"
+#include "base/mem.h"
+#include "base/sys/fsx.h"
+#include "proto/wire/files.h"
+
+struct question {
+    struct list_node node; /* in its asker's list */
+    uv_work_t work;
+    struct downloads *owner;
+    uint64_t peer;
+    struct blob_hash hash;
+    uint64_t offset;
+    size_t bytes_max;
+    uint8_t *frame;
+    size_t frame_len;
+    size_t sent; /* bytes of the file in it */
+};
+
+/* An agent with questions. */
+struct asker {
+    struct list_node turn; /* in downloads.turns while it has some and none is read */
+    uint64_t peer;
+    struct list questions;
+    bool reading;
+    bool lost;
+};
+
+struct downloads {
+    struct uv_loop_s *loop;
+    char *dir;
+    downloads_answer_fn answer;
+    void *ctx;
+    struct map_u64 askers;
+    struct list turns;
+    size_t running;
+    uint64_t sent_bytes;
+};
+
+/* ---- on the pool ------------------------------------------------------------------
+ */
+
+/* Up to n bytes at offset; a file never changes under its name. */
+static enum err_code
+read_at(int fd, uint64_t offset, uint8_t *bytes, size_t *n, struct err *err)
+{
+    size_t got = 0;
+    while (got < *n) {
+        ssize_t more = pread(fd, bytes + got, *n - got, (off_t)(offset + got));
+        if (more < 0 && errno == EINTR) {
+            continue;
+        }
+        if (more < 0) {
+            return err_set_errno(err, errno, "cannot read");
+        }
+        if (more == 0) {
+            break;
+        }
+        got += (size_t)more;
+    }
+    *n = got;
+    return ERR_OK;
+}
+
+static enum err_code piece_read(const struct question *question,
+                                struct msg_blob_data *piece,
+                                struct err *err)
+{
+    AUTO_FREE char *path = blob_path(question->owner->dir, &question->hash);
+    struct stat status;
+    AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    if (fd < 0 || fstat(fd, &status) != 0) {
+        return err_set_errno(err, errno, "the coordinator cannot open it");
+    }
+    piece->size = (uint64_t)status.st_size;
+    if (question->offset >= piece->size) {
+        return ERR_OK;
+    }
+    uint64_t left = piece->size - question->offset;
+    piece->len = left < question->bytes_max ? (size_t)left : question->bytes_max;
+    uint8_t *data = mem_alloc(piece->len);
+    piece->data = data;
+    return read_at(fd, question->offset, data, &piece->len, err);
+}
+
+static void on_read(uv_work_t *work)
+{
+    struct question *question = container_of(work, struct question, work);
+    struct err err = { 0 };
+    struct msg_blob_data piece = { .hash = question->hash.hex,
+                                   .offset = question->offset };
+    if (piece_read(question, &piece, &err) != ERR_OK) {
+        piece.error = err.msg;
+        piece.len = 0;
+    }
+    question->sent = piece.len;
+    enum err_code code =
+        wire_pack_blob_data(&piece, &question->frame, &question->frame_len, NULL);
+    ASSERT(code == ERR_OK); /* a piece fits a message */
+    mem_free(mem_take(&piece.data));
+}
+
+/* ---- turns ------------------------------------------------------------------------
+ */
+
+static void asker_free(struct downloads *downloads, struct asker *asker)
+{
+    for (;;) {
+        struct list_node *node = list_pop_head(&asker->questions);
+        if (node == NULL) {
+            break;
+        }
+        mem_free(container_of(node, struct question, node));
+    }
+    if (list_node_is_linked(&asker->turn)) {
+        list_remove(&downloads->turns, &asker->turn);
+    }
+    map_u64_del(&downloads->askers, asker->peer);
+    mem_free(asker);
+}
+
+static void on_done(uv_work_t *work, int status);
+
+static void read_next(struct downloads *downloads)
+{
+    while (downloads->running < DOWNLOAD_READERS && !list_is_empty(&downloads->turns)) {
+        struct list_node *turn = list_pop_head(&downloads->turns);
+        ASSERT(turn != NULL);
+        struct asker *asker = container_of(turn, struct asker, turn);
+        struct list_node *node = list_pop_head(&asker->questions);
+        ASSERT(node != NULL); /* else it would have no turn */
+        struct question *question = container_of(node, struct question, node);
+        asker->reading = true;
+        downloads->running++;
+        int rc = uv_queue_work(downloads->loop, &question->work, on_read, on_done);
+        ASSERT(rc == 0);
+    }
+}
+
+static void on_done(uv_work_t *work, int status)
+{
+    UNUSED(status);
+    struct question *question = container_of(work, struct question, work);
+    struct downloads *downloads = question->owner;
+    struct asker *asker = map_u64_get(&downloads->askers, question->peer);
+    downloads->running--;
+    downloads->sent_bytes += question->sent;
+    asker->reading = false;
+    if (asker->lost || list_is_empty(&asker->questions)) {
+        asker_free(downloads, asker);
+    } else {
+        list_add_tail(&downloads->turns, &asker->turn);
+    }
+    downloads->answer(downloads->ctx, question->peer, question->frame,
+                      question->frame_len);
+    mem_free(question);
+    read_next(downloads);
+}
+
+/* ---- for the coordinator ----------------------------------------------------------
+ */
+
+struct downloads *downloads_create(struct uv_loop_s *loop,
+                                   const char *dir,
+                                   downloads_answer_fn answer,
+                                   void *ctx)
+{
+    struct downloads *downloads = mem_alloc(sizeof *downloads);
+    downloads->loop = loop;
+    downloads->dir = mem_strdup(dir);
+    downloads->answer = answer;
+    downloads->ctx = ctx;
+    list_init(&downloads->turns);
+    return downloads;
+}
+
+static struct asker *asker_of(struct downloads *downloads, uint64_t peer)
+{
+    struct asker *asker = map_u64_get(&downloads->askers, peer);
+    if (asker == NULL) {
+        asker = mem_alloc(sizeof *asker);
+        asker->peer = peer;
+        list_init(&asker->questions);
+        map_u64_set(&downloads->askers, peer, asker);
+    }
+    return asker;
+}
+
+void downloads_ask(struct downloads *downloads,
+                   uint64_t peer,
+                   const struct blob_hash *hash,
+                   uint64_t offset,
+                   size_t bytes_max)
+{
+    struct asker *asker = asker_of(downloads, peer);
+    if (asker->questions.len >= DOWNLOAD_ASKED_MAX) {
+        return;
+    }
+    struct question *question = mem_alloc(sizeof *question);
+    question->owner = downloads;
+    question->peer = peer;
+    question->hash = *hash;
+    question->offset = offset;
+    question->bytes_max =
+        bytes_max < DOWNLOAD_PIECE_MAX ? bytes_max : DOWNLOAD_PIECE_MAX;
+    list_add_tail(&asker->questions, &question->node);
+    if (!asker->reading && !list_node_is_linked(&asker->turn)) {
+        list_add_tail(&downloads->turns, &asker->turn);
+    }
+    read_next(downloads);
+}
+
+void downloads_peer_lost(struct downloads *downloads, uint64_t peer)
+{
+    struct asker *asker = map_u64_get(&downloads->askers, peer);
+    if (asker != NULL && asker->reading) {
+        asker->lost = true;
+    } else if (asker != NULL) {
+        asker_free(downloads, asker);
+    }
+}
+
+void downloads_cancel(struct downloads *downloads)
+{
+    size_t pos = 0;
+    uint64_t peer = 0;
+    while (map_u64_next(&downloads->askers, &pos, &peer, NULL)) {
+        downloads_peer_lost(downloads, peer);
+    }
+}
+
+size_t downloads_running(const struct downloads *downloads)
+{
+    return downloads->running;
+}
+
+uint64_t downloads_sent_bytes(const struct downloads *downloads)
+{
+    return downloads->sent_bytes;
+}
+
+void downloads_destroy(struct downloads *downloads)
+{
+    if (downloads == NULL) {
+        return;
+    }
+    ASSERT(downloads->running == 0);
+    downloads_cancel(downloads);
+    map_u64_fini(&downloads->askers);
+    mem_free(downloads->dir);
+    mem_free(downloads);
+}

@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* package_collect.c – removes what no sweep names from HOME/blobs.
+ * Owns nothing between calls. Knows: what the store names. Does not know: who calls it;
+ * that nobody else writes the home is theirs to see to.
+ *
+ * A client brings a package before it submits the sweep that names it, so what came or
+ * was asked for lately stays. */
+#include "coordinator/files/packages.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/map.h"
+#include "base/mem.h"
+#include "base/sys/clock.h"
+#include "base/sys/fsx.h"
+#include "project/package/blob.h"
+#include "store/store.h"
+
+/* Between bringing a package and naming it lies one request; a person may interrupt it.
+ */
+#define YOUNG_MS ((int64_t)60 * 60 * 1000)
+
+struct collection {
+    struct map_str named; /* hashes */
+    bool dry_run;
+    int64_t now_ms;
+    uint64_t files, bytes;
+};
+
+static void note_named(void *ctx, const char *hash)
+{
+    struct collection *collection = ctx;
+    map_str_set(&collection->named, str_from(hash), collection);
+}
+
+/* Also parts that nobody goes on with, and what a killed process left. */
+static void look_at(struct collection *collection, int folder, const char *name)
+{
+    struct stat st;
+    if (fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG(st.st_mode)
+        || map_str_has(&collection->named, str_from(name))
+        || collection->now_ms - (int64_t)st.st_mtime * 1000 < YOUNG_MS) {
+        return;
+    }
+    if (collection->dry_run || unlinkat(folder, name, 0) == 0) {
+        collection->files++;
+        collection->bytes += (uint64_t)st.st_size;
+    }
+}
+
+/* The next name that does not begin with a dot; NULL at the end. */
+static const char *next_name(DIR *dir)
+{
+    const struct dirent *entry = NULL;
+    do {
+        entry = readdir(dir); /* NOLINT(concurrency-mt-unsafe): own DIR */
+    } while (entry != NULL && entry->d_name[0] == '.');
+    return entry != NULL ? entry->d_name : NULL;
+}
+
+static void look_in(struct collection *collection, const char *path)
+{
+    DIR *dir = opendir(path);
+    const char *name = NULL;
+    while (dir != NULL && (name = next_name(dir)) != NULL) {
+        look_at(collection, dirfd(dir), name);
+    }
+    if (dir != NULL) {
+        closedir(dir);
+    }
+}
+
+/* Files lie one folder below; beside the folders only what a killed process left. */
+static void look_through(struct collection *collection, const char *blobs)
+{
+    DIR *dir = opendir(blobs);
+    const char *name = NULL;
+    while (dir != NULL && (name = next_name(dir)) != NULL) {
+        AUTO_FREE char *path = fsx_path_join(blobs, name);
+        if (fsx_is_dir(path)) {
+            look_in(collection, path);
+        } else {
+            look_at(collection, dirfd(dir), name);
+        }
+    }
+    if (dir != NULL) {
+        closedir(dir);
+    }
+}
+
+enum err_code
+package_collect(const char *home, bool dry_run, json_t **answer_out, struct err *err)
+{
+    struct store_reader *reader = NULL;
+    struct collection collection = { .dry_run = dry_run, .now_ms = clock_wall().ms };
+    enum err_code code = store_reader_open(home, &reader, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    map_str_init(&collection.named);
+    code = store_named_blobs(reader, note_named, &collection, err);
+    store_reader_close(reader);
+    if (code == ERR_OK) {
+        AUTO_FREE char *blobs = fsx_path_join(home, BLOB_FOLDER);
+        look_through(&collection, blobs);
+        *answer_out = json_object();
+        json_put_i64(*answer_out, "files", (int64_t)collection.files);
+        json_put_i64(*answer_out, "bytes", (int64_t)collection.bytes);
+    }
+    map_str_fini(&collection.named);
+    return code;
+}

@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* packages.c – takes packages and files of models from clients, piece by piece.
+ * Owns nothing between calls: what is there of a file is its length, so a client, this
+ * process or the line may end at any time. Knows: HOME/blobs and HOME/artifacts. Does
+ * not know: sweeps and runs; what none of them names is removed by others. */
+#include "coordinator/files/packages.h"
+
+#include "base/limits.h"
+#include "base/mem.h"
+#include "base/num.h"
+#include "base/sys/fsx.h"
+#include "coordinator/files/artifact_files.h"
+#include "project/package/blob.h"
+
+#include <inttypes.h>
+
+/* Left free for the store, which must be able to write on. */
+#define SPARE_BYTES ((uint64_t)64 * 1024 * 1024)
+/* A tar has a header for each entry beside the contents. */
+#define SIZE_MAX_BYTES (PACKAGE_BYTES_MAX + PACKAGE_FILES_MAX * 2048)
+
+struct put {
+    struct blob_hash hash;
+    uint64_t size, offset;
+};
+
+static enum err_code read_put(const json_t *args, struct put *out, struct err *err)
+{
+    const char *hash = NULL;
+    int64_t size = 0;
+    int64_t offset = 0;
+    enum err_code code = json_get_str(args, "hash", "", &hash, err);
+    if (code == ERR_OK) {
+        code = json_get_i64(args, "size", "", &size, err);
+    }
+    if (code == ERR_OK) {
+        code = json_opt_i64(args, "offset", "", &offset, err);
+    }
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (!blob_hash_parse(str_from(hash), &out->hash) || size < 0 || offset < 0) {
+        return err_set(err, ERR_INVALID, "expected a SHA-256, a size and an offset");
+    }
+    out->size = (uint64_t)size;
+    out->offset = (uint64_t)offset;
+    return ERR_OK;
+}
+
+static enum err_code check_package(const char *home, uint64_t bytes, struct err *err)
+{
+    uint64_t free_bytes = 0;
+    enum err_code code = fsx_free_bytes(home, &free_bytes, err);
+    if (code != ERR_OK || free_bytes >= num_add_sat_u64(bytes, SPARE_BYTES)) {
+        return code;
+    }
+    char text[NUM_TEXT_SIZE];
+    num_format_size_about(bytes, text);
+    return err_set(err, ERR_FULL, "the coordinator's disk has no room for %s more",
+                   text);
+}
+
+/* A folder of the home, and whether so many more bytes may go there. */
+struct shelf {
+    const char *dir;
+    enum err_code (*check)(const char *home, uint64_t bytes, struct err *err);
+};
+
+static enum err_code take_piece(const char *home,
+                                const struct shelf *shelf,
+                                struct blob_part *part,
+                                const struct put *put,
+                                struct str piece,
+                                struct err *err)
+{
+    enum err_code code = shelf->check(home, put->size - blob_part_have(part), err);
+    if (code == ERR_OK && piece.len > 0) {
+        code = blob_part_write(part, put->offset, piece.ptr, piece.len, err);
+    }
+    if (code == ERR_OK && blob_part_have(part) == put->size) {
+        code = blob_part_finish(part, err);
+    }
+    return code;
+}
+
+/* *have_out: so many bytes need not be sent (again). */
+static enum err_code take(const char *home,
+                          const struct shelf *shelf,
+                          const struct put *put,
+                          struct str piece,
+                          uint64_t *have_out,
+                          struct err *err)
+{
+    struct blob_part *part = NULL;
+    enum err_code code = blob_part_open(shelf->dir, &put->hash, put->size, &part, err);
+    if (code == ERR_EXISTS) {
+        return ERR_OK;
+    }
+    if (code == ERR_OK) {
+        code = take_piece(home, shelf, part, put, piece, err);
+        *have_out = blob_part_have(part);
+        blob_part_close(part);
+    }
+    return code;
+}
+
+static void answer(const struct put *put, uint64_t have, struct strbuf *out)
+{
+    strbuf_addf(out, "{\"have\":%" PRIu64 ",\"whole\":%s}", have,
+                have == put->size ? "true" : "false");
+}
+
+enum err_code package_put(const char *home,
+                          const json_t *args,
+                          struct str piece,
+                          struct strbuf *out,
+                          struct err *err)
+{
+    struct put put = { .size = 0 };
+    enum err_code code = read_put(args, &put, err);
+    if (code == ERR_OK && put.size > SIZE_MAX_BYTES) {
+        return err_set(err, ERR_TOOBIG, "a package of %" PRIu64 " bytes", put.size);
+    }
+    AUTO_FREE char *dir = fsx_path_join(home, BLOB_FOLDER);
+    const struct shelf shelf = { .dir = dir, .check = check_package };
+    uint64_t have = put.size;
+    code = code == ERR_OK ? take(home, &shelf, &put, piece, &have, err) : code;
+    if (code == ERR_OK) {
+        answer(&put, have, out);
+    }
+    return code;
+}
+
+enum err_code artifact_put(const char *home,
+                           const json_t *args,
+                           struct str piece,
+                           struct strbuf *out,
+                           struct err *err)
+{
+    struct put put = { .size = 0 };
+    enum err_code code = read_put(args, &put, err);
+    AUTO_FREE char *dir = artifact_files_dir(home);
+    const struct shelf shelf = { .dir = dir, .check = artifact_files_fit };
+    uint64_t have = put.size;
+    if (code == ERR_OK && !artifact_files_have(home, &put.hash)) {
+        code = take(home, &shelf, &put, piece, &have, err);
+    }
+    if (code == ERR_OK) {
+        answer(&put, have, out);
+    }
+    return code;
+}

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* upload_steps.c – what happens to an uploaded file on the pool.
+ * Owns nothing: each step has its upload for itself. Knows the store's question and the
+ * folder of artifacts. Does not know whose turn it is, nor who hears of it. */
+#include "coordinator/files/uploads_internal.h"
+
+#include "base/limits.h"
+#include "base/mem.h"
+#include "base/num.h"
+#include "coordinator/files/artifact_files.h"
+#include "store/store.h"
+
+void pieces_fini(struct pieces *pieces)
+{
+    for (size_t i = 0; i < pieces->items.len; i++) {
+        mem_free(pieces->items.ptr[i].data);
+    }
+    vec_fini(&pieces->items);
+}
+
+static enum err_code ask_wanted(struct upload *upload, struct err *err)
+{
+    bool wanted = true;
+    enum err_code code = ERR_OK;
+    if (*upload->reader == NULL) {
+        code = store_reader_open(upload->config->home, upload->reader, err);
+    }
+    if (code == ERR_OK) {
+        code = store_artifact_wanted(*upload->reader, upload->hash.hex, &wanted, err);
+    }
+    upload->outcome.unwanted = !wanted;
+    return code;
+}
+
+bool upload_is_over(const struct room *room, uint64_t quota)
+{
+    return quota != 0 && num_add_sat_u64(room->used_bytes, room->open_bytes) > quota;
+}
+
+static enum err_code check_room(const struct upload *upload, struct err *err)
+{
+    const struct uploads_config *config = upload->config;
+    if (upload_is_over(&upload->room, config->quota_bytes)) {
+        char text[NUM_TEXT_SIZE];
+        (void)num_format_size_bytes(config->quota_bytes, text);
+        return err_set(err, ERR_FULL, "the quota of %s for artifacts is used up", text);
+    }
+    return artifact_files_fit(config->home, upload->size, err);
+}
+
+static enum err_code run_open(struct upload *upload, struct err *err)
+{
+    struct outcome *outcome = &upload->outcome;
+    struct room *room = &upload->room;
+    const char *home = upload->config->home;
+    AUTO_FREE char *dir = artifact_files_dir(home);
+    enum err_code code = ask_wanted(upload, err);
+    if (code == ERR_OK && room->count) {
+        room->used_bytes =
+            artifact_files_tidy(home, room->tidy ? *upload->reader : NULL);
+    }
+    if (code != ERR_OK || outcome->unwanted) {
+        return code;
+    }
+    if (artifact_files_have(home, &upload->hash)) {
+        outcome->whole = true;
+        return ERR_OK;
+    }
+    code = check_room(upload, err);
+    if (code != ERR_OK) {
+        artifact_files_refuse(home, &upload->hash, err->msg);
+        return code;
+    }
+    code = blob_part_open(dir, &upload->hash, upload->size, &upload->part, err);
+    if (code == ERR_OK) {
+        outcome->have = blob_part_have(upload->part);
+    }
+    outcome->whole = code == ERR_EXISTS;
+    return code == ERR_EXISTS ? ERR_OK : code;
+}
+
+static enum err_code run_write(struct upload *upload, struct err *err)
+{
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < upload->writing.items.len && code == ERR_OK; i++) {
+        const struct piece *piece = &upload->writing.items.ptr[i];
+        code = blob_part_write(upload->part, blob_part_have(upload->part), piece->data,
+                               piece->len, err);
+    }
+    if (code == ERR_OK && blob_part_have(upload->part) == upload->size) {
+        code = blob_part_finish(upload->part, err);
+        upload->outcome.whole = code == ERR_OK;
+    }
+    upload->outcome.have = blob_part_have(upload->part);
+    pieces_fini(&upload->writing);
+    return code;
+}
+
+/* The name may have gone between the offer and the last byte. */
+static enum err_code run_check(struct upload *upload, struct err *err)
+{
+    enum err_code code = ask_wanted(upload, err);
+    if (code == ERR_OK && upload->outcome.unwanted) {
+        artifact_files_release(upload->config->home, &upload->hash);
+    }
+    artifact_files_refuse(upload->config->home, &upload->hash, NULL);
+    return code;
+}
+
+void upload_step_run(struct upload *upload)
+{
+    struct outcome *outcome = &upload->outcome;
+    switch (upload->step) {
+    case STEP_OPEN:
+        outcome->code = run_open(upload, &outcome->err);
+        return;
+    case STEP_WRITE:
+        outcome->code = run_write(upload, &outcome->err);
+        return;
+    case STEP_CHECK:
+        outcome->code = run_check(upload, &outcome->err);
+        return;
+    }
+    UNREACHABLE();
+}

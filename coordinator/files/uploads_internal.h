@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* uploads_internal.h – one file under way, shared by uploads.c (the loop's side) and
+ * upload_steps.c (the pool's side). */
+#ifndef COORDINATOR_FILES_UPLOADS_INTERNAL_H
+#define COORDINATOR_FILES_UPLOADS_INTERNAL_H
+
+#include <uv.h>
+
+#include "base/list.h"
+#include "base/vec.h"
+#include "coordinator/files/uploads.h"
+
+struct store_reader;
+
+enum step {
+    STEP_OPEN,  /* asks the store, opens the part */
+    STEP_WRITE, /* writes what came, finishes the file */
+    STEP_CHECK  /* asks the store again: it may have lost its last name meanwhile */
+};
+
+struct piece {
+    char *data; /* owned */
+    size_t len;
+};
+
+struct pieces {
+    VEC(struct piece) items;
+};
+
+/* What a step may know of the others. */
+struct room {
+    bool count;          /* look through the folder first … */
+    bool tidy;           /* … and remove what no run has */
+    uint64_t used_bytes; /* whole files, as counted last */
+    uint64_t open_bytes; /* sizes of the files that are open, this one's too */
+};
+
+/* What a step found out. */
+struct outcome {
+    enum err_code code;
+    struct err err;
+    bool unwanted, whole;
+    uint64_t have;
+};
+
+struct upload {
+    struct uploads *owner;
+    const struct uploads_config *config; /* the owner's */
+    struct store_reader **reader; /* the owner's; of the step that asks the store, one
+                                     at a time; NULL until the first */
+    struct list_node node; /* in one of the owner's queues, or nowhere while it runs */
+    struct blob_hash hash;
+    uint64_t size;
+    uint64_t peer; /* that sends it; 0: nobody */
+    struct mono heard;
+    VEC(uint64_t) others; /* have it too and wait for how it ends */
+    uint64_t next;        /* byte behind the last piece taken */
+    struct pieces pieces; /* taken, not yet given to a step */
+    enum step step;
+    bool busy; /* a step runs or waits for its turn */
+    /* of the running step */
+    uv_work_t work;
+    struct blob_part *part;
+    struct pieces writing;
+    struct room room;
+    struct outcome outcome;
+};
+
+/* Carries out upload->step, on the pool: reads `room`, fills in `outcome`. */
+void upload_step_run(struct upload *upload);
+/* The files there and those that are open are more than the quota (0: none) allows. */
+bool upload_is_over(const struct room *room, uint64_t quota);
+void pieces_fini(struct pieces *pieces);
+
+#endif

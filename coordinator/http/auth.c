@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* auth.c – see admit.h.
+ *
+ * Owns the log of refusals. Knows tokens and where a request's head has what the rules
+ * of http/access.h ask for. Does not know those rules, nor what is asked. */
+#include "coordinator/http/auth.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "base/sys/clock.h"
+#include "base/sys/log.h"
+#include "base/sys/socket_owner.h"
+#include "coordinator/coordinator_internal.h"
+#include "coordinator/http/http_thread_internal.h"
+#include "coordinator/http/page.h"
+#include "http/args.h"
+
+/* Between two lines about refusals for the same reason; a page may ask a thousand times
+ * a second. */
+#define LOG_AGAIN_MS 60000
+
+static void log_refusal(struct front *front,
+                        const struct http_request *request,
+                        enum access_verdict verdict)
+{
+    char path[128];
+    struct mono now = clock_mono();
+    struct mono last = front->refused[verdict].logged_at;
+    if (last.ns != 0 && mono_diff_ms(now, last) < LOG_AGAIN_MS) {
+        front->refused[verdict].unsaid++;
+        return;
+    }
+    COORDINATOR_LOG(front->coordinator, LOG_LEVEL_WARN, "http_refused",
+                    "reason=%s method=%s path=%s more_since_last=%" PRIu64,
+                    access_name(verdict), http_request_method(request),
+                    log_quote(str_from(http_request_path(request)), path, sizeof path),
+                    front->refused[verdict].unsaid);
+    front->refused[verdict].logged_at = now;
+    front->refused[verdict].unsaid = 0;
+}
+
+static bool is_owner(struct http_request *request)
+{
+    uid_t uid = 0;
+    return http_request_owner(request, &uid) == ERR_OK && socket_owner_is_trusted(uid);
+}
+
+static bool
+admit_owner(struct front *front, struct http_request *request, bool takes_file)
+{
+    struct access_head head = {
+        .method = http_request_method(request),
+        .host = http_request_header(request, "Host"),
+        .origin = http_request_header(request, "Origin"),
+        .fetch_site = http_request_header(request, "Sec-Fetch-Site"),
+        .fetch_mode = http_request_header(request, "Sec-Fetch-Mode"),
+        .fetch_dest = http_request_header(request, "Sec-Fetch-Dest"),
+        .type = http_request_header(request, "Content-Type"),
+        .has_body = http_request_has_body(request),
+        .takes_file = takes_file,
+    };
+    enum access_verdict verdict = access_check(&head, is_owner(request));
+    if (verdict == ACCESS_GIVEN) {
+        return true;
+    }
+    log_refusal(front, request, verdict);
+    front_answer_err(front, http_request_id(request),
+                     verdict == ACCESS_NOT_JSON ? ERR_INVALID : ERR_DENIED,
+                     access_reason(verdict));
+    return false;
+}
+
+static bool
+admit_token(struct front *front, struct http_request *request, const char *token)
+{
+    static const struct http_header ask = { "WWW-Authenticate", "Bearer" };
+    static const char text[] = "{\"error_code\": \"UNAUTHENTICATED\", \"message\": "
+                               "\"a token is needed\"}";
+    if ((token != NULL && http_token_eq(front->token, token))
+        || strcmp(http_request_path(request), "/health") == 0
+        || page_is_asked(request)) {
+        return true;
+    }
+    struct http_answer answer = { .status = 401,
+                                  .body = mem_strdup(text),
+                                  .body_len = sizeof text - 1,
+                                  .headers = &ask,
+                                  .headers_len = 1 };
+    http_answer(front->server, http_request_id(request), &answer);
+    return false;
+}
+
+bool admit(struct front *front, struct http_request *request, bool takes_file)
+{
+    if (front->token == NULL) {
+        return admit_owner(front, request, takes_file);
+    }
+    AUTO_FREE char *token = http_token(request);
+    return admit_token(front, request, token);
+}

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* auth.h – who may use the coordinator over HTTP: whoever shows its token, or, where
+ * it has none, the user who started it. */
+#ifndef COORDINATOR_HTTP_AUTH_H
+#define COORDINATOR_HTTP_AUTH_H
+
+#include <stdbool.h>
+
+struct front;
+struct http_request;
+
+/* Looks at a request's head. False: it was answered with the reason. `takes_file`: its
+ * body is a file of any type. */
+bool admit(struct front *front, struct http_request *request, bool takes_file);
+
+#endif

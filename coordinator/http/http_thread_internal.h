@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* http_thread_internal.h – what the files of coordinator/http/ share. All of it belongs
+ * to the HTTP thread, but for what front.c says. */
+#ifndef COORDINATOR_HTTP_HTTP_THREAD_INTERNAL_H
+#define COORDINATOR_HTTP_HTTP_THREAD_INTERNAL_H
+
+#include <uv.h>
+
+#include "base/json.h"
+#include "base/list.h"
+#include "base/map.h"
+#include "base/strbuf.h"
+#include "base/times.h"
+#include "coordinator/http/events.h"
+#include "coordinator/http/http_thread.h"
+#include "coordinator/requests/queries.h"
+#include "http/access.h"
+#include "http/server.h"
+#include "store/store.h"
+
+/* Requests between the two threads, each way: more than connections there can be. */
+#define FRONT_QUEUE 8192
+
+struct far_reads;
+
+struct front {
+    struct coordinator *coordinator;
+    char *home;
+    char *token;    /* NULL: none asked for */
+    char *prefix;   /* of paths; NULL: none */
+    char *incoming; /* folder of bodies that are files */
+    struct {
+        uint64_t quota_bytes; /* 0: none */
+        uint64_t
+            used_bytes; /* of all artifacts, as counted last, and what came since */
+        struct mono counted_at;
+    } room;
+    struct {
+        struct mono logged_at;
+        uint64_t unsaid; /* since then */
+    } refused[ACCESS_NR];
+    uv_thread_t thread;
+    bool runs;
+    bool stopping;
+    uv_loop_t loop;
+    struct http_server *server;
+    uv_async_t answered; /* from the coordinator's loop: `answers` has something */
+    uv_async_t stop;
+    struct mpsc *answers;
+    struct mpsc *errands; /* to the coordinator's loop */
+    uv_async_t asked;     /* on the coordinator's loop, as: */
+    uint64_t peer;        /* its session at the coordinator */
+    struct events *events;
+    void (*closed)(void *ctx);
+    void *closed_ctx;
+    struct map_str views; /* run of a trial → see trial_view.h */
+    struct map_u64 thens; /* request → who hears of its outcome, see front_then */
+    struct queries reads; /* on its own loop, as … */
+    struct far_reads *far_reads; /* … these of files in the home's bucket … */
+    struct map_u64 far_files;    /* … for answers under way: see far_file.h */
+};
+
+/* ---- front.c ---- */
+
+/* Hands the request to the coordinator; its answer follows by itself. Takes op. */
+void front_write(struct front *front, uint64_t id, struct track_op *op);
+/* Asks the coordinator for a verb of requests.h; the answer follows by itself. */
+void front_ask(struct front *front, uint64_t id, const char *verb, const json_t *args);
+/* Answers with the gauges as Prometheus reads them. */
+void front_ask_gauges(struct front *front, uint64_t id);
+/* Looks it up on the pool; the answer follows by itself. Takes op. */
+void front_read(struct front *front, uint64_t id, struct track_op *op);
+/* The same for a look-up of store_query that may give a long list. */
+void front_list(struct front *front, uint64_t id, const char *verb, const json_t *args);
+/* What the next front_write or front_read of the request comes to is told to fn, which
+ * answers. Without a front, which is then stopping, it only lets go of ctx. */
+typedef void (*front_then_fn)(
+    void *ctx, struct front *front, uint64_t id, enum err_code code, const char *text);
+void front_then(struct front *front, uint64_t id, front_then_fn fn, void *ctx);
+/* Answers now. */
+void front_answer_text(struct front *front,
+                       uint64_t id,
+                       unsigned status,
+                       const char *type,
+                       const char *text);
+void front_answer_err(struct front *front,
+                      uint64_t id,
+                      enum err_code code,
+                      const char *text);
+
+/* ---- routes.c ---- */
+
+extern const struct http_callbacks front_callbacks;
+
+#endif

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* http_ops.h – whoever answers HTTP from within the coordinator's process.
+ *
+ * The coordinator opens, tells and closes it and knows nothing of HTTP; whoever wires
+ * the program gives it one (coordinator/http/http_thread.h). */
+#ifndef COORDINATOR_HTTP_OPS_H
+#define COORDINATOR_HTTP_OPS_H
+
+#include <stdint.h>
+
+#include "base/err.h"
+
+struct coordinator;
+struct front;
+
+struct front_config {
+    struct coordinator *coordinator; /* its loop must run until `stop` */
+    const char *home;                /* copied */
+    const char *listen;              /* "HOST:PORT" */
+    const char *token;               /* copied; NULL: none, and then on loopback only */
+    const char *prefix;              /* see http/server.h */
+    uint64_t quota_bytes;            /* all artifacts together; 0: as the disk allows */
+};
+
+struct front_ops {
+    /* Listens; answers from `run` on.
+     *   ERR_DENIED  it would be reachable from outside without a token
+     *   ERR_EXISTS  the port is taken */
+    enum err_code (*create)(const struct front_config *config,
+                            struct front **out,
+                            struct err *err);
+    void (*run)(struct front *front);
+    /* "HOST:PORT". Borrowed. */
+    const char *(*address)(const struct front *front);
+    /* Something was committed. */
+    void (*committed)(struct front *front);
+    /* Answers nothing more; returns when its thread has ended. Harmless twice. */
+    void (*stop)(struct front *front);
+    /* After `stop`: closes what it has on the coordinator's loop; the callback comes
+     * from there. */
+    void (*close)(struct front *front, void (*closed)(void *ctx), void *ctx);
+    /* Frees it, when the coordinator has let go of every request. */
+    void (*destroy)(struct front *front);
+};
+
+#endif

@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* webhook.c – see web.h. Owns the request. Knows libcurl. */
+#include "coordinator/notify/webhook.h"
+
+#include <stdbool.h>
+
+#include "base/compiler.h"
+#include "base/sys/libcurl.h"
+
+#define REDIRECTS_MAX 3L
+/* CURLOPT_PROTOCOLS_STR and CURLOPT_REDIR_PROTOCOLS_STR, since 7.85, … */
+#define OPT_SCHEMES       ((CURLoption)(CURLOPTTYPE_STRINGPOINT + 318))
+#define OPT_REDIR_SCHEMES ((CURLoption)(CURLOPTTYPE_STRINGPOINT + 319))
+/* … and what was there before, CURLOPT_PROTOCOLS and CURLOPT_REDIR_PROTOCOLS. */
+#define OPT_OLD_SCHEMES       ((CURLoption)(CURLOPTTYPE_LONG + 181))
+#define OPT_OLD_REDIR_SCHEMES ((CURLoption)(CURLOPTTYPE_LONG + 182))
+
+/* Gives it as taken. */
+/* NOLINTNEXTLINE(readability-non-const-parameter): libcurl's type */
+static size_t drop(char *data, size_t size, size_t len, void *ctx)
+{
+    UNUSED(data);
+    UNUSED(ctx);
+    return size * len;
+}
+
+/* Nothing but the web; false: that cannot be had. */
+static bool only_web(const struct libcurl *lib, CURL *curl)
+{
+    static const char schemes[] = "http,https";
+    const long old = CURLPROTO_HTTP | CURLPROTO_HTTPS;
+    return (lib->set(curl, OPT_SCHEMES, schemes) == CURLE_OK
+            || lib->set(curl, OPT_OLD_SCHEMES, old) == CURLE_OK)
+           && (lib->set(curl, OPT_REDIR_SCHEMES, schemes) == CURLE_OK
+               || lib->set(curl, OPT_OLD_REDIR_SCHEMES, old) == CURLE_OK);
+}
+
+static enum err_code judge(const struct libcurl *lib,
+                           CURL *curl,
+                           CURLcode done,
+                           const char *words,
+                           struct err *err)
+{
+    long status = 0;
+    if (done != CURLE_OK) {
+        bool hopeless =
+            done == CURLE_UNSUPPORTED_PROTOCOL || done == CURLE_URL_MALFORMAT;
+        return err_set(err, hopeless ? ERR_INVALID : ERR_CLOSED, "%s",
+                       words[0] != '\0' ? words : lib->words(done));
+    }
+    lib->get(curl, CURLINFO_RESPONSE_CODE, &status);
+    if (status < 400) {
+        return ERR_OK;
+    }
+    bool later = status >= 500 || status == 408 || status == 425 || status == 429;
+    return err_set(err, later ? ERR_AGAIN : ERR_INVALID, "it answers with status %ld",
+                   status);
+}
+
+enum err_code
+web_post(const char *url, const char *json, int64_t limit_ms, struct err *err)
+{
+    struct libcurl lib = { .init = NULL };
+    char words[CURL_ERROR_SIZE] = "";
+    enum err_code code = libcurl_load(&lib, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    /* NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): it is loaded */
+    CURL *curl = lib.init();
+    if (curl == NULL || !only_web(&lib, curl)) {
+        lib.cleanup(curl);
+        return err_set(err, ERR_INVALID, "libcurl does not work");
+    }
+    struct curl_slist *headers = lib.append(NULL, "Content-Type: application/json");
+    lib.set(curl, CURLOPT_URL, url);
+    lib.set(curl, CURLOPT_HTTPHEADER, headers);
+    lib.set(curl, CURLOPT_POSTFIELDS, json);
+    lib.set(curl, CURLOPT_FOLLOWLOCATION, 1L);
+    lib.set(curl, CURLOPT_MAXREDIRS, REDIRECTS_MAX);
+    lib.set(curl, CURLOPT_POSTREDIR, (long)CURL_REDIR_POST_ALL);
+    lib.set(curl, CURLOPT_USERAGENT, "winnow");
+    const char *authorities = libcurl_authorities(&lib);
+    if (authorities != NULL) {
+        lib.set(curl, CURLOPT_CAINFO, authorities);
+    }
+    lib.set(curl, CURLOPT_NOSIGNAL, 1L);
+    lib.set(curl, CURLOPT_TIMEOUT_MS, (long)limit_ms);
+    lib.set(curl, CURLOPT_ERRORBUFFER, words);
+    lib.set(curl, CURLOPT_WRITEFUNCTION, drop);
+    code = judge(&lib, curl, lib.perform(curl), words, err);
+    lib.free_list(headers);
+    lib.cleanup(curl);
+    return code;
+}

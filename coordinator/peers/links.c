@@ -1,0 +1,289 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* links.c – listens, and feeds the inbox with what transports report.
+ *
+ * Owns: the transports and the ZeroMQ context. Knows: that nothing leaves this machine
+ * without keys, and that nobody else here is listened to without one. Does not know:
+ * messages. */
+#include "coordinator/peers/links.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "base/sys/fsx.h"
+#include "coordinator/coordinator_internal.h"
+#include "coordinator/peers/control.h"
+#include "coordinator/peers/join_requests.h"
+#include "coordinator/peers/replies.h"
+#include "coordinator/peers/unauthenticated.h"
+#include "proto/keys.h"
+#include "proto/transport.h"
+#include "proto/transport_loop.h"
+#include "proto/transport_zmq.h"
+#include "store/store.h"
+
+/* ---- callbacks of the transports ---- */
+
+static struct session *link_session(struct link *link, uint64_t transport_peer)
+{
+    return sessions_find(&link->owner->sessions,
+                         sessions_peer((unsigned)link->kind, transport_peer));
+}
+
+static void on_peer_up(void *ctx, uint64_t transport_peer)
+{
+    struct link *link = ctx;
+    if (link->owner->phase == PHASE_RUN) {
+        sessions_add(&link->owner->sessions,
+                     sessions_peer((unsigned)link->kind, transport_peer),
+                     link->transport, transport_peer);
+    }
+}
+
+static void on_recv(void *ctx,
+                    uint64_t transport_peer,
+                    const uint8_t *data,
+                    size_t len,
+                    const char *user_id)
+{
+    struct link *link = ctx;
+    struct coordinator *c = link->owner;
+    struct session *session = link_session(link, transport_peer);
+    if (c->phase != PHASE_RUN || session == NULL) {
+        return;
+    }
+    /* The key of the control port stands for the home's owner, like the Unix socket. */
+    if (session->user == NULL && user_id != NULL && link->kind != LINK_CONTROL) {
+        session->user = mem_strdup(user_id);
+    }
+    inbox_add_frame(&c->inbox, session->peer, data, len);
+    if (c->inbox.bytes.len > COORDINATOR_INBOX_BYTES_MAX) {
+        coordinator_round(c);
+    }
+    coordinator_wake(c);
+}
+
+static void on_peer_down(void *ctx, uint64_t transport_peer)
+{
+    struct link *link = ctx;
+    struct coordinator *c = link->owner;
+    inbox_add(&c->inbox, (struct item){ .kind = ITEM_DOWN,
+                                        .peer = sessions_peer((unsigned)link->kind,
+                                                              transport_peer) });
+    coordinator_wake(c);
+}
+
+static void on_drained(void *ctx, uint64_t transport_peer)
+{
+    struct session *session = link_session(ctx, transport_peer);
+    if (session != NULL) {
+        replies_continue(session);
+    }
+}
+
+static void on_trouble(void *ctx, enum err_code code, const char *text)
+{
+    struct link *link = ctx;
+    char quoted[ERR_MSG_SIZE * 2];
+    COORDINATOR_LOG(link->owner, LOG_LEVEL_WARN, "connection_refused",
+                    "code=%s reason=%s", err_name(code),
+                    log_quote(str_from(text), quoted, sizeof quoted));
+}
+
+static void on_stranger(void *ctx, uint64_t transport_peer, uint32_t uid)
+{
+    struct link *link = ctx;
+    if (link->owner->phase == PHASE_RUN) {
+        strangers_answer(link->owner, link->transport, transport_peer, uid);
+    }
+}
+
+static void on_guest(void *ctx,
+                     uint64_t transport_peer,
+                     const uint8_t *data,
+                     size_t len,
+                     const char *invite)
+{
+    struct link *link = ctx;
+    if (link->owner->phase == PHASE_RUN) {
+        guests_answer(link->owner, link->transport, transport_peer, data, len, invite);
+    }
+}
+
+static const struct transport_callbacks CALLBACKS = { .recv = on_recv,
+                                                      .peer_up = on_peer_up,
+                                                      .peer_down = on_peer_down,
+                                                      .drained = on_drained,
+                                                      .trouble = on_trouble,
+                                                      .stranger = on_stranger,
+                                                      .guest = on_guest };
+
+/* ---- opening ---- */
+
+static struct link *link_init(struct coordinator *c, enum link_kind kind)
+{
+    struct link *link = &c->links[kind];
+    link->owner = c;
+    link->kind = kind;
+    return link;
+}
+
+static enum err_code listen_on(struct coordinator *c,
+                               enum link_kind kind,
+                               struct transport_zmq_config *config,
+                               struct err *err)
+{
+    struct link *link = link_init(c, kind);
+    config->hub = kind == LINK_CONTROL ? c->control_hub : c->hub;
+    config->cb = CALLBACKS;
+    config->ctx = link;
+    return transport_zmq_listen(config, &link->transport, err);
+}
+
+static enum err_code listen_with_keys(struct coordinator *c,
+                                      enum link_kind kind,
+                                      const char *listen,
+                                      const char *dir,
+                                      struct err *err)
+{
+    struct keys_coordinator keys;
+    struct transport_zmq_config config = { .endpoint = listen,
+                                           .server_keys = &keys,
+                                           .keys_dir = dir };
+    enum err_code code = keys_load_coordinator(dir, &keys, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    code = listen_on(c, kind, &config, err);
+    c->links[kind].has_keys = true;
+    keys_wipe_coordinator(&keys);
+    return code;
+}
+
+static enum err_code
+listen_tcp(struct coordinator *c, const char *listen, const char *dir, struct err *err)
+{
+    struct transport_zmq_config config = { .endpoint = listen };
+    if (!str_starts(str_from(listen), STR_LIT("tcp://"))) {
+        return err_set(err, ERR_INVALID,
+                       "cannot listen on '%s': expected tcp://HOST:PORT", listen);
+    }
+    if (!keys_have_coordinator(dir)) {
+        if (!transport_endpoint_is_local(listen)) {
+            return err_set(err, ERR_DENIED,
+                           "will not listen on '%s' without keys: "
+                           "run 'winnow keygen AGENT' first",
+                           listen);
+        }
+        return listen_on(c, LINK_TCP, &config, err);
+    }
+    return listen_with_keys(c, LINK_TCP, listen, dir, err);
+}
+
+/* Without it, commands on other machines can still read the home. */
+static void
+listen_control(struct coordinator *c, const char *holder_dir, const char *host_of)
+{
+    AUTO_FREE char *keys = NULL;
+    const char *port = host_of != NULL ? strrchr(host_of, ':') : NULL;
+    AUTO_FREE char *listen = port != NULL
+                                 ? mem_printf("%.*s:*", (int)(port - host_of), host_of)
+                                 : mem_strdup("tcp://*:*");
+    struct err err = { 0 };
+    if (zmq_hub_create(c->loop, &c->control_hub, &err) != ERR_OK
+        || control_make_keys(holder_dir, &keys, &err) != ERR_OK
+        || listen_with_keys(c, LINK_CONTROL, listen, keys, &err) != ERR_OK
+        || control_publish(holder_dir,
+                           transport_endpoint(c->links[LINK_CONTROL].transport), &err)
+               != ERR_OK) {
+        char quoted[ERR_MSG_SIZE * 2];
+        COORDINATOR_LOG(c, LOG_LEVEL_WARN, "no_control_port", "reason=%s",
+                        log_quote(str_from(err.msg), quoted, sizeof quoted));
+    }
+}
+
+enum err_code links_open(struct coordinator *c,
+                         const struct coordinator_config *config,
+                         const struct store *store,
+                         struct err *err)
+{
+    const char *local = store_local_dir(store);
+    c->keys_dir = config->keys_dir != NULL ? mem_strdup(config->keys_dir)
+                                           : fsx_path_join(c->home, "keys");
+    c->ipc_endpoint =
+        mem_printf("ipc://%s/" CONTROL_SOCKET, local != NULL ? local : c->home);
+    enum err_code code = zmq_hub_create(c->loop, &c->hub, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    struct transport_zmq_config ipc = { .endpoint = c->ipc_endpoint };
+    code = listen_on(c, LINK_IPC, &ipc, err);
+    if (code == ERR_OK && config->listen != NULL) {
+        code = listen_tcp(c, config->listen, c->keys_dir, err);
+        if (code == ERR_IO && config->listen_else != NULL) {
+            code = listen_tcp(c, config->listen_else, c->keys_dir, err);
+        }
+    }
+    if (code == ERR_OK && store_holder_dir(store) != NULL) {
+        listen_control(c, store_holder_dir(store),
+                       config->listen_is_default ? NULL : config->listen);
+    }
+    return code;
+}
+
+struct transport *coordinator_loop_transport(struct coordinator *c)
+{
+    struct link *link = link_init(c, LINK_LOOP);
+    if (link->transport == NULL) {
+        link->transport = transport_loop_listen(c->loop, &CALLBACKS, link, 0);
+    }
+    return link->transport;
+}
+
+const char *coordinator_endpoint(const struct coordinator *c)
+{
+    const struct transport *tcp = c->links[LINK_TCP].transport;
+    return tcp != NULL ? transport_endpoint(tcp) : NULL;
+}
+
+const char *coordinator_ipc_endpoint(const struct coordinator *c)
+{
+    return c->ipc_endpoint;
+}
+
+/* ---- closing ---- */
+
+static void on_link_closed(void *ctx)
+{
+    struct coordinator *c = ctx;
+    c->links_open--;
+    coordinator_wake(c);
+}
+
+static void links_end(struct coordinator *c, void (*closed)(void *))
+{
+    for (int i = 0; i < LINK_NR; i++) {
+        struct transport *transport = c->links[i].transport;
+        if (transport != NULL) {
+            c->links[i].transport = NULL;
+            c->links_open++;
+            transport_close(transport, closed, c);
+        }
+    }
+    zmq_hub_unref(c->hub);
+    c->hub = NULL;
+    zmq_hub_unref(mem_take(&c->control_hub));
+    if (c->ipc_endpoint != NULL) { /* while we still hold the home's lock */
+        unlink(c->ipc_endpoint + strlen("ipc://"));
+    }
+}
+
+void links_close(struct coordinator *c)
+{
+    links_end(c, on_link_closed);
+}
+
+void links_abandon(struct coordinator *c)
+{
+    links_end(c, NULL);
+}

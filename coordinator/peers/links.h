@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* links.h – the server transports of a coordinator. */
+#ifndef COORDINATOR_PEERS_LINKS_H
+#define COORDINATOR_PEERS_LINKS_H
+
+#include "base/compiler.h"
+#include "base/err.h"
+
+struct coordinator;
+struct coordinator_config;
+struct store;
+
+/* Listens on winnow.sock, on config->listen, and in a shared home on the control port.
+ */
+enum err_code links_open(struct coordinator *c,
+                         const struct coordinator_config *config,
+                         const struct store *store,
+                         struct err *err) MUST_USE;
+
+/* Closes all; coordinator.links_open counts those that are not gone yet. */
+void links_close(struct coordinator *c);
+
+/* As links_close for a coordinator that is freed at once. */
+void links_abandon(struct coordinator *c);
+
+#endif

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* unauthenticated.c – other users of this machine who try to use a coordinator without
+ * a key. Owns: the list of those whom the log has heard of. Knows: what helps them.
+ * Does not know: how they are recognised, what they said. */
+#include "coordinator/peers/unauthenticated.h"
+
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "base/sys/log.h"
+#include "base/sys/user.h"
+#include "coordinator/coordinator_internal.h"
+#include "proto/transport.h"
+
+static void log_once(struct coordinator *c, uint32_t uid)
+{
+    char quoted[ERR_MSG_SIZE];
+    if (map_u64_has(&c->strangers, uid)) {
+        return;
+    }
+    map_u64_set(&c->strangers, uid, NULL);
+    AUTO_FREE char *name =
+        uid != TRANSPORT_UID_UNKNOWN ? user_name(uid) : mem_strdup("unknown");
+    COORDINATOR_LOG(c, LOG_LEVEL_WARN, "stranger_refused", "user=%s reason=%s",
+                    log_quote(str_from(name), quoted, sizeof quoted),
+                    "\"only our own user and root need no key; said once a user\"");
+}
+
+void strangers_answer(struct coordinator *c,
+                      struct transport *transport,
+                      uint64_t peer,
+                      uint32_t uid)
+{
+    uint8_t *data = NULL;
+    size_t len = 0;
+    log_once(c, uid);
+    AUTO_FREE char *owner = user_name(geteuid());
+    AUTO_FREE char *text = mem_printf("this coordinator belongs to user %s: ask for a "
+                                      "key (winnow keygen NAME) and connect with --key",
+                                      owner);
+    struct message message = { .kind = TO_AGENT_REFUSE,
+                               .as.refuse = { .code = ERR_DENIED, .text = text } };
+    if (wire_pack(&c->wire, &message, &data, &len, NULL) == ERR_OK) {
+        IGNORE_ERR(transport_send(transport, peer, data, len), "it may be gone");
+    }
+}

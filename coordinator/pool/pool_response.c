@@ -1,0 +1,299 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* pool_response.c – what a site's answers mean for a pool's jobs.
+ * Owns reading the lines of `look`, and when a job counts as lost or failed. Does not
+ * know how the site was asked. */
+#include "coordinator/pool/pool.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/limits.h"
+#include "base/mem.h"
+#include "base/num.h"
+#include "base/str.h"
+
+/* Two looks in a row: a job that changes its state may be missing from one. */
+#define MISSED_MAX 2u
+
+void pool_changes_fini(pool_changes *changes)
+{
+    for (size_t i = 0; i < changes->len; i++) {
+        mem_free(mem_take(&changes->ptr[i].job.id));
+        mem_free(changes->ptr[i].cause);
+    }
+    vec_fini(changes);
+}
+
+static void fail(struct pool *pool, struct mono now)
+{
+    unsigned doublings = pool->fails < POOL_FAILS_MAX ? pool->fails : POOL_FAILS_MAX;
+    pool->fails++;
+    pool->not_before = mono_add_ms(now, POOL_BACKOFF_MS << doublings);
+}
+
+/* Not a failure: the pool tries again for as long as trials wait. */
+static void wait_at_limit(struct pool *pool, const char *text, struct mono now)
+{
+    /* The refused job is still among them. */
+    int64_t most_ms = pool->jobs.len > 1 ? POOL_LIMIT_MS_MAX : POOL_LOOK_MS_MAX;
+    pool->limit_ms = pool->limit == NULL ? POOL_LOOK_MS_MIN : 2 * pool->limit_ms;
+    pool->limit_ms = pool->limit_ms < most_ms ? pool->limit_ms : most_ms;
+    pool->not_before = mono_add_ms(now, pool->limit_ms);
+    mem_free(pool->limit);
+    pool->limit = mem_strdup(text);
+}
+
+/* A job has left the queue, which may have made room under a submit limit. */
+static void retry_limit(struct pool *pool, struct mono now)
+{
+    if (pool->limit != NULL) {
+        pool->not_before = now;
+        pool->limit_ms = POOL_LOOK_MS_MIN;
+    }
+}
+
+/* The job is as before until that is recorded. */
+static void change(const struct pool *pool,
+                   const struct pool_job *job,
+                   enum job_state state,
+                   const char *id_taken,
+                   /* NOLINTNEXTLINE(readability-non-const-parameter): it is owned */
+                   char *cause_taken,
+                   pool_changes *out)
+{
+    struct pool_change made = { .job = { .pool = pool->key,
+                                         .job = job->number,
+                                         .state = state,
+                                         .spoke = job->spoke,
+                                         .size = job->size,
+                                         .id = id_taken },
+                                .cause = cause_taken };
+    vec_push(out, made);
+}
+
+/* One that ends before its agent came, or whose agent got nothing although trials
+ * waited, would only be followed by more of its kind. What agents did before a restart
+ * is not known. */
+static void end_job(struct pool *pool,
+                    struct pool_job *job,
+                    const char *words,
+                    struct mono now,
+                    pool_changes *out)
+{
+    char *cause = NULL;
+    retry_limit(pool, now);
+    if (job->leaving) {
+        cause = mem_strdup("given back");
+    } else if (!job->spoke && job->state != JOB_ASKED && job->unobserved > 0) {
+        cause = mem_printf("started while the coordinator was down%s%s",
+                           words[0] != '\0' ? ": " : "", words);
+    } else if (!job->spoke && job->state != JOB_ASKED) {
+        fail(pool, now);
+        cause = mem_printf("ended before its agent came%s%s",
+                           words[0] != '\0' ? ": " : "", words);
+    } else if (job->seen && !job->worked && pool->wanted) {
+        fail(pool, now);
+        cause = mem_strdup("its agent got no trial: none may fit its time or its room");
+    } else {
+        cause = mem_strdup(words[0] != '\0' ? words : "ended");
+    }
+    if (job->worked) { /* what the site refused may have room now */
+        pool->fails = 0;
+        pool->not_before = now;
+    }
+    change(pool, job, JOB_ENDED, NULL, cause, out);
+}
+
+/* ---- look ---- */
+
+/* NAME, STATE, ID and TEXT of a line. */
+struct seen {
+    struct str name, state, id, words;
+};
+
+static struct str next_field(struct str *rest)
+{
+    size_t len = 0;
+    while (len < rest->len && rest->ptr[len] != '\t') {
+        len++;
+    }
+    struct str field = str_from_n(rest->ptr, len);
+    size_t skip = len < rest->len ? len + 1 : len;
+    *rest = str_from_n(rest->ptr + skip, rest->len - skip);
+    return field;
+}
+
+/* The line about that job; false: there is none. Names end with the job's number. */
+static bool find_line(const char *text, uint32_t number, struct seen *out)
+{
+    char end[16];
+    (void)snprintf(end, sizeof end, "-%u", number);
+    while (*text != '\0') {
+        size_t len = strcspn(text, "\n");
+        struct str rest = str_from_n(text, len);
+        out->name = next_field(&rest);
+        if (str_ends(out->name, str_from(end))) {
+            out->state = next_field(&rest);
+            out->id = next_field(&rest);
+            out->words = rest;
+            return true;
+        }
+        text += len + (text[len] == '\n');
+    }
+    return false;
+}
+
+static void
+job_missed(struct pool *pool, struct pool_job *job, struct mono now, pool_changes *out)
+{
+    job->missed++;
+    if (job->connected) {
+        return; /* the site's books are behind: the agent knows better */
+    }
+    bool sure = job->state != JOB_ASKED;
+    int64_t most_ms = job->leaving ? POOL_UNSURE_MS : POOL_LOST_MS;
+    bool gone =
+        job->missed >= MISSED_MAX && (sure || mono_diff_ms(now, job->since) > most_ms);
+    if (gone) {
+        end_job(pool, job,
+                sure ? "the site does not know it any more" : "never seen at the site",
+                now, out);
+    }
+}
+
+static void job_found(struct pool *pool,
+                      struct pool_job *job,
+                      const struct seen *seen,
+                      struct mono now,
+                      pool_changes *out)
+{
+    AUTO_FREE char *id = mem_strndup(seen->id.ptr, seen->id.len);
+    AUTO_FREE char *words = mem_strndup(seen->words.ptr, seen->words.len);
+    job->missed = 0;
+    if (str_eq(seen->state, STR_LIT("ended"))) {
+        end_job(pool, job, words, now, out);
+        return;
+    }
+    enum job_state state = str_eq(seen->state, STR_LIT("runs")) ? JOB_RUNS : JOB_WAITS;
+    bool new_id = id[0] != '\0' && (job->id == NULL || strcmp(job->id, id) != 0);
+    if (state != job->state || new_id) {
+        pool->look_ms = POOL_LOOK_MS_MIN;
+        change(pool, job, state, new_id ? mem_take(&id) : NULL, NULL, out);
+    }
+    if (state == JOB_RUNS && job->state != JOB_RUNS) {
+        retry_limit(pool, now);
+    }
+    if (state == JOB_WAITS && job->unobserved > 0) {
+        job->unobserved--;
+    }
+    job->unreachable =
+        state == JOB_RUNS && str_starts(seen->words, STR_LIT("unreachable"));
+    bool explained = (state == JOB_WAITS && words[0] != '\0') || job->unreachable;
+    mem_free(job->words);
+    job->words = explained ? mem_take(&words) : NULL;
+    bool late = job->state == JOB_ASKED; /* told before the site had it */
+    if (job->told && (late || mono_diff_ms(now, job->told_at) > POOL_TOLD_MS)) {
+        job->told = false;
+    }
+}
+
+static void heard_look(struct pool *pool,
+                       const struct pool_answer *answer,
+                       struct mono now,
+                       pool_changes *out)
+{
+    pool->look_ms =
+        pool->look_ms * 2 < POOL_LOOK_MS_MAX ? pool->look_ms * 2 : POOL_LOOK_MS_MAX;
+    for (size_t i = 0; answer->ok && i < pool->jobs.len; i++) {
+        struct pool_job *job = pool->jobs.ptr[i];
+        struct seen seen;
+        if (find_line(answer->text, job->number, &seen)) {
+            job_found(pool, job, &seen, now, out);
+        } else {
+            job_missed(pool, job, now, out);
+        }
+    }
+    pool->look_ms = pool->look_ms > 0 ? pool->look_ms : POOL_LOOK_MS_MIN;
+    pool->look_at = mono_add_ms(now, pool->look_ms);
+}
+
+/* ---- ask and back ---- */
+
+static bool has_unreachable(const struct pool *pool)
+{
+    bool found = false;
+    for (size_t i = 0; i < pool->jobs.len; i++) {
+        found = found || pool->jobs.ptr[i]->unreachable;
+    }
+    return found;
+}
+
+/* Also a refusal may be of a job that the site has: its controller was slow to say so.
+ * The next looks tell. */
+static void heard_ask(struct pool *pool,
+                      struct pool_job *job,
+                      const struct pool_answer *answer,
+                      struct mono now,
+                      pool_changes *out)
+{
+    if (answer->limited) {
+        wait_at_limit(pool, answer->text, now);
+        change(pool, job, JOB_ENDED, NULL,
+               mem_printf(POOL_LIMIT_CAUSE "%s", answer->text), out);
+        return;
+    }
+    mem_free(mem_take(&pool->limit));
+    pool->look_ms = POOL_LOOK_MS_MIN;
+    pool->look_at = mono_add_ms(now, POOL_LOOK_MS_MIN);
+    if (answer->ok) {
+        size_t len = strcspn(answer->text, "\r\n");
+        change(pool, job, JOB_WAITS, mem_strndup(answer->text, len), NULL, out);
+        return;
+    }
+    if (has_unreachable(pool)) { /* an outage must not stop the pool */
+        pool->not_before = mono_add_ms(now, POOL_LOOK_MS_MAX);
+    } else {
+        fail(pool, now);
+    }
+    mem_free(pool->last_words);
+    pool->last_words = mem_strdup(answer->text);
+    job->since = mono_add_ms(now, -POOL_UNSURE_MS - 1);
+}
+
+static void
+heard_back(struct pool *pool, const struct pool_answer *answer, struct mono now)
+{
+    for (size_t i = 0; i < pool->jobs.len; i++) {
+        struct pool_job *job = pool->jobs.ptr[i];
+        for (size_t k = 0; k < answer->jobs_len; k++) {
+            if (answer->jobs[k] == job->number) {
+                job->told = answer->ok;
+                job->told_at = answer->ok ? now : mono_add_ms(now, POOL_BACKOFF_MS);
+            }
+        }
+    }
+    pool->look_ms = POOL_LOOK_MS_MIN;
+    pool->look_at = now;
+}
+
+void pools_heard(struct pools *pools,
+                 const struct pool_answer *answer,
+                 struct mono now,
+                 pool_changes *out)
+{
+    struct pool *pool = pools_find(pools, answer->pool);
+    if (pool == NULL) {
+        return;
+    }
+    pool->busy = false;
+    if (answer->call == POOL_LOOK) {
+        heard_look(pool, answer, now, out);
+    } else if (answer->call == POOL_BACK) {
+        heard_back(pool, answer, now);
+    } else if (answer->jobs_len > 0) {
+        struct pool_job *job = pools_job(pools, answer->jobs[0], NULL);
+        if (job != NULL) {
+            heard_ask(pool, job, answer, now, out);
+        }
+    }
+}

@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* pool_jobs.c – hands calls to the site and its answers to the engine, and shows pools.
+ * Owns copies of answers on their way. Does not decide. */
+#include "coordinator/pool_jobs.h"
+
+#include "base/mem.h"
+#include "coordinator/batch_system.h"
+#include "coordinator/coordinator_internal.h"
+
+static void on_said(void *ctx, const struct pool_answer *answer)
+{
+    struct coordinator *c = ctx;
+    struct pool_answer *kept = mem_dup(answer, sizeof *answer);
+    kept->jobs = mem_dup(answer->jobs, answer->jobs_len * sizeof *answer->jobs);
+    kept->text = mem_strdup(answer->text);
+    inbox_add(&c->inbox, (struct item){ .kind = ITEM_JOBS, .as.jobs = kept });
+    coordinator_wake(c);
+}
+
+void jobs_answer_destroy(struct pool_answer *answer)
+{
+    mem_free(mem_take(&answer->jobs));
+    mem_free(mem_take(&answer->text));
+    mem_free(answer);
+}
+
+void jobs_open(struct coordinator *c, const struct coordinator_config *config)
+{
+    struct site_config site = { .loop = c->loop,
+                                .programs = config->pools.programs,
+                                .folder = config->pools.folder,
+                                .winnow = config->pools.winnow,
+                                .connect = coordinator_endpoint(c),
+                                .key = config->pools.key,
+                                .access = config->pools.access,
+                                .said = on_said,
+                                .ctx = c };
+    c->site = site_create(&site);
+}
+
+void jobs_call(struct coordinator *c, struct pool_call *call)
+{
+    site_call(c->site, call);
+}
+
+void jobs_step(struct coordinator *c, const struct pool_answer *answer)
+{
+    struct event event = coordinator_event(c, EV_POOL_SAID, 0);
+    event.as.pool_said = *answer;
+    coordinator_step(c, &event);
+}
+
+/* ---- looking ---- */
+
+size_t coordinator_jobs(const struct coordinator *c)
+{
+    const struct pools *pools = engine_pools(c->engine);
+    size_t jobs = 0;
+    for (size_t i = 0; i < pools->list.len; i++) {
+        jobs += pools->list.ptr[i]->jobs.len;
+    }
+    return jobs;
+}
+
+bool coordinator_runs_later_sweep(const struct coordinator *c, uint32_t sweep)
+{
+    return engine_runs_later_sweep(c->engine, sweep);
+}
+
+const char *coordinator_pools_stuck(const struct coordinator *c)
+{
+    const struct pools *pools = engine_pools(c->engine);
+    const char *why = NULL;
+    for (size_t i = 0; i < pools->list.len; i++) {
+        const struct pool *pool = pools->list.ptr[i];
+        if (pool->stopped == NULL) {
+            return NULL;
+        }
+        why = pool->stopped;
+    }
+    return engine_agents_connected(c->engine) == 0 ? why : NULL;
+}
+
+static json_t *look_job(const struct coordinator *c, const struct pool_job *job)
+{
+    char name[POOL_JOB_NAME_SIZE];
+    json_t *object = json_object();
+    pool_job_name(c->home_id, job->number, name);
+    json_put_str(object, "name", name);
+    json_put_str(object, "state",
+                 job->leaving ? "leaving" : job_state_name(job->state));
+    json_put_bool(object, "agent", job->connected);
+    if (job->id != NULL) {
+        json_put_str(object, "id", job->id);
+    }
+    if (job->words != NULL) {
+        json_put_str(object, "words", job->words);
+    } else if (job->started && pool_job_is_lost(job, c->now)) {
+        json_put_str(object, "words", "its agent does not respond");
+    }
+    return object;
+}
+
+static const char *pool_state(const struct pool *pool)
+{
+    if (pool->leaving) {
+        return "leaving";
+    }
+    return pool->stopped != NULL ? "stopped" : "in use";
+}
+
+static json_t *look_pool(const struct coordinator *c, const struct pool *pool)
+{
+    json_t *object = json_object();
+    json_t *jobs = json_array();
+    json_put_str(object, "name", pool->spec->name);
+    json_put_str(object, "kind", pool->spec->kind);
+    json_put_str(object, "state", pool_state(pool));
+    json_put_i64(object, "max_jobs", pool->spec->max_jobs);
+    json_put_i64(object, "ended", pool->ended);
+    json_put_i64(object, "fails", pool->fails);
+    if (pool->sweep != 0) {
+        struct sweep_summary summary;
+        engine_summary(c->engine, pool->sweep, &summary);
+        json_put_str(object, "sweep", summary.name);
+    }
+    if (pool->stopped != NULL) {
+        json_put_str(object, "cause", pool->stopped);
+    }
+    if (pool->last_words != NULL) {
+        json_put_str(object, "last", pool->last_words);
+    }
+    json_put(object, "jobs", jobs);
+    for (size_t i = 0; i < pool->jobs.len; i++) {
+        json_push(jobs, look_job(c, pool->jobs.ptr[i]));
+    }
+    if (pool->spec->max_waiting > 0) {
+        json_put_i64(object, "max_waiting", pool->spec->max_waiting);
+    }
+    if (pool->limit != NULL) {
+        json_put_str(object, "limit", pool->limit);
+    }
+    return object;
+}
+
+json_t *jobs_look(const struct coordinator *c)
+{
+    const struct pools *pools = engine_pools(c->engine);
+    json_t *all = json_array();
+    for (size_t i = 0; i < pools->list.len; i++) {
+        json_push(all, look_pool(c, pools->list.ptr[i]));
+    }
+    return all;
+}

@@ -1,0 +1,260 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* offline.c – steers a home that nobody holds, and asks its engine.
+ *
+ * Owns: store and engine for the length of one call. Knows: that a change is made by
+ * the same engine that a coordinator runs, so nothing is decided twice. Does not know:
+ * loops, threads, agents. The engine is not started: whatever it would tell to agents
+ * is due when a coordinator starts. */
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/json_reader.h"
+#include "base/mem.h"
+#include "base/sys/clock.h"
+#include "base/sys/fsx.h"
+#include "coordinator/coordinator.h"
+#include "coordinator/engine/explain/explain.h"
+#include "coordinator/engine/outbox.h"
+#include "coordinator/requests/explain.h"
+#include "coordinator/requests/removals.h"
+#include "coordinator/wiring.h"
+#include "store/store.h"
+
+#define REPLY_TOKEN 1
+
+static enum err_code
+commit_all(struct store *store, struct outbox *outbox, struct err *err)
+{
+    struct record *const *records = NULL;
+    size_t len = 0;
+    while (outbox_seal(outbox, SIZE_MAX, &records, &len)) {
+        enum err_code code = store_apply(store, records, len, err);
+        if (code != ERR_OK) {
+            return code;
+        }
+        outbox_committed(outbox);
+    }
+    return ERR_OK;
+}
+
+/* Takes the engine's answer out of what was released. */
+static enum err_code reply_find(struct outbox *outbox, char **json_out, struct err *err)
+{
+    enum err_code code =
+        err_set(err, ERR_INTERNAL, "the engine did not answer the request");
+    struct effect effect;
+    while (outbox_next(outbox, &effect)) {
+        if (effect.kind == FX_REPLY && effect.as.reply.token == REPLY_TOKEN) {
+            const char *text = effect.as.reply.text;
+            code = effect.as.reply.code;
+            if (code != ERR_OK) {
+                err_set(err, code, "%s", text != NULL ? text : err_text(code));
+            } else if (json_out != NULL) {
+                *json_out = mem_strdup(text != NULL ? text : "{}");
+            }
+        }
+        effect_fini(&effect);
+    }
+    return code;
+}
+
+static enum err_code steer_store(struct store *store,
+                                 struct engine *engine,
+                                 const struct ev_steer *steer,
+                                 char **json_out,
+                                 struct err *err)
+{
+    struct effects effects = { 0 };
+    struct outbox *outbox = outbox_create();
+    struct event event = { .kind = EV_START,
+                           .now = clock_mono(),
+                           .wall = clock_wall() };
+    engine_step(engine, &event, &effects);
+    event.kind = EV_STEER;
+    event.token = REPLY_TOKEN;
+    event.as.steer = *steer;
+    engine_step(engine, &event, &effects);
+    outbox_add(outbox, &effects);
+    enum err_code code = commit_all(store, outbox, err);
+    if (code == ERR_OK) {
+        code = reply_find(outbox, json_out, err);
+    }
+    effects_fini(&effects);
+    outbox_destroy(outbox);
+    return code;
+}
+
+/* Opening for writing would make a store where there is none. */
+static enum err_code
+open_existing(const char *home, struct store **out, struct err *err)
+{
+    AUTO_FREE char *path = fsx_path_join(home, "store.db");
+    return fsx_exists(path) ? store_open(home, out, err)
+                            : err_set(err, ERR_NOTFOUND, "no store in '%s'", home);
+}
+
+enum err_code coordinator_offline_steer(const char *home,
+                                        const struct ev_steer *steer,
+                                        char **json_out,
+                                        struct err *err)
+{
+    struct store *store = NULL;
+    struct engine *engine = NULL;
+    struct wiring_options options = { .lease_ms = COORDINATOR_LEASE_MS_DEFAULT,
+                                      .no_jobs = true };
+    enum err_code code = open_existing(home, &store, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    code = wiring_engine(store, &options, &engine, err);
+    if (code == ERR_OK) {
+        code = steer_store(store, engine, steer, json_out, err);
+        engine_destroy(engine);
+    }
+    store_close(store);
+    return code;
+}
+
+/* Of a run or logged model that is made: its id and key. */
+static enum err_code name_run(struct store *store, struct track_op *op, struct err *err)
+{
+    uint8_t random[16];
+    if (!endpoint_takes_run_key(op->endpoint)) {
+        return ERR_OK;
+    }
+    clock_entropy(random, sizeof random);
+    op->run_id = run_id_from_bytes(random);
+    return store_next_run_key(store, &op->run_key, err);
+}
+
+enum err_code coordinator_offline_track(const char *home,
+                                        json_t *args,
+                                        char **json_out,
+                                        struct err *err)
+{
+    struct store *store = NULL;
+    struct track_op *op = NULL;
+    enum err_code code = track_op_parse(args, &op, err);
+    if (code == ERR_OK) {
+        code = open_existing(home, &store, err);
+    }
+    if (code == ERR_OK) {
+        struct store_batch batch = { .ops = &op, .ops_len = 1 };
+        code = name_run(store, op, err);
+        op->time_ms = clock_wall().ms;
+        code = code == ERR_OK ? store_write(store, &batch, err) : code;
+        store_close(store);
+    }
+    if (code == ERR_OK && op->code != ERR_OK) {
+        code = err_set(err, op->code, "%s", op->text);
+    } else if (code == ERR_OK) {
+        *json_out = mem_take(&op->text);
+    }
+    track_op_destroy(op);
+    return code;
+}
+
+enum err_code coordinator_offline_remove(const char *home,
+                                         const json_t *args,
+                                         json_t **out,
+                                         struct err *err)
+{
+    struct store *store = NULL;
+    struct json_reader r = json_reader(args, err);
+    struct removal *removal = removal_read(&r);
+    if (removal == NULL) {
+        return r.code;
+    }
+    enum err_code code = open_existing(home, &store, err);
+    if (code == ERR_OK) {
+        struct store_batch batch = { .removal = removal };
+        code = store_write(store, &batch, err);
+        store_close(store);
+    }
+    if (code == ERR_OK) {
+        AUTO_FREE char *text = removal_print(removal);
+        code = removal->code != ERR_OK ? err_set(err, removal->code, "%s", text)
+                                       : json_parse(text, strlen(text), out, err);
+    }
+    removal_destroy(removal);
+    return code;
+}
+
+static bool is_over(const json_t *explained)
+{
+    const char *state = json_text(json_object_get(explained, "sweep"), "state");
+    for (int i = 0; i < SWEEP_STATE_NR; i++) {
+        if (strcmp(sweep_state_name((enum sweep_state)i), state) == 0) {
+            return sweep_state_is_final((enum sweep_state)i);
+        }
+    }
+    return false;
+}
+
+/* Whether it says that a budget is used up while trials are under way: which of these
+ * matter, only all events tell. */
+static bool is_ending(const json_t *explained)
+{
+    const json_t *reasons = json_object_get(explained, "reasons");
+    const char *first = json_text(json_array_get(reasons, 0), "code");
+    return strcmp(first, explain_code_name(EXPLAIN_OVER)) == 0 && !is_over(explained);
+}
+
+/* Without a coordinator a sweep goes on for nobody, so that only numbers of its trials
+ * matter, and no engine needs to hear of each. ERR_UNSUPPORTED: but here it does. */
+static enum err_code explain_sweep(struct store_reader *reader,
+                                   const struct wiring_options *options,
+                                   const char *sweep,
+                                   json_t **out,
+                                   struct err *err)
+{
+    AUTO_JSON json_t *answer = NULL;
+    struct engine *engine = NULL;
+    enum err_code code =
+        wiring_engine_of_few(reader, options, sweep, NULL, &engine, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    code = explain_json(engine, sweep, NULL, &answer, err);
+    engine_destroy(engine);
+    if (code == ERR_OK && is_ending(answer)) {
+        return err_set(err, ERR_UNSUPPORTED, "its trials matter");
+    }
+    if (code == ERR_OK) {
+        *out = json_incref(answer);
+    }
+    return code;
+}
+
+enum err_code coordinator_offline_explain(const char *home,
+                                          const char *sweep,
+                                          const uint32_t *trial,
+                                          json_t **out,
+                                          struct err *err)
+{
+    struct store_reader *reader = NULL;
+    struct engine *engine = NULL;
+    struct wiring_options options = { .lease_ms = COORDINATOR_LEASE_MS_DEFAULT };
+    enum err_code code = store_reader_open(home, &reader, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    uint32_t at = trial != NULL ? *trial : 0;
+    if (trial == NULL && explain_sweep(reader, &options, sweep, out, NULL) == ERR_OK) {
+        store_reader_close(reader);
+        return ERR_OK;
+    }
+    if (trial != NULL) {
+        code = wiring_engine_of_few(reader, &options, sweep, &at, &engine, err);
+        trial = code == ERR_OK ? &at : trial;
+    }
+    if (trial == NULL || code == ERR_UNSUPPORTED || code == ERR_CORRUPT) {
+        code = wiring_engine_to_ask(reader, &options, &engine, err);
+    }
+    if (code == ERR_OK) {
+        code = explain_json(engine, sweep, trial, out, err);
+        engine_destroy(engine);
+    }
+    store_reader_close(reader);
+    return code;
+}

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* origin.c – reads what a client says of a sweep's program.
+ * Owns: the list of tags until the engine has read it. Knows: the arguments, and where
+ * packages lie. Does not know: what is in a package. */
+#include "coordinator/requests/origin.h"
+
+#include <string.h>
+
+#include "base/limits.h"
+#include "base/mem.h"
+#include "base/str.h"
+#include "base/sys/fsx.h"
+#include "project/package/blob.h"
+
+void origin_args_fini(struct origin_args *held)
+{
+    mem_free(held->tags);
+}
+
+static void read_tags(struct json_reader *r,
+                      const json_t *tags,
+                      struct origin_args *held,
+                      struct origin *origin)
+{
+    const char *key = NULL;
+    const json_t *value = NULL;
+    if (json_object_size(tags) > TAGS_MAX) {
+        json_reader_fail(r, ERR_TOOBIG, "tags: more than %d", TAGS_MAX);
+        return;
+    }
+    held->tags = mem_alloc_array(json_object_size(tags), sizeof *held->tags);
+    json_object_foreach((json_t *)(uintptr_t)tags, key, value)
+    {
+        const char *text = json_string_value(value);
+        if (text == NULL || key[0] == '\0'
+            || str_chars(str_from(key)) > METRIC_NAME_CHARS_MAX
+            || str_chars(str_from(text)) > TAG_VALUE_CHARS_MAX) {
+            json_reader_fail(r, ERR_INVALID,
+                             "tags: expected names with up to %d characters and texts "
+                             "with up to %d",
+                             METRIC_NAME_CHARS_MAX, TAG_VALUE_CHARS_MAX);
+            return;
+        }
+        held->tags[origin->tags_len++] =
+            (struct rec_note){ .kind = NOTE_TAG, .name = key, .value = text };
+    }
+    origin->tags = held->tags;
+}
+
+static void check_package(struct json_reader *r, const char *home, const char *package)
+{
+    AUTO_FREE char *dir = fsx_path_join(home, BLOB_FOLDER);
+    struct blob_hash hash;
+    if (!blob_hash_parse(str_from(package), &hash)) {
+        json_reader_fail(r, ERR_INVALID, "project: expected the SHA-256 of a package");
+    } else if (blob_size(dir, &hash, NULL, NULL) != ERR_OK) {
+        json_reader_fail(r, ERR_NOTFOUND, "project: the package %.12s… is not here",
+                         hash.hex);
+    }
+}
+
+void origin_read(struct json_reader *r,
+                 const char *home,
+                 struct origin_args *held,
+                 struct origin *out)
+{
+    const json_t *tags = NULL;
+    json_read_opt_str(r, "project", &out->package);
+    json_read_opt_object(r, "tags", &tags);
+    if (out->package != NULL) {
+        check_package(r, home, out->package);
+    }
+    if (tags != NULL) {
+        read_tags(r, tags, held, out);
+    }
+}

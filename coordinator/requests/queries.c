@@ -1,0 +1,300 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* queries.c – a pool of readers, and of writers of packages.
+ *
+ * Owns: the readers and the queries until they are done. Knows: that a reader belongs
+ * to one query at a time. Does not know: verbs and JSON shapes.
+ *
+ * Parsing, looking up and printing all happen on the pool's thread; the loop only moves
+ * pointers.
+ *
+ * An answer may be long and its reader slow. One that waits as a file costs disk, and
+ * the store's state need not be held for it, as it would be if it were read bit by bit.
+ */
+#include "coordinator/requests/queries.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+#include <uv.h>
+
+#include "base/assert.h"
+#include "base/json.h"
+#include "base/mem.h"
+#include "base/strbuf.h"
+#include "base/sys/fsx.h"
+#include "coordinator/files/artifact_files.h"
+#include "coordinator/files/packages.h"
+#include "store/store.h"
+
+struct query {
+    struct list_node node;
+    uv_work_t work;
+    struct queries *owner;
+    struct store_reader *reader; /* NULL until opened */
+    uint64_t peer, id;
+    struct track_op *op; /* NULL: a verb */
+    char *verb, *args;
+    char *data; /* of the request, data_len bytes */
+    size_t data_len;
+    enum err_code code;
+    struct err err;
+    struct strbuf text;
+    int fd; /* of the answer's file, which has lost its name; -1: none */
+    uint64_t file_len;
+};
+
+/* ---- answers that become files ---- */
+
+static enum err_code open_file(struct query *query, struct err *err)
+{
+    AUTO_FREE char *path =
+        mem_printf("%s/answer-%llu", query->owner->dir, (unsigned long long)query->id);
+    query->fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (query->fd < 0) {
+        return err_set_errno(err, errno, "cannot make '%s'", path);
+    }
+    unlink(path);
+    return ERR_OK;
+}
+
+/* Moves what there is of the answer to its file. */
+static enum err_code take_text(void *ctx, struct strbuf *text, struct err *err)
+{
+    struct query *query = ctx;
+    enum err_code code = query->fd < 0 ? open_file(query, err) : ERR_OK;
+    query->file_len += text->len;
+    if (code == ERR_OK && query->file_len > REQUESTS_ANSWER_BYTES_MAX) {
+        return err_set(err, ERR_TOOBIG,
+                       "the answer has more than %zu bytes: ask for less at a time",
+                       REQUESTS_ANSWER_BYTES_MAX);
+    }
+    if (code == ERR_OK) {
+        code = fsx_write_all(query->fd, text->ptr, text->len, err);
+    }
+    strbuf_reset(text);
+    return code;
+}
+
+static enum err_code
+answer_verb(struct query *query, const json_t *args, struct err *err)
+{
+    const struct store_text to = { .out = &query->text,
+                                   .take = query->owner->dir != NULL ? take_text : NULL,
+                                   .ctx = query };
+    enum err_code code = store_query_text(query->reader, query->verb, args, &to, err);
+    return code == ERR_OK && query->fd >= 0 ? take_text(query, &query->text, err)
+                                            : code;
+}
+
+/* ---- answering ---- */
+
+static enum err_code collect_packages(const char *home,
+                                      const json_t *args,
+                                      struct strbuf *out,
+                                      struct err *err)
+{
+    AUTO_JSON json_t *answer = NULL;
+    bool dry_run = false;
+    enum err_code code = json_opt_bool(args, "dry_run", "", &dry_run, err);
+    if (code == ERR_OK) {
+        code = package_collect(home, dry_run, &answer, err);
+    }
+    if (code == ERR_OK) {
+        json_emit(answer, out, false);
+    }
+    return code;
+}
+
+static enum err_code
+answer_op(struct query *query, struct track_op *op, struct err *err)
+{
+    enum err_code code = ERR_OK;
+    if (query->reader == NULL) {
+        code = store_reader_open(query->owner->home, &query->reader, err);
+    }
+    return code == ERR_OK ? store_read(query->reader, op, &query->text, err) : code;
+}
+
+static enum err_code query_answer(struct query *query, struct err *err)
+{
+    if (query->op != NULL) {
+        return answer_op(query, query->op, err);
+    }
+    const char *home = query->owner->home;
+    AUTO_JSON json_t *args = NULL;
+    enum err_code code = json_parse(query->args, strlen(query->args), &args, err);
+    if (code == ERR_OK && strcmp(query->verb, PACKAGE_PUT_VERB) == 0) {
+        struct str piece = str_from_n(query->data, query->data_len);
+        return package_put(home, args, piece, &query->text, err);
+    }
+    if (code == ERR_OK && strcmp(query->verb, ARTIFACT_PUT_VERB) == 0) {
+        struct str piece = str_from_n(query->data, query->data_len);
+        return artifact_put(home, args, piece, &query->text, err);
+    }
+    if (code == ERR_OK && strcmp(query->verb, PACKAGE_COLLECT_VERB) == 0) {
+        return collect_packages(home, args, &query->text, err);
+    }
+    if (code == ERR_OK && strcmp(query->verb, QUERY_TRACK) == 0) {
+        struct track_op *op = NULL;
+        code = track_op_parse(args, &op, err);
+        code = code == ERR_OK ? answer_op(query, op, err) : code;
+        track_op_destroy(op);
+        return code;
+    }
+    if (code == ERR_OK && query->reader == NULL) {
+        code = store_reader_open(home, &query->reader, err);
+    }
+    if (code != ERR_OK) {
+        return code;
+    }
+    store_reader_keep(query->reader);
+    if (strcmp(query->verb, ARTIFACT_READ_VERB) == 0) {
+        struct artifact_piece piece;
+        code = artifact_piece_parse(args, &piece, err);
+        return code == ERR_OK ? artifact_read(home, &piece, &query->text, err) : code;
+    }
+    return answer_verb(query, args, err);
+}
+
+static void query_run(uv_work_t *work)
+{
+    struct query *query = container_of(work, struct query, work);
+    query->code = query_answer(query, &query->err);
+    if (query->code != ERR_OK) {
+        strbuf_fini(&query->text);
+        query->text = STRBUF_INIT(ERR_MSG_SIZE);
+        strbuf_adds(&query->text, query->err.msg);
+    }
+}
+
+static void query_destroy(struct query *query)
+{
+    if (query->fd >= 0) {
+        close(query->fd);
+    }
+    strbuf_fini(&query->text);
+    track_op_destroy(query->op);
+    mem_free(query->verb);
+    mem_free(query->args);
+    mem_free(query->data);
+    mem_free(query);
+}
+
+static void query_done(uv_work_t *work, int status);
+
+static void queries_start(struct queries *queries)
+{
+    while (queries->running < REQUESTS_READERS && !list_is_empty(&queries->waiting)) {
+        struct query *query =
+            container_of(list_pop_head(&queries->waiting), struct query, node);
+        if (queries->idle_len > 0) {
+            query->reader = queries->idle[--queries->idle_len];
+        }
+        int rc = uv_queue_work(queries->loop, &query->work, query_run, query_done);
+        ASSERT(rc == 0);
+        queries->running++;
+    }
+}
+
+static void query_done(uv_work_t *work, int status)
+{
+    struct query *query = container_of(work, struct query, work);
+    struct queries *queries = query->owner;
+    UNUSED(status);
+    queries->running--;
+    if (query->reader != NULL) {
+        ASSERT(queries->idle_len < REQUESTS_READERS);
+        queries->idle[queries->idle_len++] = query->reader;
+    }
+    size_t len = query->text.len;
+    if (query->code == ERR_OK && query->fd >= 0) {
+        queries->done_file(queries->ctx, query->id, query->fd, query->file_len);
+        query->fd = -1;
+    } else {
+        queries->done(queries->ctx, query->peer, query->id, query->code,
+                      strbuf_take(&query->text), len);
+    }
+    query_destroy(query);
+    queries_start(queries);
+}
+
+void queries_init(struct queries *queries,
+                  struct uv_loop_s *loop,
+                  const char *home,
+                  queries_done_fn done,
+                  void *ctx)
+{
+    *queries = (struct queries){ .loop = loop, .home = home, .done = done, .ctx = ctx };
+    list_init(&queries->waiting);
+}
+
+void queries_to_files(struct queries *queries,
+                      const char *dir,
+                      queries_file_fn done_file)
+{
+    queries->dir = dir;
+    queries->done_file = done_file;
+}
+
+static struct query *query_create(struct queries *queries, uint64_t peer, uint64_t id)
+{
+    struct query *query = mem_alloc(sizeof *query);
+    query->owner = queries;
+    query->peer = peer;
+    query->id = id;
+    query->fd = -1;
+    query->text = STRBUF_INIT(REQUESTS_ANSWER_BYTES_MAX);
+    return query;
+}
+
+static void query_wait(struct query *query)
+{
+    list_add_tail(&query->owner->waiting, &query->node);
+    queries_start(query->owner);
+}
+
+enum err_code queries_add(struct queries *queries,
+                          uint64_t peer,
+                          uint64_t id,
+                          const char *verb,
+                          const char *args,
+                          struct str data)
+{
+    if (queries->waiting.len >= REQUESTS_QUERIES_MAX) {
+        return ERR_AGAIN;
+    }
+    struct query *query = query_create(queries, peer, id);
+    query->verb = mem_strdup(verb);
+    query->args = mem_strdup(args);
+    query->data = mem_dup(data.ptr, data.len);
+    query->data_len = data.len;
+    query_wait(query);
+    return ERR_OK;
+}
+
+void queries_add_op(struct queries *queries, uint64_t id, struct track_op *op)
+{
+    struct query *query = query_create(queries, 0, id);
+    query->op = op;
+    query_wait(query);
+}
+
+void queries_cancel(struct queries *queries)
+{
+    for (;;) {
+        struct list_node *node = list_pop_head(&queries->waiting);
+        if (node == NULL) {
+            return;
+        }
+        query_destroy(container_of(node, struct query, node));
+    }
+}
+
+void queries_fini(struct queries *queries)
+{
+    ASSERT(queries->running == 0);
+    while (queries->idle_len > 0) {
+        store_reader_close(queries->idle[--queries->idle_len]);
+    }
+}

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* queries.h – look-ups in the store on the uv pool, a few at a time. */
+#ifndef COORDINATOR_REQUESTS_QUERIES_H
+#define COORDINATOR_REQUESTS_QUERIES_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/compiler.h"
+#include "base/err.h"
+#include "base/list.h"
+#include "base/str.h"
+#include "coordinator/requests/requests.h"
+
+struct store_reader;
+struct track_op;
+struct uv_loop_s;
+
+/* The verb of a request of the tracking interface that only reads. */
+#define QUERY_TRACK "track"
+
+/* Gets the answer; takes text (JSON, or the error's words). */
+typedef void (*queries_done_fn)(
+    void *ctx, uint64_t peer, uint64_t id, enum err_code code, char *text, size_t len);
+
+/* Gets an answer that became a file: at its beginning, without a name; takes fd. */
+typedef void (*queries_file_fn)(void *ctx, uint64_t id, int fd, uint64_t len);
+
+struct queries {
+    struct uv_loop_s *loop;
+    const char *home; /* borrowed */
+    queries_done_fn done;
+    void *ctx;
+    const char *dir; /* NULL: no answer becomes a file */
+    queries_file_fn done_file;
+    struct list waiting;
+    size_t running;
+    struct store_reader *idle[REQUESTS_READERS]; /* opened when first needed */
+    size_t idle_len;
+};
+
+void queries_init(struct queries *queries,
+                  struct uv_loop_s *loop,
+                  const char *home,
+                  queries_done_fn done,
+                  void *ctx);
+
+/* From now on long lists go to files in the folder `dir` (borrowed), and done_file is
+ * called for them: then they take no memory, however slowly they are read. */
+void queries_to_files(struct queries *queries,
+                      const char *dir,
+                      queries_file_fn done_file);
+
+/* Asks `verb` of store_query, or a verb of packages.h, with args (JSON text) and the
+ * request's data; all are copied. done is called later with peer and id. ERR_AGAIN: too
+ * many are waiting; done is not called. */
+enum err_code queries_add(struct queries *queries,
+                          uint64_t peer,
+                          uint64_t id,
+                          const char *verb,
+                          const char *args,
+                          struct str data) MUST_USE;
+
+/* A request of the tracking interface that only reads. Takes op. However many wait:
+ * whoever asks bounds them. */
+void queries_add_op(struct queries *queries, uint64_t id, struct track_op *op);
+
+/* Drops what waits; running ones still call done. */
+void queries_cancel(struct queries *queries);
+
+/* Closes the readers; none may be running. */
+void queries_fini(struct queries *queries);
+
+#endif

@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* removals.c – a removal between who asks for it and the writer.
+ *
+ * The engine hides a sweep first, so that nothing is decided about it any more. When
+ * all that was decided before is on its way to the disk, the writer removes it behind
+ * that, and then the engine forgets it.
+ *
+ * Owns the removal until it is answered. Does not know what a run consists of. */
+#include "coordinator/requests/removals.h"
+
+#include "base/json.h"
+#include "base/mem.h"
+#include "coordinator/coordinator_internal.h"
+#include "coordinator/engine/engine.h"
+#include "coordinator/engine/outbox.h"
+#include "coordinator/peers/replies.h"
+#include "store/store.h"
+
+struct removal *removal_read(struct json_reader *r)
+{
+    const char *run = NULL;
+    int64_t experiment = 0;
+    json_read_opt_str(r, "run", &run);
+    json_read_opt_i64(r, "experiment", &experiment);
+    if (run != NULL ? !run_id_is_valid(run) : experiment <= 0) {
+        json_reader_fail(r, ERR_INVALID, "run: expected a whole run id");
+    }
+    if (json_reader_end(r) != ERR_OK) {
+        return NULL;
+    }
+    struct removal *removal = mem_alloc(sizeof *removal);
+    removal->experiment = experiment;
+    if (run != NULL) {
+        memcpy(removal->run_id.hex, run, sizeof removal->run_id.hex);
+    }
+    return removal;
+}
+
+char *removal_print(const struct removal *removal)
+{
+    return removal->code != ERR_OK
+               ? mem_strdup(removal->err.msg)
+               : mem_printf("{\"runs\":%llu}", (unsigned long long)removal->runs);
+}
+
+void removal_destroy(struct removal *removal)
+{
+    if (removal != NULL) {
+        removal_fini(removal);
+        mem_free(removal);
+    }
+}
+
+enum err_code removals_add(struct coordinator *c,
+                           struct removal *removal,
+                           uint64_t peer,
+                           uint64_t id,
+                           struct err *err)
+{
+    struct removals *removals = &c->removals;
+    bool is_sweep = false;
+    enum err_code code =
+        removals->removal != NULL
+            ? err_set(err, ERR_AGAIN, "something else is being removed")
+            : engine_remove_begin(c->engine, removal->run_id.hex, &is_sweep, err);
+    if (code != ERR_OK) {
+        removal_destroy(removal);
+        return code;
+    }
+    *removals = (struct removals){
+        .removal = removal, .is_sweep = is_sweep, .peer = peer, .id = id
+    };
+    coordinator_wake(c);
+    return ERR_OK;
+}
+
+struct removal *removals_seal(struct coordinator *c)
+{
+    bool ready = c->removals.removal != NULL && outbox_open_len(c->outbox) == 0;
+    c->removals.written = ready;
+    return ready ? c->removals.removal : NULL;
+}
+
+void removals_committed(struct coordinator *c)
+{
+    struct removals done = c->removals;
+    if (!done.written) {
+        return;
+    }
+    c->removals = (struct removals){ .removal = NULL };
+    if (done.is_sweep) {
+        engine_remove_end(c->engine, done.removal->run_id.hex,
+                          done.removal->code == ERR_OK);
+    }
+    struct session *session = sessions_find(&c->sessions, done.peer);
+    if (session != NULL) {
+        AUTO_FREE char *text = removal_print(done.removal);
+        session->requests_open--;
+        replies_add_text(session, done.id, done.removal->code, text);
+    }
+    removal_destroy(done.removal);
+}

@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ranking.c – trials in the order of all their results.
+ * Owns the order and the front. Knows that a trial that was stopped early counts only
+ * where it keeps the best of its values, or where none has finished. Does not know how
+ * trials are shown. */
+#include "store/track/ranking.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/states.h"
+
+/* Columns of SQL_RESULTS_OF_SWEEP. */
+enum {
+    COL_RUN,
+    COL_NUMBER,
+    COL_STATE,
+    COL_VALUE,
+    COL_METRIC,
+    COL_READ,
+    COL_RESULT,
+};
+
+void judged_fini(struct judged *judged)
+{
+    sweep_spec_destroy(judged->spec);
+    vec_fini(&judged->trials);
+}
+
+static struct sweep_spec *read_spec(struct db *db, uint64_t sweep_run)
+{
+    struct sweep_spec *spec = NULL;
+    struct stmt *row = stmt_of(db, SQL_SWEEP_TEXT_OF, sweep_run);
+    if (stmt_next(row)) {
+        spec = sweep_spec_results(col_text(row, 0));
+        stmt_end(row);
+    }
+    return spec;
+}
+
+/* ---- reading ---- */
+
+struct reading {
+    struct judged *judged;
+    bool finished; /* a trial has */
+};
+
+static void begin_trial(struct reading *reading, struct stmt *row)
+{
+    struct judged_trial trial = { .run = col_u64(row, COL_RUN),
+                                  .number = col_i64(row, COL_NUMBER) };
+    trial.pruned = col_u32(row, COL_STATE) != TRIAL_FINISHED;
+    for (size_t i = 0; i < RESULTS_MAX; i++) {
+        trial.results[i] = (double)NAN;
+    }
+    trial.results[0] = col_f64(row, COL_VALUE);
+    vec_push(&reading->judged->trials, trial);
+    reading->finished = reading->finished || !trial.pruned;
+}
+
+static void add_result(struct judged *judged, struct stmt *row)
+{
+    const struct sweep_spec *spec = judged->spec;
+    struct judged_trial *trial = &judged->trials.ptr[judged->trials.len - 1];
+    const char *metric = col_text(row, COL_METRIC);
+    for (size_t i = 0; metric != NULL && i < results_len(spec); i++) {
+        const struct objective *result = results_at(spec, i);
+        if (strcmp(result->metric, metric) == 0
+            && (uint32_t)objective_reads(result) == col_u32(row, COL_READ)) {
+            trial->results[i] = col_f64(row, COL_RESULT);
+        }
+    }
+}
+
+/* Constraints may look at the objective, which is not among the rows. */
+static void judge(const struct sweep_spec *spec, struct judged_trial *trial)
+{
+    const struct objective *first = &spec->objective;
+    for (size_t i = 1; i < results_len(spec); i++) {
+        const struct objective *result = results_at(spec, i);
+        if (strcmp(result->metric, first->metric) == 0
+            && objective_reads(result) == objective_reads(first)) {
+            trial->results[i] = trial->results[0];
+        }
+    }
+    trial->missed = results_missed(spec, trial->results);
+    for (size_t i = 0; i < objectives_len(spec); i++) {
+        trial->losses[i] = objective_loss(results_at(spec, i), trial->results[i]);
+    }
+}
+
+static bool keeps_all(const struct sweep_spec *spec, const struct judged_trial *trial)
+{
+    bool keeps = true;
+    for (size_t i = 0; i < results_len(spec); i++) {
+        keeps = keeps && objective_keeps_best(results_at(spec, i))
+                && !isnan(trial->results[i]);
+    }
+    return keeps;
+}
+
+static bool has_diverged(const struct sweep_spec *spec,
+                         const struct judged_trial *trial)
+{
+    bool diverged = false;
+    for (size_t i = 0; i < objectives_len(spec); i++) {
+        diverged =
+            diverged || objective_diverged(results_at(spec, i), trial->results[i]);
+    }
+    return diverged;
+}
+
+static void drop_unranked(struct reading *reading)
+{
+    struct judged *judged = reading->judged;
+    size_t kept = 0;
+    for (size_t i = 0; i < judged->trials.len; i++) {
+        struct judged_trial *trial = &judged->trials.ptr[i];
+        judge(judged->spec, trial);
+        if (!has_diverged(judged->spec, trial)
+            && (!trial->pruned || !reading->finished
+                || keeps_all(judged->spec, trial))) {
+            judged->trials.ptr[kept++] = *trial;
+        }
+    }
+    judged->trials.len = kept;
+}
+
+/* ---- the order ---- */
+
+/* As results_before; not known is worst, and among equals the lowest number comes
+ * first.
+ */
+static int by_results(const void *a, const void *b)
+{
+    const struct judged_trial *x = a;
+    const struct judged_trial *y = b;
+    if (x->missed != y->missed) {
+        return x->missed < y->missed ? -1 : 1;
+    }
+    for (size_t i = 0; i < OBJECTIVES_MAX; i++) {
+        double left = isnan(x->losses[i]) ? HUGE_VAL : x->losses[i];
+        double right = isnan(y->losses[i]) ? HUGE_VAL : y->losses[i];
+        if (left != right) {
+            return left < right ? -1 : 1;
+        }
+    }
+    return x->number < y->number ? -1 : 1;
+}
+
+/* Of two trials in order: the first beats the second, unless they are equal. */
+static bool is_beaten(const struct judged_trial *a, const struct judged_trial *b)
+{
+    bool better = false;
+    for (size_t i = 0; i < OBJECTIVES_MAX; i++) {
+        if (b->losses[i] < a->losses[i]) {
+            return false;
+        }
+        better = better || a->losses[i] < b->losses[i];
+    }
+    return better;
+}
+
+/* Brings the front before all others; both keep their order. */
+static void find_front(struct judged *judged)
+{
+    VEC(struct judged_trial) rest = { 0 };
+    struct judged_trial *trials = judged->trials.ptr;
+    size_t front = 0;
+    for (size_t i = 0; i < judged->trials.len; i++) {
+        bool beaten = trials[i].missed != trials[0].missed;
+        for (size_t k = 0; k < front && !beaten; k++) {
+            beaten = is_beaten(&trials[k], &trials[i]);
+        }
+        if (beaten) {
+            vec_push(&rest, trials[i]);
+        } else {
+            trials[front++] = trials[i];
+        }
+    }
+    if (rest.len > 0) {
+        memcpy(trials + front, rest.ptr, rest.len * sizeof *trials);
+    }
+    judged->front = front;
+    vec_fini(&rest);
+}
+
+bool judged_read(struct db *db, uint64_t sweep_run, struct judged *out)
+{
+    *out = (struct judged){ .spec = read_spec(db, sweep_run) };
+    if (out->spec == NULL) {
+        return false;
+    }
+    struct reading reading = { .judged = out };
+    struct stmt *row = stmt_of(db, SQL_RESULTS_OF_SWEEP, sweep_run);
+    while (stmt_next(row)) {
+        const struct judged_trial *last =
+            out->trials.len > 0 ? &out->trials.ptr[out->trials.len - 1] : NULL;
+        if (last == NULL || last->run != col_u64(row, COL_RUN)) {
+            begin_trial(&reading, row);
+        }
+        add_result(out, row);
+    }
+    drop_unranked(&reading);
+    if (out->trials.len > 0) {
+        qsort(out->trials.ptr, out->trials.len, sizeof *out->trials.ptr, by_results);
+        find_front(out);
+    }
+    return true;
+}
