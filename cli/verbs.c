@@ -17,7 +17,8 @@
 #define START_OPTIONS OPT_DETACH, OPT_COORDINATOR, OPT_COORDINATOR_ARGS
 
 #define CHECK_OPTIONS                                                                  \
-    OPT_DATA, OPT_LABEL, OPT_AGAINST, OPT_REQUIRE, OPT_ALIAS, OPT_ENV, OPT_QUIET
+    OPT_DATA, OPT_LABEL, OPT_AGAINST, OPT_REQUIRE, OPT_ALIAS, OPT_ENV, OPT_HTTP,       \
+        OPT_QUIET
 
 #define SEARCH OPT_FILTER, OPT_ORDER_BY, OPT_LIMIT, OPT_PAGE
 
@@ -97,7 +98,7 @@ static const struct verb verbs[] = {
                  "  winnow run sweep.yaml --pool slurm --time 4h --detach\n" },
     { .name = "plan", .fn = cmd_plan, .args = "FILE", .args_min = 1, .args_max = 1,
       .options = OPTS(LOOK, OPT_SIMULATE, OPT_RULES, OPT_TRIALS, OPT_PARALLEL, OPT_SEEDS,
-                      OPT_FROM, OPT_TRY),
+                      OPT_FROM, OPT_TRY, OPT_HTTP),
       .says = { OPT_FROM, "replay the learning curves of this sweep, as with --simulate" },
       .summary = "check a sweep file; print it with defaults, size and first commands",
       .text = "With --try it runs the first trial as `run` would, for a minute at most, and keeps\n"
@@ -229,7 +230,7 @@ static const struct verb verbs[] = {
               "\n" REF_TEXT,
       .example = "  winnow confirm last -k 5 --repeats 5\n" },
     { .name = "reproduce", .fn = cmd_reproduce, .args = "RUN", .args_min = 1, .args_max = 1,
-      .options = OPTS(LOOK, OFFER_OPTIONS, CACHE_OPTIONS, OPT_CURRENT, OPT_QUIET),
+      .options = OPTS(LOOK, OFFER_OPTIONS, CACHE_OPTIONS, OPT_CURRENT, OPT_HTTP, OPT_QUIET),
       .summary = "run a trial once more and say what differs",
       .text = "A new sweep of one trial runs with the parameters and the project's files that\n"
               "RUN had, without early stopping. Then the metrics are compared point by point, and\n"
@@ -480,7 +481,7 @@ static const struct verb verbs[] = {
                  "  winnow models show digits@champion\n" },
     { .name = "serve", .fn = cmd_serve, .args = "MODEL", .args_min = 1, .args_max = 1,
       .options = OPTS(PLACE, OPT_HTTP, OPT_HTTP_TOKEN_FILE, OPT_REPLICAS, OPT_TIMEOUT, OPT_ENV,
-                      OPT_ADDRESS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_QUIET),
+                      OPT_WEB, OPT_ADDRESS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_QUIET),
       .says = { OPT_HTTP, "where it answers (default 127.0.0.1:5001)" },
       .summary = "answer questions to a model over HTTP, as MLflow's scoring server",
       .text = "MODEL is a registered one, as digits@champion, digits/3 or models:/digits/3, or a\n"
@@ -497,7 +498,7 @@ static const struct verb verbs[] = {
                  "  winnow serve ./model\n" },
     { .name = "score", .fn = cmd_score, .args = "MODEL [FILE]", .args_min = 1, .args_max = 2,
       .options = OPTS(PLACE, OPT_OUTPUT, OPT_FORMAT, OPT_KEEP_GOING, OPT_REPLICAS, OPT_TIMEOUT,
-                      OPT_ENV, OPT_ADDRESS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_QUIET),
+                      OPT_ENV, OPT_HTTP, OPT_ADDRESS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_QUIET),
       .says = { OPT_OUTPUT, "where the rows go (default: standard output)", "FILE" },
       .summary = "ask a model about each row of a file, of any size",
       .text = "FILE is a table as people save it, or JSON lines; without it, or as -, it is standard\n"

@@ -263,6 +263,7 @@ static int run(struct again *again, const struct opts *opts)
     struct local_run_config config = {
         .home = again->where.home,
         .quiet = opt_given(opts, OPT_QUIET),
+        .http = opts->values[OPT_HTTP],
         .file = again->file,
         .origin = again->file == &again->then_file ? &origin : NULL,
         .force_new = true,

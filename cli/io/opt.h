@@ -73,6 +73,8 @@
       "how others reach this machine, HOST or HOST:PORT (default: its addresses)")     \
     X(HTTP, "http", 0, "HOST:PORT",                                                    \
       "address of web page and MLflow (default 127.0.0.1:5000), or none")              \
+    X(WEB, "web", 0, "HOST:PORT",                                                      \
+      "address of the web page (default 127.0.0.1:5000 or a free port), or none")      \
     X(HTTP_TOKEN_FILE, "http-token-file", 0, "FILE",                                   \
       "clients of --http must send the token in FILE; other users may then, too")      \
     X(HTTP_PREFIX, "http-prefix", 0, "PATH",                                           \

@@ -238,7 +238,9 @@ static enum err_code serve_open(struct serve *serve, struct err *err)
     enum err_code code =
         service_create(&serve->loop, listen, serve->token, &serve->service, err);
     if (code == ERR_OK) {
-        code = lab_open(opts, &serve->where, 2 * serve->replicas, &serve->lab, err);
+        struct opts cluster = *opts;
+        cluster.values[OPT_HTTP] = NULL; /* it is the prediction address */
+        code = lab_open(&cluster, &serve->where, 2 * serve->replicas, &serve->lab, err);
     }
     if (code == ERR_OK) {
         code = open_front(serve, err);

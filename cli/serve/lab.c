@@ -29,6 +29,7 @@ struct lab {
     /* What the thread needs, and what it says of its beginning. */
     char *home;
     char *cache_dir;
+    const char *web;
     uint64_t cache_bytes_max;
     struct offer offer;
     uv_sem_t begun;
@@ -104,7 +105,7 @@ static void on_notice(void *ctx, enum agent_notice notice, const char *text)
 static enum err_code begin(struct lab *lab, struct err *err)
 {
     struct coordinator_config config =
-        in_process_coordinator(&lab->loop, lab->home, NULL);
+        in_process_coordinator(&lab->loop, lab->home, lab->web);
     config.cb.on_fatal = on_fatal;
     config.ctx = lab;
     enum err_code code = coordinator_create(&config, &lab->coordinator, err);
@@ -176,6 +177,7 @@ static enum err_code make_here(const struct opts *opts,
         || fsx_real_path(where->home, &lab->home, err) != ERR_OK) {
         return err->code;
     }
+    lab->web = opts->values[opt_given(opts, OPT_WEB) ? OPT_WEB : OPT_HTTP];
     if (lab->offer.slots == 0) {
         lab->offer.slots = slots;
     }

@@ -38,6 +38,7 @@
 #define LINES_SHOWN     12
 
 struct try_run {
+    const char *http;         /* --http; NULL: the default */
     struct spec_file file;    /* as the user wrote it */
     struct spec_file single;  /* with one trial */
     struct sweep_spec *spec;  /* of that */
@@ -144,6 +145,7 @@ static int run_trial(struct try_run *run, struct err *err)
     AUTO_FREE char *blobs = fsx_path_join(run->home, BLOB_FOLDER);
     struct local_run_config config = {
         .home = run->home,
+        .http = run->http,
         .quiet = true,
         .file = &run->single,
         .spec = run->spec,
@@ -372,7 +374,7 @@ static int tell(struct try_run *run, enum output_format format, int status)
 
 int cmd_try(const struct opts *opts)
 {
-    struct try_run run = { .log = STRBUF_INIT((size_t)OUTPUT_READ_MAX * 4) };
+    struct try_run run = { .http = opts->values[OPT_HTTP] };
     enum output_format format = OUTPUT_TABLE;
     struct err err = { 0 };
     int status = 0;
