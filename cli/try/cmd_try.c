@@ -374,7 +374,8 @@ static int tell(struct try_run *run, enum output_format format, int status)
 
 int cmd_try(const struct opts *opts)
 {
-    struct try_run run = { .http = opts->values[OPT_HTTP] };
+    struct try_run run = { .http = opts->values[OPT_HTTP],
+                           .log = STRBUF_INIT((size_t)OUTPUT_READ_MAX * 4) };
     enum output_format format = OUTPUT_TABLE;
     struct err err = { 0 };
     int status = 0;
