@@ -42,7 +42,7 @@
 /* What is said of a program that holds its output back. */
 #define HELD_BACK_ADVICE                                                               \
     "early stopping and progress come too late; let it flush its output after each "   \
-    "line, see \"Output that comes late\" in docs/metrics.md"
+    "line, see \"Output that comes late\" in docs/reference/metrics.md"
 
 /* Without a coordinator the log must outlive the agent by itself. */
 static void log_write(struct trial *trial, const char *bytes, size_t n)

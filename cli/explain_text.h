@@ -8,10 +8,11 @@
 #include "base/times.h"
 
 /* Appends the text. found: the `history` look-up with the engine's answer as member
- * `now` (docs/json.md). wall: the present, for "3m05s ago". */
+ * `now` (docs/reference/json.md). wall: the present, for "3m05s ago". */
 void explain_print(const json_t *found, struct wall wall, struct strbuf *out);
 
-/* Appends a line on what more trials would likely bring: `forecast` of docs/json.md. */
+/* Appends a line on what more trials would likely bring: `forecast` of
+ * docs/reference/json.md. */
 void explain_forecast(const json_t *forecast, const json_t *best, struct strbuf *out);
 
 #endif

@@ -27,7 +27,7 @@
     "with"                                                                             \
     "\n"                                                                               \
     "other signs in `…`), or status, start_time, state, value, … (see "            \
-    "docs/search.md);\n"                                                               \
+    "docs/reference/search.md);\n"                                                     \
     "= != > >= < <= LIKE ILIKE IN IS NULL. Texts stand in quotes. The grammar is "     \
     "MLflow's.\n\n"
 

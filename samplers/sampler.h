@@ -126,12 +126,12 @@ enum study_goal {
 /* Reads the sections of a sweep file that say what is searched and how: `space`, and if
  * wanted `forbid`, `order`, `sum`, `search` (sampler, seed, duplicates and the
  * sampler's options; without a sampler it is `auto`), `enqueue` (points to be asked
- * first), `objective` or `objectives`, and `constraints` on results. docs/sweep-file.md
- * and docs/samplers.md describe them. If parameters have a `guess`, the first trial is
- * there. `goal` is that of the one objective of a text
- * that names none. `text` is YAML (so JSON will do), NUL-terminated and not kept. The
- * caller frees *study_out with study_destroy. ERR_INVALID: the message says
- * `study:line:column: what is wrong and what was expected`. */
+ * first), `objective` or `objectives`, and `constraints` on results.
+ * docs/reference/sweep-file.md and docs/reference/samplers.md describe them. If
+ * parameters have a `guess`, the first trial is there. `goal` is that of the one
+ * objective of a text that names none. `text` is YAML (so JSON will do), NUL-terminated
+ * and not kept. The caller frees *study_out with study_destroy. ERR_INVALID: the
+ * message says `study:line:column: what is wrong and what was expected`. */
 WINNOW_CHECKED
 enum err_code study_create(const char *text,
                            enum study_goal goal,

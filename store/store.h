@@ -258,7 +258,7 @@ enum err_code store_reader_replay_trial(struct store_reader *reader,
                                         struct err *err) MUST_USE;
 
 /* clang-format off */
-/* Answers one look-up as JSON in the shapes of docs/json.md. `args` is an
+/* Answers one look-up as JSON in the shapes of docs/reference/json.md. `args` is an
  * object (NULL: empty); unknown members are errors. Verbs and their arguments:
  *
  *   ls       {}                                array of sweeps, newest first

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* metric_line.h – lines of a trial's output → metric points; docs/metrics.md has the
- * grammar.
+/* metric_line.h – lines of a trial's output → metric points; docs/reference/metrics.md
+ * has the grammar.
  *
  * Rules belong to a sweep and are shared by its attempts; names belong to one attempt:
  * they count its points and keep it to METRIC_NAMES_PER_ATTEMPT_MAX names. Pure; one

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* coordinator_job.c – see coordinator_job.h. Owns the job's shell lines and the calls
- * of the pool's program (docs/pools.md). */
+ * of the pool's program (docs/guides/pools.md). */
 #include "cli/pool/coordinator_job.h"
 
 #include <stdio.h>

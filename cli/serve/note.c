@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* note.c – figures as a batch of MLflow's interface.
- * Owns the names of these metrics and tags (docs/models.md, web/src/models/served.tsx).
- * Does not know when they are due. */
+ * Owns the names of these metrics and tags (docs/guides/serving.md,
+ * web/src/models/served.tsx). Does not know when they are due. */
 #include "cli/serve/note.h"
 
 #include "base/json.h"

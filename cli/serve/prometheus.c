@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* prometheus.c – figures of all versions as Prometheus reads them.
- * Owns the names, which stand in docs/models.md. A metric's lines stand together, as
- * the format wants it. Does not know who counts. */
+ * Owns the names, which stand in docs/guides/serving.md. A metric's lines stand
+ * together, as the format wants it. Does not know who counts. */
 #include "cli/serve/prometheus.h"
 
 #include <inttypes.h>

@@ -304,7 +304,7 @@ static void add_project(struct nni *n)
                   node_text(node_get(n->config, "trainingServicePlatform"), "local"));
     if (strcmp(service, "local") != 0) {
         lose(n, "trainingService",
-             "start `winnow agent` on its machines, see docs/cluster.md");
+             "start `winnow agent` on its machines, see docs/guides/cluster.md");
     }
 }
 

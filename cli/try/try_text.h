@@ -6,7 +6,7 @@
 #include "base/json.h"
 #include "base/strbuf.h"
 
-/* Appends the report (its members: docs/json.md). */
+/* Appends the report (its members: docs/reference/json.md). */
 void try_print(const json_t *report, struct strbuf *out);
 
 #endif

@@ -2,8 +2,8 @@
 /* pool.h – jobs in which agents run: how many are wanted of which site, and what became
  * of them.
  *
- * A pool asks its site by three calls (docs/pools.md): ask for a job, look at jobs,
- * give jobs back. Who owns the pools keeps to this order:
+ * A pool asks its site by three calls (docs/guides/pools.md): ask for a job, look at
+ * jobs, give jobs back. Who owns the pools keeps to this order:
  *
  *     pools_apply(record)*            what is on disk
  *     pools_next(…) → act             what is to be done now, one thing at a time

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pool_call.h – one call of a site's program, as words and variables; docs/pools.md
- * has the interface. Pure. */
+/* pool_call.h – one call of a site's program, as words and variables;
+ * docs/guides/pools.md has the interface. Pure. */
 #ifndef COORDINATOR_POOL_POOL_CALL_H
 #define COORDINATOR_POOL_POOL_CALL_H
 

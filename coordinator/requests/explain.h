@@ -2,7 +2,8 @@
 /* explain.h – what the engine answers to `explain`, as JSON.
  *
  * {"live": bool, "sweep": {…}, "trial"?: {…}, "agents"?: […],
- *  "reasons": [{"code", "text", "change"?}]}; docs/json.md has the members. */
+ *  "reasons": [{"code", "text", "change"?}]}; docs/reference/json.md has the members.
+ */
 #ifndef COORDINATOR_REQUESTS_EXPLAIN_H
 #define COORDINATOR_REQUESTS_EXPLAIN_H
 

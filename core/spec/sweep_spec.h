@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* sweep_spec.h – a sweep file, read, checked and with every default filled in.
  *
- * docs/sweep-file.md describes the format. Parsing is pure:
+ * docs/reference/sweep-file.md describes the format. Parsing is pure:
  * it takes the file's bytes (and, for a project, the bytes of its MLproject file) and
  * yields an immutable spec that may be shared between threads.
  */

@@ -11,8 +11,8 @@
  *   order_by := key [ASC | DESC] { "," key [ASC | DESC] }
  *
  * Keywords in any case. Without an entity the key is an attribute. Only the first dot
- * separates, so `metrics.val.loss` is the metric "val.loss". docs/search.md tells what
- * each operator means. */
+ * separates, so `metrics.val.loss` is the metric "val.loss". docs/reference/search.md
+ * tells what each operator means. */
 #ifndef CORE_TRACKING_FILTER_H
 #define CORE_TRACKING_FILTER_H
 

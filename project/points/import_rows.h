@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* import_rows.h – which rows have a result, and the report of those that are left out.
  *
- * A report is the JSON object that `winnow import -o json` prints (docs/json.md). */
+ * A report is the JSON object that `winnow import -o json` prints
+ * (docs/reference/json.md). */
 #ifndef PROJECT_POINTS_IMPORT_ROWS_H
 #define PROJECT_POINTS_IMPORT_ROWS_H
 

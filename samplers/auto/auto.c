@@ -11,7 +11,7 @@
  * Most real objectives are too noisy for that process to predict them well. Its turns
  * then go to an ensemble that is made for them.
  *
- * docs/samplers.md tells it in full; bench/README.md how it was measured. */
+ * docs/reference/samplers.md tells it in full; bench/README.md how it was measured. */
 #include "samplers/auto/explore.h"
 #include "samplers/auto/known.h"
 #include "samplers/auto/near_guess.h"

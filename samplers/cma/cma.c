@@ -3,7 +3,7 @@
  * and shape from which trials were better, everything else from TPE.
  * Owns nothing. Knows the options and what to do with points that may not be suggested.
  * Does not know how the distribution learns (evolution.c) and from what (course.c).
- * docs/samplers.md tells it in full. */
+ * docs/reference/samplers.md tells it in full. */
 #include <math.h>
 #include <string.h>
 

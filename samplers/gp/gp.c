@@ -3,7 +3,8 @@
  * it expects the greatest improvement (Jones, Schonlau and Welch, "Efficient global
  * optimization of expensive black-box functions", 1998).
  * Owns what is kept from one suggestion to the next. Knows the options and when to use
- * the model. Does not know its arithmetic. docs/samplers.md tells it in full. */
+ * the model. Does not know its arithmetic. docs/reference/samplers.md tells it in full.
+ */
 #include <math.h>
 #include <string.h>
 

@@ -3,7 +3,8 @@
  * Owns axes and groups. Knows which trials enter which density and how. Does not know
  * when to use a model.
  *
- * Where this departs from Optuna's TPE, and what it is worth: docs/samplers.md. */
+ * Where this departs from Optuna's TPE, and what it is worth:
+ * docs/reference/samplers.md. */
 #include "samplers/tpe/model.h"
 
 #include <math.h>

@@ -8,7 +8,7 @@
  * The first trials are random. Then the trials known are split into a few good ones and
  * the others, candidates are drawn near the good ones, and the one is suggested whose
  * density among the good is highest compared with that among the others.
- * docs/samplers.md tells it in full. */
+ * docs/reference/samplers.md tells it in full. */
 #include <math.h>
 #include <string.h>
 

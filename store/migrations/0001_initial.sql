@@ -1,5 +1,5 @@
 -- SPDX-License-Identifier: Apache-2.0
--- Schema 1. docs/store.md explains it; the views at the end are the public part.
+-- Schema 1. docs/reference/store.md explains it; the views at the end are the public part.
 -- No foreign keys on the tables written for every trial: each would cost a look-up per
 -- row. `winnow doctor` checks what they would have guarded.
 

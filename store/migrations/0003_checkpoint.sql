@@ -1,6 +1,6 @@
 -- SPDX-License-Identifier: Apache-2.0
 -- Schema 3: whether an attempt went on from a checkpoint, so that the history of a run
--- can be that of several attempts (docs/store.md).
+-- can be that of several attempts (docs/reference/store.md).
 ALTER TABLE attempts ADD COLUMN resumed INTEGER; -- NULL: not reported
 
 DROP VIEW v_attempts;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* query_findings.c – `findings`: what qualifies the best trial of a sweep. docs/json.md
- * describes the response.
+/* query_findings.c – `findings`: what qualifies the best trial of a sweep.
+ * docs/reference/json.md describes the response.
  *
  * Owns which trials are looked at: at most a few hundred, however long the sweep is.
  * Knows how columns, constraints and repeats become the input of analysis/findings/. */

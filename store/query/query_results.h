@@ -17,7 +17,7 @@ void put_judged_trial(const struct judged *judged, size_t i, json_t *trial);
 
 /* The best `count` of them as `best` lists them; those that miss a constraint say which
  * in `missed`. 0: the front. `prefer`: of the front only those for which it holds, see
- * docs/answers.md; NULL: all. */
+ * docs/guides/results.md; NULL: all. */
 json_t *judged_best(struct store_reader *reader,
                     const struct judged *judged,
                     int64_t count,

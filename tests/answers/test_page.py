@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""docs/answers.md: each command of the page works, in order, and says what stands there. Numbers,
-times and names of machines may be others; a line with `…` stands for any number of lines."""
+"""Runs the commands of docs/guides/results.md in order and compares their output with the page.
+Numbers, times and host names may differ; a line with `…` stands for any number of lines."""
 
 import re
 import shlex
@@ -26,7 +26,7 @@ def words(text):
 
 def main():
     lab = Lab()
-    with open(repo("docs", "answers.md"), encoding="utf-8") as file:
+    with open(repo("docs", "guides", "results.md"), encoding="utf-8") as file:
         page = file.read()
     found = 0
     for line, said in commands(page):

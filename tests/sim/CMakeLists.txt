@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The whole cluster under a virtual clock; see docs/simulation.md.
+# The whole cluster under a virtual clock; see docs/internals/simulation.md.
 add_library(sim_objects OBJECT
   bundles.c coord.c derive.c digest.c disk.c faults.c folder.c frames.c home.c main.c net.c node.c
   oracle.c oracle_aside.c oracle_checkpoint.c oracle_jobs.c oracle_keep.c oracle_promote.c oracle_records.c oracle_runs.c oracle_stop.c plan.c posted.c

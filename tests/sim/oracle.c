@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* oracle.c – what must be true at the agents and of what is said.
- * Owns the books. Knows the promises of docs/architecture.md as a user reads them. Does
- * not know how they are kept. The committed records are judged in oracle_records.c. */
+ * Owns the books. Knows the promises of docs/internals/architecture.md as a user reads
+ * them. Does not know how they are kept. The committed records are judged in
+ * oracle_records.c. */
 #include "tests/sim/oracle.h"
 
 #include <math.h>
