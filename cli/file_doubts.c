@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* file_doubts.c – doubts about a sweep file and its project's folder, on stderr.
  * Owns nothing. Knows which are errors for whom. Does not know how texts are doubted
- * (core/spec/spec_doubts.h). */
+ * (core/spec/spec_warnings.h). */
 #include "cli/file_doubts.h"
 
 #include <string.h>
@@ -10,7 +10,7 @@
 #include "cli/start/source.h"
 #include "core/spec/command.h"
 #include "core/spec/guess.h"
-#include "core/spec/spec_doubts.h"
+#include "core/spec/spec_warnings.h"
 
 /* As GitHub and `tar czf lab.tar.gz lab` pack it. A command that names the folder knows
  * that. */
@@ -73,8 +73,8 @@ enum err_code file_doubts(const struct spec_file *file,
                           bool strict,
                           struct err *err)
 {
-    struct spec_doubts doubts;
-    spec_find_doubts(file->text, file->text_len, file->source, &doubts);
+    struct spec_warnings doubts;
+    spec_find_warnings(file->text, file->text_len, file->source, &doubts);
     doubt_archive(file, spec);
     file_warn_guess_off_grid(file, spec);
     warn_of_stop_goal(file, spec);

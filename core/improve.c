@@ -45,10 +45,10 @@ static double growth(const struct improvements *self, struct results front)
     double *AUTO_FREE reference = mem_alloc_array(front.dims, sizeof *reference);
     memcpy(both, self->front.ptr, self->front.len * sizeof *both);
     memcpy(both + self->front.len, front.rows, front.len * front.dims * sizeof *both);
-    front_reference((struct results){ both, before + front.len, front.dims },
-                    reference);
-    double was = front_volume((struct results){ both, before, front.dims }, reference);
-    double grown = front_volume(front, reference) / was - 1.0;
+    pareto_reference((struct results){ both, before + front.len, front.dims },
+                     reference);
+    double was = pareto_volume((struct results){ both, before, front.dims }, reference);
+    double grown = pareto_volume(front, reference) / was - 1.0;
     return isfinite(grown) ? fmax(grown, 0.0) : 1.0;
 }
 

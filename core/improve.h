@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "base/vec.h"
-#include "core/front.h"
+#include "core/pareto.h"
 
 struct improvement {
     uint32_t trial; /* its number */
@@ -21,7 +21,8 @@ struct improvement {
 };
 
 /* Zeroed: nothing yet. With several objectives there is no single result: each loss is
- * below the one before by the share by which the front's volume grew (core/front.h). */
+ * below the one before by the share by which the front's volume grew (core/pareto.h).
+ */
 struct improvements {
     VEC(struct improvement) list; /* each better than the one before */
     VEC(double) front;            /* several objectives: results of the newest front */

@@ -13,7 +13,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "core/front.h"
+#include "core/pareto.h"
 
 struct archive {
     size_t seen; /* rows of the history */
@@ -83,8 +83,8 @@ static void halve(struct archive *archive, const struct history *history)
         archive_losses(history, archive->rows[i], losses + i * dims);
         missed[i] = archive_missed(history, archive->rows[i]);
     }
-    front_ranks_missed(results, missed, ranks);
-    front_crowding(results, ranks, apart);
+    pareto_ranks_constrained(results, missed, ranks);
+    pareto_crowding(results, ranks, apart);
     for (size_t i = 0; i < archive->len; i++) {
         places[i] = (struct place){ isnan(apart[i]) ? 0 : apart[i], ranks[i],
                                     archive->rows[i] };

@@ -9,8 +9,8 @@
 #include "base/mem.h"
 #include "base/vec.h"
 #include "core/duplicates.h"
-#include "core/front.h"
 #include "core/history.h"
+#include "core/pareto.h"
 #include "core/sampler.h"
 #include "core/spec/expr.h"
 #include "core/spec/results.h"
@@ -565,7 +565,7 @@ size_t study_front(const struct study *study, uint32_t *trials_out, size_t room)
     double *AUTO_FREE losses = mem_alloc_array(most, dims * sizeof *losses);
     size_t len = least_missing(study, trials, losses);
     size_t found = 0;
-    front_ranks((struct results){ losses, len, dims }, rank);
+    pareto_ranks((struct results){ losses, len, dims }, rank);
     for (size_t i = 0; i < len; i++) {
         if (rank[i] == 0 && found++ < room) {
             trials_out[found - 1] = trials[i];

@@ -22,7 +22,7 @@
 #include "cli/local_run.h"
 #include "cli/project_send.h"
 #include "core/record.h"
-#include "core/spec/spec_again.h"
+#include "core/spec/spec_reproduce.h"
 #include "core/spec/spec_set.h"
 #include "project/package/blob.h"
 #include "project/package/manifest.h"
@@ -145,14 +145,14 @@ static enum err_code
 make_text(const struct again *again, char **text_out, struct err *err)
 {
     AUTO_FREE char *point = point_of(again->trial);
-    struct spec_again of = {
+    struct spec_reproduce of = {
         .text = json_text(again->revision, "text"),
         .name = json_text(again->sweep, "name"),
         .number = number_of(again->trial),
         .run_id = json_text(again->trial, "run_id"),
         .point = point,
     };
-    return spec_again_text(&of, text_out, err);
+    return spec_reproduce_text(&of, text_out, err);
 }
 
 /* A package that another machine has comes to a scratch folder; one that is nowhere is

@@ -4,7 +4,7 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
-#include "core/last_words.h"
+#include "core/error_line.h"
 
 #define FAILURES_SHOWN 8
 #define TAIL_BYTES     16384
@@ -24,13 +24,13 @@ static void read_words(struct look *look, const char *run, struct strbuf *out)
     json_put_i64(args, "offset", from > 0 ? from : 0);
     json_put_i64(args, "limit", TAIL_BYTES);
     if (look_query(look, "log", args, &tail, NULL) == ERR_OK) {
-        last_words(str_from(json_text(tail, "data")), out);
+        error_line(str_from(json_text(tail, "data")), out);
     }
 }
 
 static json_t *failure_of(struct look *look, const json_t *trial)
 {
-    AUTO_STRBUF struct strbuf words = STRBUF_INIT(LAST_WORDS_BYTES_MAX * 4);
+    AUTO_STRBUF struct strbuf words = STRBUF_INIT(ERROR_LINE_BYTES_MAX * 4);
     json_t *failure = json_object();
     const char *cause = json_text(trial, "cause");
     read_words(look, json_text(trial, "run_id"), &words);

@@ -19,10 +19,10 @@
 #include "coordinator/engine/engine.h"
 #include "coordinator/engine/trials/joined.h"
 #include "coordinator/pool/pool.h"
+#include "core/fair_share.h"
 #include "core/open_trials.h"
 #include "core/promote.h"
 #include "core/spec/results.h"
-#include "core/turn.h"
 
 struct agent;
 struct agent_index;
@@ -324,9 +324,9 @@ struct sweep {
     struct agent *keeper;    /* … this one; NULL: nobody */
     uint32_t waiting;        /* … queued trials that wait for a checkpoint's agent */
     uint32_t load;           /* sizes of the attempts that hold a slot */
-    struct turn turn;        /* standing.c: its time on slots */
-    uint32_t promised;       /* sched.c: slots kept for points that its sampler is to
-                                find, in this step */
+    struct fair_share account; /* standing.c: its time on slots */
+    uint32_t promised;         /* sched.c: slots kept for points that its sampler is to
+                                  find, in this step */
 };
 
 /* Agents to visit again because they changed since their last visit. */
@@ -400,15 +400,16 @@ struct needs {
     bool runs;                  /* there is a command */
     const struct user *user;    /* NULL: users have no limit */
     int32_t priority;
-    uint32_t pace_s;       /* turn_pace_s: how long trials take, about */
-    struct turn_line line; /* those that wait for a slot */
-    bool settled;          /* placement.c: nobody keeps room for more of them … */
-    bool is_short;         /* … or those that wait are short of room */
-    uint32_t busy;         /* sweeps that occupy slots */
-    uint32_t like;         /* key of a sweep that stands for all; 0: none */
+    uint32_t pace_s;        /* fair_share_pace_s: how long trials take, about */
+    struct fair_queue line; /* those that wait for a slot */
+    bool settled;           /* placement.c: nobody keeps room for more of them … */
+    bool is_short;          /* … or those that wait are short of room */
+    uint32_t busy;          /* sweeps that occupy slots */
+    uint32_t like;          /* key of a sweep that stands for all; 0: none */
     uint64_t room;
     /* Sweeps that are not odd: */
-    struct heap gives;  /* may begin a trial that they have or can make, by turn_key */
+    struct heap
+        gives; /* may begin a trial that they have or can make, by fair_share_key */
     struct heap asks;   /* may make some as soon as there is room, by how many of theirs
                            may begin anywhere */
     struct heap shorts; /* are short of room, by short_until */

@@ -12,7 +12,7 @@
 #include "base/limits.h"
 #include "base/map.h"
 #include "base/mem.h"
-#include "core/front.h"
+#include "core/pareto.h"
 #include "core/spec/expr.h"
 #include "core/spec/guess.h"
 #include "core/spec/results.h"
@@ -190,8 +190,8 @@ rank_by_front(const struct candidates *candidates, const bool *keep, double *out
     for (size_t i = 0; i < len; i++) {
         missed[i] = keep[i] ? 0 : 1;
     }
-    front_ranks_missed(results, missed, rank);
-    front_crowding(results, rank, out);
+    pareto_ranks_constrained(results, missed, rank);
+    pareto_crowding(results, rank, out);
     for (size_t i = 0; i < len; i++) {
         out[i] = rank[i] + 0.5 / (1 + (out[i] > 0 ? out[i] : 0));
     }

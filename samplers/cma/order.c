@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* order.c – the order of trials.
  * Owns nothing. Knows states, losses and constraints. Does not know points, nor how
- * results with several objectives compare (core/front.h). */
+ * results with several objectives compare (core/pareto.h). */
 #include "samplers/cma/order.h"
 
 #include <math.h>
@@ -9,7 +9,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
-#include "core/front.h"
+#include "core/pareto.h"
 
 enum class {
     CLASS_FINISHED,
@@ -111,8 +111,8 @@ place_fronts(const struct history *history, struct place *places, size_t len)
     }
     uint32_t *AUTO_FREE rank = mem_alloc_array(len, sizeof *rank);
     double *AUTO_FREE crowding = mem_alloc_array(len, sizeof *crowding);
-    front_ranks(results, rank);
-    front_crowding(results, rank, crowding);
+    pareto_ranks(results, rank);
+    pareto_crowding(results, rank, crowding);
     for (size_t i = 0; i < results.len; i++) {
         places[from[i]].first = rank[i];
         places[from[i]].second = -crowding[i];

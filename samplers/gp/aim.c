@@ -15,7 +15,7 @@
 
 #include "base/mem.h"
 #include "base/rng.h"
-#include "core/front.h"
+#include "core/pareto.h"
 #include "core/spec/logscale.h"
 
 /* Such a share of the trials looks for one objective … */
@@ -123,7 +123,7 @@ static size_t find_end(const struct results *results,
 static void measure(const struct results *results, struct extent *extent)
 {
     uint32_t *AUTO_FREE ranks = mem_alloc_array(results->len, sizeof *ranks);
-    front_ranks(*results, ranks);
+    pareto_ranks(*results, ranks);
     for (size_t k = 0; k < results->dims; k++) {
         double low = HUGE_VAL;
         double high = -HUGE_VAL;

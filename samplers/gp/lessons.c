@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "core/front.h"
+#include "core/pareto.h"
 #include "samplers/archive.h"
 #include "samplers/gp/warp.h"
 
@@ -111,7 +111,7 @@ static size_t choose_fronts(const struct among *among, size_t end, uint32_t *bes
         archive_losses(history, archive[i], losses + i * dims);
         missed[i] = archive_missed(history, archive[i]);
     }
-    front_ranks_missed((struct results){ losses, len, dims }, missed, ranks);
+    pareto_ranks_constrained((struct results){ losses, len, dims }, missed, ranks);
     for (uint32_t rank = 0; rank < len && best_len < LESSONS_BEST; rank++) {
         for (size_t i = len; i > 0 && best_len < LESSONS_BEST; i--) {
             best[best_len] = archive[i - 1];

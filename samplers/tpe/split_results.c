@@ -14,7 +14,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "core/front.h"
+#include "core/pareto.h"
 #include "samplers/archive.h"
 
 enum standing {
@@ -80,8 +80,8 @@ static size_t take_front(const struct group *group,
         }
     }
     want = want < front.len ? want : front.len;
-    front_reference(front, reference);
-    front_choose(front, reference, want, best);
+    pareto_reference(front, reference);
+    pareto_select(front, reference, want, best);
     for (size_t i = 0; i < want; i++) {
         best[i] = rows[best[i]];
     }
@@ -104,7 +104,7 @@ best_fronts(const struct history *history, size_t rows, size_t want, uint32_t *b
             list[group.len++] = archive[i];
         }
     }
-    front_ranks((struct results){ losses, group.len, dims }, ranks);
+    pareto_ranks((struct results){ losses, group.len, dims }, ranks);
     want = want < group.len ? want : group.len;
     size_t len = 0;
     for (uint32_t rank = 0; len < want; rank++) {

@@ -13,7 +13,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "core/last_words.h"
+#include "core/error_line.h"
 #include "core/output_guess.h"
 #include "core/record.h"
 #include "core/states.h"
@@ -101,7 +101,7 @@ void put_failure(struct store_reader *reader, json_t *sweep, uint64_t run)
     json_put(sweep, "failure", failure);
     put_col_i64(failure, "trial", row, COL_NUMBER);
     AUTO_STRBUF struct strbuf tail = STRBUF_INIT(LOG_WORDS_BYTES);
-    AUTO_STRBUF struct strbuf words = STRBUF_INIT(LAST_WORDS_BYTES_MAX * 4);
+    AUTO_STRBUF struct strbuf words = STRBUF_INIT(ERROR_LINE_BYTES_MAX * 4);
     read_tail(reader, row, &tail);
     const char *cause = col_text(row, COL_CAUSE);
     cause = cause != NULL ? cause : "no cause given";
@@ -112,7 +112,7 @@ void put_failure(struct store_reader *reader, json_t *sweep, uint64_t run)
     AUTO_FREE char *advice =
         output_advice(missing ? json_text(sweep, "metric") : NULL, strbuf_str(&tail));
     if (!missing) {
-        last_words(strbuf_str(&tail), &words);
+        error_line(strbuf_str(&tail), &words);
     }
     put_reason(failure, cause, exited, strbuf_cstr(&words));
     if (advice != NULL) {

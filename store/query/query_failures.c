@@ -25,7 +25,7 @@
 #include "base/mem.h"
 #include "base/rng.h"
 #include "base/vec.h"
-#include "core/last_words.h"
+#include "core/error_line.h"
 #include "core/repeat.h"
 #include "core/states.h"
 #include "store/query/columns.h"
@@ -130,7 +130,7 @@ static struct cause *add_failed(struct store_reader *reader,
                                 struct causes *causes)
 {
     AUTO_STRBUF struct strbuf tail = STRBUF_INIT(LOG_WORDS_BYTES);
-    AUTO_STRBUF struct strbuf words = STRBUF_INIT(LAST_WORDS_BYTES_MAX * 4);
+    AUTO_STRBUF struct strbuf words = STRBUF_INIT(ERROR_LINE_BYTES_MAX * 4);
     AUTO_STRBUF struct strbuf key = STRBUF_INIT((size_t)64 * 1024);
     uint32_t end = col_u32(row, COL_END);
     const char *text = col_text(row, COL_CAUSE);
@@ -145,7 +145,7 @@ static struct cause *add_failed(struct store_reader *reader,
         && col_uuid(row, COL_UUID, run_id.hex)) {
         log_put_end(reader, &run_id, col_u64(row, COL_RUN), col_u32(row, COL_ATTEMPTS),
                     &tail);
-        last_words(strbuf_str(&tail), &words);
+        error_line(strbuf_str(&tail), &words);
         causes->logs_read++;
     }
     strbuf_addf(&key, "%d %u %lld ", is_repeat, (unsigned)end,

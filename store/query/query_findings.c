@@ -17,7 +17,7 @@
 #include "analysis/forecast.h"
 #include "base/mem.h"
 #include "core/spec/guess.h"
-#include "core/spec/spec_again.h"
+#include "core/spec/spec_reproduce.h"
 #include "store/query/columns.h"
 #include "store/query/findings_text.h"
 #include "store/query/outcomes.h"

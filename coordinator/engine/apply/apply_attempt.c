@@ -301,7 +301,8 @@ static enum err_code apply_ended(struct engine *engine,
     unprepared_note(attempt, record);
     trial->last_end = (uint8_t)ended->end;
     if (attempt->since.ns > 0) {
-        turn_trial_took(&trial->sweep->turn, engine->now.ns - attempt->since.ns);
+        fair_share_trial_took(&trial->sweep->account,
+                              engine->now.ns - attempt->since.ns);
     }
     trial->at_fault = is_at_fault(ended);
     if (counts && trial->retries[cause] < UINT16_MAX) {

@@ -20,7 +20,7 @@
 #include "coordinator/engine/trials/engine_stop.h"
 #include "core/spec/expr.h"
 #include "core/spec/space_map.h"
-#include "core/spec/spec_again.h"
+#include "core/spec/spec_reproduce.h"
 #include "core/spec/spec_sections.h"
 #include "core/spec/spec_set.h"
 

@@ -8,7 +8,7 @@
 
 #include "base/mem.h"
 #include "coordinator/engine/engine_sweep.h"
-#include "core/spec/spec_again.h"
+#include "core/spec/spec_reproduce.h"
 
 /* NULL with the error set when it has not run. */
 static const struct trial *
@@ -44,12 +44,12 @@ void engine_on_reproduce(struct engine *engine,
     const struct revision *file = sweep->revisions.ptr[trial->ran_as - 1];
     struct run_id run = run_id_of_trial(&sweep->run_id, trial->number);
     sweep_spec_print_point(trial->revision->spec->space, trial->x, &point);
-    struct spec_again again = { .text = file->text,
-                                .name = sweep->spec->name,
-                                .number = trial->number,
-                                .run_id = run.hex,
-                                .point = strbuf_cstr(&point) };
-    enum err_code code = spec_again_text(&again, &text, &err);
+    struct spec_reproduce again = { .text = file->text,
+                                    .name = sweep->spec->name,
+                                    .number = trial->number,
+                                    .run_id = run.hex,
+                                    .point = strbuf_cstr(&point) };
+    enum err_code code = spec_reproduce_text(&again, &text, &err);
     if (code != ERR_OK) {
         engine_reply(effects, event->token, code, mem_strdup(err.msg));
         return;

@@ -404,7 +404,7 @@ static const struct sweep *next_in_turn(const struct engine *engine)
 {
     struct chance best = { 0 };
     for (size_t i = 0; i < engine->active.len; i++) {
-        if (engine->active.ptr[i]->turn.waits) {
+        if (engine->active.ptr[i]->account.waits) {
             engine_consider(engine, engine->active.ptr[i], &best);
         }
     }

@@ -11,10 +11,10 @@
  * and each kind has its own heaps. Sweeps for which some agent is an exception are
  * `odd`, and are asked about by themselves.
  *
- * Who is next follows from accounts of time (core/turn.h), which grow while slots are
- * held. Keys in the heaps are as old as the last look, so they are never too high, and
- * only the first one is renewed, until it stays first. Kinds of needs are told apart by
- * what makes such keys comparable, too.
+ * Who is next follows from accounts of time (core/fair_share.h), which grow while slots
+ * are held. Keys in the heaps are as old as the last look, so they are never too high,
+ * and only the first one is renewed, until it stays first. Kinds of needs are told
+ * apart by what makes such keys comparable, too.
  *
  * Owns the list of active sweeps and the notes. Knows what scheduling asks of a sweep.
  * Decides nothing.
@@ -74,7 +74,7 @@ void sweep_activate(struct engine *engine, struct sweep *sweep)
     }
     place(engine, at, sweep);
     engine->standings.ptr[at] = none;
-    sweep->turn.weight = sweep->spec->run.weight;
+    sweep->account.weight = sweep->spec->run.weight;
     sweep_stir(engine, sweep);
 }
 
@@ -91,9 +91,9 @@ static void put(struct heap *heap, struct heap_node *node, bool in, int64_t key)
 static void leave_peers(struct engine *engine, struct sweep *sweep)
 {
     const struct standing *at = &engine->standings.ptr[sweep->at];
-    turn_count(&sweep->turn, at->load, engine->now.ns);
-    if (sweep->turn.waits && at->needs != NEEDS_NONE) {
-        turn_line_leave(&engine->needs.ptr[at->needs].line, &sweep->turn, at->load);
+    fair_share_charge(&sweep->account, at->load, engine->now.ns);
+    if (sweep->account.waits && at->needs != NEEDS_NONE) {
+        fair_queue_leave(&engine->needs.ptr[at->needs].line, &sweep->account, at->load);
     }
     if (heap_node_is_queued(&sweep->gives_node)) {
         heap_remove(&engine->needs.ptr[at->needs].gives, &sweep->gives_node);
@@ -113,7 +113,7 @@ static void deactivate(struct engine *engine, struct sweep *sweep)
 {
     count(engine, &engine->standings.ptr[sweep->at], UINT32_MAX); /* minus one */
     leave_peers(engine, sweep);
-    sweep->turn.waits = false;
+    sweep->account.waits = false;
     put(&engine->due, &sweep->due_node, false, 0);
     put(&engine->time_ends, &sweep->ends_node, false, 0);
     room_release(sweep);
@@ -274,7 +274,7 @@ static bool is_of_kind(const struct engine *engine,
 {
     return needs->runs == (sweep->spec->command != NULL)
            && needs->priority == sweep->spec->run.priority
-           && needs->pace_s == turn_pace_s(&sweep->turn)
+           && needs->pace_s == fair_share_pace_s(&sweep->account)
            && needs->user == counted_user(engine, sweep)
            && same_needs(&needs->next, sweep_next_needs(sweep))
            && same_needs(&needs->all, &sweep->spec->run.resources);
@@ -298,7 +298,7 @@ needs_of(struct engine *engine, const struct sweep *sweep, uint32_t hint)
                                .runs = sweep->spec->command != NULL,
                                .user = counted_user(engine, sweep),
                                .priority = sweep->spec->run.priority,
-                               .pace_s = turn_pace_s(&sweep->turn) };
+                               .pace_s = fair_share_pace_s(&sweep->account) };
         vec_push(&engine->needs, needs);
     }
     return i;
@@ -317,14 +317,14 @@ static void note_times(struct engine *engine, struct sweep *sweep)
 /* ---- accounts ---- */
 
 /* All that wait for the same with the same priority. */
-static struct turn_line line_of(const struct engine *engine, const struct needs *like)
+static struct fair_queue line_of(const struct engine *engine, const struct needs *like)
 {
-    struct turn_line line = { 0 };
+    struct fair_queue line = { 0 };
     for (size_t i = 0; i < engine->needs.len; i++) {
         const struct needs *needs = &engine->needs.ptr[i];
         if (same_needs(&needs->next, &like->next) && needs->priority == like->priority
             && (needs->user == NULL || !needs->user->full)) {
-            turn_line_add(&line, &needs->line, engine->now.ns);
+            fair_queue_add(&line, &needs->line, engine->now.ns);
             line.used +=
                 needs->user != NULL ? needs->user->shift * needs->line.weight : 0;
         }
@@ -335,8 +335,8 @@ static struct turn_line line_of(const struct engine *engine, const struct needs 
 /* Where an account begins that neither is owed anything nor owes it. */
 static double level_of(struct engine *engine, const struct needs *needs)
 {
-    struct turn_line line = line_of(engine, needs);
-    double level = turn_line_level(&line);
+    struct fair_queue line = line_of(engine, needs);
+    double level = fair_queue_level(&line);
     engine->level = level > engine->level ? level : engine->level;
     return line.len > 0 ? level : engine->level;
 }
@@ -347,14 +347,14 @@ static void look_at_users(struct engine *engine)
 {
     for (size_t i = 0; engine->user_slots > 0 && i < engine->users.len; i++) {
         struct user *user = engine->users.ptr[i];
-        struct turn_line line = { 0 };
+        struct fair_queue line = { 0 };
         bool full = user_slots_left(engine, user) == 0;
         for (size_t k = 0; user->full && !full && k < engine->needs.len; k++) {
             if (engine->needs.ptr[k].user == user) {
-                turn_line_add(&line, &engine->needs.ptr[k].line, engine->now.ns);
+                fair_queue_add(&line, &engine->needs.ptr[k].line, engine->now.ns);
             }
         }
-        double lacks = engine->level - turn_line_level(&line) - user->shift;
+        double lacks = engine->level - fair_queue_level(&line) - user->shift;
         user->shift += line.len > 0 && lacks > 0 ? lacks : 0;
         user->full = full;
     }
@@ -363,28 +363,28 @@ static void look_at_users(struct engine *engine)
 /* Slots that those with this priority hold for each weight of 1. */
 static double share_among(const struct engine *engine, int32_t priority)
 {
-    struct turn_line line = { 0 };
+    struct fair_queue line = { 0 };
     for (size_t i = 0; i < engine->needs.len; i++) {
         const struct needs *needs = &engine->needs.ptr[i];
         if (needs->priority == priority) {
-            turn_line_add(&line, &needs->line, engine->now.ns);
+            fair_queue_add(&line, &needs->line, engine->now.ns);
         }
     }
-    return turn_line_share(&line);
+    return fair_queue_share(&line);
 }
 
 /* Nothing is owed for the time in which a sweep wanted no slot. */
 static void stand_in_line(struct engine *engine, struct sweep *sweep, bool waits)
 {
     struct needs *needs = &engine->needs.ptr[engine->standings.ptr[sweep->at].needs];
-    struct turn *turn = &sweep->turn;
+    struct turn *turn = &sweep->account;
     if (waits && !turn->waits) {
         double level = level_of(engine, needs) - sweep->user->shift;
         turn->used = turn->used > level ? turn->used : level;
     }
     turn->waits = waits;
     if (waits) {
-        turn_line_join(&needs->line, turn, sweep->load);
+        fair_queue_join(&needs->line, turn, sweep->load);
     }
 }
 
@@ -403,7 +403,7 @@ static void join_peers(struct engine *engine, struct sweep *sweep, bool has, boo
     } else {
         needs->like = sweep->key;
     }
-    if (sweep->turn.waits && !at->blocked && !at->odd) {
+    if (sweep->account.waits && !at->blocked && !at->odd) {
         heap_push(&needs->gives, &sweep->gives_node, sweep_turn_key(engine, sweep));
     }
     if (sweep->is_short && !at->odd) {
@@ -425,7 +425,7 @@ static void find_needs(struct engine *engine, struct sweep *sweep)
     if (before != NEEDS_NONE
         && !same_needs(&engine->needs.ptr[before].next,
                        &engine->needs.ptr[at->needs].next)) {
-        sweep->turn.waits = false;
+        sweep->account.waits = false;
     }
 }
 
@@ -437,7 +437,7 @@ void sweep_look(struct engine *engine, struct sweep *sweep)
     bool may_run = sweep_may_run(engine, sweep);
     bool has = may_run && (!list_is_empty(&sweep->queue) || sweep_goes_on(sweep));
     bool wants = may_run && sweep_wants(engine, sweep) > 0;
-    sweep->turn.weight = sweep->spec->run.weight;
+    sweep->account.weight = sweep->spec->run.weight;
     at->occupying = sweep->occupying;
     at->load = sweep->load;
     at->works = has || wants;
@@ -502,7 +502,7 @@ bool engine_look_for_room(struct engine *engine)
 
 int64_t sweep_turn_key(const struct engine *engine, const struct sweep *sweep)
 {
-    return turn_key(&sweep->turn, sweep->load, engine->now.ns);
+    return fair_share_key(&sweep->account, sweep->load, engine->now.ns);
 }
 
 void engine_consider(const struct engine *engine,
@@ -516,9 +516,9 @@ void engine_consider(const struct engine *engine,
         return;
     }
     chance.share = same ? best->share : share_among(engine, chance.priority);
-    chance.key = sweep_turn_key(engine, sweep)
-                 + (int64_t)(sweep->user->shift * (double)MS_PER_S)
-                 - turn_key_share(turn_pace_s(&sweep->turn), chance.share);
+    chance.key =
+        sweep_turn_key(engine, sweep) + (int64_t)(sweep->user->shift * (double)MS_PER_S)
+        - fair_share_key_offset(fair_share_pace_s(&sweep->account), chance.share);
     if (!same || chance.key < best->key
         || (chance.key == best->key && sweep->key < best->sweep->key)) {
         *best = chance;
@@ -553,7 +553,7 @@ struct sweep *engine_neediest(struct engine *engine)
     }
     LIST_FOREACH (node, &engine->odd) {
         const struct sweep *sweep = container_of(node, struct sweep, odd_node);
-        if (sweep->turn.waits && !engine->standings.ptr[sweep->at].blocked) {
+        if (sweep->account.waits && !engine->standings.ptr[sweep->at].blocked) {
             engine_consider(engine, sweep, &best);
         }
     }

@@ -4,13 +4,13 @@
  * Does not know how work gets to an agent or what a sampler is.
  *
  * Fairness: the next free slot goes to the sweep with the highest priority, and of
- * those to the one that lacks most of its share (core/turn.h). When its sampler has no
- * point ready the slot waits for that: samplers that learn never have one in stock, and
- * would get no slot beside others. Among agents with room the emptiest is taken. An
- * agent may hold one prefetched attempt for each slot in use: it starts in place of one
- * of the same sweep that ends there, without asking. That would let a sweep keep its
- * slots for ever, so prefetching is done only while a single sweep has work, and called
- * back when a second one comes.
+ * those to the one that lacks most of its share (core/fair_share.h). When its sampler
+ * has no point ready the slot waits for that: samplers that learn never have one in
+ * stock, and would get no slot beside others. Among agents with room the emptiest is
+ * taken. An agent may hold one prefetched attempt for each slot in use: it starts in
+ * place of one of the same sweep that ends there, without asking. That would let a
+ * sweep keep its slots for ever, so prefetching is done only while a single sweep has
+ * work, and called back when a second one comes.
  *
  * With `run.checkpoint: local` a trial goes on where its files are. It waits for that
  * agent, connected and free, up to one lease from the first moment it could have begun

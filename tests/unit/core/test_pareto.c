@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* test_front.c – ranks, crowding and volumes of results: against Optuna's
+/* test_pareto.c – ranks, crowding and volumes of results: against Optuna's
  * (tests/golden/README.md), and against their definitions on small grids, where equal
  * numbers and equal results are common. */
 #include "tests/lib/test.h"
@@ -7,7 +7,7 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "base/rng.h"
-#include "core/front.h"
+#include "core/pareto.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -68,11 +68,11 @@ static void check_golden(const json_t *golden)
     uint32_t *AUTO_FREE rank = mem_alloc_array(len, sizeof *rank);
     double *AUTO_FREE apart = mem_alloc_array(len, sizeof *apart);
     if (json_is_null(json_object_get(golden, "violation"))) {
-        front_ranks(results, rank);
+        pareto_ranks(results, rank);
     } else {
-        front_ranks_missed(results, missed, rank);
+        pareto_ranks_constrained(results, missed, rank);
     }
-    front_crowding(results, rank, apart);
+    pareto_crowding(results, rank, apart);
     for (size_t i = 0; i < len; i++) {
         const json_t *wanted = json_array_get(json_object_get(golden, "rank"), i);
         assert_int_equal(rank[i], json_integer_value(wanted));
@@ -80,7 +80,7 @@ static void check_golden(const json_t *golden)
     }
     double volume = json_number_value(json_object_get(golden, "hypervolume_of_finite"));
     const struct results finite = { rows, keep_finite(rows, len, dims), dims };
-    assert_near(front_volume(finite, reference), volume, 1e-12 * volume);
+    assert_near(pareto_volume(finite, reference), volume, 1e-12 * volume);
 }
 
 static void agrees_with_optuna(void **state)
@@ -153,7 +153,7 @@ static void ranks_follow_from_who_beats_whom(void **state)
         struct grid grid;
         uint32_t rank[MOST];
         grid_init(&grid, number);
-        front_ranks(grid.results, rank);
+        pareto_ranks(grid.results, rank);
         for (size_t i = 0; i < grid.results.len; i++) {
             assert_int_equal(rank[i], rank_by_definition(&grid.results, i, rank));
         }
@@ -199,7 +199,7 @@ static void volume_is_what_is_beaten(void **state)
         struct grid grid;
         grid_init(&grid, number);
         double wanted = count_cells(grid.results, all, grid.results.len);
-        assert_true(front_volume(grid.results, corner) == wanted);
+        assert_true(pareto_volume(grid.results, corner) == wanted);
     }
 }
 
@@ -213,7 +213,7 @@ static void chosen_add_most(void **state)
         bool is_chosen[MOST] = { false };
         grid_init(&grid, number);
         size_t len = grid.results.len;
-        front_choose(grid.results, corner, len, chosen);
+        pareto_select(grid.results, corner, len, chosen);
         for (size_t n = 0; n < len && n < 4; n++) {
             uint32_t next = chosen[n];
             double most = count_cells(grid.results, chosen, n + 1);
@@ -240,7 +240,7 @@ static void constraints_come_first(void **state)
     const double missed[] = { 2, 0, 0, 0, 0.5, 0.5, nan, nan };
     const uint32_t wanted[] = { 3, 0, 0, 1, 2, 2, 4, 5 };
     uint32_t rank[8];
-    front_ranks_missed((struct results){ rows, 8, 2 }, missed, rank);
+    pareto_ranks_constrained((struct results){ rows, 8, 2 }, missed, rank);
     assert_memory_equal(rank, wanted, sizeof rank);
 }
 
@@ -254,18 +254,18 @@ static void infinite_numbers_are_numbers(void **state)
     uint32_t rank[5];
     uint32_t chosen[5];
     double reference[2];
-    front_ranks(results, rank);
+    pareto_ranks(results, rank);
     assert_memory_equal(rank, ranks, sizeof rank);
-    front_reference(results, reference);
+    pareto_reference(results, reference);
     assert_near(reference[0], 2.2, 1e-12);
-    assert_near(front_volume(results, reference), 1.44, 1e-12);
-    front_choose(results, reference, 5, chosen);
+    assert_near(pareto_volume(results, reference), 1.44, 1e-12);
+    pareto_select(results, reference, 5, chosen);
     assert_int_equal(chosen[0], 1);
     assert_int_equal(chosen[4], 4); /* equals another */
     const double best[] = { -inf, 1, 0, 0 };
-    front_reference((struct results){ best, 2, 2 }, reference);
-    assert_true(front_volume((struct results){ best, 2, 2 }, reference) == inf);
-    front_choose((struct results){ best, 2, 2 }, reference, 2, chosen);
+    pareto_reference((struct results){ best, 2, 2 }, reference);
+    assert_true(pareto_volume((struct results){ best, 2, 2 }, reference) == inf);
+    pareto_select((struct results){ best, 2, 2 }, reference, 2, chosen);
     assert_int_equal(chosen[0], 0);
 }
 
@@ -280,7 +280,7 @@ static void many_are_ranked(void **state)
         rows[2 * i] = (double)thousands;
         rows[2 * i + 1] = (double)(i % 1000);
     }
-    front_ranks((struct results){ rows, len, 2 }, rank);
+    pareto_ranks((struct results){ rows, len, 2 }, rank);
     for (size_t i = 0; i < len; i++) {
         assert_int_equal(rank[i], i / 1000 + i % 1000);
     }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* front_volume.c – how much a set of results beats, and who adds most to it.
+/* pareto_volume.c – how much a set of results beats, and who adds most to it.
  * Owns nothing. Knows volumes. Does not know ranks (front.c).
  *
  * Two objectives: strips, in the order of the first one. Three: the area that the other
@@ -7,7 +7,7 @@
  * adds what it beats alone among those before it. As these are no worse in the first
  * objective, that is a volume in one objective less (While, Bradstreet and Barone, "A
  * fast way of calculating exact hypervolumes", IEEE TEC 16, 2012). */
-#include "core/front_internal.h"
+#include "core/pareto_internal.h"
 
 #include <math.h>
 #include <stdbool.h>
@@ -17,7 +17,7 @@
 
 /* ---- two objectives ---- */
 
-static double strips(const struct front_row *rows, size_t len, const double *reference)
+static double strips(const struct pareto_row *rows, size_t len, const double *reference)
 {
     double volume = 0;
     double least = reference[1];
@@ -85,7 +85,7 @@ static double add_stair(struct stairs *stairs, struct stair new)
     return area;
 }
 
-static double layers(const struct front_row *rows, size_t len, const double *reference)
+static double layers(const struct pareto_row *rows, size_t len, const double *reference)
 {
     struct stair *AUTO_FREE at = mem_alloc_array(len + 2, sizeof *at);
     struct stairs stairs = { .at = at, .len = 2 };
@@ -126,20 +126,20 @@ static bool is_covered(const double *at, const double *others, size_t len, size_
     return false;
 }
 
-static double volume_of(struct front_row *rows, size_t len, const double *reference);
+static double volume_of(struct pareto_row *rows, size_t len, const double *reference);
 
 /* What `at` beats and none of the rows does, all in `dims` numbers; rows begin `skip`
  * numbers later. */
 /* NOLINTNEXTLINE(misc-no-recursion): one level for each objective */
 static double alone_among(const double *at,
                           size_t dims,
-                          const struct front_row *rows,
+                          const struct pareto_row *rows,
                           size_t len,
                           size_t skip,
                           const double *reference)
 {
     double *AUTO_FREE parts = mem_alloc_array(len, dims * sizeof *parts);
-    struct front_row *AUTO_FREE common = mem_alloc_array(len, sizeof *common);
+    struct pareto_row *AUTO_FREE common = mem_alloc_array(len, sizeof *common);
     size_t parts_len = 0;
     for (size_t i = len; i-- > 0;) {
         double *part = parts + parts_len * dims;
@@ -151,19 +151,19 @@ static double alone_among(const double *at,
             parts_len++;
         }
     }
-    front_rows((struct results){ parts, parts_len, dims }, common);
+    pareto_rows((struct results){ parts, parts_len, dims }, common);
     return alone(at, reference, dims) - volume_of(common, parts_len, reference);
 }
 
 /* Sorts the rows. */
 /* NOLINTNEXTLINE(misc-no-recursion): one level for each objective */
-static double volume_of(struct front_row *rows, size_t len, const double *reference)
+static double volume_of(struct pareto_row *rows, size_t len, const double *reference)
 {
     if (len == 0) {
         return 0;
     }
     size_t dims = rows->dims;
-    front_sort(rows, len);
+    pareto_sort(rows, len);
     if (dims == 1) {
         return reference[0] - rows[0].at[0];
     }
@@ -180,7 +180,7 @@ static double volume_of(struct front_row *rows, size_t len, const double *refere
 
 /* ---- the whole ---- */
 
-void front_reference(struct results results, double *reference_out)
+void pareto_reference(struct results results, double *reference_out)
 {
     for (size_t k = 0; k < results.dims; k++) {
         double worst = -HUGE_VAL;
@@ -204,11 +204,11 @@ static bool is_better(const double *at, const double *reference, size_t dims)
     return true;
 }
 
-double front_volume(struct results results, const double *reference)
+double pareto_volume(struct results results, const double *reference)
 {
-    struct front_row *AUTO_FREE rows = mem_alloc_array(results.len, sizeof *rows);
+    struct pareto_row *AUTO_FREE rows = mem_alloc_array(results.len, sizeof *rows);
     size_t len = 0;
-    front_rows(results, rows);
+    pareto_rows(results, rows);
     for (size_t i = 0; i < results.len; i++) {
         if (is_better(rows[i].at, reference, results.dims)) {
             if (isinf(alone(rows[i].at, reference, results.dims))) {
@@ -222,19 +222,19 @@ double front_volume(struct results results, const double *reference)
 
 /* Moves the rows that equal the one before them behind all others, in the order of the
  * results; gives how many others there are. */
-static size_t repeats_last(struct results results, struct front_row *rows)
+static size_t repeats_last(struct results results, struct pareto_row *rows)
 {
-    struct front_row *AUTO_FREE all = mem_alloc_array(results.len, sizeof *all);
+    struct pareto_row *AUTO_FREE all = mem_alloc_array(results.len, sizeof *all);
     bool *AUTO_FREE is_repeat = mem_alloc_array(results.len, sizeof *is_repeat);
     size_t once = 0;
     for (size_t i = 0; i < results.len; i++) {
-        if (once > 0 && front_order(&rows[once - 1], &rows[i]) == 0) {
+        if (once > 0 && pareto_order(&rows[once - 1], &rows[i]) == 0) {
             is_repeat[rows[i].index] = true;
         } else {
             rows[once++] = rows[i];
         }
     }
-    front_rows(results, all);
+    pareto_rows(results, all);
     for (size_t i = 0, len = once; i < results.len; i++) {
         if (is_repeat[i]) {
             rows[len++] = all[i];
@@ -245,9 +245,9 @@ static size_t repeats_last(struct results results, struct front_row *rows)
 
 /* Places in `rows` of those chosen. What one adds only shrinks as others are chosen, so
  * `most`, what each added when last measured, spares measuring again. */
-static size_t choose_next(const struct front_row *rows,
+static size_t choose_next(const struct pareto_row *rows,
                           size_t len,
-                          const struct front_row *chosen,
+                          const struct pareto_row *chosen,
                           size_t chosen_len,
                           const double *reference,
                           double *most)
@@ -269,17 +269,17 @@ static size_t choose_next(const struct front_row *rows,
     return best;
 }
 
-void front_choose(struct results results,
-                  const double *reference,
-                  size_t k,
-                  uint32_t *chosen_out)
+void pareto_select(struct results results,
+                   const double *reference,
+                   size_t k,
+                   uint32_t *chosen_out)
 {
     size_t len = results.len;
-    struct front_row *AUTO_FREE rows = mem_alloc_array(len, sizeof *rows);
-    struct front_row *AUTO_FREE chosen = mem_alloc_array(k, sizeof *chosen);
+    struct pareto_row *AUTO_FREE rows = mem_alloc_array(len, sizeof *rows);
+    struct pareto_row *AUTO_FREE chosen = mem_alloc_array(k, sizeof *chosen);
     double *AUTO_FREE most = mem_alloc_array(len, sizeof *most);
-    front_rows(results, rows);
-    front_sort(rows, len);
+    pareto_rows(results, rows);
+    pareto_sort(rows, len);
     size_t once = repeats_last(results, rows);
     for (size_t i = 0; i < once; i++) {
         bool better = is_better(rows[i].at, reference, results.dims);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* test_last_words.c – the reason is found in what programs of many kinds leave behind.
+/* test_error_line.c – the reason is found in what programs of many kinds leave behind.
  */
-#include "core/last_words.h"
+#include "core/error_line.h"
 
 #include "tests/lib/test.h"
 
@@ -38,7 +38,7 @@ static void test_reasons(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         AUTO_STRBUF struct strbuf out = STRBUF_INIT(4096);
-        last_words(str_from(cases[i].output), &out);
+        error_line(str_from(cases[i].output), &out);
         assert_string_equal(strbuf_cstr(&out), cases[i].words);
     }
 }
@@ -53,10 +53,10 @@ static void test_a_long_line(void **state)
     while (line.len < 50000) {
         strbuf_adds(&line, "€");
     }
-    last_words(strbuf_str(&line), &out);
-    assert_int_equal(out.len, LAST_WORDS_BYTES_MAX + 3);
-    assert_memory_equal(out.ptr, line.ptr, LAST_WORDS_BYTES_MAX);
-    assert_string_equal(strbuf_cstr(&out) + LAST_WORDS_BYTES_MAX, "…");
+    error_line(strbuf_str(&line), &out);
+    assert_int_equal(out.len, ERROR_LINE_BYTES_MAX + 3);
+    assert_memory_equal(out.ptr, line.ptr, ERROR_LINE_BYTES_MAX);
+    assert_string_equal(strbuf_cstr(&out) + ERROR_LINE_BYTES_MAX, "…");
 }
 
 int main(void)

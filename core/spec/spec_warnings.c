@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_doubts.c – looks for text that a program would get in another way than its
+/* spec_warnings.c – looks for text that a program would get in another way than its
  * writer thinks. Owns nothing. Knows what a shell and a word processor do to a command,
  * and how numbers are printed. Does not know what becomes of its findings. */
-#include "core/spec/spec_doubts.h"
+#include "core/spec/spec_warnings.h"
 
 #include "base/compiler.h"
 #include "base/mem.h"
@@ -246,13 +246,13 @@ static void look_at_space(struct spec_item slip, struct spec_item hint)
     }
 }
 
-void spec_find_doubts(const char *text,
-                      size_t len,
-                      const char *source,
-                      struct spec_doubts *out)
+void spec_find_warnings(const char *text,
+                        size_t len,
+                        const char *source,
+                        struct spec_warnings *out)
 {
     struct yaml_node *AUTO_YAML root = NULL;
-    *out = (struct spec_doubts){ .slips = { .len = 0 } };
+    *out = (struct spec_warnings){ .slips = { .len = 0 } };
     struct spec_reader slips = { .source = source,
                                  .text = str_from_n(text, len),
                                  .faults = &out->slips };

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* last_words.c – see the header.
+/* error_line.c – see the header.
  * Owns what stands behind the reason in the output of known languages. Does not know
  * where the output comes from. */
-#include "core/last_words.h"
+#include "core/error_line.h"
 
 #include <string.h>
 
@@ -58,7 +58,7 @@ static bool is_reason(struct str line)
 
 static void add_beginning(struct str line, struct strbuf *out)
 {
-    size_t len = line.len < LAST_WORDS_BYTES_MAX ? line.len : LAST_WORDS_BYTES_MAX;
+    size_t len = line.len < ERROR_LINE_BYTES_MAX ? line.len : ERROR_LINE_BYTES_MAX;
     while (len < line.len && len > 0 && ((unsigned char)line.ptr[len] & 0xc0) == 0x80) {
         len--; /* not within a character */
     }
@@ -66,7 +66,7 @@ static void add_beginning(struct str line, struct strbuf *out)
     strbuf_adds(out, len < line.len ? "…" : "");
 }
 
-void last_words(struct str output, struct strbuf *out)
+void error_line(struct str output, struct strbuf *out)
 {
     AUTO_STRBUF struct strbuf plain = STRBUF_INIT(output.len * 4 + 64);
     printable_add_plain(output, &plain);

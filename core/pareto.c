@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* front.c – ranks and crowding, as Deb, Pratap, Agarwal and Meyarivan, "A fast and
+/* pareto.c – ranks and crowding, as Deb, Pratap, Agarwal and Meyarivan, "A fast and
  * elitist multiobjective genetic algorithm: NSGA-II" (IEEE TEC 6, 2002), define them.
  * Owns nothing. Knows when one result beats another. Does not know volumes
  * (front_volume.c) or what the numbers mean.
@@ -10,7 +10,7 @@
  * nondominated sorting", IEEE TEC 19, 2015). As the first objective needs no comparing
  * any more, a rank keeps only those that no later one beats in the others: with two
  * objectives that is always one. */
-#include "core/front_internal.h"
+#include "core/pareto_internal.h"
 
 #include <math.h>
 #include <stdbool.h>
@@ -23,7 +23,7 @@
 
 /* ---- order ---- */
 
-int front_order(const struct front_row *a, const struct front_row *b)
+int pareto_order(const struct pareto_row *a, const struct pareto_row *b)
 {
     for (uint32_t i = 0; i < a->dims; i++) {
         if (a->at[i] != b->at[i]) {
@@ -35,29 +35,29 @@ int front_order(const struct front_row *a, const struct front_row *b)
 
 static int compare_rows(const void *a, const void *b)
 {
-    const struct front_row *x = a;
-    const struct front_row *y = b;
+    const struct pareto_row *x = a;
+    const struct pareto_row *y = b;
     if (x->first != y->first) {
         return x->first < y->first ? -1 : 1;
     }
-    int order = front_order(x, y);
+    int order = pareto_order(x, y);
     return order != 0 ? order : (x->index > y->index) - (x->index < y->index);
 }
 
-void front_sort(struct front_row *rows, size_t len)
+void pareto_sort(struct pareto_row *rows, size_t len)
 {
     qsort(rows, len, sizeof *rows, compare_rows);
 }
 
-static struct front_row row_at(struct results results, size_t i)
+static struct pareto_row row_at(struct results results, size_t i)
 {
     const double *at = results.rows + i * results.dims;
-    return (struct front_row){
+    return (struct pareto_row){
         .first = at[0], .at = at, .dims = (uint32_t)results.dims, .index = (uint32_t)i
     };
 }
 
-void front_rows(struct results results, struct front_row *rows_out)
+void pareto_rows(struct results results, struct pareto_row *rows_out)
 {
     for (size_t i = 0; i < results.len; i++) {
         rows_out[i] = row_at(results, i);
@@ -67,14 +67,14 @@ void front_rows(struct results results, struct front_row *rows_out)
 /* ---- ranks ---- */
 
 struct ranking_work {
-    struct front_row *rows; /* in the order of their numbers */
-    uint32_t *first;        /* of each rank: the newest row that it keeps … */
+    struct pareto_row *rows; /* in the order of their numbers */
+    uint32_t *first;         /* of each rank: the newest row that it keeps … */
     uint32_t *next; /* … and from a row to the one kept before it; NONE: no more */
     size_t ranks;
 };
 
 /* a ≤ b in all objectives but the first. */
-static bool is_under(const struct front_row *a, const struct front_row *b)
+static bool is_under(const struct pareto_row *a, const struct pareto_row *b)
 {
     for (uint32_t i = 1; i < a->dims; i++) {
         if (a->at[i] > b->at[i]) {
@@ -130,16 +130,16 @@ static void keep(struct ranking_work *work, size_t rank, uint32_t row)
 
 /* Ranks the rows, from `base` on; gives how many ranks there are. */
 static size_t
-rank_rows(struct front_row *rows, size_t len, size_t base, uint32_t *rank_out)
+rank_rows(struct pareto_row *rows, size_t len, size_t base, uint32_t *rank_out)
 {
     ASSERT(len < NONE);
     uint32_t *AUTO_FREE first = mem_alloc_array(len, sizeof *first);
     uint32_t *AUTO_FREE next = mem_alloc_array(len, sizeof *next);
     struct ranking_work work = { .rows = rows, .first = first, .next = next };
-    front_sort(rows, len);
+    pareto_sort(rows, len);
     size_t rank = 0;
     for (uint32_t i = 0; i < len; i++) {
-        if (i == 0 || front_order(&rows[i - 1], &rows[i]) != 0) {
+        if (i == 0 || pareto_order(&rows[i - 1], &rows[i]) != 0) {
             rank = rank_of(&work, i);
             keep(&work, rank, i);
         }
@@ -148,18 +148,18 @@ rank_rows(struct front_row *rows, size_t len, size_t base, uint32_t *rank_out)
     return work.ranks;
 }
 
-void front_ranks(struct results results, uint32_t *rank_out)
+void pareto_ranks(struct results results, uint32_t *rank_out)
 {
-    struct front_row *AUTO_FREE rows = mem_alloc_array(results.len, sizeof *rows);
-    front_rows(results, rows);
+    struct pareto_row *AUTO_FREE rows = mem_alloc_array(results.len, sizeof *rows);
+    pareto_rows(results, rows);
     rank_rows(rows, results.len, 0, rank_out);
 }
 
-void front_ranks_missed(struct results results,
-                        const double *missed,
-                        uint32_t *rank_out)
+void pareto_ranks_constrained(struct results results,
+                              const double *missed,
+                              uint32_t *rank_out)
 {
-    struct front_row *AUTO_FREE rows = mem_alloc_array(results.len, sizeof *rows);
+    struct pareto_row *AUTO_FREE rows = mem_alloc_array(results.len, sizeof *rows);
     size_t len = 0;
     for (size_t i = 0; i < results.len; i++) {
         if (missed[i] == 0) {
@@ -233,7 +233,7 @@ static void add_gaps(const struct member *members, size_t len, double *crowding)
     }
 }
 
-void front_crowding(struct results results, const uint32_t *rank, double *crowding_out)
+void pareto_crowding(struct results results, const uint32_t *rank, double *crowding_out)
 {
     size_t len = results.len;
     struct member *AUTO_FREE members = mem_alloc_array(len, sizeof *members);

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* test_spec_doubts.c – which texts are doubted, how strongly and where. */
+/* test_spec_warnings.c – which texts are doubted, how strongly and where. */
 #include "tests/lib/test.h"
 
 #include "base/mem.h"
-#include "core/spec/spec_doubts.h"
+#include "core/spec/spec_warnings.h"
 
 #include <string.h>
 
 static void check(const char *text, const char *slip, const char *hint)
 {
-    struct spec_doubts doubts;
-    spec_find_doubts(text, strlen(text), "f", &doubts);
+    struct spec_warnings doubts;
+    spec_find_warnings(text, strlen(text), "f", &doubts);
     const struct spec_faults *lists[] = { &doubts.slips, &doubts.hints };
     const char *wanted[] = { slip, hint };
     for (size_t i = 0; i < 2; i++) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_again.c – see spec_again.h. Owns which keys differ. Does not know where the
+/* spec_reproduce.c – see spec_again.h. Owns which keys differ. Does not know where the
  * project of then is. */
-#include "core/spec/spec_again.h"
+#include "core/spec/spec_reproduce.h"
 
 #include <inttypes.h>
 
@@ -13,7 +13,7 @@
 #include "core/spec/sweep_spec.h"
 
 enum err_code
-spec_again_text(const struct spec_again *of, char **text_out, struct err *err)
+spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err *err)
 {
     AUTO_FREE char *text = mem_strdup(of->text);
     AUTO_FREE char *name = mem_printf("%.*s-%u-again", NAME_BYTES_MAX - 32, of->name,

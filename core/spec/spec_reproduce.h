@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_again.h – the sweep file that runs one trial of another sweep once more. */
-#ifndef CORE_SPEC_SPEC_AGAIN_H
-#define CORE_SPEC_SPEC_AGAIN_H
+/* spec_reproduce.h – the sweep file that runs one trial of another sweep once more. */
+#ifndef CORE_SPEC_SPEC_REPRODUCE_H
+#define CORE_SPEC_SPEC_REPRODUCE_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "base/err.h"
 
-struct spec_again {
+struct spec_reproduce {
     const char *text;   /* the file that the trial ran with */
     const char *name;   /* of its sweep */
     uint32_t number;    /* core/repeat.h: also of a further run */
@@ -18,8 +18,9 @@ struct spec_again {
 
 /* The same file with that one point and its seed, to its end: no sampler, no early
  * stopping, nobody notified; a tag says what it repeats. *text_out: mem_free. */
-enum err_code
-spec_again_text(const struct spec_again *of, char **text_out, struct err *err) MUST_USE;
+enum err_code spec_reproduce_text(const struct spec_reproduce *of,
+                                  char **text_out,
+                                  struct err *err) MUST_USE;
 
 /* Whether trials may compute something else after these keys have changed. `keys` is a
  * list as sweep_spec_diff writes it. */
