@@ -19,12 +19,12 @@
 #include "analysis/anova.h"
 
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "analysis/design.h"
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/sort.h"
 
 /* A forest cannot correct forecasts; it is used while they are at most this part. */
 #define FOREST_STOPPED_MAX 0.1
@@ -144,13 +144,6 @@ bool anova_suits(const struct trials_table *table)
            || (double)design_count_stopped(table)
                   > FOREST_STOPPED_MAX * (double)table->rows.len
            || (table->complete <= CONCENTRATED_FACTORS_MAX && is_concentrated(table));
-}
-
-static int compare_doubles(const void *a, const void *b)
-{
-    double p = *(const double *)a;
-    double q = *(const double *)b;
-    return p < q ? -1 : p > q;
 }
 
 /* ---- blocks ---- */
@@ -607,14 +600,14 @@ static void summarize(struct anova *anova, struct draws *draws, size_t trusted)
     for (size_t i = 0; i < trusted; i++) {
         total += draws->totals[i] / (double)trusted;
     }
-    qsort(draws->explained, all, sizeof(double), compare_doubles);
-    qsort(draws->totals, trusted, sizeof(double), compare_doubles);
+    sort_doubles(draws->explained, all);
+    sort_doubles(draws->totals, trusted);
     anova->seen = draws->explained[all / 4] > EXPLAINED_MIN
                   && draws->totals[3 * trusted / 4] > EXPLAINED_MIN;
     for (size_t f = 0; f < anova->len; f++) {
         struct share *share = &anova->shares[f];
         double *sorted = draws->shares + f * all;
-        qsort(sorted, all, sizeof *sorted, compare_doubles);
+        sort_doubles(sorted, all);
         share->mean /= total;
         share->low = fmax(fmin(sorted[tail], share->mean) - INTERVAL_MARGIN, 0);
         share->high =

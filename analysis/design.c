@@ -3,10 +3,10 @@
 #include "analysis/design.h"
 
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/sort.h"
 
 #define REVISION_MAX 30 /* standard deviations; beyond it a curve began diverged */
 
@@ -64,20 +64,13 @@ static void add_values(struct design *design, bool paired)
     }
 }
 
-static int compare_doubles(const void *a, const void *b)
-{
-    double p = *(const double *)a;
-    double q = *(const double *)b;
-    return p < q ? -1 : p > q;
-}
-
 /* A few outliers must not hide that the model explains all other trials. */
 static void measure_scatter(struct design *design)
 {
     size_t len = design->values;
     AUTO_FREE double *sorted = mem_alloc_array(len, sizeof *sorted);
     memcpy(sorted, design->y, len * sizeof *sorted);
-    qsort(sorted, len, sizeof *sorted, compare_doubles);
+    sort_doubles(sorted, len);
     double range = sorted[len - 1 - len / 10] - sorted[len / 10];
     design->clip = range > 0 ? range * range : HUGE_VAL;
     for (size_t i = 0; i < len; i++) {
@@ -122,7 +115,7 @@ bool design_finished_differ(const struct design *design, size_t f)
         places[len] = (double)x[design->trial[i]];
         len += design->remaining[i] == 0 && !isnan(places[len]) ? 1 : 0;
     }
-    qsort(places, len, sizeof *places, compare_doubles);
+    sort_doubles(places, len);
     return len > 2 && places[0] < places[len - 2] && places[1] < places[len - 1];
 }
 

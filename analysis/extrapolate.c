@@ -3,9 +3,9 @@
 #include "analysis/extrapolate.h"
 
 #include <math.h>
-#include <stdlib.h>
 
 #include "base/mem.h"
+#include "base/sort.h"
 
 #define RUNGS_MAX 16
 /* Each rung is at least this much later than the one before. */
@@ -85,13 +85,6 @@ static double value_at_rung(const struct ladder *ladder, size_t i, size_t rung)
     return value_after(ladder, curve->reports, len < curve->len ? len : curve->len);
 }
 
-static int compare_doubles(const void *a, const void *b)
-{
-    double p = *(const double *)a;
-    double q = *(const double *)b;
-    return p < q ? -1 : p > q;
-}
-
 /* Removes the pairs whose `tested` value is an outlier; returns how many stay. */
 static size_t drop_outliers(double *tested, double *other, size_t len)
 {
@@ -99,12 +92,12 @@ static size_t drop_outliers(double *tested, double *other, size_t len)
     for (size_t i = 0; i < len; i++) {
         sorted[i] = tested[i];
     }
-    qsort(sorted, len, sizeof *sorted, compare_doubles);
+    sort_doubles(sorted, len);
     double median = sorted[len / 2];
     for (size_t i = 0; i < len; i++) {
         sorted[i] = fabs(tested[i] - median);
     }
-    qsort(sorted, len, sizeof *sorted, compare_doubles);
+    sort_doubles(sorted, len);
     double reach = OUTLIER_DEVIATIONS * sorted[len / 2];
     size_t kept = 0;
     for (size_t i = 0; i < len; i++) {

@@ -13,6 +13,7 @@
 
 #include "base/mem.h"
 #include "base/rng.h"
+#include "base/sort.h"
 #include "base/vec.h"
 #include "core/spec/logscale.h"
 
@@ -97,13 +98,6 @@ add_condition(struct search *s, enum condition_kind kind, uint32_t trait, double
     }
 }
 
-static int compare_numbers(const void *a, const void *b)
-{
-    double p = *(const double *)a;
-    double q = *(const double *)b;
-    return p < q ? -1 : p > q;
-}
-
 struct often {
     double value;
     size_t count;
@@ -131,7 +125,7 @@ static void add_trait(struct search *s, uint32_t trait)
             sorted[sorted_len++] = x;
         }
     }
-    qsort(sorted, sorted_len, sizeof *sorted, compare_numbers);
+    sort_doubles(sorted, sorted_len);
     for (size_t i = 0; i < sorted_len; i++) {
         len += i == 0 || sorted[i] != sorted[i - 1] ? 1 : 0;
         values[len - 1].value = sorted[i];

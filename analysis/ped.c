@@ -3,11 +3,11 @@
 #include "analysis/ped.h"
 
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/mem.h"
 #include "base/rng.h"
+#include "base/sort.h"
 #include "core/spec/logscale.h"
 
 #define CELLS_MAX 50
@@ -56,13 +56,6 @@ uint32_t ped_cell(const struct param *param, struct ped_grid grid, double value)
     return cell < grid.cells ? (uint32_t)cell : grid.cells - 1;
 }
 
-static int compare_numbers(const void *a, const void *b)
-{
-    double p = *(const double *)a;
-    double q = *(const double *)b;
-    return p < q ? -1 : p > q;
-}
-
 size_t ped_top(const double *values, size_t len, bool maximize, bool *top_out)
 {
     AUTO_FREE double *sorted = mem_alloc_array(len + 1, sizeof *sorted);
@@ -72,7 +65,7 @@ size_t ped_top(const double *values, size_t len, bool maximize, bool *top_out)
     for (size_t i = 0; i < len; i++) {
         sorted[i] = sign * values[i];
     }
-    qsort(sorted, len, sizeof *sorted, compare_numbers);
+    sort_doubles(sorted, len);
     size_t last = tenth > 2 ? tenth - 1 : 1;
     last = last < len ? last : len - 1;
     for (size_t i = 0; i < len; i++) {

@@ -7,10 +7,9 @@
  * random points: as it is a part only, so is the error. */
 #include "analysis/shares.h"
 
-#include <stdlib.h>
-
 #include "analysis/spread.h"
 #include "base/mem.h"
+#include "base/sort.h"
 
 /* Of a number's range; a choice has one for each item. */
 #define CELLS 64
@@ -138,13 +137,6 @@ static double find_rest(const struct alone *alone, const struct forest *forest)
     return variance;
 }
 
-static int compare_numbers(const void *a, const void *b)
-{
-    double p = *(const double *)a;
-    double q = *(const double *)b;
-    return p < q ? -1 : p > q;
-}
-
 /* `own` of the variance is the factor's, `others` is not. */
 static struct share
 share_of(const struct alone *alone, size_t f, double own, double others)
@@ -162,7 +154,7 @@ share_of(const struct alone *alone, size_t f, double own, double others)
         double of_tree = strength * strength * own;
         shares[t] = of_tree > 0 ? of_tree / (of_tree + others) : 0;
     }
-    qsort(shares, FOREST_TREES, sizeof *shares, compare_numbers);
+    sort_doubles(shares, FOREST_TREES);
     share.low = shares[(FOREST_TREES - 1) / 20];
     share.least = share.low;
     share.high = shares[FOREST_TREES - 1 - (FOREST_TREES - 1) / 20];

@@ -11,6 +11,7 @@
 
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/sort.h"
 #include "base/sys/clock.h"
 #include "base/vec.h"
 #include "coordinator/store_thread.h"
@@ -134,13 +135,6 @@ static void begin(struct store *store)
                                 .as.started = { .pid = 1 } });
 }
 
-static int compare(const void *a, const void *b)
-{
-    double x = *(const double *)a;
-    double y = *(const double *)b;
-    return x < y ? -1 : x > y;
-}
-
 static void print(struct bench *bench)
 {
     size_t len = bench->took_ms.len;
@@ -149,7 +143,7 @@ static void print(struct bench *bench)
     for (size_t i = 0; i < len; i++) {
         sum += ms[i];
     }
-    qsort(ms, len, sizeof *ms, compare);
+    sort_doubles(ms, len);
     printf("{\"commits\":%zu,\"points_per_s\":%.0f,\"p50\":%.3f,\"p99\":%.3f,"
            "\"p999\":%.3f,\"max\":%.3f}\n",
            len, (double)(len * bench->points) / sum * 1000, ms[len / 2],

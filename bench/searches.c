@@ -17,6 +17,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/rng.h"
+#include "base/sort.h"
 #include "base/sys/clock.h"
 #include "store/store.h"
 
@@ -143,13 +144,6 @@ static double cpu_ms(void)
     return (double)t.tv_sec * 1e3 + (double)t.tv_nsec / 1e6;
 }
 
-static int compare(const void *a, const void *b)
-{
-    const double *x = a;
-    const double *y = b;
-    return (*x > *y) - (*x < *y);
-}
-
 static void measure(struct bench *bench, const struct question *question, size_t rounds)
 {
     AUTO_FREE double *times = mem_alloc_array(rounds, sizeof *times);
@@ -167,8 +161,8 @@ static void measure(struct bench *bench, const struct question *question, size_t
         times[i] = (double)(clock_mono().ns - begin.ns) / 1e6;
         runs += json_array_size(json_object_get(answer, "runs"));
     }
-    qsort(times, rounds, sizeof *times, compare);
-    qsort(cpu, rounds, sizeof *cpu, compare);
+    sort_doubles(times, rounds);
+    sort_doubles(cpu, rounds);
     printf("| %s | %.2f | %.2f | %.2f | %.2f | %.1f |\n", question->name,
            cpu[rounds / 2], cpu[rounds * 99 / 100], times[rounds / 2],
            times[rounds * 99 / 100], (double)runs / (double)rounds);

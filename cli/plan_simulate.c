@@ -5,13 +5,13 @@
 #include "cli/plan_simulate.h"
 
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "analysis/forecast.h"
 #include "base/json.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/sort.h"
 #include "base/vec.h"
 #include "cli/explain_text.h"
 #include "cli/io/where_options.h"
@@ -128,18 +128,6 @@ add_rules(struct contest *contest, const struct opts *opts, struct err *err)
 
 /* ---- the table ---- */
 
-static int compare_doubles(const void *a, const void *b)
-{
-    const double *x = a;
-    const double *y = b;
-    return (*x > *y) - (*x < *y);
-}
-
-static double median(const double *sorted, size_t len)
-{
-    return (sorted[(len - 1) / 2] + sorted[len / 2]) / 2;
-}
-
 /* A share as a percentage with two digits behind the point. */
 static double percent(double share)
 {
@@ -198,8 +186,7 @@ row_of(const struct contest *contest, const struct contestant *rule, enum order 
         seconds += outcome.seconds / outcome.seconds_full / seeds;
         stopped += (double)outcome.stopped / outcome.trials / seeds;
     }
-    qsort(gaps, contest->seeds, sizeof *gaps, compare_doubles);
-    qsort(bests, contest->seeds, sizeof *bests, compare_doubles);
+    sort_doubles(gaps, contest->seeds);
     json_t *row = json_object();
     json_put_str(row, "rule", rule->label);
     json_put_str(row, "order",
@@ -207,8 +194,8 @@ row_of(const struct contest *contest, const struct contestant *rule, enum order 
     json_put_f64(row, "steps_percent", percent(steps));
     json_put_f64(row, "time_percent", percent(seconds));
     json_put_f64(row, "stopped_percent", percent(stopped));
-    json_put_f64(row, "best", sign * median(bests, contest->seeds));
-    json_put_f64(row, "gap_median_percent", percent(median(gaps, contest->seeds)));
+    json_put_f64(row, "best", sign * median_of(bests, contest->seeds));
+    json_put_f64(row, "gap_median_percent", percent(median_of(gaps, contest->seeds)));
     json_put_f64(row, "gap_worst_percent", percent(gaps[contest->seeds - 1]));
     json_put_f64(row, "gap_mean_percent", percent(gap));
     return row;

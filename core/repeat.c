@@ -6,11 +6,11 @@
 #include "core/repeat.h"
 
 #include <math.h>
-#include <stdlib.h>
 
 #include "base/assert.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/sort.h"
 
 static_assert(RUN_NUMBERS + (RUNS_MAX - 1) * RUNS_TRIALS_MAX <= TRIALS_MAX,
               "runs have numbers that a trial may have");
@@ -44,21 +44,6 @@ uint32_t seed_of_run(uint64_t sweep_seed, uint32_t number)
 }
 
 /* ---- what runs tell together ---- */
-
-static int compare(const void *a, const void *b)
-{
-    double x = *(const double *)a;
-    double y = *(const double *)b;
-    return (x > y) - (x < y);
-}
-
-static double median_of(const double *values, size_t len)
-{
-    AUTO_FREE double *sorted = mem_dup(values, len * sizeof *sorted);
-    qsort(sorted, len, sizeof *sorted, compare);
-    return len % 2 == 1 ? sorted[len / 2]
-                        : sorted[len / 2 - 1] / 2 + sorted[len / 2] / 2;
-}
 
 struct run_summary
 runs_summarize(const struct repeat_rules *rules, const double *values, size_t len)

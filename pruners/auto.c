@@ -27,10 +27,10 @@
  * - While no trial has finished, the better half goes on at each rung, from a trial's
  *   SETTLED-th report on. */
 #include <math.h>
-#include <stdlib.h>
 
 #include "base/compiler.h"
 #include "base/mem.h"
+#include "base/sort.h"
 #include "pruners/forecast.h"
 #include "pruners/pruners.h"
 
@@ -396,13 +396,6 @@ static size_t rungs(const struct stop_rule *rule,
     return len;
 }
 
-static int compare(const void *a, const void *b)
-{
-    const double *x = a;
-    const double *y = b;
-    return (*x > *y) - (*x < *y);
-}
-
 /* Sorted, so that each further trial finds its place at once. */
 static const struct prune_field *
 remember(const struct prune_view *view, struct prune_memo *memo, uint16_t number)
@@ -416,7 +409,7 @@ remember(const struct prune_view *view, struct prune_memo *memo, uint16_t number
     }
     struct prune_field field = field_at(view, number);
     look_back(view, &field, ldexp(1, number));
-    qsort(field.losses, field.len, sizeof *field.losses, compare);
+    sort_doubles(field.losses, field.len);
     vec_push(&memo->fields, field);
     return &memo->fields.ptr[memo->fields.len - 1];
 }

@@ -4,10 +4,10 @@
  * Owns nothing. Knows finished curves. Does not know running or stopped trials: the
  * reference is made of those that were allowed to finish. */
 #include <math.h>
-#include <stdlib.h>
 
 #include "base/compiler.h"
 #include "base/mem.h"
+#include "base/sort.h"
 #include "pruners/pruners.h"
 
 enum {
@@ -53,22 +53,6 @@ static const struct option_def percentile_options[] = {
       .summary = "keep trials as good as this share of the finished ones" },
 };
 
-static int compare_doubles(const void *a, const void *b)
-{
-    const double *x = a;
-    const double *y = b;
-    return (*x > *y) - (*x < *y);
-}
-
-/* Linear between order statistics; values are sorted, len > 0. */
-static double percentile_of(const double *values, size_t len, double percentile)
-{
-    double place = (double)(len - 1) * percentile / 100.0;
-    size_t low = (size_t)place;
-    size_t high = low + 1 < len ? low + 1 : low;
-    return values[low] + (values[high] - values[low]) * (place - (double)low);
-}
-
 /* The reference at the step; NaN: too few values. */
 static double reference(const struct prune_view *view,
                         int64_t step,
@@ -91,8 +75,8 @@ static double reference(const struct prune_view *view,
     if ((double)with < view->rule->options[MIN_TRIALS] || len == 0) {
         return (double)NAN;
     }
-    qsort(values, len, sizeof *values, compare_doubles);
-    return percentile_of(values, len, percentile);
+    sort_doubles(values, len);
+    return percentile_of_sorted(values, len, percentile);
 }
 
 static void decide_by(const struct prune_view *view,

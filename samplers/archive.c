@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/sort.h"
 #include "core/pareto.h"
 
 struct archive {
@@ -63,13 +64,6 @@ static int by_worth(const void *a, const void *b)
     return x->row < y->row ? -1 : 1;
 }
 
-static int by_row(const void *a, const void *b)
-{
-    const uint32_t *x = a;
-    const uint32_t *y = b;
-    return (*x > *y) - (*x < *y);
-}
-
 static void halve(struct archive *archive, const struct history *history)
 {
     size_t dims = 1 + history->more.objectives;
@@ -94,7 +88,7 @@ static void halve(struct archive *archive, const struct history *history)
     for (size_t i = 0; i < archive->len; i++) {
         archive->rows[i] = places[i].row;
     }
-    qsort(archive->rows, archive->len, sizeof *archive->rows, by_row);
+    sort_u32(archive->rows, archive->len);
 }
 
 /* ---- rows ---- */

@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/sort.h"
 
 static int compare_refs(const void *a, const void *b)
 {
@@ -24,13 +25,6 @@ static int compare_refs(const void *a, const void *b)
         return x->run < y->run ? -1 : 1;
     }
     return x->index < y->index ? -1 : x->index > y->index;
-}
-
-static int compare_keys(const void *a, const void *b)
-{
-    const int64_t *x = a;
-    const int64_t *y = b;
-    return *x < *y ? -1 : *x > *y;
 }
 
 /* The table's order within one (run, key). */
@@ -61,7 +55,7 @@ static void collect_keys(struct store *store, const struct points_ref *refs, siz
     if (batch->keys.len < 2) {
         return;
     }
-    qsort(batch->keys.ptr, batch->keys.len, sizeof *batch->keys.ptr, compare_keys);
+    sort_i64(batch->keys.ptr, batch->keys.len);
     size_t kept = 1;
     for (size_t i = 1; i < batch->keys.len; i++) {
         if (batch->keys.ptr[i] != batch->keys.ptr[kept - 1]) {
@@ -82,7 +76,7 @@ static void map_names(struct store *store, const struct rec_points *points)
             return;
         }
         const int64_t *at =
-            bsearch(&key, batch->keys.ptr, batch->keys.len, sizeof key, compare_keys);
+            bsearch(&key, batch->keys.ptr, batch->keys.len, sizeof key, compare_i64);
         ASSERT(at != NULL);
         vec_push(&batch->dense, (uint32_t)(at - batch->keys.ptr));
     }

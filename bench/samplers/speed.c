@@ -9,6 +9,7 @@
 #include <time.h>
 
 #include "base/mem.h"
+#include "base/sort.h"
 #include "base/strbuf.h"
 #include "bench/samplers/bench.h"
 
@@ -58,13 +59,6 @@ static void fill(const struct bench *bench, const char *space, struct study *stu
     study_destroy(source);
 }
 
-static int by_size(const void *a, const void *b)
-{
-    double x = *(const double *)a;
-    double y = *(const double *)b;
-    return (x > y) - (x < y);
-}
-
 void bench_speed(const struct bench *bench)
 {
     struct strbuf AUTO_STRBUF space = STRBUF_INIT((size_t)1024 * 1024);
@@ -86,7 +80,7 @@ void bench_speed(const struct bench *bench)
         double value = value_at(study_point(study, trial), bench->dims);
         bench_must(study_tell(study, trial, value, &err), &err);
     }
-    qsort(times, bench->repeat, sizeof *times, by_size);
+    sort_doubles(times, bench->repeat);
     printf("{\"sampler\": \"%s\", \"dims\": %llu, \"history\": %llu, \"repeat\": %llu, "
            "\"us_median\": %.3f, \"us_least\": %.3f, \"us_mean\": %.3f}\n",
            bench->sampler, (unsigned long long)bench->dims,

@@ -4,11 +4,11 @@
 #include "cli/plot/plot.h"
 
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/sort.h"
 
 /* The response has values of the first objective only. */
 static enum err_code
@@ -101,13 +101,6 @@ bool trials_is(const struct trials *trials, size_t i, const char *state)
     return is != NULL && strcmp(is, state) == 0;
 }
 
-static int by_number(const void *a, const void *b)
-{
-    const double *x = a;
-    const double *y = b;
-    return *x < *y ? -1 : *x > *y;
-}
-
 /* What is worse than the worst of nine tenths by more than this many times their range
  * is left out. */
 #define OUTLIER_RANGES 2
@@ -128,7 +121,7 @@ struct scale value_scale(const struct value_range *range)
         mem_free(sorted);
         return scale_numbers(0, 1, false);
     }
-    qsort(sorted, n, sizeof *sorted, by_number);
+    sort_doubles(sorted, n);
     double best = sorted[0];
     double worst = sorted[n - 1];
     double most = sorted[(n - 1) * 9 / 10];

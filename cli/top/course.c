@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/sort.h"
 #include "base/vec.h"
 
 #define MINUTE_MS 60000.0
@@ -64,13 +65,6 @@ read_ended(const json_t *columns, const struct objective *objective, size_t *len
     return list;
 }
 
-static int by_span(const void *a, const void *b)
-{
-    int64_t left = *(const int64_t *)a;
-    int64_t right = *(const int64_t *)b;
-    return (left > right) - (left < right);
-}
-
 /* The trials that ended last. */
 static void read_recent(const struct ended *list, size_t len, struct course *out)
 {
@@ -80,7 +74,7 @@ static void read_recent(const struct ended *list, size_t len, struct course *out
         took[out->recent_len] = list[i].took_ms;
         out->recent[out->recent_len++] = list[i].time_ms;
     }
-    qsort(took, out->recent_len, sizeof *took, by_span);
+    sort_i64(took, out->recent_len);
     out->usual_ms = took[out->recent_len / 2];
 }
 

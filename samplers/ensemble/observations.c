@@ -3,9 +3,9 @@
 #include "samplers/ensemble/observations.h"
 
 #include <math.h>
-#include <stdlib.h>
 
 #include "base/mem.h"
+#include "base/sort.h"
 #include "core/spec/logscale.h"
 
 enum {
@@ -121,13 +121,6 @@ static size_t select_rows(const struct history *history, size_t rows, uint32_t *
 
 /* ---- targets ---- */
 
-static int ascending(const void *a, const void *b)
-{
-    const double *x = a;
-    const double *y = b;
-    return (*x > *y) - (*x < *y);
-}
-
 static void standardize(double *y, size_t len)
 {
     double mean = 0;
@@ -169,7 +162,7 @@ static void set_targets(struct observations *seen, const struct history *history
     if (len == 0) {
         return;
     }
-    qsort(sorted, len, sizeof *sorted, ascending);
+    sort_doubles(sorted, len);
     double gap = gap_of(sorted, len);
     for (size_t i = 0; i < seen->ended; i++) {
         size_t row = seen->rows[i];

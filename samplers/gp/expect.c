@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "base/sort.h"
 #include "samplers/gp/fit.h"
 #include "samplers/gp/lessons.h"
 #include "samplers/gp/seen.h"
@@ -28,13 +29,6 @@ enum {
 
 /* ---- is it noise? ---- */
 
-static int by_size(const void *a, const void *b)
-{
-    const double *x = a;
-    const double *y = b;
-    return (*x > *y) - (*x < *y);
-}
-
 /* The variance of noise by how much trials and their nearest neighbours differ. */
 static double noise_of_neighbours(const struct process *process,
                                   const struct sightings *seen)
@@ -51,7 +45,7 @@ static double noise_of_neighbours(const struct process *process,
             }
         }
     }
-    qsort(half, seen->told, sizeof *half, by_size);
+    sort_doubles(half, seen->told);
     return half[seen->told / 2] / MEDIAN_SQUARE;
 }
 

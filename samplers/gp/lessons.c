@@ -5,10 +5,10 @@
 
 #include <math.h>
 #include <stdbool.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/sort.h"
 #include "core/pareto.h"
 #include "samplers/archive.h"
 #include "samplers/gp/warp.h"
@@ -63,13 +63,6 @@ static bool counts(const struct among *among, size_t row)
 {
     return lesson_of(among->history, row, among->rows, among->last_step)
            == LESSON_RESULT;
-}
-
-static int by_row(const void *a, const void *b)
-{
-    const uint32_t *x = a;
-    const uint32_t *y = b;
-    return (*x > *y) - (*x < *y);
 }
 
 /* The best of the first `end` rows by one objective. */
@@ -133,7 +126,7 @@ static size_t choose(const struct history *history, size_t rows, uint32_t *chose
     }
     len += (history->more.objectives > 0 ? choose_fronts : choose_best)(&among, row,
                                                                         chosen + len);
-    qsort(chosen, len, sizeof *chosen, by_row);
+    sort_u32(chosen, len);
     return len;
 }
 

@@ -4,11 +4,11 @@
 #include "samplers/gp/stopped.h"
 
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/compiler.h"
 #include "base/mem.h"
+#include "base/sort.h"
 #include "core/spec/space.h"
 #include "samplers/gp/lessons.h"
 
@@ -75,19 +75,12 @@ static size_t stopped_around(const struct process *process,
     return nearer;
 }
 
-static int by_worth(const void *a, const void *b)
-{
-    const double *x = a;
-    const double *y = b;
-    return (*x > *y) - (*x < *y);
-}
-
 /* What two thirds of the finished trials do not exceed. */
 static double usual_worth(const struct sightings *seen)
 {
     double *AUTO_FREE sorted = mem_alloc_array(seen->told, sizeof *sorted);
     memcpy(sorted, seen->y, seen->told * sizeof *sorted);
-    qsort(sorted, seen->told, sizeof *sorted, by_worth);
+    sort_doubles(sorted, seen->told);
     return sorted[seen->told - 1 - seen->told / 3];
 }
 

@@ -10,10 +10,10 @@
 #include "samplers/gp/warp.h"
 
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/sort.h"
 #include "core/spec/logscale.h"
 
 enum {
@@ -22,21 +22,6 @@ enum {
     POWER_LEAST = -2 * POWER_PARTS,
     POWER_MOST = 4 * POWER_PARTS
 };
-
-static int by_size(const void *a, const void *b)
-{
-    const double *x = a;
-    const double *y = b;
-    return (*x > *y) - (*x < *y);
-}
-
-static double median(size_t len, const double *values)
-{
-    double *AUTO_FREE sorted = mem_alloc_array(len, sizeof *sorted);
-    memcpy(sorted, values, len * sizeof *sorted);
-    qsort(sorted, len, sizeof *sorted, by_size);
-    return 0.5 * sorted[(len - 1) / 2] + 0.5 * sorted[len / 2];
-}
 
 struct shift {
     double mean, size; /* size 0: all values were equal */
@@ -63,7 +48,7 @@ static struct shift standardise(size_t len, double *values)
 
 static void press_worse(size_t len, double *worth)
 {
-    double middle = median(len, worth);
+    double middle = median_of(worth, len);
     double most = worth[0];
     for (size_t i = 1; i < len; i++) {
         most = worth[i] > most ? worth[i] : most;
@@ -175,7 +160,7 @@ void warp_front(size_t len, double *worth)
         far[far_len] = most - worth[i];
         far_len += worth[i] < most;
     }
-    double size = far_len > 0 ? median(far_len, far) : 1;
+    double size = far_len > 0 ? median_of(far, far_len) : 1;
     for (size_t i = 0; i < len; i++) {
         double z = (most - worth[i]) / size / FAR;
         worth[i] = z > 1 ? -1 - logscale_log(z < 1e300 ? z : 1e300) : -z;
@@ -189,7 +174,7 @@ double warp_missed(size_t len, double *kept)
     for (size_t i = 0; i < len; i++) {
         sizes[i] = fabs(kept[i]);
     }
-    double size = median(len, sizes);
+    double size = median_of(sizes, len);
     size = size > 0 ? size : 1;
     for (size_t i = 0; i < len; i++) {
         double far = sizes[i] / size < 1e300 ? sizes[i] / size : 1e300;

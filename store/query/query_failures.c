@@ -24,6 +24,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/rng.h"
+#include "base/sort.h"
 #include "base/vec.h"
 #include "core/error_line.h"
 #include "core/repeat.h"
@@ -318,13 +319,6 @@ trait_value(const struct columns *columns, size_t row, size_t trait, bool *choic
     return x;
 }
 
-static int by_row(const void *a, const void *b)
-{
-    uint32_t x = *(const uint32_t *)a;
-    uint32_t y = *(const uint32_t *)b;
-    return (x > y) - (x < y);
-}
-
 static void sample_init(struct sample *sample,
                         const struct columns *columns,
                         const struct cause *cause,
@@ -338,7 +332,7 @@ static void sample_init(struct sample *sample,
     for (size_t i = 0; i < through_len; i++) {
         /* A trial may have finished although further runs of it failed. */
         if (bsearch(&through[i], cause->rows.ptr, cause->rows.len, sizeof *through,
-                    by_row)
+                    compare_u32)
             == NULL) {
             vec_push(&sample->rows, through[i]);
         }

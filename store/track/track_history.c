@@ -7,6 +7,7 @@
 
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/sort.h"
 #include "core/tracking/downsample.h"
 #include "store/track/track.h"
 
@@ -199,17 +200,10 @@ struct wanted {
     size_t len;
 };
 
-static int compare_steps(const void *a, const void *b)
-{
-    const int64_t *x = a;
-    const int64_t *y = b;
-    return *x < *y ? -1 : *x > *y;
-}
-
 static bool is_wanted(const struct wanted *wanted, int64_t step)
 {
     return wanted->steps == NULL
-           || bsearch(&step, wanted->steps, wanted->len, sizeof step, compare_steps)
+           || bsearch(&step, wanted->steps, wanted->len, sizeof step, compare_i64)
                   != NULL;
 }
 
@@ -288,7 +282,7 @@ static size_t sort_distinct(int64_t *steps, size_t len)
 {
     size_t kept = len > 0 ? 1 : 0;
     if (len > 1) {
-        qsort(steps, len, sizeof *steps, compare_steps);
+        sort_i64(steps, len);
     }
     for (size_t i = 1; i < len; i++) {
         if (steps[i] != steps[kept - 1]) {

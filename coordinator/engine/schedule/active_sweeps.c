@@ -21,10 +21,9 @@
  */
 #include "coordinator/engine/schedule/active_sweeps.h"
 
-#include <stdlib.h>
-
 #include "base/assert.h"
 #include "base/compiler.h"
+#include "base/sort.h"
 #include "coordinator/engine/engine_model.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/schedule/placement.h"
@@ -377,14 +376,14 @@ static double share_among(const struct engine *engine, int32_t priority)
 static void stand_in_line(struct engine *engine, struct sweep *sweep, bool waits)
 {
     struct needs *needs = &engine->needs.ptr[engine->standings.ptr[sweep->at].needs];
-    struct turn *turn = &sweep->account;
-    if (waits && !turn->waits) {
+    struct fair_share *account = &sweep->account;
+    if (waits && !account->waits) {
         double level = level_of(engine, needs) - sweep->user->shift;
-        turn->used = turn->used > level ? turn->used : level;
+        account->used = account->used > level ? account->used : level;
     }
-    turn->waits = waits;
+    account->waits = waits;
     if (waits) {
-        fair_queue_join(&needs->line, turn, sweep->load);
+        fair_queue_join(&needs->line, account, sweep->load);
     }
 }
 
@@ -584,13 +583,6 @@ struct sweep *engine_worker(struct engine *engine)
     return sweep;
 }
 
-static int by_key(const void *a, const void *b)
-{
-    uint32_t first = *(const uint32_t *)a;
-    uint32_t second = *(const uint32_t *)b;
-    return first < second ? -1 : first > second;
-}
-
 void engine_find_wanting(const struct engine *engine, bool asking, sweep_keys *out)
 {
     size_t stirred = engine->stirred.len;
@@ -610,6 +602,6 @@ void engine_find_wanting(const struct engine *engine, bool asking, sweep_keys *o
         }
     }
     if (out->len > stirred) {
-        qsort(out->ptr, out->len, sizeof *out->ptr, by_key);
+        sort_u32(out->ptr, out->len);
     }
 }
