@@ -15,7 +15,7 @@ for group in "$@"; do
     done
 done
 if [ -z "$missing" ]; then
-    say "packages are there: $*"
+    say "packages are installed: $*"
     exit 0
 fi
 

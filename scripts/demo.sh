@@ -4,17 +4,17 @@
 set -eu
 cd "$(dirname "$0")/.."
 scripts/bootstrap.sh build demo
-WINNOW_TESTS=OFF scripts/build.sh release winnow winnow-trial
+WINNOW_TESTS=OFF scripts/build.sh release
 printf '== winnow run examples/xgboost-digits/sweep.yaml\n'
 build/winnow run examples/xgboost-digits/sweep.yaml
 printf '== winnow best last\n'
 build/winnow best last
 cat <<'END'
-== where to look further
-build/winnow trials               every trial with its parameters and value
-build/winnow show last/17         one trial and its attempts
+== next steps
+build/winnow trials               list the trials with their parameters and results
+build/winnow show last/17         show one trial and its attempts
 build/winnow metrics last/17 val-mlogloss
-build/winnow logs last/17         what its program wrote
-build/winnow runs --tree          the sweep and its trials as runs
-build/winnow init ./train         begins a sweep of a program of yours
+build/winnow logs last/17         print a trial's output
+build/winnow runs --tree          show the sweep and its trials as nested runs
+build/winnow init ./train         write a sweep file for your own program
 END

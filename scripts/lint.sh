@@ -15,8 +15,9 @@ new_files() {
 }
 
 if [ "${1-}" = --new ] && ! git rev-parse -q --verify "$FIRST^{commit}" >/dev/null; then
-    echo "lint: SKIPPED, a clone without history cannot tell what is new: git fetch --unshallow"
-    exit 0
+    echo "lint: SKIPPED, because a shallow clone has no history; run git fetch --unshallow"
+    [ "${CI-}" != true ]
+    exit
 fi
 case "${1-}" in
 --new) files=$(new_files) ;;
@@ -30,10 +31,9 @@ chosen() { printf '%s\n' "$files" | grep "$@" || true; }
 c=$(chosen '\.c$')
 if [ -n "$c" ]; then
     cmake -S . -B build-lint -G Ninja -DCMAKE_BUILD_TYPE=Debug >/dev/null
-    ninja -C build-lint proto_gen scoring_gen >/dev/null # generated headers must be there to be read
-    echo "clang-tidy: $(printf '%s\n' "$c" | wc -l) files"
-    # findings come on standard output; the other one counts what is not shown
-    printf '%s\n' "$c" | xargs -P "$jobs" -n 4 clang-tidy -p build-lint --quiet 2>/dev/null
+    ninja -C build-lint proto_gen scoring_gen tensorboard_gen >/dev/null # generated headers
+    # shellcheck disable=SC2086 # one word a file
+    scripts/clang_tidy.py --jobs "$jobs" build-lint $c
 fi
 python=$(chosen '\.py$')
 if [ -n "$python" ]; then

@@ -1,12 +1,30 @@
 #!/bin/sh
-# Installs what is missing, then builds and passes all tests twice: as released, and with
-# the address and undefined-behaviour sanitizers. The layer checks are among the tests.
+# Installs what is missing, then builds and runs all tests as released, and again with the
+# address and undefined-behaviour sanitizers. With CI=true a skipped test is a failure, unless
+# the machine lacks the privileges for it.
 set -eu
 cd "$(dirname "$0")/.."
 scripts/bootstrap.sh build test
-for preset in release dev; do
-    scripts/build.sh "$preset"
+
+run_tests() {
+    preset=$1 directory=$2
     printf '== testing %s\n' "$preset"
-    # many of them wait more than they compute
-    ctest --preset "$preset" -j "$(($(nproc) + 1))"
-done
+    # Many tests wait more than they compute.
+    ctest --preset "$preset" -j "$((2 * $(nproc)))"
+    [ "${CI-}" = true ] || return 0
+    if grep -a '^skipped: ' "$directory/Testing/Temporary/LastTest.log" |
+        grep -v 'only root\|no [a-z]* namespaces\|control groups\|one CPU'; then
+        echo "with CI=true these tests must run: install what they need" >&2
+        return 1
+    fi
+}
+
+scripts/build.sh release
+# The second build uses the CPU time that the first tests leave.
+log=$(mktemp)
+nice -n 19 scripts/build.sh dev >"$log" 2>&1 &
+build=$!
+trap 'kill "$build" 2>/dev/null || true; rm -f "$log"' EXIT
+run_tests release build
+wait "$build" || { cat "$log"; exit 1; }
+run_tests dev build-dev

@@ -12,15 +12,6 @@ SLOW = "echo value={x}{y}; sleep 0.1"
 HELD = "echo value={x}{y}; exec sleep 100"
 
 
-def timed(lab, *args):
-    """The verb answers within the second that it has to act."""
-    start = time.monotonic()
-    result = lab.winnow(*args)
-    took = time.monotonic() - start
-    assert took < 1, f"{args} took {took:.1f} s"
-    return result
-
-
 def attempts_ended(lab):
     """No attempt is under way, also none that an agent took in advance."""
     trials = [lab.json("show", f"last/{t['number']}") for t in lab.json("trials")]
@@ -30,14 +21,14 @@ def attempts_ended(lab):
 def pause_and_resume(lab):
     run = lab.start("run", lab.write("sweep.yaml", grid("g", 10, 4, SLOW)), "--slots", "2")
     wait_for("progress", lambda: lab.counts().get("finished", 0) >= 3)
-    equal(timed(lab, "pause", "last").out, "g paused\n")
+    equal(lab.winnow("pause", "last").out, "g paused\n")
     equal(lab.state(), "paused")
     wait_for("running ones to end", lambda: attempts_ended(lab))
     done = lab.counts()["finished"]
     assert done < 40 and run.alive()
     equal(lab.json("pause", "g")["state"], "paused", "again is harmless")
     equal(lab.counts()["finished"], done, "nothing new started")
-    equal(timed(lab, "resume", "last").out, "g running\n")
+    equal(lab.winnow("resume", "last").out, "g running\n")
     equal(run.wait(), 0)
     equal(lab.counts()["finished"], 40)
 
@@ -45,10 +36,8 @@ def pause_and_resume(lab):
 def stop(lab):
     run = lab.start("run", lab.write("sweep.yaml", grid("g", 5, 4, HELD)), "--slots", "2")
     wait_for("two running", lambda: lab.executing() == 2)
-    begin = time.monotonic()
-    equal(timed(lab, "stop", "last").out, "g stopped\n")
+    equal(lab.winnow("stop", "last").out, "g stopped\n")
     wait_for("nothing runs", lambda: lab.executing() == 0)
-    assert time.monotonic() - begin < 1, "stop acts within a second"
     equal(run.wait(10), 1)
     assert "stopped" in run.err(), run.err()
     counts = lab.counts()

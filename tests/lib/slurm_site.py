@@ -55,11 +55,11 @@ def free_ports(count):
 def missing():
     """Why there cannot be one; None: there can."""
     if os.geteuid() != 0:
-        return "Slurm's daemons need root"
+        return "only root can start Slurm's daemons"
     for program in ("slurmctld", "slurmd", "sbatch"):
         if shutil.which(program) is None:
             return f"{program} is not installed"
-    return None if os.path.isdir("/sys/fs/cgroup") else "slurmd needs /sys/fs/cgroup"
+    return None if os.path.isdir("/sys/fs/cgroup") else "slurmd needs control groups"
 
 
 class Slurm:

@@ -78,6 +78,6 @@ def test_hosts(lab):
 
 if __name__ == "__main__":
     if os.geteuid() != 0 or not os.path.exists("/usr/sbin/sshd"):
-        print("skipped: needs root and openssh-server")
+        print("skipped:", "only root can start sshd" if os.geteuid() != 0 else "no program sshd")
         sys.exit(0)
     main(test_hosts)

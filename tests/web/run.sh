@@ -9,7 +9,7 @@ cp -r "$source/web/." "$build/"
 cp "$source/tests/web/"*.mjs "$build/"
 cd "$build"
 if ! npm ci --no-audit --no-fund >npm.log 2>&1; then
-    echo "skipped: npm could not fetch its packages"
+    echo "skipped: npm is missing or could not fetch its packages"
     tail -3 npm.log
     exit 0
 fi

@@ -20,7 +20,7 @@ static struct groups *open_or_skip(void)
     (void)snprintf(name, sizeof name, "test-%d", (int)getpid());
     struct groups *groups = groups_open(name, &err);
     if (groups == NULL) {
-        print_message("skipped: %s\n", err.msg);
+        print_message("skipped: no control groups: %s\n", err.msg);
         assert_true(err.msg[0] != '\0');
         skip();
     }

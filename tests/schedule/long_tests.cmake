@@ -1,0 +1,11 @@
+# SPDX-License-Identifier: Apache-2.0
+# Tests of more than about 15 seconds start first, so that a run does not end waiting for one.
+# CTest does this by itself only after an earlier run in the same build directory.
+set_tests_properties(web_page answer_bucket sim PROPERTIES COST 1000)
+set_tests_properties(
+  answer_backup answer_jobs answer_join answer_page coordinator_job detach pool_programs
+  serving_serve sim_mutant_devices_ignored sim_mutant_doubted_failures_pause
+  sim_mutant_superseded_hands_over stranded t3000_chaos t3700_away t3800_full_disk t4115_tables
+  t4116_round_trip t6010_python_env t6500_metric_files t7400_import test_sampler_contract
+  test_sampler_history test_samplers_relate
+  PROPERTIES COST 500)
