@@ -8,9 +8,10 @@ scripts/bootstrap.sh build test
 
 run_tests() {
     preset=$1 directory=$2
+    shift 2
     printf '== testing %s\n' "$preset"
     # Many tests wait more than they compute.
-    ctest --preset "$preset" -j "$((2 * $(nproc)))"
+    ctest --preset "$preset" -j "$((2 * $(nproc)))" "$@"
     [ "${CI-}" = true ] || return 0
     if grep -a '^skipped: ' "$directory/Testing/Temporary/LastTest.log" |
         grep -v 'only root\|no [a-z]* namespaces\|control groups\|one CPU'; then
@@ -27,4 +28,7 @@ build=$!
 trap 'kill "$build" 2>/dev/null || true; rm -f "$log"' EXIT
 run_tests release build
 wait "$build" || { cat "$log"; exit 1; }
-run_tests dev build-dev
+# Sanitizers add nothing to checks of the source, to tests that mostly run other programs, or
+# to long series of ordinary suggestions (test_sampler_history has the unusual ones).
+run_tests dev build-dev \
+    -E '^tidy_|^first_sweep_|_docs$|_python_env$|_sklearn$|_sampler_contract$|_samplers_relate$'
