@@ -10,11 +10,11 @@
 
 #include "base/mem.h"
 #include "base/sys/clock.h"
-#include "cli/file_doubts.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "cli/spec_file.h"
 #include "coordinator/ask_tell/ask_tell.h"
+#include "project/spec_file.h"
+#include "project/spec_warnings.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 

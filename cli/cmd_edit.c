@@ -14,10 +14,10 @@
 #include "cli/editor.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "cli/project_send.h"
-#include "cli/spec_file.h"
 #include "core/spec/spec_secret.h"
 #include "core/spec/spec_set.h"
+#include "project/project_send.h"
+#include "project/spec_file.h"
 
 /* The sweep as it is, and its new file. */
 struct edited {

@@ -14,11 +14,11 @@
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "cli/project_source.h"
 #include "project/package/blob.h"
 #include "project/package/manifest.h"
 #include "project/package/text_diff.h"
 #include "project/package/unpack.h"
+#include "project/project_source.h"
 
 /* Larger files are said to differ, not how. */
 #define TEXT_BYTES_MAX ((size_t)256 * 1024)

@@ -9,13 +9,13 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "cli/file_doubts.h"
 #include "cli/follow.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/local_run.h"
 #include "cli/pool/pool_text.h"
-#include "cli/project_send.h"
+#include "project/project_send.h"
+#include "project/spec_warnings.h"
 
 /* Words of the command that name files beside the project: agents will not have them.
  */

@@ -28,7 +28,6 @@
 #include "cli/end_signals.h"
 #include "cli/in_process.h"
 #include "cli/io/output.h"
-#include "cli/keep_project.h"
 #include "cli/offload/offload.h"
 #include "cli/pool/local_pool.h"
 #include "cli/pool/pool_text.h"
@@ -38,6 +37,7 @@
 #include "cli/verbs.h"
 #include "coordinator/client/where.h"
 #include "coordinator/coordinator.h"
+#include "project/keep_project.h"
 
 /* Below the redraw time of progress, so that it is the one that decides. */
 #define TICK_MS          100

@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "cli/offer.h"
-#include "cli/spec_file.h"
+#include "project/spec_file.h"
 
 /* The exit status when hooks.tick has ended the run. */
 #define LOCAL_RUN_HANDED_OVER 75

@@ -4,3 +4,7 @@ add_module(mlflow .)
 # syncfs is not in POSIX.
 set_source_files_properties(target.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE)
 target_link_libraries(mlflow PUBLIC core base base_sys store)
+
+# Looks up and adds models in a home's registry.
+add_module(mlflow_registry registry)
+target_link_libraries(mlflow_registry PUBLIC client serving_model)

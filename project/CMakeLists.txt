@@ -6,3 +6,11 @@ target_link_libraries(packages PUBLIC base base_sys
 # Reads points, results and learning curves from other tools' tables and from other sweeps.
 add_module(points points)
 target_link_libraries(points PUBLIC client analysis)
+
+# Drafts sweep files from a program's --help and source, and from other tools' files.
+add_module(infer infer convert)
+target_link_libraries(infer PUBLIC core base_sys samplers pruners)
+
+# Loads a sweep file and its project, checks them, and submits them.
+add_module(project .)
+target_link_libraries(project PUBLIC infer points packages client agent)

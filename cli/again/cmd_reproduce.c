@@ -20,12 +20,12 @@
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/local_run.h"
-#include "cli/project_send.h"
 #include "core/record.h"
 #include "core/spec/spec_reproduce.h"
 #include "core/spec/spec_set.h"
 #include "project/package/blob.h"
 #include "project/package/manifest.h"
+#include "project/project_send.h"
 
 #define FILES_SHOWN_MAX 20
 

@@ -29,8 +29,8 @@
 #include "base/limits.h"
 #include "base/strbuf.h"
 #include "cli/io/cmd.h"
-#include "cli/spec_file.h"
 #include "core/spec/sweep_spec.h"
+#include "project/spec_file.h"
 
 /* One violation, and how many are told. */
 #define CHAOS_VIOLATION_BYTES_MAX ((size_t)4096)

@@ -22,7 +22,7 @@
 #include "base/num.h"
 #include "base/str.h"
 #include "base/sys/fsx.h"
-#include "cli/project_send.h"
+#include "project/project_send.h"
 #include "store/store.h"
 
 #define TICK_MS ((int64_t)20)

@@ -17,7 +17,7 @@
 #include "base/sys/fsx.h"
 #include "cli/chaos/chaos.h"
 #include "cli/io/output.h"
-#include "cli/spec_file.h"
+#include "project/spec_file.h"
 
 #define AGENTS_DEFAULT     3
 #define SLOTS_DEFAULT      2

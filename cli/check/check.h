@@ -11,8 +11,8 @@
 #include "cli/io/opt.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "cli/mlflow/model_ref.h"
 #include "cli/serve/model_folder.h"
+#include "mlflow/registry/model_ref.h"
 #include "serving/measure/require.h"
 
 /* A version, and what was measured of it. */

@@ -18,8 +18,8 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "cli/follow.h"
-#include "cli/project_send.h"
-#include "cli/spec_file.h"
+#include "project/project_send.h"
+#include "project/spec_file.h"
 
 /* Beside the model's own files. */
 #define DATA_FOLDER    "winnow-check"

@@ -16,8 +16,8 @@
 #include "cli/check/check.h"
 #include "cli/check/held_out.h"
 #include "cli/io/where_options.h"
-#include "cli/mlflow/check_tags.h"
 #include "cli/serve/lab.h"
+#include "mlflow/registry/check_tags.h"
 
 /* Both versions are evaluated at once. */
 #define SLOTS 2

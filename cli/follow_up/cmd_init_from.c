@@ -17,9 +17,9 @@
 #include "cli/follow_up/comments.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "cli/spec_file.h"
 #include "core/spec/results.h"
 #include "core/spec/spec_set.h"
+#include "project/spec_file.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 

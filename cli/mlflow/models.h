@@ -20,7 +20,7 @@
 #include "cli/io/opt.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "cli/mlflow/model_ref.h"
+#include "mlflow/registry/model_ref.h"
 
 /* The verb at work. */
 struct models {

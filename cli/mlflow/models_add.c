@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/sys/fsx.h"
-#include "cli/mlflow/model_files.h"
+#include "mlflow/registry/model_files.h"
 
 /* The one folder among the files that MLflow would load a model from; ERR_USAGE when
  * there is none or several. */

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "cli/mlflow/check_tags.h"
+#include "mlflow/registry/check_tags.h"
 
 void models_take(json_t *to, const char *as, const json_t *from, const char *name)
 {

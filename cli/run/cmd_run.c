@@ -5,13 +5,13 @@
 
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "cli/file_doubts.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/local_run.h"
 #include "cli/pool/pool_text.h"
-#include "cli/project_send.h"
 #include "cli/run/resume.h"
+#include "project/project_send.h"
+#include "project/spec_warnings.h"
 
 /* A folder is used where it lies, and packed while its trials run. What was only
  * brought here to be read must be a package before the first one, and so must what

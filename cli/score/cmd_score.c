@@ -19,12 +19,12 @@
 #include "cli/end_signals.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "cli/project_source.h"
 #include "cli/score/course.h"
 #include "cli/score/flow.h"
 #include "cli/serve/lab.h"
 #include "cli/serve/workers.h"
 #include "project/package/seal.h"
+#include "project/project_source.h"
 #include "serving/worker/program.h"
 
 #define EXIT_INTERRUPTED 130

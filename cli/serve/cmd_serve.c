@@ -20,11 +20,11 @@
 #include "cli/io/output.h"
 #include "cli/io/shell_word.h"
 #include "cli/io/where_options.h"
-#include "cli/project_source.h"
 #include "cli/serve/example.h"
 #include "cli/serve/keeper.h"
 #include "cli/serve/lab.h"
 #include "cli/serve/service.h"
+#include "project/project_source.h"
 #include "serving/front.h"
 
 #define LISTEN_DEFAULT "127.0.0.1:5001"

@@ -17,8 +17,8 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/sys/process.h"
-#include "cli/project_send.h"
-#include "cli/spec_file.h"
+#include "project/project_send.h"
+#include "project/spec_file.h"
 
 #define NAME_PREFIX "serve-"
 #define TAG_ASKER   "winnow.serve.asker"

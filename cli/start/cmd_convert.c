@@ -9,9 +9,9 @@
 #include "base/limits.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "cli/start/convert.h"
-#include "cli/start/spread.h"
-#include "cli/start/sweep_check.h"
+#include "project/convert/convert.h"
+#include "project/infer/spread.h"
+#include "project/infer/sweep_check.h"
 
 static enum err_code
 read_tree(const char *path, struct yaml_node **out, struct err *err)

@@ -12,9 +12,9 @@
 #include "base/limits.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "cli/start/command_draft.h"
-#include "cli/start/entry_point.h"
-#include "cli/start/sweep_check.h"
+#include "project/infer/command_draft.h"
+#include "project/infer/entry_point.h"
+#include "project/infer/sweep_check.h"
 
 struct init {
     const char *file; /* "-": standard output */

@@ -17,11 +17,9 @@
 #include "base/str.h"
 #include "base/sys/fsx.h"
 #include "base/times.h"
-#include "cli/file_doubts.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/local_run.h"
-#include "cli/project_send.h"
 #include "cli/stop_warning.h"
 #include "cli/try/origin.h"
 #include "cli/try/try_text.h"
@@ -29,6 +27,8 @@
 #include "core/spec/command.h"
 #include "core/spec/point.h"
 #include "core/spec/spec_set.h"
+#include "project/project_send.h"
+#include "project/spec_warnings.h"
 
 /* Enough for a first epoch of most programs, and for a person to wait. */
 #define TRY_MS    (60 * MS_PER_S)

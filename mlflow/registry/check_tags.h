@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* check_tags.h – what `winnow models check` found of a version, as tags of it, which
+ * MLflow's clients see too. */
+#ifndef MLFLOW_REGISTRY_CHECK_TAGS_H
+#define MLFLOW_REGISTRY_CHECK_TAGS_H
+
+#include "base/json.h"
+
+#define CHECK_TAG         "winnow.check."
+#define CHECK_TAG_RUN     CHECK_TAG "run"     /* of the newest evaluation */
+#define CHECK_TAG_DATA    CHECK_TAG "data"    /* the file's name */
+#define CHECK_TAG_METRICS CHECK_TAG "metrics" /* "accuracy=0.973 f1=0.97 …" */
+#define CHECK_TAG_RESULT  CHECK_TAG "result"  /* "passed: …" or "failed: …" */
+
+/* A tag of a version as MLflow's interface gives it; "": it has none. Borrowed. */
+const char *version_tag(const json_t *version, const char *key);
+
+/* The tags as an object with run, data, result and metrics as numbers; new. NULL: the
+ * version was never checked. */
+json_t *check_shape(const json_t *version);
+
+#endif

@@ -1,0 +1,334 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* model_files.c – see model_files.h.
+ *
+ *   logged model made ─▶ each file: entry written ─▶ bytes sent ─▶ model is ready
+ *
+ * The entry comes first: bytes that nobody names may be removed at any commit (see
+ * store/artifacts.c). Owns the list. Does not know the registry. */
+#include "mlflow/registry/model_files.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/json_reader.h"
+#include "base/mem.h"
+#include "base/sys/fsx.h"
+#include "base/sys/memory_file.h"
+#include "cli/io/output.h"
+#include "coordinator/client/upload.h"
+#include "coordinator/files/artifact_files.h"
+#include "coordinator/files/packages.h"
+#include "project/package/scan.h"
+#include "serving/model/lone_file.h"
+#include "serving/model/mlmodel.h"
+
+/* A model is as large as it is; its files are not read all at once. */
+#define MODEL_BYTES_MAX    ((uint64_t)1 << 50)
+#define MODEL_FILES_MAX    ((uint64_t)100000)
+#define DEFAULT_EXPERIMENT "0"
+#define MLMODEL_BYTES_MAX  ((size_t)4 * 1024 * 1024)
+/* Of an example with a file's name in it. */
+#define LINES_BYTES_MAX ((size_t)8192)
+
+void model_files_fini(struct model_files *files)
+{
+    for (size_t i = 0; i < files->all.len; i++) {
+        mem_free(files->all.ptr[i].path);
+        mem_free(files->all.ptr[i].from);
+        mem_free(files->all.ptr[i].text);
+    }
+    vec_fini(&files->all);
+}
+
+static void add_file(struct model_files *files, const char *path, const char *from)
+{
+    struct model_file file = { .path = mem_strdup(path), .from = mem_strdup(from) };
+    vec_push(&files->all, file);
+}
+
+/* ---- which files ---- */
+
+/* The MLmodel that the file needs when it is alone (owned); NULL: it is of no library.
+ */
+static char *describe(const struct model_file *file)
+{
+    char head[LONE_FILE_HEAD_BYTES];
+    AUTO_FD int fd = open(file->from, O_RDONLY | O_CLOEXEC);
+    ssize_t n = fd >= 0 ? read(fd, head, sizeof head) : -1;
+    return n > 0 ? lone_file_mlmodel(file->path, str_from_n(head, (size_t)n)) : NULL;
+}
+
+/* The program that stands in the folder itself, for an example; "PROGRAM" without. */
+static const char *find_program(const struct model_files *files)
+{
+    for (size_t i = 0; i < files->all.len; i++) {
+        const struct model_file *file = &files->all.ptr[i];
+        if (strchr(file->path, '/') == NULL && access(file->from, X_OK) == 0) {
+            return file->path;
+        }
+    }
+    return "PROGRAM";
+}
+
+static enum err_code
+say_what_to_write(const char *path, const struct model_files *files, struct err *err)
+{
+    output_say("a program that reads rows and answers each with a line needs a file "
+               "'" MLMODEL_FILE "' beside it, such as:");
+    AUTO_STRBUF struct strbuf lines = STRBUF_INIT(LINES_BYTES_MAX);
+    strbuf_adds(&lines, "flavors:\n  command:\n    run: ./");
+    output_clean(find_program(files), &lines);
+    strbuf_adds(&lines, "\n    rows: json\n");
+    output_chatter(strbuf_cstr(&lines));
+    return err_set(err, ERR_NOTFOUND, "'%.150s' has no file " MLMODEL_FILE, path);
+}
+
+/* Adds the MLmodel that is missing, if one file alone can be the model. */
+static enum err_code
+add_mlmodel(const char *path, struct model_files *files, struct err *err)
+{
+    AUTO_FREE char *text = NULL;
+    for (size_t i = 0; i < files->all.len; i++) {
+        const struct model_file *file = &files->all.ptr[i];
+        char *found = strchr(file->path, '/') == NULL ? describe(file) : NULL;
+        if (found != NULL && text != NULL) {
+            mem_free(found);
+            return err_set(err, ERR_USAGE,
+                           "'%.150s' has several models and no file " MLMODEL_FILE
+                           ": name one of them",
+                           path);
+        }
+        text = found != NULL ? found : text;
+    }
+    if (text == NULL) {
+        return say_what_to_write(path, files, err);
+    }
+    struct model_file file = { .path = mem_strdup(MLMODEL_FILE),
+                               .text = mem_take(&text) };
+    vec_push(&files->all, file);
+    return ERR_OK;
+}
+
+/* Links are kept as the files that they lead to. */
+static enum err_code
+add_entries(const char *folder, struct model_files *files, struct err *err)
+{
+    struct scan scan;
+    const struct package_limits limits = { .bytes_max = MODEL_BYTES_MAX,
+                                           .files_max = MODEL_FILES_MAX };
+    enum err_code code = scan_folder(folder, &limits, &scan, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    for (size_t i = 0; i < scan.entries.len && code == ERR_OK; i++) {
+        const struct scan_entry *entry = &scan.entries.ptr[i];
+        AUTO_FREE char *from = fsx_path_join(folder, entry->path);
+        if (entry->kind == PACKAGE_LINK && fsx_is_dir(from)) {
+            code = err_set(err, ERR_UNSUPPORTED,
+                           "'%.150s' is a link to a folder: put the files there", from);
+        } else if (entry->kind != PACKAGE_FOLDER) {
+            add_file(files, entry->path, from);
+        }
+    }
+    scan_fini(&scan);
+    return code;
+}
+
+static const struct model_file *find_mlmodel(const struct model_files *files)
+{
+    for (size_t i = 0; i < files->all.len; i++) {
+        if (strcmp(files->all.ptr[i].path, MLMODEL_FILE) == 0) {
+            return &files->all.ptr[i];
+        }
+    }
+    return NULL;
+}
+
+/* A registry may hold models that only others can use. */
+static enum err_code check_mlmodel(const char *path, struct err *err)
+{
+    AUTO_MLMODEL struct mlmodel model = { .run = NULL };
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(MLMODEL_BYTES_MAX);
+    enum err_code code = fsx_read_text(path, &text, err);
+    if (code == ERR_OK) {
+        code = mlmodel_parse(strbuf_str(&text), path, &model, err);
+    }
+    if (code == ERR_UNSUPPORTED) {
+        output_say("winnow itself cannot serve it: %s", err->msg);
+        return ERR_OK;
+    }
+    return code;
+}
+
+enum err_code
+model_files_find(const char *path, struct model_files *out, struct err *err)
+{
+    struct stat status;
+    AUTO_MODEL_FILES struct model_files files = { .all = { 0 } };
+    if (stat(path, &status) != 0) {
+        return err_set_errno(err, errno, "no model at '%s'", path);
+    }
+    if (S_ISDIR(status.st_mode)) {
+        enum err_code code = add_entries(path, &files, err);
+        if (code != ERR_OK) {
+            return code;
+        }
+    } else {
+        const char *slash = strrchr(path, '/');
+        add_file(&files, slash != NULL ? slash + 1 : path, path);
+    }
+    const struct model_file *mlmodel = find_mlmodel(&files);
+    enum err_code code = mlmodel != NULL ? check_mlmodel(mlmodel->from, err)
+                                         : add_mlmodel(path, &files, err);
+    if (code == ERR_OK) {
+        *out = files;
+        files = (struct model_files){ .all = { 0 } };
+    }
+    return code;
+}
+
+/* ---- into the home ---- */
+
+/* Writes the bytes where the home has its files, piece by piece as a coordinator does.
+ */
+static enum err_code
+keep_here(const char *home, const struct upload_file *file, struct err *err)
+{
+    struct blob_part *part = NULL;
+    AUTO_FREE char *piece = mem_alloc(PACKAGE_PIECE_MAX);
+    AUTO_FREE char *dir = artifact_files_dir(home);
+    enum err_code code = artifact_files_fit(home, file->size, err);
+    if (code != ERR_OK || artifact_files_have(home, &file->hash)) {
+        return code;
+    }
+    code = blob_part_open(dir, &file->hash, file->size, &part, err);
+    while (code == ERR_OK && blob_part_have(part) < file->size) {
+        uint64_t at = blob_part_have(part);
+        ssize_t n = pread(file->fd, piece, PACKAGE_PIECE_MAX, (off_t)at);
+        code = n > 0 ? blob_part_write(part, at, piece, (size_t)n, err)
+                     : err_set(err, ERR_IO, "it became shorter meanwhile");
+    }
+    if (code == ERR_OK) {
+        code = blob_part_finish(part, err);
+    }
+    blob_part_close(part);
+    return code == ERR_EXISTS ? ERR_OK : code;
+}
+
+/* An open file; -1 with errno. */
+static int open_file(const struct model_file *file)
+{
+    if (file->from != NULL) {
+        return open(file->from, O_RDONLY | O_CLOEXEC);
+    }
+    AUTO_FD int fd = memory_file_open(MLMODEL_FILE);
+    bool whole = fd >= 0
+                 && fsx_write_all(fd, file->text, strlen(file->text), NULL) == ERR_OK
+                 && lseek(fd, 0, SEEK_SET) == 0;
+    return whole ? fsx_fd_take(&fd) : -1;
+}
+
+static enum err_code keep_file(const struct where *where,
+                               const char *id,
+                               const struct model_file *file,
+                               struct err *err)
+{
+    AUTO_JSON json_t *request = json_object();
+    AUTO_JSON json_t *answer = NULL;
+    AUTO_FD int fd = open_file(file);
+    struct upload_file bytes = { .fd = fd };
+    if (fd < 0) {
+        return err_set_errno(err, errno, "cannot open it");
+    }
+    enum err_code code = blob_of_fd(fd, &bytes.hash, &bytes.size, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    json_put_str(request, "run_id", id);
+    json_put_str(request, "path", file->path);
+    json_put_str(request, "hash", bytes.hash.hex);
+    json_put_i64(request, "size", (int64_t)bytes.size);
+    code = where_track(where, EP_ARTIFACT_KEEP, request, &answer, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    return where->connect != NULL ? upload_file(where, ARTIFACT_PUT_VERB, &bytes, err)
+                                  : keep_here(where->home, &bytes, err);
+}
+
+/* Names of logged models allow less than those of registered ones. */
+static char *logged_name(const char *name)
+{
+    char *text = mem_strdup(name);
+    for (char *c = text; *c != '\0'; c++) {
+        if (strchr("/:.%\"'", *c) != NULL) {
+            *c = '-';
+        }
+    }
+    return text;
+}
+
+static enum err_code
+make_model(const struct where *where, const char *name, char **id_out, struct err *err)
+{
+    AUTO_JSON json_t *request = json_object();
+    AUTO_JSON json_t *answer = NULL;
+    AUTO_FREE char *logged = logged_name(name);
+    json_put_str(request, "experiment_id", DEFAULT_EXPERIMENT);
+    json_put_str(request, "name", logged);
+    enum err_code code =
+        where_track(where, EP_LOGGED_MODEL_CREATE, request, &answer, err);
+    if (code == ERR_OK) {
+        const json_t *info = json_object_get(json_object_get(answer, "model"), "info");
+        *id_out = mem_strdup(json_text(info, "model_id"));
+    }
+    return code;
+}
+
+/* Changes the model as a whole: it is ready, or it goes. */
+static enum err_code finish(const struct where *where,
+                            const char *id,
+                            enum endpoint_id endpoint,
+                            struct err *err)
+{
+    AUTO_JSON json_t *request = json_object();
+    AUTO_JSON json_t *answer = NULL;
+    json_put_str(request, "model_id", id);
+    if (endpoint == EP_LOGGED_MODEL_FINALIZE) {
+        json_put_str(request, "status", "LOGGED_MODEL_READY");
+    }
+    return where_track(where, endpoint, request, &answer, err);
+}
+
+enum err_code model_files_keep(const struct where *where,
+                               const struct model_files *files,
+                               const char *name,
+                               char **id_out,
+                               struct err *err)
+{
+    AUTO_FREE char *id = NULL;
+    enum err_code code = make_model(where, name, &id, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    for (size_t i = 0; i < files->all.len && code == ERR_OK; i++) {
+        struct err cause = { 0 };
+        code = keep_file(where, id, &files->all.ptr[i], &cause);
+        if (code != ERR_OK) {
+            err_set(err, code, "'%.100s': %s", files->all.ptr[i].path, cause.msg);
+        }
+    }
+    if (code == ERR_OK) {
+        code = finish(where, id, EP_LOGGED_MODEL_FINALIZE, err);
+    }
+    if (code != ERR_OK) {
+        IGNORE_ERR(finish(where, id, EP_LOGGED_MODEL_DELETE, NULL),
+                   "the first error is the one to tell");
+        return code;
+    }
+    *id_out = mem_take(&id);
+    return ERR_OK;
+}

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* model_ref.h – from text to a registered model, or one of its versions. */
+#ifndef MLFLOW_REGISTRY_MODEL_REF_H
+#define MLFLOW_REGISTRY_MODEL_REF_H
+
+#include <stdint.h>
+
+#include "base/compiler.h"
+#include "base/err.h"
+#include "base/json.h"
+#include "coordinator/client/where.h"
+
+/* A model, or one version of it. */
+struct model_ref {
+    json_t *model;    /* as registered-models/get gives it; owned */
+    const char *name; /* borrowed from it */
+    int64_t version;  /* 0: the model as a whole */
+};
+void model_ref_fini(struct model_ref *ref);
+#define AUTO_MODEL CLEANUP(model_ref_fini)
+
+/* The path that the text is, whatever else has that name: /model, ./model, .. or
+ * file:…; else NULL. Borrows from it. */
+const char *model_path(const char *text);
+
+/* NAME, NAME/3, NAME/latest, NAME/STAGE (its highest version there) or NAME@ALIAS, each
+ * also behind "models:/". ERR_NOTFOUND proposes the nearest name. */
+enum err_code model_find(struct look *look,
+                         const char *text,
+                         struct model_ref *out,
+                         struct err *err) MUST_USE;
+/* As model_find; ERR_USAGE when it is not one version. */
+enum err_code model_find_version(struct look *look,
+                                 const char *text,
+                                 struct model_ref *out,
+                                 struct err *err) MUST_USE;
+/* A request's fields `name`, and `version` if there is one; a new object. */
+json_t *model_ref_args(const struct model_ref *ref);
+
+#endif

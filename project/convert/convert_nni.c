@@ -1,0 +1,327 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* convert_nni.c – an NNI search space, with or without its experiment, as a sweep file.
+ * Owns nothing. Knows the types of NNI's search spaces and the keys of both versions of
+ * its config.yml (https://nni.readthedocs.io/en/stable/hpo/search_space.html). */
+#include "project/convert/convert.h"
+
+#include <math.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/limits.h"
+#include "base/num.h"
+#include "core/spec/spec_sections.h"
+#include "project/convert/passed.h"
+#include "project/infer/spread.h"
+
+struct nni {
+    const struct yaml_node *config; /* NULL: only a search space */
+    struct draft *draft;
+    struct losses *losses;
+    struct passed_list passed;
+    bool grid;
+};
+
+static void lose(struct nni *n, const char *what, const char *why)
+{
+    vec_push(&n->losses->list, draft_keep(n->draft, "%s: %s", what, why));
+}
+
+/* ---- the space ---- */
+
+static const struct {
+    const char *name;
+    enum spread_kind kind;
+    size_t step_at; /* place of the step in _value; 0: none */
+} types[] = {
+    { "uniform", SPREAD_UNIFORM, 0 },      { "quniform", SPREAD_UNIFORM, 2 },
+    { "loguniform", SPREAD_LOG, 0 },       { "qloguniform", SPREAD_LOG, 2 },
+    { "normal", SPREAD_NORMAL, 0 },        { "qnormal", SPREAD_NORMAL, 2 },
+    { "lognormal", SPREAD_LOG_NORMAL, 0 }, { "qlognormal", SPREAD_LOG_NORMAL, 2 },
+};
+
+static double value_at(const struct yaml_node *values, size_t i, double otherwise)
+{
+    bool there = values != NULL && values->kind == YAML_SEQ && i < values->len;
+    return there ? node_number(values->items[i], otherwise) : otherwise;
+}
+
+/* Gives what differs, or NULL. */
+static const char *put_range(struct nni *n,
+                             const char *type,
+                             const struct yaml_node *values,
+                             struct strbuf *out)
+{
+    struct spread spread = { .grid = n->grid };
+    if (strcmp(type, "randint") == 0) { /* the upper bound is no value */
+        bool one = values != NULL && values->len == 1;
+        spread.whole = true;
+        spread.a = one ? 0 : value_at(values, 0, 0);
+        spread.b = value_at(values, one ? 0 : 1, 2) - 1;
+        return spread_print(&spread, out);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(types); i++) {
+        if (strcmp(types[i].name, type) == 0) {
+            spread.kind = types[i].kind;
+            spread.a = value_at(values, 0, 0);
+            spread.b = value_at(values, 1, 1);
+            spread.step =
+                types[i].step_at > 0 ? value_at(values, types[i].step_at, 1) : 0;
+            spread.clipped = spread.kind == SPREAD_UNIFORM || spread.kind == SPREAD_LOG;
+            return spread_print(&spread, out);
+        }
+    }
+    strbuf_adds(out, "{float: [0, 1]}");
+    return DRAFT_CHECK "its _type is not known, give its range";
+}
+
+/* A choice that is a space of its own goes by its name. */
+static const struct yaml_node *label_of(const struct yaml_node *option)
+{
+    const struct yaml_node *name = node_get(option, "_name");
+    return name != NULL ? name : option;
+}
+
+static const char *put_options(const struct yaml_node *values, struct strbuf *out)
+{
+    VEC(const struct yaml_node *) labels = { 0 };
+    for (size_t i = 0; values != NULL && i < values->len; i++) {
+        /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
+        vec_push(&labels, label_of(values->items[i]));
+    }
+    const char *differs = choices_print(labels.ptr, labels.len, out);
+    vec_fini(&labels);
+    return differs;
+}
+
+static void add_space(struct nni *n,
+                      const char *prefix,
+                      const char *when,
+                      const struct yaml_node *space);
+
+/* What is searched only when that option is chosen. */
+/* NOLINTNEXTLINE(misc-no-recursion) */
+static void add_inner(struct nni *n, const char *param, const struct yaml_node *values)
+{
+    for (size_t i = 0; values != NULL && i < values->len; i++) {
+        const struct yaml_node *name = node_get(values->items[i], "_name");
+        if (name == NULL || name->kind != YAML_SCALAR || values->items[i]->len < 2) {
+            continue;
+        }
+        char *AUTO_FREE below = mem_printf("%s.%s.", param, name->text);
+        char *AUTO_FREE when = mem_printf("%s == '%s'", param, name->text);
+        add_space(n, below, when, values->items[i]);
+    }
+}
+
+/* Puts the condition into the braces of a range; a bare list gets some. */
+static void add_condition(struct strbuf *range, const char *when)
+{
+    char *AUTO_FREE text = strbuf_take(range);
+    size_t len = strlen(text);
+    range->max = YAML_BYTES_MAX;
+    if (text[0] == '{') {
+        strbuf_add(range, text, len - 1);
+    } else {
+        strbuf_addf(range, "{choice: %s", text);
+    }
+    strbuf_adds(range, ", when: ");
+    spec_print_text(when, range);
+    strbuf_addc(range, '}');
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion) */
+static void add_parameter(struct nni *n,
+                          const char *name,
+                          const char *when,
+                          const struct yaml_node *node)
+{
+    struct strbuf AUTO_STRBUF range = STRBUF_INIT(YAML_BYTES_MAX);
+    const char *type = node_text(node_get(node, "_type"), "");
+    const struct yaml_node *values = node_get(node, "_value");
+    bool choice = strcmp(type, "choice") == 0;
+    const char *differs =
+        choice ? put_options(values, &range) : put_range(n, type, values, &range);
+    if (when != NULL) {
+        add_condition(&range, when);
+    }
+    struct passed passed = { .flag = draft_keep(n->draft, "%s", name),
+                             .conditional = when != NULL };
+    passed.param = draft_add_param(n->draft, str_from(name), strbuf_cstr(&range),
+                                   differs != NULL ? differs : "");
+    vec_push(&n->passed.list, passed);
+    if (differs != NULL) {
+        lose(n, name, differs);
+    }
+    if (choice) {
+        add_inner(n, passed.param, values);
+    }
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion) */
+static void add_space(struct nni *n,
+                      const char *prefix,
+                      const char *when,
+                      const struct yaml_node *space)
+{
+    for (size_t i = 0; i < space->len; i++) {
+        if (node_get(space->items[i], "_type") != NULL) {
+            char *AUTO_FREE name = mem_printf("%s%s", prefix, space->keys[i]->text);
+            add_parameter(n, name, when, space->items[i]);
+        }
+    }
+}
+
+/* ---- the experiment ---- */
+
+/* A key of version 2, or its place in version 1: "trial.command". */
+static const struct yaml_node *
+setting(const struct nni *n, const char *now, const char *before)
+{
+    const struct yaml_node *found = node_get(n->config, now);
+    if (found != NULL || n->config == NULL) {
+        return found;
+    }
+    struct str rest = str_from(before);
+    struct str part = { 0 };
+    for (found = n->config; found != NULL && str_split_next(&rest, '.', &part);) {
+        char *AUTO_FREE key = mem_strndup(part.ptr, part.len);
+        found = node_get(found, key);
+    }
+    return found;
+}
+
+static void add_command(struct nni *n)
+{
+    struct draft *draft = n->draft;
+    const char *command = node_text(setting(n, "trialCommand", "trial.command"), NULL);
+    if (command == NULL) {
+        draft_add_template(draft, "python");
+        draft_add_template(draft, "FILL_IN");
+        vec_push(&draft->duties,
+                 DRAFT_CHECK "a search space names no program. Replace FILL_IN.");
+    } else if (strpbrk(command, "|&;<>()$`\\\"'")
+               != NULL) { /* NNI runs it by a shell */
+        draft_add_template(draft, "bash");
+        draft_add_template(draft, "-c");
+        draft_add_word(draft, str_from(draft_keep(draft, "%s \"$@\"", command)));
+        draft_add_template(draft, "trial");
+    } else {
+        struct str rest = str_from(command);
+        struct str word = { 0 };
+        while (str_split_next(&rest, ' ', &word)) {
+            if (word.len > 0) {
+                draft_add_word(draft, word);
+            }
+        }
+    }
+    vec_push(&draft->duties,
+             "NNI's programs ask nni.get_next_parameter() for their parameters. Here "
+             "they are "
+             "options, and stand in the JSON file that $WINNOW_PARAMS names.");
+    passed_write(&n->passed, PASSED_OPTIONS, draft);
+}
+
+static void
+add_row(struct nni *n, const char *name, const char *value, const char *note)
+{
+    struct draft_row row = { .name = name, .value = value, .note = note };
+    vec_push(&n->draft->more, row);
+}
+
+static void add_tuner(struct nni *n)
+{
+    const struct yaml_node *tuner = node_get(n->config, "tuner");
+    const char *name = node_text(node_get(tuner, "name"),
+                                 node_text(node_get(tuner, "builtinTunerName"), "TPE"));
+    const char *mode =
+        node_text(node_get(node_get(tuner, "classArgs"), "optimize_mode"), "maximize");
+    n->draft->goal = strcmp(mode, "minimize") == 0 ? "min" : "max";
+    n->grid = strcasecmp(name, "GridSearch") == 0;
+    if (n->grid || strcasecmp(name, "Random") == 0) {
+        add_row(n, "search", n->grid ? "{sampler: grid}" : "{sampler: random}", "");
+    } else if (strcasecmp(name, "TPE") != 0) {
+        lose(n, "tuner", "`auto` searches instead");
+    }
+    const struct yaml_node *assessor = node_get(n->config, "assessor");
+    const char *stops =
+        node_text(node_get(assessor, "name"),
+                  node_text(node_get(assessor, "builtinAssessorName"), NULL));
+    if (stops != NULL) {
+        bool median = strcasecmp(stops, "Medianstop") == 0;
+        add_row(n, "stop", median ? "{pruner: median}" : "{pruner: auto}", "");
+        if (!median) {
+            lose(n, "assessor", "`auto` stops poor trials instead");
+        }
+    }
+}
+
+static void add_limits(struct nni *n)
+{
+    const char *trials = node_text(setting(n, "maxTrialNumber", "maxTrialNum"), NULL);
+    const char *time =
+        node_text(setting(n, "maxExperimentDuration", "maxExecDuration"), NULL);
+    const char *parallel =
+        node_text(setting(n, "trialConcurrency", "trialConcurrency"), NULL);
+    const char *gpus = node_text(setting(n, "trialGpuNumber", "trial.gpuNum"), NULL);
+    const char *limit = node_text(node_get(n->config, "maxTrialDuration"), NULL);
+    struct strbuf AUTO_STRBUF run = STRBUF_INIT(1000);
+    if (trials == NULL && time == NULL) {
+        add_row(n, "budget", "{trials: 100}", "NNI goes on until it is stopped");
+    } else {
+        add_row(n, "budget",
+                draft_keep(n->draft, "{%s%s%s%s%s}", trials != NULL ? "trials: " : "",
+                           trials != NULL ? trials : "",
+                           trials != NULL && time != NULL ? ", " : "",
+                           time != NULL ? "time: " : "", time != NULL ? time : ""),
+                "");
+    }
+    if (parallel != NULL) {
+        strbuf_addf(&run, ", parallel: %s", parallel);
+    }
+    if (gpus != NULL && strcmp(gpus, "0") != 0) {
+        strbuf_addf(&run, ", resources: {gpus: %s}", gpus);
+    }
+    if (limit != NULL) {
+        strbuf_addf(&run, ", time_limit: %s", limit);
+    }
+    if (run.len > 0) {
+        add_row(n, "run", draft_keep(n->draft, "{%s}", strbuf_cstr(&run) + 2), "");
+    }
+}
+
+static void add_project(struct nni *n)
+{
+    const char *folder =
+        node_text(setting(n, "trialCodeDirectory", "trial.codeDir"), ".");
+    if (strcmp(folder, ".") != 0 && strcmp(folder, "./") != 0) {
+        struct draft_row row = { .name = "project", .note = "" };
+        row.value = draft_keep(n->draft, "{path: %s}", draft_text(n->draft, folder));
+        vec_push(&n->draft->front, row);
+    }
+    const char *service =
+        node_text(node_get(node_get(n->config, "trainingService"), "platform"),
+                  node_text(node_get(n->config, "trainingServicePlatform"), "local"));
+    if (strcmp(service, "local") != 0) {
+        lose(n, "trainingService",
+             "start `winnow agent` on its machines, see docs/guides/cluster.md");
+    }
+}
+
+void convert_nni(const struct yaml_node *space,
+                 const struct yaml_node *config,
+                 struct draft *draft,
+                 struct losses *losses)
+{
+    struct nni n = { .config = config, .draft = draft, .losses = losses };
+    draft_set_name(draft, node_text(node_get(config, "experimentName"), "sweep"));
+    add_tuner(&n);
+    add_space(&n, "", NULL, space);
+    add_project(&n);
+    add_command(&n);
+    add_limits(&n);
+    vec_push(&draft->wishes, DRAFT_CHECK
+             "the metric that the program prints. nni.report_final_result has no name "
+             "for it and is not seen.");
+    vec_fini(&n.passed.list);
+}

@@ -1,0 +1,326 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* draft.c – writes a sweep file for people to read on.
+ * Owns the texts. Knows how a sweep file is laid out and what needs quotes. Does not
+ * know where its parts come from. */
+#include "project/infer/draft.h"
+
+#include <ctype.h>
+#include <stdarg.h>
+#include <stdint.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/assert.h"
+#include "base/json.h"
+#include "base/limits.h"
+#include "core/spec/spec_sections.h"
+#include "project/infer/find.h"
+
+enum {
+    LINE_MAX_CHARS = 100,
+    NOTE_CHARS_MIN = 40,
+    NOTE_COLUMN_MAX = 56, /* notes stand below each other, but not far out */
+};
+
+void draft_init(struct draft *draft)
+{
+    *draft = (struct draft){ .name = "sweep", .metric = "loss", .goal = "min" };
+    arena_init(&draft->texts, SIZE_MAX); /* what is read is limited before */
+}
+
+void draft_fini(struct draft *draft)
+{
+    arena_fini(&draft->texts);
+    vec_fini(&draft->title);
+    vec_fini(&draft->duties);
+    vec_fini(&draft->words);
+    vec_fini(&draft->wishes);
+    vec_fini(&draft->space);
+    vec_fini(&draft->left);
+    vec_fini(&draft->more);
+    vec_fini(&draft->front);
+}
+
+static const char *keep(struct draft *draft, const char *text, size_t len)
+{
+    const char *kept = arena_strndup(&draft->texts, text, len);
+    ASSERT(kept != NULL);
+    return kept;
+}
+
+const char *draft_keep(struct draft *draft, const char *fmt, ...)
+{
+    struct strbuf AUTO_STRBUF text = STRBUF_INIT(YAML_BYTES_MAX);
+    va_list args;
+    va_start(args, fmt);
+    strbuf_addv(&text, fmt, args);
+    va_end(args);
+    return keep(draft, strbuf_cstr(&text), text.len);
+}
+
+const char *draft_text(struct draft *draft, const char *text)
+{
+    struct strbuf AUTO_STRBUF yaml = STRBUF_INIT(YAML_BYTES_MAX);
+    spec_print_text(text, &yaml);
+    return keep(draft, strbuf_cstr(&yaml), yaml.len);
+}
+
+/* ---- names ---- */
+
+/* Copies what `allowed` has, and `_` for the rest. */
+static char *clean_name(struct str text, const char *allowed)
+{
+    char *name = mem_strndup(text.ptr, text.len);
+    for (char *at = name; *at != '\0'; at++) {
+        if (!is_letter_or_digit(*at) && strchr(allowed, *at) == NULL) {
+            *at = '_';
+        }
+    }
+    return name;
+}
+
+void draft_set_name(struct draft *draft, const char *text)
+{
+    const char *slash = strrchr(text, '/');
+    struct str base = str_from(slash != NULL ? slash + 1 : text);
+    const char *point = strrchr(base.ptr, '.');
+    base.len =
+        point != NULL && point != base.ptr ? (size_t)(point - base.ptr) : base.len;
+    base = str_sub(base, 0, 64);
+    char *AUTO_FREE name = clean_name(base, "._-");
+    bool good = is_letter_or_digit(name[0]) && strcmp(name, "last") != 0;
+    draft->name = draft_keep(draft, "%s%s", good ? "" : "sweep-", name);
+}
+
+/* As in WINNOW_PARAM_<NAME>. */
+static int variable_char(char c)
+{
+    return is_letter_or_digit(c) ? toupper((unsigned char)c) : '_';
+}
+
+/* Trials find both under the same variable. */
+static bool share_variable(const char *a, const char *b)
+{
+    while (*a != '\0' && *b != '\0' && variable_char(*a) == variable_char(*b)) {
+        a++;
+        b++;
+    }
+    return *a == '\0' && *b == '\0';
+}
+
+bool draft_is_taken(const struct draft *draft, const char *name)
+{
+    static const char *const reserved[] = { "and", "or", "not", "in", "true", "false" };
+    for (size_t i = 0; i < ARRAY_LEN(reserved); i++) {
+        if (strcmp(name, reserved[i]) == 0) {
+            return true;
+        }
+    }
+    for (size_t i = 0; i < draft->space.len; i++) {
+        if (share_variable(draft->space.ptr[i].name, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *draft_add_param(struct draft *draft,
+                            struct str name,
+                            const char *value,
+                            const char *note)
+{
+    char *AUTO_FREE clean = clean_name(str_sub(name, 0, 100), "_./-");
+    const char *front =
+        isdigit((unsigned char)clean[0]) || strchr("./-", clean[0]) ? "_" : "";
+    const char *chosen = draft_keep(draft, "%s%s", front, clean);
+    for (int i = 2; draft_is_taken(draft, chosen); i++) {
+        chosen = draft_keep(draft, "%s%s_%d", front, clean, i);
+    }
+    struct draft_row row = { .name = chosen,
+                             .value = draft_keep(draft, "%s", value),
+                             .note = draft_keep(draft, "%s", note) };
+    vec_push(&draft->space, row);
+    return chosen;
+}
+
+/* ---- the command ---- */
+
+void draft_add_template(struct draft *draft, const char *word)
+{
+    vec_push(&draft->words, draft_keep(draft, "%s", word));
+}
+
+void draft_add_word(struct draft *draft, struct str word)
+{
+    static const char plain[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+                                "0123456789_-./:=,+@%^";
+    struct strbuf AUTO_STRBUF quoted = STRBUF_INIT(YAML_BYTES_MAX);
+    bool bare = word.len > 0;
+    for (size_t i = 0; i < word.len; i++) {
+        char c = word.ptr[i];
+        bare = bare && c != '\0' && strchr(plain, c) != NULL;
+        if (c == '\'') {
+            strbuf_adds(&quoted, "'\\''");
+        } else {
+            strbuf_addc(&quoted, c);
+        }
+        if (c == '{' || c == '}') {
+            strbuf_addc(&quoted, c); /* alone it would begin a parameter */
+        }
+    }
+    const char *mark = bare ? "" : "'";
+    vec_push(&draft->words,
+             draft_keep(draft, "%s%s%s", mark, strbuf_cstr(&quoted), mark));
+}
+
+void draft_wrap_shell(struct draft *draft)
+{
+    struct strbuf AUTO_STRBUF line = STRBUF_INIT(YAML_BYTES_MAX);
+    strbuf_adds(&line, "'exec");
+    for (size_t i = 0; i < draft->words.len; i++) {
+        strbuf_addc(&line, ' ');
+        for (const char *at = draft->words.ptr[i]; *at != '\0'; at++) {
+            if (*at == '\'') {
+                strbuf_adds(&line, "'\\''");
+            } else {
+                strbuf_addc(&line, *at);
+            }
+        }
+    }
+    strbuf_addc(&line, '\'');
+    vec_reset(&draft->words);
+    draft_add_template(draft, "sh");
+    draft_add_template(draft, "-c");
+    draft_add_template(draft, strbuf_cstr(&line));
+}
+
+/* A folded text; one with line breaks of its own is quoted instead. */
+static void print_command(const struct draft *draft, struct strbuf *out)
+{
+    struct strbuf AUTO_STRBUF line = STRBUF_INIT(YAML_BYTES_MAX);
+    size_t column = 0;
+    for (size_t i = 0; i < draft->words.len; i++) {
+        const char *word = draft->words.ptr[i];
+        size_t len = str_chars(str_from(word));
+        bool wraps = column > 0 && column + 1 + len > LINE_MAX_CHARS - 2;
+        strbuf_adds(&line, column == 0 ? "" : wraps ? "\n  " : " ");
+        strbuf_adds(&line, word);
+        column = wraps || column == 0 ? len : column + 1 + len;
+    }
+    bool controls = false;
+    for (size_t i = 0; i < draft->words.len; i++) {
+        for (const char *at = draft->words.ptr[i]; *at != '\0'; at++) {
+            controls = controls || iscntrl((unsigned char)*at);
+        }
+    }
+    if (controls) {
+        strbuf_adds(out, "command: ");
+        json_emit_str(strbuf_str(&line), out);
+    } else {
+        strbuf_addf(out, "command: >-\n  %s", strbuf_cstr(&line));
+    }
+    strbuf_addc(out, '\n');
+}
+
+/* ---- comments ---- */
+
+/* Wrapped, each line behind "# ". */
+static void print_comment(struct str text, struct strbuf *out)
+{
+    struct str word = { 0 };
+    size_t column = 0;
+    while (str_split_next(&text, ' ', &word)) {
+        size_t len = str_chars(word);
+        if (word.len == 0) {
+            continue;
+        }
+        if (column == 0 || column + 1 + len > LINE_MAX_CHARS) {
+            strbuf_adds(out, column == 0 ? "#" : "\n#");
+            column = 1;
+        }
+        strbuf_addc(out, ' ');
+        for (size_t i = 0; i < word.len; i++) {
+            strbuf_addc(out, iscntrl((unsigned char)word.ptr[i]) ? ' ' : word.ptr[i]);
+        }
+        column += 1 + len;
+    }
+    strbuf_addc(out, '\n');
+}
+
+/* One line behind a value, cut where it would be long. */
+static void print_note(const char *note, size_t room, struct strbuf *out)
+{
+    struct str text = str_from(note);
+    struct str head = str_head(text, room);
+    for (size_t i = 0; i < head.len; i++) {
+        strbuf_addc(out, iscntrl((unsigned char)head.ptr[i]) ? ' ' : head.ptr[i]);
+    }
+    strbuf_adds(out, head.len < text.len ? "…" : "");
+}
+
+static size_t row_len(const struct draft_row *row)
+{
+    return strlen(row->name) + strlen(row->value) + (row->value[0] != '\0' ? 2 : 0);
+}
+
+/* Rows with their notes in one column. */
+static void print_rows(const struct draft_row *rows,
+                       size_t len,
+                       const char *indent,
+                       struct strbuf *out)
+{
+    size_t column = 0;
+    for (size_t i = 0; i < len; i++) {
+        size_t need = row_len(&rows[i]);
+        column = need > column && need <= NOTE_COLUMN_MAX ? need : column;
+    }
+    for (size_t i = 0; i < len; i++) {
+        const struct draft_row *row = &rows[i];
+        bool comment = indent[0] == '#';
+        size_t used = row_len(row);
+        strbuf_addf(out, "%s%s%s%s", indent, row->name,
+                    row->value[0] != '\0' ? ": " : "", row->value);
+        if (row->note[0] != '\0') {
+            size_t gap = used < column ? column - used : 0;
+            strbuf_addf(out, "%*s%s", (int)gap, "", comment ? "   " : "  # ");
+            size_t left = used + gap + NOTE_CHARS_MIN < LINE_MAX_CHARS
+                              ? LINE_MAX_CHARS - used - gap
+                              : NOTE_CHARS_MIN;
+            print_note(row->note, left, out);
+        }
+        strbuf_addc(out, '\n');
+    }
+}
+
+/* ---- the file ---- */
+
+void draft_print(const struct draft *draft, struct strbuf *out)
+{
+    for (size_t i = 0; i < draft->title.len; i++) {
+        print_comment(str_from(draft->title.ptr[i]), out);
+    }
+    strbuf_addf(out, "sweep: 1\nname: ");
+    spec_print_text(draft->name, out);
+    strbuf_addc(out, '\n');
+    print_rows(draft->front.ptr, draft->front.len, "", out);
+    for (size_t i = 0; i < draft->duties.len; i++) {
+        print_comment(str_from(draft->duties.ptr[i]), out);
+    }
+    if (draft->words.len > 0) {
+        print_command(draft, out);
+    }
+    strbuf_addc(out, '\n');
+    for (size_t i = 0; i < draft->wishes.len; i++) {
+        print_comment(str_from(draft->wishes.ptr[i]), out);
+    }
+    strbuf_adds(out, "objective: {metric: ");
+    spec_print_text(draft->metric, out);
+    strbuf_addf(out, ", goal: %s}\n\nspace:\n", draft->goal);
+    print_rows(draft->space.ptr, draft->space.len, "  ", out);
+    if (draft->left.len > 0) {
+        strbuf_adds(out, "\n# Not searched:\n");
+        print_rows(draft->left.ptr, draft->left.len, "#   ", out);
+    }
+    strbuf_addc(out, '\n');
+    print_rows(draft->more.ptr, draft->more.len, "", out);
+}

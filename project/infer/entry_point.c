@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* entry_point.c – parameters that stand in files.
+ * Owns nothing. Knows MLflow's format as far as parameters go, and what xgboost's
+ * parameters are called. Does not check either file: who runs it does. */
+#include "project/infer/entry_point.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/yaml.h"
+#include "project/infer/find.h"
+#include "project/infer/spread.h"
+
+/* ---- MLproject ---- */
+
+static enum setting_type type_named(const struct yaml_node *node)
+{
+    static const char *const names[] = {
+        "", "int", "float", "", "string", "path", "uri"
+    };
+    static const enum setting_type types[] = { SETTING_ANY, SETTING_INT, SETTING_FLOAT,
+                                               SETTING_ANY, SETTING_ANY, SETTING_PATH,
+                                               SETTING_PATH };
+    for (size_t i = 0;
+         node != NULL && node->kind == YAML_SCALAR && i < ARRAY_LEN(names); i++) {
+        if (strcmp(names[i], node->text) == 0) {
+            return types[i];
+        }
+    }
+    return SETTING_ANY;
+}
+
+/* `lr: float` or `lr: {type: float, default: 0.1}`. */
+static void
+add_parameter(const char *name, const struct yaml_node *node, struct settings *out)
+{
+    const struct yaml_node *preset = node_get(node, "default");
+    const struct yaml_node *about = node_get(node, "description");
+    struct setting setting = setting_named(out, str_from(name));
+    setting.form = FORM_ENTRY;
+    setting.type = type_named(node->kind == YAML_MAP ? node_get(node, "type") : node);
+    if (preset != NULL && preset->kind == YAML_SCALAR) {
+        setting_set_preset(out, &setting, str_from(preset->text));
+    }
+    if (about != NULL && about->kind == YAML_SCALAR) {
+        setting.about = settings_keep(out, str_from(about->text));
+    }
+    setting.required = preset == NULL;
+    settings_add(out, &setting);
+}
+
+enum err_code mlproject_read(struct str text,
+                             const char *source,
+                             const char *entry,
+                             struct settings *out,
+                             struct strbuf *command,
+                             struct err *err)
+{
+    struct yaml_node *AUTO_YAML root = NULL;
+    enum err_code code = yaml_parse_aliases(text.ptr, text.len, source, &root, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    const struct yaml_node *point = node_get(node_get(root, "entry_points"), entry);
+    if (point == NULL) {
+        return err_set(err, ERR_NOTFOUND, "%s has no entry point '%s'", source, entry);
+    }
+    const struct yaml_node *parameters = node_get(point, "parameters");
+    for (size_t i = 0;
+         parameters != NULL && parameters->kind == YAML_MAP && i < parameters->len;
+         i++) {
+        add_parameter(parameters->keys[i]->text, parameters->items[i], out);
+    }
+    const struct yaml_node *line = node_get(point, "command");
+    if (line != NULL && line->kind == YAML_SCALAR) {
+        strbuf_adds(command, line->text);
+    }
+    return ERR_OK;
+}
+
+/* ---- xgboost ---- */
+
+/* Its defaults, from its page of parameters, and how far from them people go. */
+static const struct {
+    const char *name;
+    const char *preset;
+    double low, high;
+    enum setting_type type;
+} xgboost_params[] = {
+    { "eta", "0.3", 0.01, 1, SETTING_FLOAT },
+    { "max_depth", "6", 2, 10, SETTING_INT },
+    { "min_child_weight", "1", 0.1, 20, SETTING_FLOAT },
+    { "subsample", "1", 0.5, 1, SETTING_FLOAT },
+    { "colsample_bytree", "1", 0.3, 1, SETTING_FLOAT },
+    { "lambda", "1", 0.01, 20, SETTING_FLOAT },
+};
+
+/* Without eval_metric the objective decides. */
+static const char *standard_metric(struct str objective)
+{
+    if (str_starts(objective, STR_LIT("multi:"))) {
+        return "mlogloss";
+    }
+    if (str_starts(objective, STR_LIT("binary:"))) {
+        return "logloss";
+    }
+    return str_starts(objective, STR_LIT("rank:")) ? "ndcg" : "rmse";
+}
+
+static void set_param(struct settings *out, struct str name, struct str value)
+{
+    for (size_t i = 0; i < ARRAY_LEN(xgboost_params); i++) {
+        if (str_eq_c(name, xgboost_params[i].name)) {
+            struct setting setting = setting_named(out, name);
+            setting.form = FORM_PLAIN;
+            setting.type = xgboost_params[i].type;
+            setting.low = xgboost_params[i].low;
+            setting.high = xgboost_params[i].high;
+            setting_set_preset(out, &setting, value);
+            settings_add(out, &setting);
+        }
+    }
+}
+
+void xgboost_read(struct str config,
+                  struct settings *out,
+                  struct objective_guess *objective)
+{
+    struct str line = { 0 };
+    struct str metric = { 0 };
+    struct str data = STR_LIT("train");
+    struct pattern_match match;
+    while (str_split_next(&config, '\n', &line)) {
+        if (!find("^ *(?<name>[\\w\\[\\]-]+) *= *(?<value>[^#]*?) *(?:#.*)?\\r?$", line,
+                  &match)) {
+            continue;
+        }
+        struct str name = match.groups[0];
+        if (str_eq_c(name, "eval_metric")) {
+            metric = match.groups[1];
+        } else if (str_eq_c(name, "objective") && metric.len == 0) {
+            metric = str_from(standard_metric(match.groups[1]));
+        } else if (str_starts(name, STR_LIT("eval["))) {
+            data = str_sub(name, 5, name.len - 6);
+        } else {
+            set_param(out, name, match.groups[1]);
+        }
+    }
+    for (size_t i = 0; i < ARRAY_LEN(xgboost_params); i++) {
+        set_param(out, str_from(xgboost_params[i].name),
+                  str_from(xgboost_params[i].preset));
+    }
+    bool known = false;
+    metric = metric.len > 0 ? metric : STR_LIT("rmse");
+    *objective = (struct objective_guess){ .max = metric_is_max(metric, &known),
+                                           .sure = !str_eq_c(data, "train") };
+    (void)snprintf(objective->metric, sizeof objective->metric, "%.*s-%.*s",
+                   STR_ARG(data), STR_ARG(metric));
+}

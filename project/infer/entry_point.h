@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* entry_point.h – programs whose parameters stand in a file: MLproject, and the
+ * configuration of the `xgboost` program. */
+#ifndef PROJECT_INFER_ENTRY_POINT_H
+#define PROJECT_INFER_ENTRY_POINT_H
+
+#include "base/compiler.h"
+#include "base/err.h"
+#include "base/str.h"
+#include "base/strbuf.h"
+#include "project/infer/settings.h"
+#include "project/infer/source.h"
+
+/* Reads the parameters of one entry point, and appends its command. */
+enum err_code mlproject_read(struct str text,
+                             const char *source,
+                             const char *entry,
+                             struct settings *out,
+                             struct strbuf *command,
+                             struct err *err) MUST_USE;
+
+/* `xgboost FILE name=value …`: what can be searched, with the file's values, and the
+ * metric that it reports of the data it evaluates. */
+void xgboost_read(struct str config,
+                  struct settings *out,
+                  struct objective_guess *objective);
+
+#endif

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* find.h – a regular expression that is used once, on short text. */
+#ifndef PROJECT_INFER_FIND_H
+#define PROJECT_INFER_FIND_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/pattern.h"
+#include "base/str.h"
+
+/* Searches from byte `from`. The pattern is a literal of this program. False: no match,
+ * and *out is as it was. */
+bool find_from(const char *pattern,
+               struct str text,
+               size_t from,
+               struct pattern_match *out);
+bool find(const char *pattern, struct str text, struct pattern_match *out);
+/* Just whether it is there. */
+bool finds(const char *pattern, struct str text);
+
+/* '\0' beyond the end. */
+char char_at(struct str text, size_t at);
+/* ASCII only, whatever the locale. */
+bool is_letter_or_digit(char c);
+
+/* Puts another character for each of one kind. */
+void replace_char(char *text, char from, char to);
+
+/* The bracket that closes the one at `at` ([, (, { or <), or text.len. Brackets within
+ * quotes do not count. */
+size_t find_closing(struct str text, size_t at);
+
+#endif

@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* help_usage.c – the usage line: what a program cannot do without.
+ * Owns nothing. Knows that brackets hold what may be left out. */
+#include "project/infer/help_text.h"
+
+#include <string.h>
+
+#include "project/infer/find.h"
+
+static bool ends_usage(struct str line)
+{
+    line = str_trim(line);
+    return line.len == 0 || line.ptr[line.len - 1] == ':';
+}
+
+struct str help_usage_line(struct str text)
+{
+    struct pattern_match match;
+    struct str rest = text;
+    struct str line = { 0 };
+    while (str_split_next(&rest, '\n', &line)) {
+        if (find("(?i)^ *usage: *", str_sub(line, 0, 40), &match)) {
+            size_t at = (size_t)(line.ptr - text.ptr) + match.end;
+            size_t end = (size_t)(line.ptr - text.ptr) + line.len;
+            while (str_split_next(&rest, '\n', &line) && !ends_usage(line)) {
+                end = (size_t)(line.ptr - text.ptr) + line.len;
+            }
+            return str_sub(text, at, end - at);
+        }
+    }
+    return (struct str){ 0 };
+}
+
+/* The next word outside brackets; false at the end. */
+static bool next_word(struct str *rest, struct str *out)
+{
+    while (rest->len > 0) {
+        char c = rest->ptr[0];
+        if (c == '[' || c == '(') {
+            *rest = str_sub(*rest, find_closing(*rest, 0) + 1, SIZE_MAX);
+        } else if (strchr(" \n.,", c) != NULL) {
+            *rest = str_sub(*rest, 1, SIZE_MAX);
+        } else {
+            size_t len = 0;
+            while (len < rest->len && strchr(" \n[(", rest->ptr[len]) == NULL) {
+                len++;
+            }
+            *out = str_sub(*rest, 0, len);
+            *rest = str_sub(*rest, len, SIZE_MAX);
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_command(struct str word)
+{
+    return str_eq_c(word, "COMMAND") || word.ptr[0] == '{';
+}
+
+struct usage help_usage(struct str text, const struct settings *settings)
+{
+    struct usage usage = { .words_len = 0 };
+    struct str rest = help_usage_line(text);
+    struct str word = { 0 };
+    bool value = false;
+    next_word(&rest, &word); /* the program itself */
+    while (next_word(&rest, &word) && usage.words_len < ARRAY_LEN(usage.words)) {
+        struct setting *setting = settings_find(settings, word);
+        if (setting != NULL) {
+            setting->required = true;
+            value = setting->form != FORM_SWITCH;
+        } else if (value) {
+            value = false;
+        } else if (is_command(word)) {
+            usage.command = true;
+        } else if (word.ptr[0] != '-' && !str_eq_c(word, "OPTIONS")) {
+            usage.words[usage.words_len++] = word;
+        }
+    }
+    return usage;
+}

@@ -1,0 +1,296 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* source.c – options as a program's source declares them.
+ * Owns nothing. Knows the calls of argparse, click and R's optparse. Does not know
+ * files.
+ */
+#include "project/infer/source.h"
+
+#include <string.h>
+
+#include "base/num.h"
+#include "project/infer/find.h"
+
+enum {
+    HEAD_BYTES = 200, /* within which a declaration names its flags */
+    CALL_BYTES = 4000 /* of one declaration, its help included */
+};
+
+#define LITERAL                                                                        \
+    "\"[^\"]*\"|'[^']*'|\\[[^\\[\\]]*\\]|\\([^()]*\\)|[-+]?[\\w.]+(?:[eE]-[0-9]+)?"
+
+/* What is left of a call's arguments from `at` on. A bracket that closes before the
+ * call does, as in make_option(c("-l", "--lr"), …), has a comma behind it. */
+static struct str rest_of_call(struct str source, size_t at)
+{
+    int depth = 0;
+    char quote = 0;
+    size_t i = at;
+    for (; i < source.len; i++) {
+        char c = source.ptr[i];
+        if (quote != 0) {
+            i += c == '\\' ? 1 : 0;
+            if (c == quote) {
+                quote = 0;
+            }
+        } else if (c == '"' || c == '\'') {
+            quote = c;
+        } else if (c == '#') {
+            i += str_chr(str_sub(source, i, SIZE_MAX), '\n');
+        } else if (strchr("([{", c) != NULL) {
+            depth++;
+        } else if (strchr(")]}", c) != NULL && depth-- == 0) {
+            if (i + 1 >= source.len || source.ptr[i + 1] != ',') {
+                break;
+            }
+            depth = 0;
+        }
+    }
+    return str_sub(source, at, i < source.len ? i - at : SIZE_MAX);
+}
+
+static enum setting_type read_type(struct str word)
+{
+    static const struct {
+        const char *words;
+        enum setting_type type;
+    } table[] = {
+        { "^(?:int|integer|INT)$", SETTING_INT },
+        { "^(?:float|double|numeric|FLOAT)$", SETTING_FLOAT },
+        { "^(?:str|character)$", SETTING_TEXT },
+        { "^\\w*(?:Path|path|FileType|File)$", SETTING_PATH },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(table); i++) {
+        if (finds(table[i].words, word)) {
+            return table[i].type;
+        }
+    }
+    return SETTING_ANY;
+}
+
+static void
+read_choices(struct settings *owner, struct setting *setting, struct str list)
+{
+    struct str parts[SETTING_CHOICES_MAX];
+    size_t len = setting_parts(list, parts, SETTING_CHOICES_MAX);
+    for (size_t i = 0; i < len; i++) {
+        setting->choices[i] = settings_keep(owner, parts[i]);
+    }
+    setting->choices_len = len;
+}
+
+/* Python's `type=bool` takes every text for true, "False" too. */
+static bool is_trap(struct str args)
+{
+    return finds("\\btype *= *bool\\b", args);
+}
+
+/* People write a default into the help string, and forget it when they change the real
+ * one. Then the call has both numbers. */
+static bool help_is_outdated(const char *preset, struct str args, struct str declared)
+{
+    double in_help = 0;
+    double real = 0;
+    struct str help = str_sub(args, str_find(args, STR_LIT("help")), SIZE_MAX);
+    return num_parse_f64(str_from(preset), &in_help) == ERR_OK
+           && num_parse_f64(declared, &real) == ERR_OK && in_help != real
+           && str_find(help, str_from(preset)) < help.len;
+}
+
+/* The attribute in which argparse stores the option. */
+static char *dest_of(const struct setting *setting, struct str args)
+{
+    struct pattern_match match;
+    if (find("\\bdest *= *[\"'](?<name>\\w+)", args, &match)) {
+        return mem_strndup(match.groups[0].ptr, match.groups[0].len);
+    }
+    char *dest = mem_strdup(setting->flag + strspn(setting->flag, "-"));
+    replace_char(dest, '-', '_');
+    return dest;
+}
+
+/* The line up to byte `at`. */
+static struct str line_before(struct str source, size_t at)
+{
+    size_t start = at;
+    while (start > 0 && source.ptr[start - 1] != '\n') {
+        start--;
+    }
+    return str_sub(source, start, at - start);
+}
+
+/* What follows `dest=` in the last set_defaults() that has it; `otherwise` if none has.
+ */
+static struct str
+last_set_default(struct str source, const char *dest, struct str otherwise)
+{
+    const struct str call = STR_LIT(".set_defaults(");
+    struct str value = otherwise;
+    for (size_t at = 0; (at = str_find(source, call)) < source.len;) {
+        bool is_comment = finds("^\\s*#", line_before(source, at));
+        source = str_sub(source, at + call.len, SIZE_MAX);
+        struct str args = str_sub(rest_of_call(source, 0), 0, CALL_BYTES);
+        struct pattern_match match = { .end = 0 };
+        while (!is_comment && match.end < args.len
+               && find_from("\\b(?<name>\\w+) *= *", args, match.end, &match)) {
+            if (str_eq_c(match.groups[0], dest)) {
+                value = str_sub(args, match.end, SIZE_MAX);
+            }
+        }
+    }
+    return value;
+}
+
+/* Empty: there is none, or it is computed. Of `default=` and set_defaults(), argparse
+ * takes the later one. `args` is a part of `source`. */
+static struct str
+find_default(struct str source, const struct setting *setting, struct str args)
+{
+    char *AUTO_FREE dest = dest_of(setting, args);
+    struct pattern_match match;
+    struct str value = STR_LIT("");
+    if (find("\\bdefault *= *", args, &match)) {
+        value = str_sub(args, match.end, SIZE_MAX);
+        source = str_sub(source, (size_t)(args.ptr - source.ptr), SIZE_MAX);
+    }
+    value = last_set_default(source, dest, value);
+    return find("^(?<value>" LITERAL ") *(?:,|\\)|\\n|$)", value, &match)
+               ? match.groups[0]
+               : STR_LIT("");
+}
+
+/* All flags of the declaration. `args` is the part of `source` after one of them. */
+static const char *
+find_aliases(struct settings *owner, struct str source, struct str args)
+{
+    size_t at = (size_t)(args.ptr - source.ptr);
+    size_t start = at;
+    struct pattern_match match;
+    while (start > 0 && at - start < HEAD_BYTES && source.ptr[start - 1] != '(') {
+        start--;
+    }
+    if (!find("^(?:\\s*[\"']-[\\w-]+[\"']\\s*,?)+", str_sub(source, start, HEAD_BYTES),
+              &match)
+        || start + match.end < at) {
+        return NULL;
+    }
+    char *AUTO_FREE flags = mem_strndup(match.whole.ptr, match.whole.len);
+    replace_char(flags, '\'', '"');
+    return settings_keep(owner, str_from(flags));
+}
+
+static void describe(struct settings *owner,
+                     struct setting *setting,
+                     struct str source,
+                     struct str args)
+{
+    struct pattern_match match;
+    struct str preset = find_default(source, setting, args);
+    if (setting->preset == NULL || help_is_outdated(setting->preset, args, preset)) {
+        setting_set_preset(owner, setting, preset);
+    }
+    setting->aliases = find_aliases(owner, source, args);
+    setting->appends =
+        finds("action *= *[\"'](?:append|extend)|multiple *= *True", args);
+    setting->no_effect = (str_eq_c(preset, "True") && finds("store_true", args))
+                         || (str_eq_c(preset, "False") && finds("store_false", args));
+    if (setting->type == SETTING_ANY
+        && find("\\btype *= *(?:click\\.|pathlib\\.|argparse\\.)?[\"']?(?<type>\\w+)",
+                args, &match)) {
+        setting->type = read_type(match.groups[0]);
+    }
+    if (setting->choices_len == 0
+        && find("(?:\\bchoices *= *|Choice\\( *)(?<list>[\\[(][^\\])]*[\\])])", args,
+                &match)) {
+        read_choices(owner, setting, match.groups[0]);
+    }
+    setting->required = setting->required || finds("\\brequired *= *True", args);
+    if (is_trap(args)) {
+        setting->type = SETTING_BOOL;
+        setting->trap = true;
+    }
+}
+
+/* Where the source declares it: behind the quoted flag. */
+static bool find_declared(struct str source, const char *flag, struct str *args_out)
+{
+    for (int i = 0; i < 2; i++) {
+        const char *mark = i == 0 ? "\"" : "'";
+        char *AUTO_FREE text = mem_printf("%s%s%s", mark, flag, mark);
+        size_t at = str_find(source, str_from(text));
+        if (at < source.len) {
+            *args_out = str_sub(rest_of_call(source, at + strlen(text)), 0, CALL_BYTES);
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool contains(struct str source, const char *text)
+{
+    return str_find(source, str_from(text)) < source.len;
+}
+
+void source_describe(struct str source, struct settings *settings)
+{
+    /* An option that the help hides may look like an abbreviation of another. */
+    bool abbreviates = contains(source, "add_argument(")
+                       && !contains(source, "allow_abbrev=False")
+                       && !contains(source, "help=argparse.SUPPRESS")
+                       && !contains(source, "help=SUPPRESS");
+    for (size_t i = 0; i < settings->list.len; i++) {
+        struct setting *setting = &settings->list.ptr[i];
+        struct str args = { 0 };
+        if (setting->form != FORM_PLAIN
+            && find_declared(source, setting->flag, &args)) {
+            describe(settings, setting, source, args);
+            setting->abbreviates = abbreviates;
+        }
+    }
+}
+
+/* One declaration, from behind the call's bracket on. */
+static void read_call(struct str args, struct settings *out)
+{
+    struct pattern_match match;
+    if (!find("^\\s*(?:c\\( *)?(?:[\"']-\\w[\"'], "
+              "*)?[\"'](?<flag>--?[A-Za-z][\\w-]*)[\"']",
+              str_sub(args, 0, HEAD_BYTES), &match)) {
+        return;
+    }
+    struct setting setting = setting_named(out, match.groups[0]);
+    args = str_sub(rest_of_call(args, match.end), 0, CALL_BYTES);
+    bool is_switch = finds("store_(?:true|false)|is_flag *= *True", args);
+    bool is_long = strncmp(setting.flag, "--", 2) == 0;
+    setting.form = is_switch ? FORM_SWITCH : is_long ? FORM_JOINED : FORM_APART;
+    setting.many = finds("nargs *= *(?:[\"'][+*]|[2-9])", args);
+    settings_add(out, &setting);
+}
+
+void source_read(struct str source, struct settings *out)
+{
+    static const char *const calls[] = { "add_argument(", "add_option(", "make_option(",
+                                         "click.option(", "typer.Option(" };
+    for (size_t i = 0; i < ARRAY_LEN(calls); i++) {
+        struct str rest = source;
+        for (size_t at = 0; (at = str_find(rest, str_from(calls[i]))) < rest.len;) {
+            rest = str_sub(rest, at + strlen(calls[i]), SIZE_MAX);
+            read_call(rest, out);
+        }
+    }
+    source_describe(source, out);
+}
+
+bool source_takes_options(struct str source)
+{
+    static const char *const words[] = {
+        "argv",   "parse",  "Parse", "rgument", "ommandArgs", "click",
+        "typer",  "fire",   "hydra", "flags",   "FLAGS",      "absl",
+        "getopt", "docopt", "tyro",  "CLI",     "Args",       "$1",
+    };
+    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
+        if (contains(source, words[i])) {
+            return true;
+        }
+    }
+    return source.len == 0; /* then nothing is known of it */
+}
