@@ -121,7 +121,7 @@ prepare_start(const struct opts *opts, struct spec_file *file, struct err *err)
     if (sweep_spec_parse(&input, &spec, err) != ERR_OK) {
         return ERR_OK;
     }
-    file_warn_guess_off_grid(file, spec);
+    spec_file_warn_guess_off_grid(file, spec, output_say);
     where_resolve_home(opts, &where);
     return spec_file_read_imports(file, spec, &where, opt_given(opts, OPT_NEW), err);
 }
@@ -141,7 +141,7 @@ open_study(const struct opts *opts, struct ask_tell **out, struct err *err)
     submit.run_id = run_id_from_bytes(random);
     code = ask_tell_open(opts->values[OPT_HOME], output_say, &submit, out, err);
     if (code == ERR_OK) {
-        spec_file_say_imports(&file, ask_tell_status(*out));
+        spec_file_report_imports(&file, ask_tell_status(*out), output_say);
     }
     return code;
 }

@@ -152,7 +152,7 @@ static enum err_code send_project(const struct where *where,
     struct err why = { 0 };
     bool packed = json_object_get(edited->shown, "project") != NULL;
     if (edited->file.project.folder == NULL || (!another && !packed)
-        || spec_file_parse(&edited->file, &spec, NULL) != ERR_OK) {
+        || spec_file_parse(&edited->file, output_say, &spec, NULL) != ERR_OK) {
         return ERR_OK; /* the engine says what is wrong with the file */
     }
     enum err_code code = project_send(where, &edited->file, spec, &edited->sent, &why);

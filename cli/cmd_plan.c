@@ -472,8 +472,8 @@ static enum err_code plan(const struct opts *opts,
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
     if (check_options(opts, err) != ERR_OK
         || spec_file_read(opts->args[0], &file, err) != ERR_OK
-        || spec_file_parse(&file, &spec, err) != ERR_OK
-        || file_doubts(&file, spec, true, err) != ERR_OK) {
+        || spec_file_parse(&file, output_say, &spec, err) != ERR_OK
+        || spec_file_warn(&file, spec, true, output_say, err) != ERR_OK) {
         return err->code;
     }
     if (simulates(opts)) {

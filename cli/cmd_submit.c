@@ -68,8 +68,8 @@ static enum err_code submit(const struct opts *opts,
     AUTO_SPEC_FILE struct spec_file file = { .text = NULL };
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
     if (spec_file_read(opts->args[0], &file, err) != ERR_OK
-        || spec_file_parse(&file, &spec, err) != ERR_OK
-        || file_doubts(&file, spec, false, err) != ERR_OK
+        || spec_file_parse(&file, output_say, &spec, err) != ERR_OK
+        || spec_file_warn(&file, spec, false, output_say, err) != ERR_OK
         || spec_file_read_imports(&file, spec, where, opt_given(opts, OPT_NEW), err)
                != ERR_OK) {
         return err->code;
@@ -78,8 +78,9 @@ static enum err_code submit(const struct opts *opts,
     *total_out = sweep_spec_trials(spec);
     enum err_code code = send(opts, where, &file, spec, answer_out, err);
     if (code == ERR_OK) {
-        spec_file_say_imports(
-            &file, json_string_value(json_object_get(*answer_out, "status")));
+        spec_file_report_imports(
+            &file, json_string_value(json_object_get(*answer_out, "status")),
+            output_say);
     }
     if (code == ERR_CLOSED && where->connect == NULL) {
         return err_set(

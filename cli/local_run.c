@@ -121,7 +121,9 @@ static void on_project_kept(void *ctx, const struct sent_project *sent)
                               .cause = "packed where it runs",
                               .origin = sent->origin };
     progress_clear(&local->progress);
-    sent_project_say(sent);
+    if (sent->problem != NULL) {
+        output_say("%s", sent->problem);
+    }
     coordinator_steer(local->coordinator, &steer, NULL, NULL);
     close_coordinator(local);
 }
@@ -385,7 +387,7 @@ static void sweep_begin(struct local *local, const char *id, const char *status)
     coordinator_summary(local->coordinator, local->sweep, &summary);
     local->sweep_id = mem_strdup(summary.run_id.hex);
     say_begin(local, status);
-    spec_file_say_imports(local->config->file, status);
+    spec_file_report_imports(local->config->file, status, output_say);
     if (strcmp(status, "created") == 0 && local->config->origin == NULL) {
         local->keep_due = true;
     }

@@ -10,7 +10,6 @@
 
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "cli/io/output.h"
 #include "coordinator/client/upload.h"
 #include "core/entry.h"
 
@@ -60,13 +59,6 @@ void sent_project_fini(struct sent_project *sent)
     }
     mem_free(sent->problem);
     *sent = (struct sent_project){ .diff = { "" } };
-}
-
-void sent_project_say(const struct sent_project *sent)
-{
-    if (sent->problem != NULL) {
-        output_say("%s", sent->problem);
-    }
 }
 
 /* ---- packing ---- */
@@ -203,8 +195,8 @@ enum err_code project_send(const struct where *where,
         AUTO_FREE char *blobs = fsx_path_join(where->home, BLOB_FOLDER);
         code = project_pack(file, spec, blobs, NULL, out, err);
     }
-    if (code == ERR_OK) {
-        sent_project_say(out);
+    if (code == ERR_OK && out->problem != NULL && where->warn != NULL) {
+        where->warn("%s", out->problem);
     }
     return code;
 }
@@ -216,7 +208,7 @@ enum err_code project_submit(const struct where *where,
 {
     AUTO_SENT_PROJECT struct sent_project sent = { .diff = { "" } };
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
-    if (spec_file_parse(file, &spec, err) != ERR_OK
+    if (spec_file_parse(file, where->warn, &spec, err) != ERR_OK
         || project_send(where, file, spec, &sent, err) != ERR_OK) {
         return err->code;
     }

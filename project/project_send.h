@@ -25,8 +25,6 @@ struct sent_project {
 };
 void sent_project_fini(struct sent_project *sent);
 #define AUTO_SENT_PROJECT CLEANUP(sent_project_fini)
-/* Says on stderr what is missing of the origin. */
-void sent_project_say(const struct sent_project *sent);
 
 /* Packs into a folder of blobs, unless the file says not to. limits may be NULL. */
 enum err_code project_pack(const struct spec_file *file,

@@ -11,7 +11,6 @@
 
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "cli/io/output.h"
 #include "project/package/unpack.h"
 
 /* Where files lie that nobody needs for long. */
@@ -110,11 +109,13 @@ static char *lone_folder(const char *folder)
     return path != NULL && fsx_is_dir(path) ? mem_take(&name) : NULL;
 }
 
-void project_source_say_lone(const struct project_source *source, const char *file)
+void project_source_warn_lone(const struct project_source *source,
+                              const char *file,
+                              warn_fn *warn)
 {
-    output_say("%s: everything in the archive lies in its folder '%s': write "
-               "'subdir: %s' beside 'archive' if programs shall start there",
-               file, source->lone, source->lone);
+    warn("%s: everything in the archive lies in its folder '%s': write "
+         "'subdir: %s' beside 'archive' if programs shall start there",
+         file, source->lone, source->lone);
 }
 
 static enum err_code open_archive(const struct project *project,

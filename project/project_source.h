@@ -7,6 +7,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
+#include "base/warn.h"
 #include "core/spec/sweep_spec.h"
 #include "project/git.h"
 
@@ -29,8 +30,10 @@ enum err_code project_source_open(const struct project *project,
 /* Whether the file lies in the project's folder, links followed: one from elsewhere
  * could name any file of this machine. */
 bool project_source_holds(const struct project_source *source, const char *path);
-/* Says on stderr that `lone`, which is there, may be what is meant. */
-void project_source_say_lone(const struct project_source *source, const char *file);
+/* Suggests `lone`, which must be set, as the project's `subdir`. */
+void project_source_warn_lone(const struct project_source *source,
+                              const char *file,
+                              warn_fn *warn);
 /* A new private folder for files that nobody needs for long (mem_free). */
 enum err_code project_make_scratch(char **path_out, struct err *err) MUST_USE;
 /* A zeroed one is allowed. */

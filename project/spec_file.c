@@ -11,7 +11,6 @@
 #include "base/mem.h"
 #include "base/strbuf.h"
 #include "base/sys/fsx.h"
-#include "cli/io/output.h"
 #include "core/spec/spec_read.h"
 #include "project/convert/convert.h"
 #include "project/points/import.h"
@@ -159,19 +158,22 @@ enum err_code spec_file_from_text(const char *text,
     return finish_for(&file, directory, out, err);
 }
 
-/* Says all faults but the last, which the caller says. */
-static enum err_code tell_faults(const struct spec_faults *faults, struct err *err)
+/* Passes all faults but the last to `warn`, and returns the last. */
+static enum err_code
+report_faults(const struct spec_faults *faults, warn_fn *warn, struct err *err)
 {
     size_t kept = faults->len < SPEC_FAULTS_MAX ? faults->len : SPEC_FAULTS_MAX;
-    for (size_t i = 0; i + 1 < kept; i++) {
-        output_say("%s", faults->list[i].msg);
+    for (size_t i = 0; i + 1 < kept && warn != NULL; i++) {
+        warn("%s", faults->list[i].msg);
     }
     *err = faults->list[kept - 1];
     return err->code;
 }
 
-enum err_code
-spec_file_parse(const struct spec_file *file, struct sweep_spec **out, struct err *err)
+enum err_code spec_file_parse(const struct spec_file *file,
+                              warn_fn *warn,
+                              struct sweep_spec **out,
+                              struct err *err)
 {
     struct spec_faults faults = { .len = 0 };
     struct sweep_spec_input input = {
@@ -187,11 +189,12 @@ spec_file_parse(const struct spec_file *file, struct sweep_spec **out, struct er
     };
     struct sweep_spec *spec = NULL;
     enum err_code code = sweep_spec_parse(&input, &spec, err);
-    if (code != ERR_OK && file->project.lone != NULL) {
-        project_source_say_lone(&file->project, file->source); /* MLproject is in it */
+    if (code != ERR_OK && file->project.lone != NULL && warn != NULL) {
+        /* The MLproject file may be in that directory. */
+        project_source_warn_lone(&file->project, file->source, warn);
     }
     if (code != ERR_OK) {
-        return faults.len > 1 && err != NULL ? tell_faults(&faults, err) : code;
+        return faults.len > 1 && err != NULL ? report_faults(&faults, warn, err) : code;
     }
     if (file->project.folder != NULL) {
         code = project_check(spec, file->project.folder, file->source, err);
@@ -248,13 +251,15 @@ enum err_code spec_file_read_imports(struct spec_file *file,
     return ERR_OK;
 }
 
-void spec_file_say_imports(const struct spec_file *file, const char *status)
+void spec_file_report_imports(const struct spec_file *file,
+                              const char *status,
+                              warn_fn *warn)
 {
     if (file == NULL || status == NULL || strcmp(status, "created") != 0) {
         return;
     }
     for (size_t i = 0; i < json_array_size(file->import_lines); i++) {
-        output_say("%s", json_string_value(json_array_get(file->import_lines, i)));
+        warn("%s", json_string_value(json_array_get(file->import_lines, i)));
     }
 }
 

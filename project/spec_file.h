@@ -47,8 +47,9 @@ enum err_code spec_file_from_text(const char *text,
                                   struct err *err) MUST_USE;
 /* Parses and checks with the samplers of this program, and whether the project's
  * folder, if it is here, has the files that the command names. Of several faults in the
- * file all but the last are said on stderr, and *err is the last. */
+ * file all but the last go to `warn` (may be NULL), and *err is the last. */
 enum err_code spec_file_parse(const struct spec_file *file,
+                              warn_fn *warn,
                               struct sweep_spec **out,
                               struct err *err) MUST_USE;
 /* Reads the results that `import` of the file names, for spec_file_submit. They are not
@@ -60,9 +61,12 @@ enum err_code spec_file_read_imports(struct spec_file *file,
                                      const struct where *where,
                                      bool force_new,
                                      struct err *err) MUST_USE;
-/* Prints what was imported, if `status` of the response to the submission is "created".
+/* Reports what was imported, if `status` of the response to the submission is
+ * "created".
  */
-void spec_file_say_imports(const struct spec_file *file, const char *status);
+void spec_file_report_imports(const struct spec_file *file,
+                              const char *status,
+                              warn_fn *warn);
 /* What coordinator_submit wants; borrowed from the file. */
 struct ev_submit spec_file_submit(const struct spec_file *file, bool force_new);
 void spec_file_fini(struct spec_file *file);

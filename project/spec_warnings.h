@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_warnings.h – says what a sweep file probably does not mean. */
+/* spec_warnings.h – warnings about a sweep file that is valid but probably wrong. */
 #ifndef PROJECT_SPEC_WARNINGS_H
 #define PROJECT_SPEC_WARNINGS_H
 
@@ -7,15 +7,17 @@
 
 #include "project/spec_file.h"
 
-/* Each doubt is a line on stderr. strict: slips that nobody can mean are errors, of
- * which *err is the last; otherwise the sweep runs as it always has. */
-enum err_code file_doubts(const struct spec_file *file,
-                          const struct sweep_spec *spec,
-                          bool strict,
-                          struct err *err) MUST_USE;
+/* Passes each warning to `warn`. With `strict`, certain mistakes are errors, and *err
+ * is the last of them. */
+enum err_code spec_file_warn(const struct spec_file *file,
+                             const struct sweep_spec *spec,
+                             bool strict,
+                             warn_fn *warn,
+                             struct err *err) MUST_USE;
 
-/* One of these: a guess that adds a trial to a grid. */
-void file_warn_guess_off_grid(const struct spec_file *file,
-                              const struct sweep_spec *spec);
+/* Only the warning about a guess that adds a trial to a grid. */
+void spec_file_warn_guess_off_grid(const struct spec_file *file,
+                                   const struct sweep_spec *spec,
+                                   warn_fn *warn);
 
 #endif

@@ -271,7 +271,7 @@ static int run(struct again *again, const struct opts *opts)
     };
     if (offer_read(opts, &config.offer, &err) != ERR_OK
         || where_cache(opts, &cache_dir, &config.cache_bytes_max, &err) != ERR_OK
-        || spec_file_parse(again->file, &spec, &err) != ERR_OK) {
+        || spec_file_parse(again->file, output_say, &spec, &err) != ERR_OK) {
         return output_fail(&err);
     }
     config.cache_dir = cache_dir;
@@ -291,7 +291,7 @@ ask(const struct again *again, bool current, json_t **out, struct err *err)
         json_put_i64(args, "trial", number_of(again->trial));
         return where_request(&again->where, "reproduce", args, out, err);
     }
-    if (spec_file_parse(again->file, &spec, err) != ERR_OK
+    if (spec_file_parse(again->file, output_say, &spec, err) != ERR_OK
         || project_send(&again->where, again->file, spec, &sent, err) != ERR_OK) {
         return err->code;
     }

@@ -292,7 +292,7 @@ static enum err_code read_sweep(const char *path,
                                 struct err *err)
 {
     enum err_code code = spec_file_read(path, file, err);
-    return code == ERR_OK ? spec_file_parse(file, spec, err) : code;
+    return code == ERR_OK ? spec_file_parse(file, output_say, spec, err) : code;
 }
 
 int cmd_chaos(const struct opts *opts)

@@ -125,7 +125,7 @@ static enum err_code put_named(struct models *models,
     enum err_code code = find_run(models, from, &found, err);
     bool is_no_run = code == ERR_NOTFOUND || code == ERR_INVALID;
     if (is_no_run && may_be_here) {
-        return model_files_find(from, files, err);
+        return model_files_find(from, output_say, files, err);
     }
     if (code == ERR_OK && may_be_here) {
         output_say("taken from the run '%s'; the folder of that name is ./%s", from,
@@ -150,7 +150,7 @@ static enum err_code put_source(struct models *models,
         return err_set(err, ERR_USAGE, "'%.100s' is a whole address: without '%.60s'",
                        from, path);
     }
-    return here != NULL ? model_files_find(here, files, err)
+    return here != NULL ? model_files_find(here, output_say, files, err)
            : is_address ? put_address(models, from, request, err)
                         : put_named(models, from, path, request, files, err);
 }

@@ -96,8 +96,8 @@ int cmd_run(const struct opts *opts)
         || read_limits(opts, &config, &err) != ERR_OK
         || read_pool(opts, &pool, &err) != ERR_OK
         || spec_file_read(opts->args[0], &file, &err) != ERR_OK
-        || spec_file_parse(&file, &spec, &err) != ERR_OK
-        || file_doubts(&file, spec, false, &err) != ERR_OK
+        || spec_file_parse(&file, output_say, &spec, &err) != ERR_OK
+        || spec_file_warn(&file, spec, false, output_say, &err) != ERR_OK
         || spec_file_read_imports(&file, spec, &where, config.force_new, &err) != ERR_OK
         || where_prepare_home(&where, &err) != ERR_OK
         || pack_first(&file, spec, pool != NULL || spec->pools_len > 0, where.home,

@@ -18,6 +18,7 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "cli/io/output.h"
 #include "core/tracking/artifact_path.h"
 #include "mlflow/registry/model_files.h"
 #include "mlflow/registry/model_ref.h"
@@ -277,7 +278,7 @@ complete(const char *named, struct model_folder *folder, struct err *err)
     if (fsx_exists(mark)) {
         return ERR_OK;
     }
-    enum err_code code = model_files_find(folder->path, &files, err);
+    enum err_code code = model_files_find(folder->path, output_say, &files, err);
     if (code == ERR_NOTFOUND || code == ERR_USAGE) {
         return err_set(err, code, "'%.150s' has no file " MLMODEL_FILE "%s", named,
                        code == ERR_USAGE ? ", and several that may be the model" : "");

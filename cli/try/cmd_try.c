@@ -113,15 +113,15 @@ static enum err_code read_file(struct try_run *run, const char *path, struct err
 {
     AUTO_FREE char *text = NULL;
     if (spec_file_read(path, &run->file, err) != ERR_OK
-        || spec_file_parse(&run->file, &run->whole, err) != ERR_OK
-        || file_doubts(&run->file, run->whole, true, err) != ERR_OK
+        || spec_file_parse(&run->file, output_say, &run->whole, err) != ERR_OK
+        || spec_file_warn(&run->file, run->whole, true, output_say, err) != ERR_OK
         || make_text(run, run->whole, &text, err) != ERR_OK
         || spec_file_from_text(text, run->file.source, run->file.directory,
                                &run->single, err)
                != ERR_OK) {
         return err->code;
     }
-    return spec_file_parse(&run->single, &run->spec, err);
+    return spec_file_parse(&run->single, output_say, &run->spec, err);
 }
 
 static enum err_code make_home(struct try_run *run, struct err *err)

@@ -17,7 +17,6 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "base/sys/memory_file.h"
-#include "cli/io/output.h"
 #include "coordinator/client/upload.h"
 #include "coordinator/files/artifact_files.h"
 #include "coordinator/files/packages.h"
@@ -30,8 +29,6 @@
 #define MODEL_FILES_MAX    ((uint64_t)100000)
 #define DEFAULT_EXPERIMENT "0"
 #define MLMODEL_BYTES_MAX  ((size_t)4 * 1024 * 1024)
-/* Of an example with a file's name in it. */
-#define LINES_BYTES_MAX ((size_t)8192)
 
 void model_files_fini(struct model_files *files)
 {
@@ -73,22 +70,9 @@ static const char *find_program(const struct model_files *files)
     return "PROGRAM";
 }
 
-static enum err_code
-say_what_to_write(const char *path, const struct model_files *files, struct err *err)
-{
-    output_say("a program that reads rows and answers each with a line needs a file "
-               "'" MLMODEL_FILE "' beside it, such as:");
-    AUTO_STRBUF struct strbuf lines = STRBUF_INIT(LINES_BYTES_MAX);
-    strbuf_adds(&lines, "flavors:\n  command:\n    run: ./");
-    output_clean(find_program(files), &lines);
-    strbuf_adds(&lines, "\n    rows: json\n");
-    output_chatter(strbuf_cstr(&lines));
-    return err_set(err, ERR_NOTFOUND, "'%.150s' has no file " MLMODEL_FILE, path);
-}
-
 /* Adds the MLmodel that is missing, if one file alone can be the model. */
 static enum err_code
-add_mlmodel(const char *path, struct model_files *files, struct err *err)
+add_mlmodel(const char *path, warn_fn *warn, struct model_files *files, struct err *err)
 {
     AUTO_FREE char *text = NULL;
     for (size_t i = 0; i < files->all.len; i++) {
@@ -104,7 +88,14 @@ add_mlmodel(const char *path, struct model_files *files, struct err *err)
         text = found != NULL ? found : text;
     }
     if (text == NULL) {
-        return say_what_to_write(path, files, err);
+        if (warn != NULL) {
+            warn("to serve a program that reads rows and prints one prediction per "
+                 "line, put a file '" MLMODEL_FILE
+                 "' next to it with this line: flavors: {command: {run: ./%s, rows: "
+                 "json}}",
+                 find_program(files));
+        }
+        return err_set(err, ERR_NOTFOUND, "'%.150s' has no file " MLMODEL_FILE, path);
     }
     struct model_file file = { .path = mem_strdup(MLMODEL_FILE),
                                .text = mem_take(&text) };
@@ -148,7 +139,7 @@ static const struct model_file *find_mlmodel(const struct model_files *files)
 }
 
 /* A registry may hold models that only others can use. */
-static enum err_code check_mlmodel(const char *path, struct err *err)
+static enum err_code check_mlmodel(const char *path, warn_fn *warn, struct err *err)
 {
     AUTO_MLMODEL struct mlmodel model = { .run = NULL };
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(MLMODEL_BYTES_MAX);
@@ -157,14 +148,18 @@ static enum err_code check_mlmodel(const char *path, struct err *err)
         code = mlmodel_parse(strbuf_str(&text), path, &model, err);
     }
     if (code == ERR_UNSUPPORTED) {
-        output_say("winnow itself cannot serve it: %s", err->msg);
+        if (warn != NULL) {
+            warn("winnow itself cannot serve it: %s", err->msg);
+        }
         return ERR_OK;
     }
     return code;
 }
 
-enum err_code
-model_files_find(const char *path, struct model_files *out, struct err *err)
+enum err_code model_files_find(const char *path,
+                               warn_fn *warn,
+                               struct model_files *out,
+                               struct err *err)
 {
     struct stat status;
     AUTO_MODEL_FILES struct model_files files = { .all = { 0 } };
@@ -181,8 +176,8 @@ model_files_find(const char *path, struct model_files *out, struct err *err)
         add_file(&files, slash != NULL ? slash + 1 : path, path);
     }
     const struct model_file *mlmodel = find_mlmodel(&files);
-    enum err_code code = mlmodel != NULL ? check_mlmodel(mlmodel->from, err)
-                                         : add_mlmodel(path, &files, err);
+    enum err_code code = mlmodel != NULL ? check_mlmodel(mlmodel->from, warn, err)
+                                         : add_mlmodel(path, warn, &files, err);
     if (code == ERR_OK) {
         *out = files;
         files = (struct model_files){ .all = { 0 } };

@@ -21,10 +21,12 @@ struct model_files {
 };
 
 /* path: a folder with a file MLmodel, or a file of XGBoost, LightGBM or CatBoost, alone
- * or in a folder, which gets one. Otherwise ERR_NOTFOUND, and what to write is said on
- * stderr. */
-enum err_code
-model_files_find(const char *path, struct model_files *out, struct err *err) MUST_USE;
+ * or in a folder, which gets one. Otherwise ERR_NOTFOUND, and `warn` (may be
+ * NULL) gets an example of an MLmodel. */
+enum err_code model_files_find(const char *path,
+                               warn_fn *warn,
+                               struct model_files *out,
+                               struct err *err) MUST_USE;
 void model_files_fini(struct model_files *files);
 #define AUTO_MODEL_FILES CLEANUP(model_files_fini)
 

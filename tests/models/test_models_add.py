@@ -97,9 +97,9 @@ def what_is_missing(lab):
     make_home(lab)
     make_program(lab, "model")
     refused = lab.winnow("models", "add", "new", "./model", status=2)
-    equal(refused.err.splitlines()[1:], ["flavors:", "  command:", "    run: ./score",
-                                         "    rows: json",
-                                         "winnow: './model' has no file MLmodel"])
+    equal(refused.err.splitlines()[0].split("this line: ")[1],
+          "flavors: {command: {run: ./score, rows: json}}")
+    equal(refused.err.splitlines()[1:], ["winnow: './model' has no file MLmodel"])
     lab.fails("models", "add", "new", "./nothing", says=["no model at './nothing'"])
     lab.fails("models", "add", "new", "./model", "model", says=["whole address"])
     lab.write("model/MLmodel", BROKEN)
