@@ -4,7 +4,7 @@ target_link_libraries(base PUBLIC PkgConfig::jansson m
   PRIVATE PkgConfig::yaml PkgConfig::pcre2)
 
 add_module(base_sys sys)
-target_link_libraries(base_sys PUBLIC base Threads::Threads PRIVATE ${CMAKE_DL_LIBS})
+target_link_libraries(base_sys PUBLIC base Threads::Threads PRIVATE PkgConfig::uv ${CMAKE_DL_LIBS})
 # It is loaded when it is needed (sys/libcurl.c).
 target_include_directories(base_sys SYSTEM PUBLIC
   $<TARGET_PROPERTY:PkgConfig::curl,INTERFACE_INCLUDE_DIRECTORIES>)

@@ -22,11 +22,12 @@
 #include "base/strbuf.h"
 #include "base/sys/clock.h"
 #include "base/sys/log.h"
+#include "base/sys/subprocess.h"
 
 #define TOOL "nvidia-smi"
 /* One line a device and interval. */
 #define LINE_MAX_BYTES ((size_t)4096)
-#define READ_BYTES     4096
+#define READ_BYTES     ((size_t)64 * 1024)
 /* Intervals after which a value is old, and after which nobody is interested. */
 #define INTERVALS_FRESH 3
 #define INTERVALS_IDLE  6
@@ -44,13 +45,9 @@ struct gpu_watch {
     struct gpu_row rows[GPUS_PER_AGENT_MAX];
     size_t rows_len;
     struct mono asked_at;
-    bool running;
+    struct subprocess *tool; /* NULL: not running */
     bool ending;
     bool failed;
-    unsigned handles; /* open ones of the process */
-    uv_process_t process;
-    uv_pipe_t output;
-    char read_buf[READ_BYTES];
     struct strbuf partial;
     bool closing;
     void (*closed)(void *);
@@ -133,9 +130,9 @@ static void bytes_take(struct gpu_watch *watch, struct str bytes)
 
 static void tool_end(struct gpu_watch *watch)
 {
-    if (watch->running && !watch->ending) {
+    if (watch->tool != NULL && !watch->ending) {
         watch->ending = true;
-        IGNORE_ERR(uv_process_kill(&watch->process, SIGKILL), "then it has ended");
+        subprocess_kill(watch->tool, SIGKILL);
     }
 }
 
@@ -150,46 +147,25 @@ static void watch_free(struct gpu_watch *watch)
     }
 }
 
-static void on_handle_closed(uv_handle_t *handle)
+static void on_end(void *ctx, const struct subprocess_result *result)
 {
-    struct gpu_watch *watch = handle->data;
-    if (--watch->handles > 0) {
-        return;
+    struct gpu_watch *watch = ctx;
+    if (result->start_error == NULL && !watch->ending) {
+        log_info("gpu_watch.ended", "tool=" TOOL " status=%d signal=%d", result->status,
+                 result->signal);
+        watch->failed = true;
     }
-    watch->running = false;
+    watch->tool = NULL;
     watch->ending = false;
     if (watch->closing) {
         watch_free(watch);
     }
 }
 
-static void on_exit(uv_process_t *process, int64_t status, int signal)
+static void on_stdout(void *ctx, struct str bytes)
 {
-    struct gpu_watch *watch = process->data;
-    if (!watch->ending) {
-        log_info("gpu_watch.ended", "tool=" TOOL " status=%lld signal=%d",
-                 (long long)status, signal);
-        watch->failed = true;
-    }
-    uv_close((uv_handle_t *)process, on_handle_closed);
-    uv_close((uv_handle_t *)&watch->output, on_handle_closed);
-}
-
-static void on_alloc(uv_handle_t *handle, size_t size, uv_buf_t *buf)
-{
-    UNUSED(size);
-    struct gpu_watch *watch = handle->data;
-    *buf = uv_buf_init(watch->read_buf, sizeof watch->read_buf);
-}
-
-static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
-{
-    struct gpu_watch *watch = stream->data;
-    if (n > 0) {
-        bytes_take(watch, str_from_n(buf->base, (size_t)n));
-    } else if (n < 0) {
-        uv_read_stop(stream);
-    }
+    struct gpu_watch *watch = ctx;
+    bytes_take(watch, bytes);
     int64_t idle_ms = mono_diff_ms(clock_mono(), watch->asked_at);
     if (idle_ms > INTERVALS_IDLE * watch->interval_ms) {
         tool_end(watch);
@@ -205,29 +181,16 @@ static void tool_start(struct gpu_watch *watch)
                    "power.draw";
     char format[] = "--format=csv,noheader,nounits";
     char *args[] = { tool, query, format, loop_ms, NULL };
-    uv_stdio_container_t stdio[] = {
-        { .flags = UV_IGNORE },
-        { .flags = UV_CREATE_PIPE | UV_WRITABLE_PIPE,
-          .data.stream = (uv_stream_t *)&watch->output },
-        { .flags = UV_IGNORE },
-    };
-    uv_process_options_t options = {
-        .file = TOOL, .args = args, .exit_cb = on_exit, .stdio = stdio, .stdio_count = 3
-    };
-    uv_pipe_init(watch->loop, &watch->output, 0);
-    watch->output.data = watch;
-    watch->process.data = watch;
-    watch->handles = 2;
-    watch->running = true;
-    int rc = uv_spawn(watch->loop, &watch->process, &options);
-    if (rc != 0) {
-        log_info("gpu_watch.none", "tool=" TOOL " reason=\"%s\"", uv_strerror(rc));
+    struct subprocess_config config = { .loop = watch->loop,
+                                        .argv = args,
+                                        .on_stdout = on_stdout,
+                                        .on_end = on_end,
+                                        .ctx = watch };
+    const char *error = subprocess_start(&config, &watch->tool);
+    if (error != NULL) {
+        log_info("gpu_watch.none", "tool=" TOOL " reason=\"%s\"", error);
         watch->failed = true;
-        uv_close((uv_handle_t *)&watch->process, on_handle_closed);
-        uv_close((uv_handle_t *)&watch->output, on_handle_closed);
-        return;
     }
-    uv_read_start((uv_stream_t *)&watch->output, on_alloc, on_read);
 }
 
 /* ---- asking -----------------------------------------------------------------------
@@ -254,7 +217,7 @@ bool gpu_watch_get(struct gpu_watch *watch, const char *name, struct gpu_usage *
 {
     struct mono now = clock_mono();
     watch->asked_at = now;
-    if (!watch->running && !watch->failed && !watch->closing) {
+    if (watch->tool == NULL && !watch->failed && !watch->closing) {
         tool_start(watch);
     }
     for (size_t i = 0; i < watch->rows_len; i++) {
@@ -273,7 +236,7 @@ void gpu_watch_close(struct gpu_watch *watch, void (*closed)(void *), void *clos
     watch->closing = true;
     watch->closed = closed;
     watch->closed_ctx = closed_ctx;
-    if (watch->running) {
+    if (watch->tool != NULL) {
         tool_end(watch);
     } else {
         watch_free(watch);

@@ -60,7 +60,7 @@ def read_rooms(path=TABLE):
 ONLY_IN = {
     "sqlite3.h": r"^store/([a-z]+/)?[^/]+\.c$",
     "zmq.h": r"^proto/(zmq_|transport_zmq|curve|keys)\w*\.c$",
-    "uv.h": r"^(proto|http|serving|agent|coordinator|project|cli)/",
+    "uv.h": r"^(base/sys|proto|http|serving|agent|coordinator|project|cli)/",
     "archive.h": r"^project/package/",
     "archive_entry.h": r"^project/package/",
     "microhttpd.h": r"^http/",
