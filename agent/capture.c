@@ -12,7 +12,6 @@
 #define _GNU_SOURCE
 #include "agent/capture.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
@@ -28,6 +27,7 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/sys/beneath.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "core/entry.h"
 
@@ -368,23 +368,17 @@ take_entry(struct tree *tree, int folder, const char *name, const char *below)
 static void take_folder(struct tree *tree, const char *below)
 {
     int fd = beneath_open(tree->root, below[0] == '\0' ? "." : below, OPEN_DIR);
-    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
-    if (dir == NULL) {
+    AUTO_DIR struct dir dir = dir_from_fd(fd);
+    if (dir.error != 0) {
         leave_out_errno(tree->capture, below, "is a folder that cannot be read");
-        fsx_fd_cleanup(&fd);
         return;
     }
-    const struct dirent *entry = NULL;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while ((entry = readdir(dir)) != NULL && !is_cancelled(tree->capture)
+    while (dir_next(&dir) && !is_cancelled(tree->capture)
            && tree->entries < ENTRIES_MAX) {
         tree->entries++;
-        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0) {
-            AUTO_FREE char *one = path_below(below, entry->d_name);
-            take_entry(tree, dirfd(dir), entry->d_name, one);
-        }
+        AUTO_FREE char *one = path_below(below, dir.name);
+        take_entry(tree, dir.fd, dir.name, one);
     }
-    closedir(dir);
 }
 
 static void take_tree(struct tree *tree)

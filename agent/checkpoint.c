@@ -7,7 +7,6 @@
  * the thread pool. */
 #include "agent/checkpoint.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -18,6 +17,7 @@
 #include "base/limits.h"
 #include "base/num.h"
 #include "base/sys/clock.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
 
@@ -41,28 +41,7 @@ static char *trial_dir(const char *root, const char *sweep_id, uint32_t trial)
     return mem_printf("%s/%s/%u", root, sweep_id, trial);
 }
 
-static bool is_dots(const char *name)
-{
-    return strcmp(name, ".") == 0 || strcmp(name, "..") == 0;
-}
-
 /* ---- taking ---- */
-
-static bool holds_something(const char *path)
-{
-    DIR *dir = opendir(path);
-    bool found = false;
-    const struct dirent *entry = NULL;
-    if (dir == NULL) {
-        return false;
-    }
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while (!found && (entry = readdir(dir)) != NULL) {
-        found = !is_dots(entry->d_name);
-    }
-    closedir(dir);
-    return found;
-}
 
 /* Moves the folder out of the way and has it removed; false: it is not there. */
 static bool
@@ -99,7 +78,7 @@ enum err_code checkpoint_take(struct agent *agent,
         /* With the time, because a restored home uses attempt numbers again. */
         AUTO_FREE char *as = mem_printf("%s-%u-%u-%lld", sweep->sweep_id, key.trial,
                                         key.attempt, (long long)clock_wall().ms);
-        if (!remove_dir(agent, root, dir, as) && holds_something(dir)) {
+        if (!remove_dir(agent, root, dir, as) && dir_has_entries(dir)) {
             return err_set(err, ERR_IO,
                            "cannot remove the outdated checkpoint directory '%s': "
                            "remove it by hand",
@@ -111,7 +90,7 @@ enum err_code checkpoint_take(struct agent *agent,
         err_wrap(err, "checkpoint folder");
         return code;
     }
-    checkpoint_out->resume = holds_something(dir);
+    checkpoint_out->resume = dir_has_entries(dir);
     checkpoint_out->dir = mem_take(&dir);
     return ERR_OK;
 }
@@ -139,14 +118,11 @@ struct digest {
 
 static void digest_dir(struct digest *digest, const char *path)
 {
-    DIR *dir = opendir(path);
-    const struct dirent *entry = NULL;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while (dir != NULL && digest->entries < DIGEST_ENTRIES_MAX
-           && (entry = readdir(dir)) != NULL) {
-        AUTO_FREE char *one = fsx_path_join(path, entry->d_name);
+    AUTO_DIR struct dir dir = dir_open(path);
+    while (digest->entries < DIGEST_ENTRIES_MAX && dir_next(&dir)) {
+        AUTO_FREE char *one = fsx_path_join(path, dir.name);
         struct stat status;
-        if (is_dots(entry->d_name) || lstat(one, &status) != 0) {
+        if (lstat(one, &status) != 0) {
             continue;
         }
         digest->entries++;
@@ -155,9 +131,6 @@ static void digest_dir(struct digest *digest, const char *path)
         } else {
             digest->sum += (str_hash64(str_from(one)) | 1) * file_digest(one, &status);
         }
-    }
-    if (dir != NULL) {
-        closedir(dir);
     }
 }
 
@@ -180,25 +153,19 @@ uint64_t checkpoint_digest(const char *dir)
  */
 static char *sweep_of_run(const char *root, uint32_t trial, const struct run_id *run_id)
 {
-    DIR *dir = opendir(root);
+    AUTO_DIR struct dir dir = dir_open(root);
     char *found = NULL;
-    const struct dirent *entry = NULL;
-    if (dir == NULL) {
-        return NULL;
-    }
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while (found == NULL && (entry = readdir(dir)) != NULL) {
+    while (found == NULL && dir_next(&dir)) {
         struct run_id sweep = { 0 };
-        if (!run_id_is_valid(entry->d_name)) {
+        if (!run_id_is_valid(dir.name)) {
             continue;
         }
-        memcpy(sweep.hex, entry->d_name, sizeof sweep.hex);
+        memcpy(sweep.hex, dir.name, sizeof sweep.hex);
         struct run_id named = run_id_of_trial(&sweep, trial);
         if (strcmp(named.hex, run_id->hex) == 0) {
-            found = mem_strdup(entry->d_name);
+            found = mem_strdup(dir.name);
         }
     }
-    closedir(dir);
     return found;
 }
 
@@ -251,22 +218,16 @@ static void each_trial(struct agent *agent,
 {
     AUTO_FREE char *path = fsx_path_join(root, sweep_id);
     AUTO_VEC VEC(uint32_t) trials = { 0 };
-    DIR *dir = opendir(path);
-    const struct dirent *entry = NULL;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while (dir != NULL && (entry = readdir(dir)) != NULL) {
+    AUTO_DIR struct dir dir = dir_open(path);
+    while (dir_next(&dir)) {
         uint64_t trial = 0;
-        if (num_parse_u64(str_from(entry->d_name), &trial) == ERR_OK
-            && trial < TRIALS_MAX) {
+        if (num_parse_u64(str_from(dir.name), &trial) == ERR_OK && trial < TRIALS_MAX) {
             vec_push(&trials, (uint32_t)trial);
         }
         if (trials.len == DROP_TRIALS_MAX) {
             fn(agent, sweep_id, trials.ptr, trials.len);
             vec_reset(&trials);
         }
-    }
-    if (dir != NULL) {
-        closedir(dir);
     }
     if (trials.len > 0) {
         fn(agent, sweep_id, trials.ptr, trials.len);
@@ -276,16 +237,11 @@ static void each_trial(struct agent *agent,
 void checkpoints_each(struct agent *agent, checkpoint_fn fn)
 {
     AUTO_FREE char *root = local_root(agent);
-    DIR *dir = opendir(root);
-    const struct dirent *entry = NULL;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while (dir != NULL && (entry = readdir(dir)) != NULL) {
-        if (run_id_is_valid(entry->d_name)) {
-            each_trial(agent, root, entry->d_name, fn);
+    AUTO_DIR struct dir dir = dir_open(root);
+    while (dir_next(&dir)) {
+        if (run_id_is_valid(dir.name)) {
+            each_trial(agent, root, dir.name, fn);
         }
-    }
-    if (dir != NULL) {
-        closedir(dir);
     }
 }
 
@@ -301,34 +257,24 @@ static int64_t changed_ms(const char *path)
 static int64_t last_change_ms(const char *path)
 {
     int64_t last = changed_ms(path);
-    DIR *dir = opendir(path);
-    const struct dirent *entry = NULL;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while (dir != NULL && (entry = readdir(dir)) != NULL) {
-        AUTO_FREE char *one = fsx_path_join(path, entry->d_name);
-        int64_t at = is_dots(entry->d_name) ? last : changed_ms(one);
+    AUTO_DIR struct dir dir = dir_open(path);
+    while (dir_next(&dir)) {
+        AUTO_FREE char *one = fsx_path_join(path, dir.name);
+        int64_t at = changed_ms(one);
         last = at > last ? at : last;
-    }
-    if (dir != NULL) {
-        closedir(dir);
     }
     return last;
 }
 
 static void clean_sweep(const char *path, int64_t before_ms)
 {
-    DIR *dir = opendir(path);
-    const struct dirent *entry = NULL;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while (dir != NULL && (entry = readdir(dir)) != NULL) {
-        AUTO_FREE char *one = fsx_path_join(path, entry->d_name);
-        if (!is_dots(entry->d_name) && last_change_ms(one) < before_ms) {
+    AUTO_DIR struct dir dir = dir_open(path);
+    while (dir_next(&dir)) {
+        AUTO_FREE char *one = fsx_path_join(path, dir.name);
+        if (last_change_ms(one) < before_ms) {
             log_info("checkpoint.removed", "path=%s reason=old", one);
             IGNORE_ERR(fsx_remove_tree(one, NULL), "it only takes room");
         }
-    }
-    if (dir != NULL) {
-        closedir(dir);
     }
     rmdir(path); /* unless it holds other trials */
 }
@@ -337,19 +283,13 @@ void checkpoint_clean(struct agent *agent)
 {
     AUTO_FREE char *root = local_root(agent);
     int64_t before_ms = clock_wall().ms - CHECKPOINT_KEEP_MS;
-    DIR *dir = opendir(root);
-    const struct dirent *entry = NULL;
-    if (dir == NULL) {
-        return;
-    }
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while ((entry = readdir(dir)) != NULL) {
-        AUTO_FREE char *one = fsx_path_join(root, entry->d_name);
-        if (str_starts(str_from(entry->d_name), STR_LIT(GONE_PREFIX))) {
+    AUTO_DIR struct dir dir = dir_open(root);
+    while (dir_next(&dir)) {
+        AUTO_FREE char *one = fsx_path_join(root, dir.name);
+        if (str_starts(str_from(dir.name), STR_LIT(GONE_PREFIX))) {
             IGNORE_ERR(fsx_remove_tree(one, NULL), "it only takes room");
-        } else if (!is_dots(entry->d_name)) {
+        } else {
             clean_sweep(one, before_ms);
         }
     }
-    closedir(dir);
 }

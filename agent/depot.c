@@ -7,7 +7,6 @@
  * survive the machine's is the coordinator's business. */
 #include "agent/depot.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -18,6 +17,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/str.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 
 #define NEW_NAME "new"
@@ -55,36 +55,26 @@ static void
 scan_folder(struct depot *depot, const char *folder, depot_found_fn found, void *ctx)
 {
     AUTO_FREE char *path = fsx_path_join(depot->dir, folder);
-    DIR *dir = opendir(path);
-    const struct dirent *entry = NULL;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while (dir != NULL && (entry = readdir(dir)) != NULL) {
+    AUTO_DIR struct dir dir = dir_open(path);
+    while (dir_next(&dir)) {
         struct blob_hash hash;
-        if (blob_hash_parse(str_from(entry->d_name), &hash)) {
-            AUTO_FREE char *file = fsx_path_join(path, entry->d_name);
+        if (blob_hash_parse(str_from(dir.name), &hash)) {
+            AUTO_FREE char *file = fsx_path_join(path, dir.name);
             uint64_t size = size_of(file);
             depot->bytes += size;
             file_note(depot, &hash);
             found(ctx, &hash, size);
         }
     }
-    if (dir != NULL) {
-        closedir(dir);
-    }
 }
 
 static void scan(struct depot *depot, depot_found_fn found, void *ctx)
 {
-    DIR *dir = opendir(depot->dir);
-    const struct dirent *entry = NULL;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while (dir != NULL && (entry = readdir(dir)) != NULL) {
-        if (strlen(entry->d_name) == 2 && entry->d_name[0] != '.') {
-            scan_folder(depot, entry->d_name, found, ctx);
+    AUTO_DIR struct dir dir = dir_open(depot->dir);
+    while (dir_next(&dir)) {
+        if (strlen(dir.name) == 2 && dir.name[0] != '.') {
+            scan_folder(depot, dir.name, found, ctx);
         }
-    }
-    if (dir != NULL) {
-        closedir(dir);
     }
 }
 

@@ -7,7 +7,6 @@
  * Does not know: sessions. */
 #include "agent/identity.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -23,6 +22,7 @@
 #include "base/strbuf.h"
 #include "base/sys/claim.h"
 #include "base/sys/clock.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
 #include "base/sys/network_fs.h"
@@ -317,15 +317,10 @@ void identity_resume(const char *work_dir, const char *access_dir)
 static bool has_checkpoints(const char *work_dir)
 {
     AUTO_FREE char *path = fsx_path_join(work_dir, "checkpoints");
-    DIR *dir = opendir(path);
-    const struct dirent *entry = NULL;
+    AUTO_DIR struct dir dir = dir_open(path);
     bool found = false;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while (dir != NULL && !found && (entry = readdir(dir)) != NULL) {
-        found = entry->d_name[0] != '.';
-    }
-    if (dir != NULL) {
-        closedir(dir);
+    while (!found && dir_next(&dir)) {
+        found = dir.name[0] != '.';
     }
     return found;
 }

@@ -3,7 +3,6 @@
  * attempts/. Does not know whether the coordinator still wants the files. */
 #include "agent/recovery.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
@@ -12,6 +11,7 @@
 #include "agent/capture.h"
 #include "base/json.h"
 #include "base/limits.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
 
@@ -199,22 +199,19 @@ static void recovery_free(struct recovery *recovery)
 struct recovery *recovery_open(struct agent *agent)
 {
     AUTO_FREE char *attempts = fsx_path_join(agent->work_dir, "attempts");
-    DIR *dir = opendir(attempts);
-    if (dir == NULL) {
+    AUTO_DIR struct dir dir = dir_open(attempts);
+    if (dir.error != 0) {
         return NULL;
     }
     struct recovery *recovery = mem_alloc(sizeof *recovery);
     recovery->agent = agent;
-    const struct dirent *entry = NULL;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while ((entry = readdir(dir)) != NULL) {
-        if (str_ends(str_from(entry->d_name), STR_LIT(MARKER_SUFFIX))) {
-            vec_push(&recovery->markers, fsx_path_join(attempts, entry->d_name));
-        } else if (entry->d_name[0] != '.') {
-            vec_push(&recovery->leftovers, fsx_path_join(attempts, entry->d_name));
+    while (dir_next(&dir)) {
+        if (str_ends(str_from(dir.name), STR_LIT(MARKER_SUFFIX))) {
+            vec_push(&recovery->markers, fsx_path_join(attempts, dir.name));
+        } else if (dir.name[0] != '.') {
+            vec_push(&recovery->leftovers, fsx_path_join(attempts, dir.name));
         }
     }
-    closedir(dir);
     if (recovery->markers.len == 0) {
         recovery_free(recovery);
         return NULL;

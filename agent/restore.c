@@ -3,10 +3,10 @@
  * Owns nothing. Knows spool, logs and depot. Does not know what becomes of them. */
 #include "agent/agent_internal.h"
 
-#include <dirent.h>
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
 #include "base/sys/network_fs.h"
@@ -42,22 +42,15 @@ static void
 leftovers_remove(struct agent *agent, const char *folder, const struct map_str *keep)
 {
     AUTO_FREE char *path = fsx_path_join(agent->work_dir, folder);
-    DIR *dir = opendir(path);
-    if (dir == NULL) {
-        return;
-    }
-    const struct dirent *entry = NULL;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while ((entry = readdir(dir)) != NULL) {
-        const char *name = entry->d_name;
-        if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0
-            || map_str_has(keep, str_from(name))) {
+    AUTO_DIR struct dir dir = dir_open(path);
+    while (dir_next(&dir)) {
+        const char *name = dir.name;
+        if (map_str_has(keep, str_from(name))) {
             continue;
         }
         AUTO_FREE char *one = fsx_path_join(path, name);
         IGNORE_ERR(fsx_remove_tree(one, NULL), "it only takes room");
     }
-    closedir(dir);
 }
 
 static void

@@ -11,7 +11,6 @@
  * after a crash. Does not know: agents and attempts. */
 #include "coordinator/collector.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,6 +20,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/sys/clock.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
 #include "coordinator/coordinator_internal.h"
@@ -165,14 +165,9 @@ static void run_scan(struct collector *collector)
     for (size_t i = 0; i < collector->dirs.len; i++) {
         const char *path = collector->dirs.ptr[i];
         network_fs_refresh(path);
-        DIR *dir = opendir(path);
-        const struct dirent *entry = NULL;
-        /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-        while (dir != NULL && (entry = readdir(dir)) != NULL) {
-            scan_name(collector, path, entry->d_name);
-        }
-        if (dir != NULL) {
-            closedir(dir);
+        AUTO_DIR struct dir dir = dir_open(path);
+        while (dir_next(&dir)) {
+            scan_name(collector, path, dir.name);
         }
     }
     if (collector->entries.len > 0) {
@@ -652,17 +647,12 @@ static size_t count_waiting(const char *path)
     struct blob_hash hash;
     size_t count = 0;
     network_fs_refresh(path);
-    DIR *dir = opendir(path);
-    const struct dirent *entry = NULL;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while (dir != NULL && (entry = readdir(dir)) != NULL) {
-        const char *dot = strrchr(entry->d_name, '.');
+    AUTO_DIR struct dir dir = dir_open(path);
+    while (dir_next(&dir)) {
+        const char *dot = strrchr(dir.name, '.');
         count += dot != NULL
                  && (strcmp(dot + 1, BUNDLE_SUFFIX) == 0
                      || blob_hash_parse(str_from(dot + 1), &hash));
-    }
-    if (dir != NULL) {
-        closedir(dir);
     }
     return count;
 }

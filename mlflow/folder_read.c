@@ -14,6 +14,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/sys/beneath.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/yaml.h"
 #include "core/ids.h"
@@ -59,22 +60,18 @@ static void report_unreadable(const struct mlflow_folder *self,
 
 void folder_list(struct mlflow_folder *self, const char *path, struct mlflow_paths *out)
 {
-    const struct dirent *entry = NULL;
-    DIR *dir = mlflow_open_dir(self->root, path);
-    while (dir != NULL && (entry = mlflow_next_entry(dir)) != NULL) {
-        AUTO_FREE char *inner = mlflow_path_below(path, entry->d_name);
+    AUTO_DIR struct dir dir = mlflow_open_dir(self->root, path);
+    while (dir_next(&dir)) {
+        AUTO_FREE char *inner = mlflow_path_below(path, dir.name);
         AUTO_FREE char *meta = mlflow_path_below(inner, META);
         AUTO_FD int fd =
             beneath_open(self->root, meta, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
         if (fd >= 0) {
-            char *name = mem_strdup(entry->d_name);
+            char *name = mem_strdup(dir.name);
             vec_push(&out->items, name);
         } else {
-            report_unreadable(self, inner, entry->d_name, errno);
+            report_unreadable(self, inner, dir.name, errno);
         }
-    }
-    if (dir != NULL) {
-        closedir(dir);
     }
     if (out->items.len > 0) {
         qsort(out->items.ptr, out->items.len, sizeof *out->items.ptr, by_name);
@@ -92,10 +89,9 @@ void folder_names(struct mlflow_folder *self,
         AUTO_FREE char *folder = vec_pop(&open.items);
         AUTO_FREE char *full =
             folder[0] != '\0' ? mlflow_path_below(path, folder) : mem_strdup(path);
-        const struct dirent *entry = NULL;
-        DIR *dir = mlflow_open_dir(self->root, full);
-        while (dir != NULL && (entry = mlflow_next_entry(dir)) != NULL) {
-            char *name = mlflow_path_below(folder, entry->d_name);
+        AUTO_DIR struct dir dir = mlflow_open_dir(self->root, full);
+        while (dir_next(&dir)) {
+            char *name = mlflow_path_below(folder, dir.name);
             AUTO_FREE char *inner = mlflow_path_below(path, name);
             /* A key is no longer; so links in a circle end too. */
             bool deeper = strlen(name) <= METRIC_NAME_BYTES_MAX && is_dir(self, inner);
@@ -104,9 +100,6 @@ void folder_names(struct mlflow_folder *self,
             } else {
                 vec_push(&out->items, name);
             }
-        }
-        if (dir != NULL) {
-            closedir(dir);
         }
     }
     mlflow_paths_fini(&open);

@@ -17,6 +17,7 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/sys/beneath.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/vec.h"
 
@@ -30,23 +31,10 @@ char *mlflow_path_below(const char *folder, const char *name)
     return folder[0] == '\0' ? mem_strdup(name) : mem_printf("%s/%s", folder, name);
 }
 
-DIR *mlflow_open_dir(int root, const char *path)
+struct dir mlflow_open_dir(int root, const char *path)
 {
-    AUTO_FD int fd = beneath_open(root, path[0] != '\0' ? path : ".",
-                                  O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
-    fd = dir != NULL ? -1 : fd; /* it is the stream's now */
-    return dir;
-}
-
-const struct dirent *mlflow_next_entry(DIR *dir)
-{
-    const struct dirent *entry = NULL;
-    do { /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-        entry = readdir(dir);
-    } while (entry != NULL
-             && (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0));
-    return entry;
+    return dir_from_fd(beneath_open(root, path[0] != '\0' ? path : ".",
+                                    O_RDONLY | O_DIRECTORY | O_CLOEXEC));
 }
 
 /* ---- where files are ---- */
@@ -214,17 +202,15 @@ static enum err_code take_entry(struct walk *walk, const char *path, struct err 
 static enum err_code look_into(struct walk *walk, const char *folder, struct err *err)
 {
     enum err_code code = ERR_OK;
-    const struct dirent *entry = NULL;
-    DIR *dir = mlflow_open_dir(walk->root, folder);
-    if (dir == NULL) {
+    AUTO_DIR struct dir dir = mlflow_open_dir(walk->root, folder);
+    if (dir.error != 0) {
         report_file(walk, folder, "the folder cannot be read");
         return ERR_OK;
     }
-    while (code == ERR_OK && (entry = mlflow_next_entry(dir)) != NULL) {
-        AUTO_FREE char *path = mlflow_path_below(folder, entry->d_name);
+    while (code == ERR_OK && dir_next(&dir)) {
+        AUTO_FREE char *path = mlflow_path_below(folder, dir.name);
         code = take_entry(walk, path, err);
     }
-    closedir(dir);
     return code;
 }
 

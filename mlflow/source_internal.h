@@ -3,9 +3,9 @@
 #ifndef MLFLOW_SOURCE_INTERNAL_H
 #define MLFLOW_SOURCE_INTERNAL_H
 
-#include <dirent.h>
-
 #include "mlflow/source.h"
+
+#include "base/sys/dir.h"
 
 void mlflow_report(const struct mlflow_source *source,
                    const char *what,
@@ -41,11 +41,8 @@ void mlflow_push_metric(json_t *metrics,
 
 /* "folder/name"; in "" just the name. Owned. */
 char *mlflow_path_below(const char *folder, const char *name) MUST_USE;
-/* A folder below the open folder root ("": itself) for mlflow_next_entry and closedir;
- * NULL: there is none. */
-DIR *mlflow_open_dir(int root, const char *path);
-/* Without "." and ".."; NULL at the end. */
-const struct dirent *mlflow_next_entry(DIR *dir);
+/* Opens a directory below the open directory `root` ("": root itself). */
+struct dir mlflow_open_dir(int root, const char *path) MUST_USE;
 
 /* Folders in which MLflow's files may lie. Owned. */
 struct mlflow_roots {

@@ -10,7 +10,6 @@
  * folder and follows no link. Does not know what is written. */
 #include "mlflow/target.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -22,6 +21,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/vec.h"
 
@@ -156,16 +156,8 @@ static enum err_code check_origin(struct target *target, struct err *err)
 
 static bool is_empty(const char *path)
 {
-    DIR *dir = opendir(path);
-    size_t entries = 0;
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe): own DIR */
-    while (dir != NULL && entries < 3 && readdir(dir) != NULL) {
-        entries++;
-    }
-    if (dir != NULL) {
-        closedir(dir);
-    }
-    return dir != NULL && entries == 2;
+    AUTO_DIR struct dir dir = dir_open(path);
+    return !dir_next(&dir) && dir.error == 0;
 }
 
 static enum err_code take_folder(struct target *target, struct err *err)
@@ -303,27 +295,17 @@ static bool
 has_newer(int item, const char *path, const struct stat *than, struct names *more)
 {
     int fd = openat(item, path, OPEN_DIR);
-    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
-    bool newer = dir == NULL;
-    if (dir == NULL) {
-        fsx_fd_cleanup(&fd);
-        return true;
-    }
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe): own DIR */
-    for (struct dirent *entry = readdir(dir); entry != NULL && !newer;
-         entry = readdir(dir)) { /* NOLINT(concurrency-mt-unsafe) */
+    AUTO_DIR struct dir dir = dir_from_fd(fd);
+    bool newer = dir.error != 0;
+    while (!newer && dir_next(&dir)) {
         struct stat here = { 0 };
-        const char *name = entry->d_name;
-        if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0) {
-            continue;
-        }
+        const char *name = dir.name;
         newer =
             fstatat(fd, name, &here, AT_SYMLINK_NOFOLLOW) != 0 || is_newer(&here, than);
         if (S_ISDIR(here.st_mode)) {
             vec_push(&more->all, mem_printf("%s/%s", path, name));
         }
     }
-    closedir(dir);
     return newer;
 }
 

@@ -4,12 +4,12 @@
  * becomes of the folder. */
 #include "project/project_source.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "project/package/unpack.h"
 
@@ -86,24 +86,13 @@ static enum err_code open_git(const struct project *project,
 /* The name of the one folder that holds everything in `folder` (owned), or NULL. */
 static char *lone_folder(const char *folder)
 {
-    DIR *dir = opendir(folder);
+    AUTO_DIR struct dir dir = dir_open(folder);
     AUTO_FREE char *name = NULL;
     size_t count = 0;
-    while (dir != NULL && count < 2) {
-        /* The stream is this function's own. */
-        /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
-        const struct dirent *entry = readdir(dir);
-        if (entry == NULL) {
-            break;
-        }
-        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0) {
-            mem_free(name);
-            name = mem_strdup(entry->d_name);
-            count++;
-        }
-    }
-    if (dir != NULL) {
-        IGNORE_ERR(closedir(dir), "only read");
+    while (count < 2 && dir_next(&dir)) {
+        mem_free(name);
+        name = mem_strdup(dir.name);
+        count++;
     }
     AUTO_FREE char *path = count == 1 ? fsx_path_join(folder, name) : NULL;
     return path != NULL && fsx_is_dir(path) ? mem_take(&name) : NULL;

@@ -3,13 +3,13 @@
  * Owns the search for MLproject. Knows files. Does not know what stands in them. */
 #include "project/spec_file.h"
 
-#include <dirent.h>
 #include <string.h>
 #include <strings.h>
 
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "core/spec/spec_read.h"
 #include "project/convert/convert.h"
@@ -34,21 +34,12 @@ read_text(const char *path, char **out, size_t *len_out, struct err *err)
 /* Path of the folder's MLproject file in whatever case, owned; NULL: none. */
 static char *find_mlproject(const char *folder)
 {
-    DIR *dir = opendir(folder);
+    AUTO_DIR struct dir dir = dir_open(folder);
     char *found = NULL;
-    while (dir != NULL && found == NULL) {
-        /* The stream is this function's own. */
-        /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
-        const struct dirent *entry = readdir(dir);
-        if (entry == NULL) {
-            break;
+    while (found == NULL && dir_next(&dir)) {
+        if (strcasecmp(dir.name, "MLproject") == 0) {
+            found = fsx_path_join(folder, dir.name);
         }
-        if (strcasecmp(entry->d_name, "MLproject") == 0) {
-            found = fsx_path_join(folder, entry->d_name);
-        }
-    }
-    if (dir != NULL) {
-        IGNORE_ERR(closedir(dir), "only read");
     }
     return found;
 }

@@ -10,12 +10,12 @@
 #include "base/num.h"
 #include "base/str.h"
 #include "base/strbuf.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/times.h"
 #include "proto/keys_file.h"
 #include "proto/zmq_curve.h"
 
-#include <dirent.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -117,23 +117,15 @@ invite_write(const char *keys_dir, const struct invite *invite, struct err *err)
 
 static void remove_old(const char *dir_path, int64_t now_ms)
 {
-    DIR *dir = opendir(dir_path);
-    if (dir == NULL) {
-        return;
-    }
-    for (;;) {                                     /* the stream is ours alone */
-        const struct dirent *entry = readdir(dir); /* NOLINT(concurrency-mt-unsafe) */
+    AUTO_DIR struct dir dir = dir_open(dir_path);
+    while (dir_next(&dir)) {
         struct invite invite;
-        if (entry == NULL) {
-            break;
-        }
-        AUTO_FREE char *path = fsx_path_join(dir_path, entry->d_name);
-        if (str_ends(str_from(entry->d_name), STR_LIT(SUFFIX))
-            && invite_read(path, &invite) && now_ms - invite.ends_ms > FORGET_MS) {
+        AUTO_FREE char *path = fsx_path_join(dir_path, dir.name);
+        if (str_ends(str_from(dir.name), STR_LIT(SUFFIX)) && invite_read(path, &invite)
+            && now_ms - invite.ends_ms > FORGET_MS) {
             IGNORE_ERR(remove(path), "then it stays until the next time");
         }
     }
-    closedir(dir);
 }
 
 enum err_code invites_add(const char *keys_dir, struct invite *invite, struct err *err)

@@ -12,10 +12,10 @@
 
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "proto/keys_file.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -158,21 +158,15 @@ static void admit_all(struct keys_allow *allow)
 
 static void read_dir(struct keys_allow *allow)
 {
-    DIR *dir = opendir(allow->dir);
-    if (dir == NULL) {
+    AUTO_DIR struct dir dir = dir_open(allow->dir);
+    if (dir.error != 0) {
         forget(allow);
         return;
     }
     allow->round++;
-    /* The stream is ours alone, so readdir is safe whatever other threads do. */
-    for (;;) {
-        const struct dirent *entry = readdir(dir); /* NOLINT(concurrency-mt-unsafe) */
-        if (entry == NULL) {
-            break;
-        }
-        read_entry(allow, entry->d_name);
+    while (dir_next(&dir)) {
+        read_entry(allow, dir.name);
     }
-    closedir(dir);
     admit_all(allow);
 }
 

@@ -8,11 +8,11 @@
  * Owns the walk. Knows the clock. Does not know how bytes are taken out (log_cut.c). */
 #include "store/store_internal.h"
 
-#include <dirent.h>
 #include <string.h>
 
 #include "base/limits.h"
 #include "base/sys/clock.h"
+#include "base/sys/dir.h"
 
 /* Runs looked at with one batch. */
 #define RUNS_AT_ONCE  16
@@ -55,14 +55,6 @@ static void clean_run(struct store *store, const char *id, int64_t before_ms)
     }
 }
 
-void log_clean_end(struct log_clean *clean)
-{
-    if (clean->dir != NULL) {
-        closedir(clean->dir);
-        clean->dir = NULL;
-    }
-}
-
 void logs_clean(struct store *store)
 {
     struct log_clean *clean = &store->log_clean;
@@ -70,17 +62,15 @@ void logs_clean(struct store *store)
     if (!db_ok(&store->db)) {
         return; /* the walk goes on from here */
     }
-    if (clean->dir == NULL && now > clean->next_ms) {
-        clean->dir = opendir(store->logs.dir);
+    if (clean->dir.stream == NULL && now > clean->next_ms) {
+        clean->dir = dir_open(store->logs.dir);
         clean->next_ms = now + WALK_EVERY_MS;
     }
-    for (int i = 0; i < RUNS_AT_ONCE && clean->dir != NULL; i++) {
-        /* NOLINTNEXTLINE(concurrency-mt-unsafe): nobody else reads this folder */
-        const struct dirent *entry = readdir(clean->dir);
-        if (entry != NULL) {
-            clean_run(store, entry->d_name, now - clean->age_ms);
+    for (int i = 0; i < RUNS_AT_ONCE && clean->dir.stream != NULL; i++) {
+        if (dir_next(&clean->dir)) {
+            clean_run(store, clean->dir.name, now - clean->age_ms);
         } else {
-            log_clean_end(clean);
+            dir_close(&clean->dir);
         }
     }
 }

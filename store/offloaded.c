@@ -3,7 +3,6 @@
  * keeps there. Does not know how bytes get into a bucket. */
 #include "store/offloaded.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -16,6 +15,7 @@
 #include "base/num.h"
 #include "base/str.h"
 #include "base/strbuf.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "store/shared_home.h"
 
@@ -196,18 +196,13 @@ enum err_code away_put_gone(const char *home,
 
 static void each_in(const char *folder, away_fn fn, void *ctx)
 {
-    DIR *dir = opendir(folder);
-    const struct dirent *entry = NULL;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while (dir != NULL && (entry = readdir(dir)) != NULL) {
+    AUTO_DIR struct dir dir = dir_open(folder);
+    while (dir_next(&dir)) {
         struct away away;
-        AUTO_FREE char *path = fsx_path_join(folder, entry->d_name);
-        if (strlen(entry->d_name) == AWAY_HEX_LEN && read_link(path, &away)) {
-            fn(ctx, entry->d_name, &away);
+        AUTO_FREE char *path = fsx_path_join(folder, dir.name);
+        if (strlen(dir.name) == AWAY_HEX_LEN && read_link(path, &away)) {
+            fn(ctx, dir.name, &away);
         }
-    }
-    if (dir != NULL) {
-        closedir(dir);
     }
 }
 

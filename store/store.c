@@ -182,7 +182,7 @@ void store_close(struct store *store)
     wal_room_close(&store->wal);
     logs_fini(&store->logs);
     shared_store_close(store->shared);
-    log_clean_end(&store->log_clean);
+    dir_close(&store->log_clean.dir);
     batch_fini(&store->batch);
     vec_fini(&store->released);
     sweeps_forget(store);

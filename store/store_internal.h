@@ -4,7 +4,6 @@
 #ifndef STORE_STORE_INTERNAL_H
 #define STORE_STORE_INTERNAL_H
 
-#include <dirent.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -12,6 +11,7 @@
 #include "base/err.h"
 #include "base/map.h"
 #include "base/strbuf.h"
+#include "base/sys/dir.h"
 #include "base/vec.h"
 #include "core/record.h"
 #include "store/stmt.h"
@@ -135,12 +135,11 @@ void log_holes_forget(struct logs *logs);
 struct log_clean {
     int64_t age_ms;  /* of logs that go; 0: none do */
     int64_t next_ms; /* when a walk begins */
-    DIR *dir;        /* of the walk; NULL: none */
+    struct dir dir;  /* open during a walk */
 };
 
 /* Goes on with the walk, in the batch's transaction. */
 void logs_clean(struct store *store);
-void log_clean_end(struct log_clean *clean);
 
 /* Length in bytes; 0 when there is none. */
 uint64_t logs_size(const struct log_ref *log);

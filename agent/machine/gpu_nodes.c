@@ -7,7 +7,6 @@
  * asks the control group of devices too, but not the driver. */
 #include "agent/machine/gpu_nodes.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <stdbool.h>
 #include <unistd.h>
@@ -15,6 +14,7 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/strbuf.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 
 #define TEXT_BYTES_MAX ((size_t)64 * 1024)
@@ -30,17 +30,11 @@ static void node_add(struct gpu_nodes *nodes, uint32_t number)
 static uint32_t entries_in(const char *root, const char *path)
 {
     AUTO_FREE char *full = mem_printf("%s%s", root, path);
-    DIR *dir = opendir(full);
+    AUTO_DIR struct dir dir = dir_open(full);
     uint32_t n = 0;
-    if (dir == NULL) {
-        return 0;
+    while (dir_next(&dir)) {
+        n += dir.name[0] != '.' ? 1 : 0;
     }
-    const struct dirent *entry = NULL;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while ((entry = readdir(dir)) != NULL) {
-        n += entry->d_name[0] != '.' ? 1 : 0;
-    }
-    closedir(dir);
     return n;
 }
 

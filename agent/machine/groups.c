@@ -11,7 +11,6 @@
  * helper lets a trial join. */
 #include "agent/machine/groups.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -22,6 +21,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/str.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
@@ -129,19 +129,13 @@ static bool word_in(const char *text, const char *word)
  * themselves. */
 static void leftovers_remove(const struct groups *groups)
 {
-    DIR *dir = opendir(groups->dir);
-    if (dir == NULL) {
-        return;
-    }
-    const struct dirent *entry = NULL;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while ((entry = readdir(dir)) != NULL) {
-        if (str_starts(str_from(entry->d_name), str_from(groups->prefix))) {
-            AUTO_FREE char *path = fsx_path_join(groups->dir, entry->d_name);
+    AUTO_DIR struct dir dir = dir_open(groups->dir);
+    while (dir_next(&dir)) {
+        if (str_starts(str_from(dir.name), str_from(groups->prefix))) {
+            AUTO_FREE char *path = fsx_path_join(groups->dir, dir.name);
             IGNORE_ERR(rmdir(path), "the next process tries again");
         }
     }
-    closedir(dir);
 }
 
 /* Moves this process to a child of its group and hands the memory controller to the

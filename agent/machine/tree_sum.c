@@ -4,7 +4,6 @@
  * order of the file system does not matter. Does not know what the files are for. */
 #include "agent/machine/tree_sum.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +12,7 @@
 
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/vec.h"
 
@@ -51,21 +51,18 @@ static bool is_skipped(const char *name)
 static enum err_code read_folder(struct walk *walk, const char *below, struct err *err)
 {
     AUTO_FREE char *path = fsx_path_join(walk->root, below);
-    DIR *dir = opendir(path);
-    const struct dirent *entry = NULL;
-    if (dir == NULL) {
-        return err_set_errno(err, errno, "cannot read the folder '%s'", path);
+    AUTO_DIR struct dir dir = dir_open(path);
+    if (dir.error != 0) {
+        return err_set_errno(err, dir.error, "cannot read the folder '%s'", path);
     }
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while ((entry = readdir(dir)) != NULL) {
-        if (!is_skipped(entry->d_name)) {
-            char *name = below[0] != '\0' ? mem_printf("%s/%s", below, entry->d_name)
-                                          : mem_strdup(entry->d_name);
+    while (dir_next(&dir)) {
+        if (!is_skipped(dir.name)) {
+            char *name = below[0] != '\0' ? mem_printf("%s/%s", below, dir.name)
+                                          : mem_strdup(dir.name);
             /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
             vec_push(&walk->found.list, name);
         }
     }
-    closedir(dir);
     return ERR_OK;
 }
 

@@ -8,7 +8,6 @@
  * needs no watch a folder, and costs one stat a file. No file is kept open. */
 #include "agent/metrics/follow.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
@@ -25,6 +24,7 @@
 #include "base/limits.h"
 #include "base/list.h"
 #include "base/sys/clock.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
 #include "core/spec/sweep_spec.h"
@@ -451,14 +451,9 @@ static void folder_look(struct follow *follow, size_t at)
         return;
     }
     folder->changed = now.st_mtim;
-    DIR *dir = opendir(folder->path);
-    const struct dirent *entry = NULL;
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe): one thread a DIR */
-    while (dir != NULL && (entry = readdir(dir)) != NULL) {
-        entry_look(follow, at, entry->d_name);
-    }
-    if (dir != NULL) {
-        closedir(dir);
+    AUTO_DIR struct dir dir = dir_open(folder->path);
+    while (dir_next(&dir)) {
+        entry_look(follow, at, dir.name);
     }
 }
 

@@ -12,7 +12,6 @@
 #define _DEFAULT_SOURCE
 #include "agent/prepare/cache.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -30,6 +29,7 @@
 #include "base/str.h"
 #include "base/sys/claim.h"
 #include "base/sys/clock.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
 #include "base/sys/network_fs.h"
@@ -212,17 +212,12 @@ void cache_refresh_use(const struct cache_entry *entry)
 /* Calls fn with the path of each entry of the directory but the hidden ones. */
 static void each_path(const char *path, void (*fn)(const char *path))
 {
-    DIR *dir = opendir(path);
-    const struct dirent *entry = NULL;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while (dir != NULL && (entry = readdir(dir)) != NULL) {
-        AUTO_FREE char *one = fsx_path_join(path, entry->d_name);
-        if (entry->d_name[0] != '.') {
+    AUTO_DIR struct dir dir = dir_open(path);
+    while (dir_next(&dir)) {
+        AUTO_FREE char *one = fsx_path_join(path, dir.name);
+        if (dir.name[0] != '.') {
             fn(one);
         }
-    }
-    if (dir != NULL) {
-        closedir(dir);
     }
 }
 
@@ -296,19 +291,14 @@ static void find_kept(struct kept_list *list,
                       const char *kind)
 {
     AUTO_FREE char *folder = fsx_path_join(root, kind);
-    DIR *dir = opendir(folder);
-    const struct dirent *entry = NULL;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while (dir != NULL && (entry = readdir(dir)) != NULL) {
-        struct str name = str_from(entry->d_name);
+    AUTO_DIR struct dir dir = dir_open(folder);
+    while (dir_next(&dir)) {
+        struct str name = str_from(dir.name);
         if (str_starts(name, STR_LIT(GONE_PREFIX))) {
-            tree_remove_later(loop, fsx_path_join(folder, entry->d_name));
+            tree_remove_later(loop, fsx_path_join(folder, dir.name));
         } else if (str_ends(name, STR_LIT(".log"))) {
             add_kept(list, root, kind, str_sub(name, 0, name.len - 4));
         }
-    }
-    if (dir != NULL) {
-        closedir(dir);
     }
 }
 
@@ -362,16 +352,11 @@ remove_kept(struct uv_loop_s *loop, const char *root, const struct kept *kept)
 void cache_trim(struct uv_loop_s *loop, const char *root, uint64_t bytes_max)
 {
     struct kept_list list = { 0 };
-    DIR *dir = opendir(root);
-    const struct dirent *entry = NULL;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while (dir != NULL && (entry = readdir(dir)) != NULL) {
-        if (entry->d_name[0] != '.') {
-            find_kept(&list, loop, root, entry->d_name);
+    AUTO_DIR struct dir dir = dir_open(root);
+    while (dir_next(&dir)) {
+        if (dir.name[0] != '.') {
+            find_kept(&list, loop, root, dir.name);
         }
-    }
-    if (dir != NULL) {
-        closedir(dir);
     }
     if (list.items.len > 0) {
         qsort(list.items.ptr, list.items.len, sizeof list.items.ptr[0], compare_used);

@@ -4,7 +4,6 @@
  * not know what is in them. */
 #include "agent/prepare/cache_root.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -15,6 +14,7 @@
 #include "base/num.h"
 #include "base/str.h"
 #include "base/strbuf.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
 
@@ -78,38 +78,28 @@ enum err_code cache_root_choose(const char *given,
 
 static void add_folder(const char *path, struct cache_usage *usage)
 {
-    DIR *dir = opendir(path);
-    const struct dirent *entry = NULL;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while (dir != NULL && (entry = readdir(dir)) != NULL) {
-        AUTO_FREE char *file = fsx_path_join(path, entry->d_name);
+    AUTO_DIR struct dir dir = dir_open(path);
+    while (dir_next(&dir)) {
+        AUTO_FREE char *file = fsx_path_join(path, dir.name);
         AUTO_STRBUF struct strbuf text = STRBUF_INIT(DONE_BYTES_MAX);
         uint64_t bytes = 0;
-        if (str_ends(str_from(entry->d_name), STR_LIT(DONE_SUFFIX))
+        if (str_ends(str_from(dir.name), STR_LIT(DONE_SUFFIX))
             && fsx_read_file(file, &text, NULL) == ERR_OK
             && num_parse_u64(str_trim(strbuf_str(&text)), &bytes) == ERR_OK) {
             usage->entries++;
             usage->bytes = num_add_sat_u64(usage->bytes, bytes);
         }
     }
-    if (dir != NULL) {
-        closedir(dir);
-    }
 }
 
 void cache_root_usage(const char *root, struct cache_usage *usage_out)
 {
-    DIR *dir = opendir(root);
-    const struct dirent *entry = NULL;
+    AUTO_DIR struct dir dir = dir_open(root);
     *usage_out = (struct cache_usage){ 0 };
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while (dir != NULL && (entry = readdir(dir)) != NULL) {
-        AUTO_FREE char *path = fsx_path_join(root, entry->d_name);
-        if (entry->d_name[0] != '.') {
+    while (dir_next(&dir)) {
+        AUTO_FREE char *path = fsx_path_join(root, dir.name);
+        if (dir.name[0] != '.') {
             add_folder(path, usage_out);
         }
-    }
-    if (dir != NULL) {
-        closedir(dir);
     }
 }

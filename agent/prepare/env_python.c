@@ -9,7 +9,6 @@
  *
  * _GNU_SOURCE for memfd_create. */
 #define _GNU_SOURCE
-#include <dirent.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -22,6 +21,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/sys/dir.h"
 #include "base/sys/memory_file.h"
 #include "core/spec/sweep_spec.h"
 
@@ -72,16 +72,11 @@ static bool is_versioned(const char *name)
 
 static void add_versioned_of(struct env_work *work, const char *folder)
 {
-    DIR *dir = opendir(folder);
-    const struct dirent *entry = NULL;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while (dir != NULL && (entry = readdir(dir)) != NULL) {
-        if (is_versioned(entry->d_name)) {
-            add_named(work, folder, entry->d_name);
+    AUTO_DIR struct dir dir = dir_open(folder);
+    while (dir_next(&dir)) {
+        if (is_versioned(dir.name)) {
+            add_named(work, folder, dir.name);
         }
-    }
-    if (dir != NULL) {
-        closedir(dir);
     }
 }
 

@@ -4,7 +4,6 @@
  * new. Does not know whose it is. */
 #include "agent/process/scratch.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -14,6 +13,7 @@
 
 #include "base/mem.h"
 #include "base/sys/clock.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/vec.h"
 
@@ -148,42 +148,25 @@ enum err_code scratch_take(struct scratch_pool *pool,
 /* The folder holds nothing but what is ours. */
 static bool names_are_ours(const char *path)
 {
-    static const char *const ours[] = { ".", "..", PARAMS_NAME, ARTIFACTS_NAME };
-    DIR *dir = opendir(path);
-    if (dir == NULL) {
+    static const char *const ours[] = { PARAMS_NAME, ARTIFACTS_NAME };
+    AUTO_DIR struct dir dir = dir_open(path);
+    if (dir.error != 0) {
         return false;
     }
     bool clean = true;
-    const struct dirent *entry = NULL;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while (clean && (entry = readdir(dir)) != NULL) {
+    while (clean && dir_next(&dir)) {
         clean = false;
         for (size_t i = 0; i < ARRAY_LEN(ours) && !clean; i++) {
-            clean = strcmp(entry->d_name, ours[i]) == 0;
+            clean = strcmp(dir.name, ours[i]) == 0;
         }
     }
-    closedir(dir);
     return clean;
-}
-
-static bool is_empty(const char *path)
-{
-    DIR *dir = opendir(path);
-    size_t names = 0;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while (dir != NULL && names < 3 && readdir(dir) != NULL) {
-        names++; /* two of them are dots */
-    }
-    if (dir != NULL) {
-        closedir(dir);
-    }
-    return names <= 2;
 }
 
 bool scratch_has_artifacts(const struct scratch *scratch)
 {
     return !stamp_holds(AT_FDCWD, scratch->artifacts_dir, &scratch->artifacts_stamp)
-           && !is_empty(scratch->artifacts_dir);
+           && dir_has_entries(scratch->artifacts_dir);
 }
 
 /* Folders are looked through only if something was done to them. */
@@ -201,7 +184,7 @@ static bool is_fit_for_artifacts(struct scratch *scratch)
     return stamp_holds(AT_FDCWD, scratch->artifacts_dir, stamp)
            || (stamp_take(AT_FDCWD, scratch->artifacts_dir, stamp)
                && S_ISDIR(stamp->was.st_mode) && (stamp->was.st_mode & 0777) == 0700
-               && is_empty(scratch->artifacts_dir));
+               && !dir_has_entries(scratch->artifacts_dir));
 }
 
 /* Nothing but the file, of the length we gave it, ours alone to write, and an empty

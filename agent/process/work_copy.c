@@ -8,7 +8,6 @@
 #define _GNU_SOURCE
 #include "agent/process/work_copy.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -21,6 +20,7 @@
 #include "agent/process/stamp.h"
 #include "base/mem.h"
 #include "base/sys/clock.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/vec.h"
 
@@ -77,27 +77,15 @@ static bool entry_add(struct work_copy *copy, int root, const char *path)
 static bool folder_add(struct work_copy *copy, int root, const char *folder)
 {
     int fd = openat(root, folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
-    if (dir == NULL) {
-        fsx_fd_cleanup(&fd);
-        return false;
-    }
+    AUTO_DIR struct dir dir = dir_from_fd(fd);
     bool added = true;
-    const struct dirent *entry = NULL;
-    errno = 0;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while (added && (entry = readdir(dir)) != NULL) {
-        bool is_dots =
-            strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0;
+    while (added && dir_next(&dir)) {
         AUTO_FREE char *path = strcmp(folder, ".") == 0
-                                   ? mem_strdup(entry->d_name)
-                                   : fsx_path_join(folder, entry->d_name);
-        added = is_dots || entry_add(copy, root, path);
-        errno = 0;
+                                   ? mem_strdup(dir.name)
+                                   : fsx_path_join(folder, dir.name);
+        added = entry_add(copy, root, path);
     }
-    added = added && errno == 0;
-    closedir(dir);
-    return added;
+    return added && dir.error == 0;
 }
 
 /* Remembers all entries; false when the copy is none to be kept. */

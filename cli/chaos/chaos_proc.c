@@ -4,7 +4,6 @@
  * processes do. */
 #include "cli/chaos/chaos.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -15,6 +14,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/str.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/vec.h"
 
@@ -127,24 +127,15 @@ size_t
 chaos_leftovers(const struct chaos_config *config, bool end, struct strbuf *names)
 {
     AUTO_FREE char *mark = mark_of(config);
-    DIR *dir = opendir("/proc");
+    AUTO_DIR struct dir dir = dir_open("/proc");
     size_t found = 0;
-    while (dir != NULL) {
-        /* The stream is this function's own. */
-        /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
-        const struct dirent *entry = readdir(dir);
+    while (dir_next(&dir)) {
         uint64_t pid = 0;
-        if (entry == NULL) {
-            break;
-        }
-        if (num_parse_u64(str_from(entry->d_name), &pid) == ERR_OK
-            && is_leftover(entry->d_name, mark, names)) {
+        if (num_parse_u64(str_from(dir.name), &pid) == ERR_OK
+            && is_leftover(dir.name, mark, names)) {
             found++;
             IGNORE_ERR(end && kill((pid_t)pid, SIGKILL) != 0, "it may have ended");
         }
-    }
-    if (dir != NULL) {
-        IGNORE_ERR(closedir(dir), "only read");
     }
     return found;
 }

@@ -4,13 +4,13 @@
  * become points. Does not know the store. */
 #include "cli/chaos/chaos.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <string.h>
 
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 
 /* One execution's output; more is not what a chaos run is for. */
@@ -146,21 +146,12 @@ enum err_code chaos_record_read(const struct chaos_config *config,
     record->spec = config->spec;
     enum err_code code = metric_rules_create(
         config->spec->metrics, config->spec->metrics_len, &record->rules, err);
-    DIR *dir = code == ERR_OK ? opendir(folder) : NULL;
-    if (code == ERR_OK && dir == NULL) {
-        code = err_set_errno(err, errno, "cannot read '%s'", folder);
+    AUTO_DIR struct dir dir = dir_open(folder);
+    if (code == ERR_OK && dir.error != 0) {
+        code = err_set_errno(err, dir.error, "cannot read '%s'", folder);
     }
-    while (code == ERR_OK && dir != NULL) {
-        /* The stream is this function's own. */
-        /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
-        const struct dirent *entry = readdir(dir);
-        if (entry == NULL) {
-            break;
-        }
-        code = read_one(record, folder, entry->d_name, err);
-    }
-    if (dir != NULL) {
-        IGNORE_ERR(closedir(dir), "only read");
+    while (code == ERR_OK && dir_next(&dir)) {
+        code = read_one(record, folder, dir.name, err);
     }
     if (code != ERR_OK) {
         chaos_record_destroy(record);

@@ -4,7 +4,6 @@
  * beside a file while it is not whole. Does not know who sends files. */
 #include "coordinator/files/artifact_files.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -14,6 +13,7 @@
 
 #include "base/mem.h"
 #include "base/str.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "store/offloaded.h"
 #include "store/shared_home.h"
@@ -60,14 +60,9 @@ static uint64_t
 tidy_folder(const char *home, const char *path, struct store_reader *reader)
 {
     uint64_t bytes = 0;
-    DIR *dir = opendir(path);
-    const struct dirent *entry = NULL;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while (dir != NULL && (entry = readdir(dir)) != NULL) {
-        bytes += tidy_entry(home, path, entry->d_name, reader);
-    }
-    if (dir != NULL) {
-        closedir(dir);
+    AUTO_DIR struct dir dir = dir_open(path);
+    while (dir_next(&dir)) {
+        bytes += tidy_entry(home, path, dir.name, reader);
     }
     return bytes;
 }
@@ -114,17 +109,12 @@ uint64_t artifact_files_tidy(const char *home, struct store_reader *reader)
         struct away_tidy tidy = { .home = home, .reader = reader };
         away_each(home, tidy_away, &tidy);
     }
-    DIR *dir = opendir(path);
-    const struct dirent *entry = NULL;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while (dir != NULL && (entry = readdir(dir)) != NULL) {
-        if (strlen(entry->d_name) == 2 && entry->d_name[0] != '.') {
-            AUTO_FREE char *folder = fsx_path_join(path, entry->d_name);
+    AUTO_DIR struct dir dir = dir_open(path);
+    while (dir_next(&dir)) {
+        if (strlen(dir.name) == 2 && dir.name[0] != '.') {
+            AUTO_FREE char *folder = fsx_path_join(path, dir.name);
             bytes += tidy_folder(home, folder, reader);
         }
-    }
-    if (dir != NULL) {
-        closedir(dir);
     }
     return bytes;
 }

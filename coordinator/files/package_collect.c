@@ -7,7 +7,6 @@
  * was asked for lately stays. */
 #include "coordinator/files/packages.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -16,6 +15,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/sys/clock.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "project/package/blob.h"
 #include "store/store.h"
@@ -52,43 +52,33 @@ static void look_at(struct collection *collection, int folder, const char *name)
     }
 }
 
-/* The next name that does not begin with a dot; NULL at the end. */
-static const char *next_name(DIR *dir)
-{
-    const struct dirent *entry = NULL;
-    do {
-        entry = readdir(dir); /* NOLINT(concurrency-mt-unsafe): own DIR */
-    } while (entry != NULL && entry->d_name[0] == '.');
-    return entry != NULL ? entry->d_name : NULL;
-}
-
 static void look_in(struct collection *collection, const char *path)
 {
-    DIR *dir = opendir(path);
-    const char *name = NULL;
-    while (dir != NULL && (name = next_name(dir)) != NULL) {
-        look_at(collection, dirfd(dir), name);
-    }
-    if (dir != NULL) {
-        closedir(dir);
+    AUTO_DIR struct dir dir = dir_open(path);
+    while (dir_next(&dir)) {
+        const char *name = dir.name;
+        if (name[0] == '.') {
+            continue;
+        }
+        look_at(collection, dir.fd, name);
     }
 }
 
 /* Files lie one folder below; beside the folders only what a killed process left. */
 static void look_through(struct collection *collection, const char *blobs)
 {
-    DIR *dir = opendir(blobs);
-    const char *name = NULL;
-    while (dir != NULL && (name = next_name(dir)) != NULL) {
+    AUTO_DIR struct dir dir = dir_open(blobs);
+    while (dir_next(&dir)) {
+        const char *name = dir.name;
+        if (name[0] == '.') {
+            continue;
+        }
         AUTO_FREE char *path = fsx_path_join(blobs, name);
         if (fsx_is_dir(path)) {
             look_in(collection, path);
         } else {
-            look_at(collection, dirfd(dir), name);
+            look_at(collection, dir.fd, name);
         }
-    }
-    if (dir != NULL) {
-        closedir(dir);
     }
 }
 

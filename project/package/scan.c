@@ -10,13 +10,13 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "project/package/ignore.h"
 #include "project/package/link.h"
 #include "project/package/show.h"
 #include "project/package/weigh.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -146,38 +146,18 @@ static bool is_winnows_own(int folder)
            || (has(folder, "journal/lease") && has(folder, "store.db"));
 }
 
-/* The next name; NULL at the end, or with errno. */
-static const char *next_name(DIR *dir)
-{
-    errno = 0;
-    const struct dirent *entry =
-        readdir(dir); /* NOLINT(concurrency-mt-unsafe): own DIR */
-    return entry != NULL ? entry->d_name : NULL;
-}
-
 /* Adds what the folder `path` holds ("" is the root). Takes fd. */
 static enum err_code read_names(struct scanner *s, int fd, const char *path)
 {
-    DIR *dir = fdopendir(fd);
-    if (dir == NULL) {
-        int why = errno;
-        close(fd);
-        return err_set_errno(s->err, why, "cannot read folder '%s'",
-                             show_path(path).text);
-    }
+    AUTO_DIR struct dir dir = dir_from_fd(fd);
     enum err_code code = ERR_OK;
-    const char *name = next_name(dir);
-    while (code == ERR_OK && name != NULL && s->scan->entries.len <= s->files_max) {
-        if (strcmp(name, ".") != 0 && strcmp(name, "..") != 0) {
-            code = add_entry(s, fsx_path_join(path, name));
-        }
-        name = code == ERR_OK ? next_name(dir) : NULL;
+    while (code == ERR_OK && s->scan->entries.len <= s->files_max && dir_next(&dir)) {
+        code = add_entry(s, fsx_path_join(path, dir.name));
     }
-    if (code == ERR_OK && name == NULL && errno != 0) {
-        code = err_set_errno(s->err, errno, "cannot read folder '%s'",
+    if (dir.error != 0) {
+        return err_set_errno(s->err, dir.error, "cannot read folder '%s'",
                              show_path(path).text);
     }
-    closedir(dir);
     return code;
 }
 

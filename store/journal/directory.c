@@ -2,28 +2,24 @@
 /* directory.c – see directory.h. */
 #include "store/journal/directory.h"
 
-#include <dirent.h>
-#include <errno.h>
 #include <string.h>
 
 #include "base/num.h"
 #include "base/str.h"
+#include "base/sys/dir.h"
 
 enum err_code
 directory_each(const char *path, directory_entry_fn fn, void *ctx, struct err *err)
 {
-    DIR *dir = opendir(path);
-    if (dir == NULL) {
-        return err_set_errno(err, errno, "cannot list '%s'", path);
+    AUTO_DIR struct dir dir = dir_open(path);
+    if (dir.error != 0) {
+        return err_set_errno(err, dir.error, "cannot list '%s'", path);
     }
-    const struct dirent *entry = NULL;
-    /* The stream belongs to this thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while ((entry = readdir(dir)) != NULL) {
-        if (entry->d_name[0] != '.') {
-            fn(ctx, path, entry->d_name);
+    while (dir_next(&dir)) {
+        if (dir.name[0] != '.') {
+            fn(ctx, path, dir.name);
         }
     }
-    closedir(dir);
     return ERR_OK;
 }
 

@@ -8,7 +8,6 @@
  */
 #include "store/s3/mover.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -17,6 +16,7 @@
 
 #include "base/mem.h"
 #include "base/sys/clock.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/vec.h"
 #include "project/package/blob.h"
@@ -73,16 +73,11 @@ static void names_fini(struct names *names)
 static void list_folder(const char *path, struct names *out)
 {
     struct blob_hash hash;
-    DIR *dir = opendir(path);
-    const struct dirent *entry = NULL;
-    /* One stream, one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    while (dir != NULL && (entry = readdir(dir)) != NULL) {
-        if (blob_hash_parse(str_from(entry->d_name), &hash)) {
-            vec_push(&out->items, mem_strdup(entry->d_name));
+    AUTO_DIR struct dir dir = dir_open(path);
+    while (dir_next(&dir)) {
+        if (blob_hash_parse(str_from(dir.name), &hash)) {
+            vec_push(&out->items, mem_strdup(dir.name));
         }
-    }
-    if (dir != NULL) {
-        closedir(dir);
     }
 }
 
