@@ -17,8 +17,8 @@
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/tables/list.h"
-#include "cli/tables/note.h"
-#include "cli/tables/pager.h"
+#include "cli/term/common_values.h"
+#include "cli/term/pager.h"
 
 /* Text of one table. */
 #define TABLE_BYTES_MAX ((size_t)16 * 1024 * 1024)

@@ -16,7 +16,7 @@
 #include "cli/io/pages.h"
 #include "cli/io/where_options.h"
 #include "cli/pool/waiting.h"
-#include "cli/tables/ending.h"
+#include "cli/tables/final_report.h"
 #include "cli/tables/list.h"
 #include "core/states.h"
 

@@ -9,7 +9,7 @@
 #include "base/json_reader.h"
 #include "base/sys/clock.h"
 #include "cli/io/output.h"
-#include "cli/progress.h"
+#include "cli/term/progress.h"
 #include "coordinator/client/where.h"
 
 /* How often progress is asked for. */

@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "base/assert.h"
-#include "base/display.h"
 #include "base/limits.h"
 #include "base/map.h"
 #include "base/mem.h"
@@ -19,6 +18,7 @@
 #include "base/str.h"
 #include "base/times.h"
 #include "base/vec.h"
+#include "cli/term/display.h"
 #include "core/spec/sweep_spec.h"
 #include "core/table/csv_cell.h"
 

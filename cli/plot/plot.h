@@ -10,7 +10,7 @@
 #include "base/json.h"
 #include "base/strbuf.h"
 #include "cli/io/output.h"
-#include "cli/plot/chart.h"
+#include "cli/term/chart.h"
 #include "coordinator/client/where.h"
 
 /* One command line while it is carried out. */

@@ -4,8 +4,8 @@
 #ifndef CLI_SCORE_COURSE_H
 #define CLI_SCORE_COURSE_H
 
-#include "cli/progress.h"
 #include "cli/score/flow.h"
+#include "cli/term/progress.h"
 
 struct course {
     struct progress line;

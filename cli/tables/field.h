@@ -3,7 +3,7 @@
 #ifndef CLI_TABLES_FIELD_H
 #define CLI_TABLES_FIELD_H
 
-#include "cli/tables/table.h"
+#include "cli/term/table.h"
 
 struct table_field {
     char *path;    /* owned */

@@ -10,7 +10,7 @@
 #include "base/yaml.h"
 #include "cli/io/pages.h"
 #include "cli/io/where_options.h"
-#include "cli/tables/pager.h"
+#include "cli/term/pager.h"
 
 enum err_code list_open(const struct opts *opts,
                         enum output_format *format_out,

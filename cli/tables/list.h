@@ -7,7 +7,7 @@
 #include "base/json.h"
 #include "cli/io/opt.h"
 #include "cli/io/where_options.h"
-#include "cli/tables/table.h"
+#include "cli/term/table.h"
 
 /* The options of verbs that print such lists. */
 #define LIST_OPTIONS OPT_COLUMNS, OPT_QUIET

@@ -6,7 +6,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
-#include "cli/top/news.h"
+#include "cli/top/update.h"
 #include "coordinator/client/where.h"
 
 struct top_fetch;

@@ -9,7 +9,7 @@
 
 #include "base/strbuf.h"
 #include "cli/top/layout.h"
-#include "cli/top/news.h"
+#include "cli/top/update.h"
 
 /* A key is the code point that it writes, or one of these. */
 enum top_key {

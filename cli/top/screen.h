@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-#include "cli/top/canvas.h"
+#include "cli/term/canvas.h"
 #include "cli/top/model.h"
 
 /* False when standard input and output are no terminal, or one that cannot place a

@@ -3,7 +3,7 @@
 #ifndef CLI_TOP_VIEW_H
 #define CLI_TOP_VIEW_H
 
-#include "cli/top/canvas.h"
+#include "cli/term/canvas.h"
 #include "cli/top/model.h"
 
 void top_view(const struct top_model *model, int64_t now_ms, struct canvas *out);

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-add_unit_test(base_display test_display.c LIBS base)
 add_unit_test(base_err test_err.c LIBS base)
 add_unit_test(base_mem test_mem.c LIBS base)
 add_unit_test(base_str test_str.c LIBS base)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 add_unit_test(cell_text test_cell_text.c LIBS cli)
 add_unit_test(csv test_csv.c LIBS cli)
+add_unit_test(display test_display.c LIBS cli)
 add_unit_test(example test_example.c LIBS cli)
 add_unit_test(explain_text test_explain_text.c LIBS cli)
 add_unit_test(opt test_opt.c LIBS cli)

@@ -4,8 +4,8 @@
 
 #include <math.h>
 
-#include "cli/plot/chart.h"
 #include "cli/plot/text_cells.h"
+#include "cli/term/chart.h"
 
 static const struct chart_style ascii = { .unicode = false };
 static const struct chart_style braille = { .unicode = true };

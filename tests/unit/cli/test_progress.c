@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "cli/progress.h"
+#include "cli/term/progress.h"
 
 static void
 assert_line(const struct progress_view *view, int64_t after_ms, const char *expected)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* news.c – see news.h. */
-#include "cli/top/news.h"
+/* update.c – see news.h. */
+#include "cli/top/update.h"
 
 #include "base/mem.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* display.h – how many columns of a terminal text takes, in any script. The text has no
  * characters that steer a terminal (printable.h). */
-#ifndef BASE_DISPLAY_H
-#define BASE_DISPLAY_H
+#ifndef CLI_TERM_DISPLAY_H
+#define CLI_TERM_DISPLAY_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* pager.h – long tables a screen at a time: $PAGER, else `less -FRX`, when stdout is a
  * terminal that can, and the text longer than it. */
-#ifndef CLI_TABLES_PAGER_H
-#define CLI_TABLES_PAGER_H
+#ifndef CLI_TERM_PAGER_H
+#define CLI_TERM_PAGER_H
 
 #include <stdbool.h>
 #include <stddef.h>

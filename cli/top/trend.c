@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* course.c – see course.h. Knows the answer of `columns`. */
-#include "cli/top/course.h"
+/* trend.c – see course.h. Knows the answer of `columns`. */
+#include "cli/top/trend.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* scale.c – see scale.h. Does not know how wide texts or pictures are. */
-#include "cli/plot/scale.h"
+#include "cli/term/scale.h"
 
 #include <math.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* chart.c – see chart.h. Owns cells and axes. Does not know what is drawn. */
-#include "cli/plot/chart.h"
+#include "cli/term/chart.h"
 
 #include <math.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* note.c – see note.h. Does not know what the values are of. */
-#include "cli/tables/note.h"
+/* common_values.c – see note.h. Does not know what the values are of. */
+#include "cli/term/common_values.h"
 
 #include <string.h>
 
-#include "base/display.h"
+#include "cli/term/display.h"
 
 #define LINE_BYTES ((size_t)1024 * 1024)
 

@@ -4,8 +4,8 @@
  * What every row has is left out and said in a line above; columns that do not fit are
  * named below. Rows come in pages, so that long tables begin at once: when a later page
  * shows that something differs after all, its columns are told again. */
-#ifndef CLI_TABLES_TABLE_H
-#define CLI_TABLES_TABLE_H
+#ifndef CLI_TERM_TABLE_H
+#define CLI_TERM_TABLE_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -5,10 +5,10 @@
 
 #include <string.h>
 
-#include "base/display.h"
 #include "base/mem.h"
 #include "base/str.h"
-#include "cli/tables/note.h"
+#include "cli/term/common_values.h"
+#include "cli/term/display.h"
 
 /* A line of a table, or the names of its columns. */
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)

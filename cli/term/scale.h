@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* scale.h – where a value lies on an axis, and the round values to write beside it. */
-#ifndef CLI_PLOT_SCALE_H
-#define CLI_PLOT_SCALE_H
+#ifndef CLI_TERM_SCALE_H
+#define CLI_TERM_SCALE_H
 
 #include <stdbool.h>
 #include <stddef.h>

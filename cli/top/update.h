@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* news.h – what the view wants to know of a home, and what was found. Both own what
+/* update.h – what the view wants to know of a home, and what was found. Both own what
  * they hold, so that they can go from one thread to another. */
-#ifndef CLI_TOP_NEWS_H
-#define CLI_TOP_NEWS_H
+#ifndef CLI_TOP_UPDATE_H
+#define CLI_TOP_UPDATE_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -10,7 +10,7 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/json.h"
-#include "cli/top/course.h"
+#include "cli/top/trend.h"
 #include "coordinator/engine/event.h"
 
 #define NO_TRIAL ((int64_t)-1)

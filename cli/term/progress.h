@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* progress.h – how far a sweep is, on stderr: one line redrawn on a terminal, else a
  * line an improvement and about every tenth of the way. */
-#ifndef CLI_PROGRESS_H
-#define CLI_PROGRESS_H
+#ifndef CLI_TERM_PROGRESS_H
+#define CLI_TERM_PROGRESS_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -2,8 +2,8 @@
 /* canvas.h – one page of a terminal before anybody draws it: a sign and a style for
  * each place. What is put on it may come from anywhere; nothing that steers a terminal
  * gets on it. Texts that do not fit are cut, and end with "…". */
-#ifndef CLI_TOP_CANVAS_H
-#define CLI_TOP_CANVAS_H
+#ifndef CLI_TERM_CANVAS_H
+#define CLI_TERM_CANVAS_H
 
 #include <stddef.h>
 #include <stdint.h>

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* plot.h – one curve in a part of a page, eight dots to a place. */
-#ifndef CLI_TOP_PLOT_H
-#define CLI_TOP_PLOT_H
+/* canvas_plot.h – one curve in a part of a page, eight dots to a place. */
+#ifndef CLI_TERM_CANVAS_PLOT_H
+#define CLI_TERM_CANVAS_PLOT_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "cli/top/canvas.h"
+#include "cli/term/canvas.h"
 
 struct point {
     double x, y;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ending.h – what is said when a sweep has come to rest: its best trial beside the
- * second, what mattered, and what to do now. */
-#ifndef CLI_TABLES_ENDING_H
-#define CLI_TABLES_ENDING_H
+/* final_report.h – what is said when a sweep has come to rest: its best trial beside
+ * the second, what mattered, and what to do now. */
+#ifndef CLI_TABLES_FINAL_REPORT_H
+#define CLI_TABLES_FINAL_REPORT_H
 
 #include <stdbool.h>
 

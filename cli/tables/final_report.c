@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ending.c – see ending.h.
+/* final_report.c – see ending.h.
  * Owns which commands are proposed. Nothing here may hold up the end of a run: what
  * takes long is left out. */
-#include "cli/tables/ending.h"
+#include "cli/tables/final_report.h"
 
 #include <string.h>
 
-#include "base/display.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "cli/io/output.h"
 #include "cli/io/shell_word.h"
 #include "cli/io/where_options.h"
-#include "cli/tables/note.h"
-#include "cli/tables/table.h"
+#include "cli/term/common_values.h"
+#include "cli/term/display.h"
+#include "cli/term/table.h"
 
 #define LINE_BYTES ((size_t)64 * 1024)
 /* Beyond so many values of parameters the summary does not wait for importance. */

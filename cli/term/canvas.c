@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* canvas.c – see canvas.h. Owns the places. Does not know what is shown. */
-#include "cli/top/canvas.h"
+#include "cli/term/canvas.h"
 
 #include <stdarg.h>
 #include <string.h>

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* note.h – what is the same everywhere, in one line: "batch = 64, gamma = 1 in all 20".
+/* common_values.h – what is the same everywhere, in one line: "batch = 64, gamma = 1 in
+ * all 20".
  */
-#ifndef CLI_TABLES_NOTE_H
-#define CLI_TABLES_NOTE_H
+#ifndef CLI_TERM_COMMON_VALUES_H
+#define CLI_TERM_COMMON_VALUES_H
 
 #include <stddef.h>
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* layout.c – which columns a screen has room for.
+/* table_layout.c – which columns a screen has room for.
  * Owns the order in which they give way: first long texts get short, then what does not
  * fit is left out, from the left on. Does not know how cells look. */
 #include "cli/tables/field.h"
 
-#include "base/display.h"
 #include "base/mem.h"
+#include "cli/term/display.h"
 
 /* Wider cells are cut, also without a screen. */
 #define CELL_WIDTH_MAX 60

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* plot.c – see plot.h. Knows the braille signs of Unicode. */
-#include "cli/top/plot.h"
+/* canvas_plot.c – see plot.h. Knows the braille signs of Unicode. */
+#include "cli/term/canvas_plot.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -4,15 +4,15 @@
  * Points are marks, which tell series apart without colour, or dots of braille, of
  * which a cell has eight. What is drawn later covers what is there. In ASCII dots and
  * lines are drawn with a mark instead. */
-#ifndef CLI_PLOT_CHART_H
-#define CLI_PLOT_CHART_H
+#ifndef CLI_TERM_CHART_H
+#define CLI_TERM_CHART_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "base/strbuf.h"
-#include "cli/plot/scale.h"
+#include "cli/term/scale.h"
 
 /* What the terminal can show. */
 struct chart_style {

@@ -2,16 +2,16 @@
 /* progress.c – the progress of one sweep as a line of text.
  * Owns when a line is due and what it says. Knows terminals by their width. Does not
  * know where the numbers come from. */
-#include "cli/progress.h"
+#include "cli/term/progress.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "base/display.h"
 #include "base/num.h"
 #include "cli/io/output.h"
+#include "cli/term/display.h"
 
 /* A terminal is redrawn at most so often. */
 #define REDRAW_MS 200

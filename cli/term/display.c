@@ -2,7 +2,7 @@
 /* display.c – see display.h.
  * Owns the tables of characters that are not one column wide, as in Unicode 14. The
  * libc's wcwidth would need a locale, which a container or a static program lacks. */
-#include "base/display.h"
+#include "cli/term/display.h"
 
 #include <stdint.h>
 

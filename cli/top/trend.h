@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* course.h – how a sweep went so far, from all its trials: the best value after each
+/* trend.h – how a sweep went so far, from all its trials: the best value after each
  * trial, and how fast trials end. */
-#ifndef CLI_TOP_COURSE_H
-#define CLI_TOP_COURSE_H
+#ifndef CLI_TOP_TREND_H
+#define CLI_TOP_TREND_H
 
 #include <stdint.h>
 
 #include "base/json.h"
-#include "cli/top/plot.h"
+#include "cli/term/canvas_plot.h"
 #include "core/spec/sweep_spec.h"
 
 /* The rate is that of so many trials that ended last. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* pager.c – see pager.h.
  * Owns the pager's process. Knows terminals by their height. Does not know tables. */
-#include "cli/tables/pager.h"
+#include "cli/term/pager.h"
 
 #include <errno.h>
 #include <fcntl.h>
