@@ -321,30 +321,38 @@ static size_t string_end(struct str text, size_t at)
     return text.len;
 }
 
-/* Behind the value that begins at `at`. */
-static size_t value_end(struct str text, size_t at)
+size_t json_view_collection_len(struct str text)
 {
+    char open = text.ptr[0];
+    char close = open == '{' ? '}' : ']';
     size_t depth = 0;
-    while (at < text.len) {
+    for (size_t at = 0; at < text.len;) {
         char c = text.ptr[at];
-        if (c == '"') {
-            at = string_end(text, at);
-            if (depth == 0) {
-                return at;
-            }
-            continue;
-        }
-        if (c == '[' || c == '{') {
-            depth++;
-        } else if (c == ']' || c == '}') {
-            if (depth <= 1) {
-                return depth == 1 ? at + 1 : at;
-            }
-            depth--;
-        } else if (depth == 0 && (c == ',' || is_space(c))) {
+        at = c == '"' ? string_end(text, at) : at + 1;
+        depth += c == open ? 1u : 0u;
+        if (c == close && --depth == 0) {
             return at;
         }
-        at++;
+    }
+    return 0;
+}
+
+/* The offset after the value that starts at `at`. */
+static size_t value_end(struct str text, size_t at)
+{
+    char c = (char)(at < text.len ? text.ptr[at] : '\0');
+    if (c == '"') {
+        return string_end(text, at);
+    }
+    if (c == '[' || c == '{') {
+        size_t len = json_view_collection_len(str_sub(text, at, text.len));
+        return len > 0 ? at + len : text.len;
+    }
+    for (; at < text.len; at++) {
+        c = text.ptr[at];
+        if (c == ',' || c == ']' || c == '}' || is_space(c)) {
+            break;
+        }
     }
     return at;
 }

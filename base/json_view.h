@@ -34,6 +34,10 @@ json_view_check(struct str text, struct str *value_out, struct err *err) MUST_US
 
 enum json_view_kind json_view_kind(struct str value);
 
+/* The length of the object or array that starts at text[0], which must be its opening
+ * bracket; 0 if it is not closed. The text need not be valid JSON. */
+size_t json_view_collection_len(struct str text);
+
 /* The items of an array, or the members of an object, in their order:
  *     struct json_items items = json_items(value);
  *     while (json_items_next(&items, &key, &item)) … */

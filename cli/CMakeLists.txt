@@ -20,7 +20,6 @@ target_link_libraries(cli PUBLIC ask_tell base base_sys core samplers pruners st
 set_source_files_properties(top/screen.c PROPERTIES
   COMPILE_OPTIONS "$<TARGET_PROPERTY:PkgConfig::ncurses,INTERFACE_COMPILE_OPTIONS>"
   INCLUDE_DIRECTORIES "$<TARGET_PROPERTY:PkgConfig::ncurses,INTERFACE_INCLUDE_DIRECTORIES>")
-set_source_files_properties(top/glyphs.c PROPERTIES COMPILE_DEFINITIONS _XOPEN_SOURCE=700)
 
 add_executable(winnow main.c)
 target_link_libraries(winnow PRIVATE cli)

@@ -247,14 +247,14 @@ static enum err_code choose_rows(const struct compare *compare,
 static void add_same(const struct compare *compare, struct strbuf *out)
 {
     AUTO_FREE char *end = mem_printf(" in all %zu", compare->len);
-    struct note note;
-    note_init(&note, output_width(), end);
+    struct common_values common;
+    common_values_init(&common, output_width(), end);
     for (size_t i = 0; i < json_array_size(compare->same); i++) {
         const json_t *row = json_array_get(compare->same, i);
-        note_add(&note, json_text(row, "name"), json_object_get(row, "same"),
-                 OUTPUT_TEXT);
+        common_values_add(&common, json_text(row, "name"), json_object_get(row, "same"),
+                          OUTPUT_TEXT);
     }
-    note_end(&note, out);
+    common_values_end(&common, out);
 }
 
 static enum err_code print_table(const struct compare *compare,
@@ -268,7 +268,7 @@ static enum err_code print_table(const struct compare *compare,
     AUTO_TABLE struct table table = { .columns = columns,
                                       .columns_len = compare->len + 1,
                                       .width = output_width(),
-                                      .unshown_says = "no room for" };
+                                      .omitted_label = "no room for" };
     for (size_t i = 0; i < compare->len; i++) {
         columns[i + 1] = (struct table_column){ compare->titles[i], compare->titles[i],
                                                 OUTPUT_TEXT, TABLE_KEY };

@@ -380,7 +380,7 @@ say_findings(struct look *look, const struct opts *opts, enum output_format form
         return;
     }
     AUTO_STRBUF struct strbuf notes = STRBUF_INIT(ANSWER_BYTES_MAX);
-    ending_notes(findings, output_width(), &notes);
+    final_report_notes(findings, output_width(), &notes);
     output_chatter(strbuf_cstr(&notes));
 }
 

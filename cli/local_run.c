@@ -576,16 +576,16 @@ int local_run_result(const struct where *where,
     IGNORE_ERR(look_ask(look, "findings", "sweep", sweep_id, &findings, NULL),
                "an older coordinator has none");
     stop_warning_add_note(look, sweep_id, findings);
-    struct ending ending = { .look = look,
-                             .where = where,
-                             .sweep = sweep,
-                             .findings = findings,
-                             .width = output_width(),
-                             .has_plot = verbs_find("plot") != NULL };
-    if (ending_best(&ending, &found, &out, &err) != ERR_OK) {
+    struct final_report ending = { .look = look,
+                                   .where = where,
+                                   .sweep = sweep,
+                                   .findings = findings,
+                                   .width = output_width(),
+                                   .has_plot = verbs_find("plot") != NULL };
+    if (final_report_best(&ending, &found, &out, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    ending_notes(findings, ending.width, &out);
+    final_report_notes(findings, ending.width, &out);
     say_state(sweep, state);
     if (!found) {
         output_say("no trial has a value yet");
@@ -595,9 +595,9 @@ int local_run_result(const struct where *where,
     } else {
         output_chatter(strbuf_cstr(&out));
     }
-    ending_warn(&ending);
+    final_report_warn(&ending);
     if (!quiet) {
-        ending_next(&ending, &next);
+        final_report_next(&ending, &next);
         output_chatter(strbuf_cstr(&next));
     }
     return strcmp(state, "finished") != 0 ? 1 : status;

@@ -12,7 +12,7 @@
 #include "cli/io/where_options.h"
 #include "cli/plot/kinds.h"
 #include "cli/plot/plot.h"
-#include "cli/plot/text_cells.h"
+#include "cli/term/display.h"
 
 /* Where there is no terminal. */
 #define WIDTH_DEFAULT 80
@@ -127,9 +127,9 @@ void plot_say(const struct plot *plot, enum ink ink, const char *fmt, ...)
     strbuf_addv(&text, fmt, args);
     va_end(args);
     output_clean(strbuf_cstr(&text), &clean);
-    size_t cells = text_cells(strbuf_str(&clean));
-    text_put(strbuf_str(&clean), cells > plot->width ? plot->width : cells, TEXT_LEFT,
-             &line);
+    size_t cells = display_width(strbuf_str(&clean));
+    display_pad(strbuf_str(&clean), cells > plot->width ? plot->width : cells,
+                DISPLAY_ASCII, &line);
     ink_put(plot->style, ink, strbuf_cstr(&line), plot->out);
     strbuf_addc(plot->out, '\n');
 }

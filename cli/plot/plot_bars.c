@@ -10,7 +10,7 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/num.h"
-#include "cli/plot/text_cells.h"
+#include "cli/term/display.h"
 
 #define NAME_CELLS_MAX 24
 #define TEXT_CELLS     14
@@ -19,7 +19,8 @@ static size_t names_width(const json_t *rows, const char *member)
 {
     size_t width = 1;
     for (size_t i = 0; i < json_array_size(rows); i++) {
-        size_t cells = text_cells(str_from(json_text(json_array_get(rows, i), member)));
+        size_t cells =
+            display_width(str_from(json_text(json_array_get(rows, i), member)));
         width = cells > width ? cells : width;
     }
     return width > NAME_CELLS_MAX ? NAME_CELLS_MAX : width;
@@ -33,7 +34,7 @@ void plot_bar(const struct plot *plot, const struct bar *bar)
     size_t full = (size_t)lround(bar->full * (double)width);
     size_t light = (size_t)lround(bar->light * (double)width);
     output_clean(bar->name, &name);
-    text_put(strbuf_str(&name), bar->name_cells, TEXT_LEFT, plot->out);
+    display_pad(strbuf_str(&name), bar->name_cells, DISPLAY_ASCII, plot->out);
     strbuf_adds(plot->out, "  ");
     for (size_t i = 0; i < width; i++) {
         unsigned shade = i < full ? CHART_SHADES : i < light ? 1 : 0;
@@ -175,7 +176,7 @@ draw_attempt(const struct plot *plot, const json_t *attempt, struct span all)
         json_text(attempt, "agent"));
     AUTO_STRBUF struct strbuf clean = STRBUF_INIT(4096);
     output_clean(name, &clean);
-    text_put(strbuf_str(&clean), all.name_cells, TEXT_LEFT, plot->out);
+    display_pad(strbuf_str(&clean), all.name_cells, DISPLAY_ASCII, plot->out);
     strbuf_adds(plot->out, "  ");
     for (size_t i = 0; i <= to; i++) {
         unsigned shade = i < from ? 0 : well ? CHART_SHADES : stopped ? 2 : 1;
@@ -196,7 +197,7 @@ static void draw_agent(const struct plot *plot, const json_t *agent, struct span
     }
     AUTO_STRBUF struct strbuf clean = STRBUF_INIT(4096);
     output_clean(json_text(agent, "agent"), &clean);
-    text_put(strbuf_str(&clean), all.name_cells, TEXT_LEFT, plot->out);
+    display_pad(strbuf_str(&clean), all.name_cells, DISPLAY_ASCII, plot->out);
     strbuf_adds(plot->out, "  ");
     for (size_t i = 0; i < json_array_size(busy); i++) {
         double part = most > 0 ? number_at(busy, i) / most : 0;

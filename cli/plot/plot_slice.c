@@ -8,7 +8,7 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "cli/plot/param_axis.h"
-#include "cli/plot/text_cells.h"
+#include "cli/term/display.h"
 
 #define PANEL_CELLS_MIN 38
 #define PANEL_ROWS      10
@@ -75,7 +75,7 @@ static void draw_panel(const struct plot *plot,
             draw_trial(&chart, trials, i, spread(&axis, i), dense);
         }
     }
-    text_put(str_from(title), width, TEXT_LEFT, out);
+    display_pad(str_from(title), width, DISPLAY_ASCII, out);
     strbuf_addc(out, '\n');
     chart_print(&chart, out);
     add_rows(plot, trials, &axis);
@@ -91,7 +91,7 @@ print_pair(const struct strbuf *left, const struct strbuf *right, struct strbuf 
     while (str_split_next(&a, '\n', &line) && line.len > 0) {
         strbuf_add_str(out, line);
         if (b.len > 0 && str_split_next(&b, '\n', &line)) {
-            text_put(str_from(""), PANEL_GAP, TEXT_LEFT, out);
+            display_pad(str_from(""), PANEL_GAP, DISPLAY_ASCII, out);
             strbuf_add_str(out, line);
         }
         strbuf_addc(out, '\n');

@@ -38,7 +38,8 @@ static void add_params(const json_t *trial, struct strbuf *out)
 }
 
 /* Rows {name, a, b} of what differs between both; the rest goes to the note. */
-static void compare(const json_t *a, const json_t *b, struct note *same, json_t *rows)
+static void
+compare(const json_t *a, const json_t *b, struct common_values *same, json_t *rows)
 {
     json_t *params[] = { json_object_get(a, "params"), json_object_get(b, "params") };
     for (size_t i = 0; i < ARRAY_LEN(params); i++) {
@@ -51,7 +52,7 @@ static void compare(const json_t *a, const json_t *b, struct note *same, json_t 
                 continue; /* was there already */
             }
             if (other != NULL && json_equal(value, other) == 1) {
-                note_add(same, key, value, OUTPUT_TEXT);
+                common_values_add(same, key, value, OUTPUT_TEXT);
                 continue;
             }
             json_t *row = json_object();
@@ -65,7 +66,7 @@ static void compare(const json_t *a, const json_t *b, struct note *same, json_t 
     }
 }
 
-static enum err_code add_both(const struct ending *ending,
+static enum err_code add_both(const struct final_report *report,
                               const json_t *a,
                               const json_t *b,
                               struct strbuf *out,
@@ -82,18 +83,18 @@ static enum err_code add_both(const struct ending *ending,
     };
     AUTO_TABLE struct table table = { .columns = columns,
                                       .columns_len = ARRAY_LEN(columns),
-                                      .width = ending->width };
+                                      .width = report->width };
     AUTO_JSON json_t *rows = json_array();
     json_t *value = json_object();
-    struct note same;
+    struct common_values same;
     json_push(rows, value);
-    json_put_str(value, "name", json_text(ending->sweep, "metric"));
+    json_put_str(value, "name", json_text(report->sweep, "metric"));
     json_put(value, "a", json_incref(json_object_get(a, "value")));
     json_put(value, "b", json_incref(json_object_get(b, "value")));
-    note_init(&same, ending->width, " in both");
+    common_values_init(&same, report->width, " in both");
     compare(a, b, &same, rows);
     enum err_code code = table_print(&table, rows, out, err);
-    note_end(&same, out);
+    common_values_end(&same, out);
     return code;
 }
 
@@ -132,18 +133,19 @@ static void add_headline(const json_t *result, bool named, struct strbuf *out)
 }
 
 /* "what matters most: lr (61 %), depth (20 %)", if that is known and quickly found. */
-static void
-add_importance(const struct ending *ending, const json_t *best, struct strbuf *out)
+static void add_importance(const struct final_report *report,
+                           const json_t *best,
+                           struct strbuf *out)
 {
-    const json_t *trials = json_object_get(ending->sweep, "trials");
+    const json_t *trials = json_object_get(report->sweep, "trials");
     int64_t values = (json_integer_value(json_object_get(trials, "finished"))
                       + json_integer_value(json_object_get(trials, "pruned")))
                      * (int64_t)json_object_size(json_object_get(best, "params"));
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *found = NULL;
-    json_put_str(args, "sweep", json_text(ending->sweep, "id"));
+    json_put_str(args, "sweep", json_text(report->sweep, "id"));
     if (values > VALUES_MAX
-        || look_query(ending->look, "importance", args, &found, NULL) != ERR_OK) {
+        || look_query(report->look, "importance", args, &found, NULL) != ERR_OK) {
         return;
     }
     const json_t *results = json_object_get(found, "objectives");
@@ -160,7 +162,7 @@ add_importance(const struct ending *ending, const json_t *best, struct strbuf *o
 
 /* Of several objectives: "front of 7 trials: err, size", and the first of them. */
 static enum err_code
-add_front(const struct ending *ending, struct strbuf *out, struct err *err)
+add_front(const struct final_report *report, struct strbuf *out, struct err *err)
 {
     static const struct table_column columns[] = {
         { "number", "trial", OUTPUT_TEXT, TABLE_KEY },
@@ -170,13 +172,13 @@ add_front(const struct ending *ending, struct strbuf *out, struct err *err)
     };
     struct table_column titled[ARRAY_LEN(columns)];
     memcpy(titled, columns, sizeof titled);
-    titled[1].title = json_text(ending->sweep, "metric");
+    titled[1].title = json_text(report->sweep, "metric");
     AUTO_TABLE struct table table = { .columns = titled,
                                       .columns_len = ARRAY_LEN(titled),
-                                      .width = ending->width };
+                                      .width = report->width };
     AUTO_JSON json_t *front = NULL;
-    enum err_code code = look_ask(ending->look, "best", "sweep",
-                                  json_text(ending->sweep, "id"), &front, err);
+    enum err_code code = look_ask(report->look, "best", "sweep",
+                                  json_text(report->sweep, "id"), &front, err);
     size_t len = json_array_size(front);
     if (code != ERR_OK) {
         return code;
@@ -189,16 +191,16 @@ add_front(const struct ending *ending, struct strbuf *out, struct err *err)
     return table_print(&table, front, out, err);
 }
 
-enum err_code ending_best(const struct ending *ending,
-                          bool *found_out,
-                          struct strbuf *out,
-                          struct err *err)
+enum err_code final_report_best(const struct final_report *report,
+                                bool *found_out,
+                                struct strbuf *out,
+                                struct err *err)
 {
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *best = NULL;
-    json_put_str(args, "sweep", json_text(ending->sweep, "id"));
+    json_put_str(args, "sweep", json_text(report->sweep, "id"));
     json_put_i64(args, "count", 2);
-    enum err_code code = look_query(ending->look, "best", args, &best, err);
+    enum err_code code = look_query(report->look, "best", args, &best, err);
     const json_t *first = json_array_get(best, 0);
     *found_out = first != NULL;
     if (first == NULL) {
@@ -206,9 +208,9 @@ enum err_code ending_best(const struct ending *ending,
     }
     if (json_object_get(first, "missed") != NULL) {
         strbuf_adds(out, "no trial holds all constraints; ");
-    } else if (json_object_get(ending->sweep, "objectives") != NULL) {
-        code = add_front(ending, out, err);
-        add_importance(ending, first, out);
+    } else if (json_object_get(report->sweep, "objectives") != NULL) {
+        code = add_front(report, out, err);
+        add_importance(report, first, out);
         return code;
     }
     strbuf_addf(out, "best trial %lld: ",
@@ -218,9 +220,9 @@ enum err_code ending_best(const struct ending *ending,
     if (json_array_size(best) == 1) {
         add_params(first, out);
     } else {
-        code = add_both(ending, first, json_array_get(best, 1), out, err);
+        code = add_both(report, first, json_array_get(best, 1), out, err);
     }
-    add_importance(ending, first, out);
+    add_importance(report, first, out);
     return code;
 }
 
@@ -238,7 +240,7 @@ static void add_wrapped(struct str text, size_t width, struct strbuf *out)
     strbuf_addc(out, '\n');
 }
 
-void ending_notes(const json_t *findings, size_t width, struct strbuf *out)
+void final_report_notes(const json_t *findings, size_t width, struct strbuf *out)
 {
     const json_t *notes = json_object_get(findings, "notes");
     for (size_t i = 0; i < json_array_size(notes); i++) {
@@ -256,12 +258,12 @@ static bool cause_has(const json_t *item, const char *words)
     return cause != NULL && strstr(cause, words) != NULL;
 }
 
-void ending_warn(const struct ending *ending)
+void final_report_warn(const struct final_report *report)
 {
-    const char *id = json_text(ending->sweep, "id");
+    const char *id = json_text(report->sweep, "id");
     AUTO_JSON json_t *found = NULL;
     AUTO_JSON json_t *history = NULL;
-    if (look_ask(ending->look, "best", "sweep", id, &found, NULL) == ERR_OK) {
+    if (look_ask(report->look, "best", "sweep", id, &found, NULL) == ERR_OK) {
         const json_t *best = json_is_array(found) ? json_array_get(found, 0) : found;
         if (cause_has(best, "files ")) {
             output_say("trial %lld, the best: %s",
@@ -269,7 +271,7 @@ void ending_warn(const struct ending *ending)
                        json_text(best, "cause"));
         }
     }
-    if (look_ask(ending->look, "history", "ref", id, &history, NULL) != ERR_OK) {
+    if (look_ask(report->look, "history", "ref", id, &history, NULL) != ERR_OK) {
         return;
     }
     const json_t *events = json_object_get(history, "events");
@@ -293,24 +295,24 @@ struct proposal {
 };
 
 /* A trial of the sweep in that state; -1: none. */
-static int64_t a_trial(const struct ending *ending, const char *state)
+static int64_t a_trial(const struct final_report *report, const char *state)
 {
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *found = NULL;
-    json_put_str(args, "sweep", json_text(ending->sweep, "id"));
+    json_put_str(args, "sweep", json_text(report->sweep, "id"));
     json_put_str(args, "state", state);
     json_put_i64(args, "limit", 1);
-    bool known = look_query(ending->look, "trials", args, &found, NULL) == ERR_OK
+    bool known = look_query(report->look, "trials", args, &found, NULL) == ERR_OK
                  && json_array_size(found) > 0;
     return known
                ? json_integer_value(json_object_get(json_array_get(found, 0), "number"))
                : -1;
 }
 
-static int64_t best_trial(const struct ending *ending)
+static int64_t best_trial(const struct final_report *report)
 {
     AUTO_JSON json_t *best = NULL; /* of several objectives a list */
-    return look_ask(ending->look, "best", "sweep", json_text(ending->sweep, "id"),
+    return look_ask(report->look, "best", "sweep", json_text(report->sweep, "id"),
                     &best, NULL)
                    == ERR_OK
                ? json_integer_value(json_object_get(
@@ -318,15 +320,15 @@ static int64_t best_trial(const struct ending *ending)
                : -1;
 }
 
-static bool may_be_lucky(const struct ending *ending)
+static bool may_be_lucky(const struct final_report *report)
 {
-    const json_t *lead = json_object_get(ending->findings, "lead");
+    const json_t *lead = json_object_get(report->findings, "lead");
     return json_is_true(json_object_get(lead, "within_noise"));
 }
 
-static bool needs_wider_range(const struct ending *ending)
+static bool needs_wider_range(const struct final_report *report)
 {
-    const json_t *bounds = json_object_get(ending->findings, "bounds");
+    const json_t *bounds = json_object_get(report->findings, "bounds");
     bool needs = false;
     for (size_t i = 0; i < json_array_size(bounds); i++) {
         needs = needs
@@ -337,12 +339,12 @@ static bool needs_wider_range(const struct ending *ending)
 
 #define PROPOSALS 3
 
-static void propose(const struct ending *ending, struct proposal out[PROPOSALS])
+static void propose(const struct final_report *report, struct proposal out[PROPOSALS])
 {
-    const char *state = json_text(ending->sweep, "state");
-    int64_t best = best_trial(ending);
+    const char *state = json_text(report->sweep, "state");
+    int64_t best = best_trial(report);
     int64_t failed =
-        best < 0 || strcmp(state, "paused") == 0 ? a_trial(ending, "failed") : -1;
+        best < 0 || strcmp(state, "paused") == 0 ? a_trial(report, "failed") : -1;
     bool open = strcmp(state, "running") == 0 || strcmp(state, "paused") == 0;
     struct proposal again =
         open ? (struct proposal){ "resume", -1, "go on" }
@@ -357,17 +359,17 @@ static void propose(const struct ending *ending, struct proposal out[PROPOSALS])
         out[1] = (struct proposal){ "explain", -1, "why it rests" };
         out[2] = (struct proposal){ "trials", -1, "what there is so far" };
     } else if (best >= 0) {
-        out[0] = ending->has_plot
+        out[0] = report->has_plot
                      ? (struct proposal){ "plot history", -1, "how the best was found" }
                      : (struct proposal){ "best -k 10", -1, "what came close" };
-        if (needs_wider_range(ending)) {
+        if (needs_wider_range(report)) {
             out[0] = (struct proposal){ "init --from", -1,
                                         "write a sweep with wider ranges" };
         }
         out[1] = why;
-        out[2] = may_be_lucky(ending)
+        out[2] = may_be_lucky(report)
                      ? (struct proposal){ "confirm", -1, "was the best one lucky?" }
-                 : ending->where->connect == NULL
+                 : report->where->connect == NULL
                      ? (struct proposal){ "reproduce", best, "run the best once more" }
                      : (struct proposal){ "show", best, "all about the best" };
     } else {
@@ -378,12 +380,12 @@ static void propose(const struct ending *ending, struct proposal out[PROPOSALS])
 }
 
 /* Its name, or its id when a newer sweep has the name. */
-static void add_name(const struct ending *ending, struct strbuf *out)
+static void add_name(const struct final_report *report, struct strbuf *out)
 {
-    const char *name = json_text(ending->sweep, "name");
-    const char *id = json_text(ending->sweep, "id");
+    const char *name = json_text(report->sweep, "name");
+    const char *id = json_text(report->sweep, "id");
     AUTO_JSON json_t *found = NULL;
-    bool newest = look_ask(ending->look, "resolve", "ref", name, &found, NULL) == ERR_OK
+    bool newest = look_ask(report->look, "resolve", "ref", name, &found, NULL) == ERR_OK
                   && strcmp(json_text(found, "run_id"), id) == 0;
     if (newest) {
         output_clean(name, out);
@@ -392,16 +394,16 @@ static void add_name(const struct ending *ending, struct strbuf *out)
     }
 }
 
-void ending_next(const struct ending *ending, struct strbuf *out)
+void final_report_next(const struct final_report *report, struct strbuf *out)
 {
     AUTO_STRBUF struct strbuf name = STRBUF_INIT(LINE_BYTES);
     AUTO_STRBUF struct strbuf place = STRBUF_INIT(LINE_BYTES);
     struct strbuf lines[PROPOSALS];
     struct proposal proposals[PROPOSALS];
     size_t widest = 0;
-    propose(ending, proposals);
-    add_name(ending, &name);
-    where_add_options(ending->where, &place);
+    propose(report, proposals);
+    add_name(report, &name);
+    where_add_options(report->where, &place);
     for (size_t i = 0; i < PROPOSALS; i++) {
         AUTO_FREE char *trial = proposals[i].trial >= 0
                                     ? mem_printf("%s/%lld", strbuf_cstr(&name),
@@ -417,10 +419,11 @@ void ending_next(const struct ending *ending, struct strbuf *out)
     strbuf_adds(out, "next:\n");
     for (size_t i = 0; i < PROPOSALS; i++) {
         bool fits =
-            ending->width == 0
-            || widest + strlen("  # ") + strlen(proposals[i].why) <= ending->width;
+            report->width == 0
+            || widest + strlen("  # ") + strlen(proposals[i].why) <= report->width;
         display_pad(strbuf_str(&lines[i]),
-                    fits ? widest : display_width(strbuf_str(&lines[i])), false, out);
+                    fits ? widest : display_width(strbuf_str(&lines[i])), DISPLAY_LEFT,
+                    out);
         strbuf_addf(out, "%s%s\n", fits ? "  # " : "", fits ? proposals[i].why : "");
         strbuf_fini(&lines[i]);
     }

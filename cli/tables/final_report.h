@@ -12,7 +12,7 @@
 #include "base/strbuf.h"
 #include "coordinator/client/where.h"
 
-struct ending {
+struct final_report {
     struct look *look;
     const struct where *where;
     const json_t *sweep;    /* as `show` gives it */
@@ -23,16 +23,16 @@ struct ending {
 
 /* Appends the best trials and the parameters that matter; nothing when no trial has a
  * value, which *found_out tells. */
-enum err_code ending_best(const struct ending *ending,
-                          bool *found_out,
-                          struct strbuf *out,
-                          struct err *err) MUST_USE;
+enum err_code final_report_best(const struct final_report *report,
+                                bool *found_out,
+                                struct strbuf *out,
+                                struct err *err) MUST_USE;
 /* Appends the notes of a response to `findings`, wrapped to that width (0: none). */
-void ending_notes(const json_t *findings, size_t width, struct strbuf *out);
+void final_report_notes(const json_t *findings, size_t width, struct strbuf *out);
 /* Says on standard error if files of the best trial are missing, or if the sweep's
  * `model` was not registered. */
-void ending_warn(const struct ending *ending);
+void final_report_warn(const struct final_report *report);
 /* Appends the three commands that fit how the sweep ended. */
-void ending_next(const struct ending *ending, struct strbuf *out);
+void final_report_next(const struct final_report *report, struct strbuf *out);
 
 #endif

@@ -10,7 +10,7 @@
 
 #include "base/compiler.h"
 #include "base/strbuf.h"
-#include "cli/top/glyphs.h"
+#include "cli/term/display.h"
 
 enum style {
     STYLE_PLAIN,
@@ -25,7 +25,10 @@ enum style {
     STYLE_NR
 };
 
-struct place {
+/* Of one character with its combining marks; further marks are dropped. */
+#define GLYPH_BYTES_MAX 12u
+
+struct canvas_cell {
     char text[GLYPH_BYTES_MAX];
     uint8_t len; /* 0: covered by the wide sign before it */
     uint8_t style;
@@ -33,7 +36,7 @@ struct place {
 
 struct canvas {
     int rows, cols;
-    struct place *places; /* owned */
+    struct canvas_cell *cells; /* owned */
 };
 
 /* All blank. */

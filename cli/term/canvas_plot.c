@@ -8,17 +8,10 @@
 
 #include "base/mem.h"
 #include "base/num.h"
-
-#define DOTS_X 2
-#define DOTS_Y 4
+#include "cli/term/chart.h"
 
 /* Columns for the numbers at the axis. */
 #define LABEL_COLS 12
-
-struct dots {
-    int rows, cols; /* places */
-    uint8_t *masks; /* one a place */
-};
 
 struct range {
     double low, high;
@@ -48,26 +41,19 @@ static bool find_ranges(const struct points *points, struct range *x, struct ran
     return x->low <= x->high;
 }
 
-static void dot(const struct dots *dots, int x, int y)
-{
-    static const uint8_t bits[DOTS_Y][DOTS_X] = {
-        { 0x01, 0x08 }, { 0x02, 0x10 }, { 0x04, 0x20 }, { 0x40, 0x80 }
-    };
-    dots->masks[y / DOTS_Y * dots->cols + x / DOTS_X] |= bits[y % DOTS_Y][x % DOTS_X];
-}
-
-struct spot {
+struct dot {
     int x, y;
 };
 
-static void line(const struct dots *dots, struct spot from, struct spot to)
+static void draw_line(struct chart *chart, struct dot from, struct dot to)
 {
     int dx = to.x - from.x;
     int dy = to.y - from.y;
     int len = abs(dx) > abs(dy) ? abs(dx) : abs(dy);
     for (int i = 0; i <= len; i++) {
         double part = len > 0 ? (double)i / len : 0;
-        dot(dots, from.x + (int)lround(part * dx), from.y + (int)lround(part * dy));
+        chart_set_dot(chart, (size_t)(from.x + lround(part * dx)),
+                      (size_t)(from.y + lround(part * dy)), INK_PLAIN);
     }
 }
 
@@ -80,40 +66,41 @@ static int scale(double value, const struct range *range, int n)
     return (int)lround(part * (n - 1));
 }
 
-static void draw_points(const struct dots *dots,
+static void draw_points(struct chart *chart,
                         const struct plot *plot,
                         const struct range *x,
                         const struct range *y)
 {
-    struct spot last = { -1, 0 };
+    struct dot last = { -1, 0 };
     for (size_t i = 0; i < plot->points->len; i++) {
         const struct point *point = &plot->points->ptr[i];
         if (!point_is_finite(point)) {
             continue;
         }
-        int high = dots->rows * DOTS_Y;
-        struct spot spot = { scale(point->x, x, dots->cols * DOTS_X),
-                             high - 1 - scale(point->y, y, high) };
-        struct spot corner = { spot.x, last.x >= 0 ? last.y : spot.y };
+        struct dot dot = { scale(point->x, x, (int)chart->width * CHART_DOTS_X),
+                           scale(point->y, y, (int)chart->height * CHART_DOTS_Y) };
+        struct dot corner = { dot.x, last.x >= 0 ? last.y : dot.y };
         if (last.x >= 0 && plot->steps) {
-            line(dots, last, corner);
+            draw_line(chart, last, corner);
             last = corner;
         }
-        line(dots, last.x >= 0 ? last : spot, spot);
-        last = spot;
+        draw_line(chart, last.x >= 0 ? last : dot, dot);
+        last = dot;
     }
 }
 
-static void show_dots(struct canvas *canvas, const struct plot *plot, struct dots dots)
+static void
+show_dots(struct canvas *canvas, const struct plot *plot, const struct chart *chart)
 {
-    for (int row = 0; row < dots.rows; row++) {
-        for (int col = 0; col < dots.cols; col++) {
-            uint8_t mask = dots.masks[row * dots.cols + col];
-            char sign[] = { (char)0xe2, (char)(0xa0 | mask >> 6),
-                            (char)(0x80 | (mask & 0x3f)), '\0' };
-            if (mask != 0) {
-                struct strip at = { plot->row + row, plot->col + LABEL_COLS + col, 1 };
-                canvas_put(canvas, at, STYLE_CURVE, sign);
+    AUTO_STRBUF struct strbuf cell = STRBUF_INIT(GLYPH_BYTES_MAX);
+    for (size_t row = 0; row < chart->height; row++) {
+        for (size_t col = 0; col < chart->width; col++) {
+            struct strip at = { plot->row + (int)row, plot->col + LABEL_COLS + (int)col,
+                                1 };
+            strbuf_reset(&cell);
+            chart_print_cell(chart, col, row, &cell);
+            if (!str_eq_c(strbuf_str(&cell), " ")) {
+                canvas_put(canvas, at, STYLE_CURVE, strbuf_cstr(&cell));
             }
         }
     }
@@ -153,19 +140,21 @@ void plot_draw(struct canvas *canvas, const struct plot *plot)
 {
     struct range x;
     struct range y;
-    struct dots dots = { plot->rows - 1, plot->cols - LABEL_COLS, NULL };
-    if (dots.rows < 1 || dots.cols < 1) {
+    int rows = plot->rows - 1;
+    int cols = plot->cols - LABEL_COLS;
+    if (rows < 1 || cols < 1) {
         return;
     }
     if (!find_ranges(plot->points, &x, &y)) {
-        struct strip at = { plot->row + dots.rows / 2, plot->col + LABEL_COLS,
-                            dots.cols };
+        struct strip at = { plot->row + rows / 2, plot->col + LABEL_COLS, cols };
         canvas_put(canvas, at, STYLE_FAINT, "no values yet");
         return;
     }
-    dots.masks = mem_alloc_array((size_t)dots.rows, (size_t)dots.cols);
-    draw_points(&dots, plot, &x, &y);
-    show_dots(canvas, plot, dots);
+    AUTO_CHART struct chart chart = { .style.unicode = true,
+                                      .width = (size_t)cols,
+                                      .height = (size_t)rows };
+    chart.cells = mem_alloc_array(chart.width * chart.height, sizeof *chart.cells);
+    draw_points(&chart, plot, &x, &y);
+    show_dots(canvas, plot, &chart);
     show_axes(canvas, plot, &x, &y);
-    mem_free(dots.masks);
 }

@@ -6,10 +6,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "cli/plot/text_cells.h"
-
-#define DOTS_X 2
-#define DOTS_Y 4
+#include "cli/term/display.h"
 
 #define LABEL_BYTES_MAX 4096
 #define LABEL_CELLS_MAX 14
@@ -53,7 +50,7 @@ struct chart chart_new(struct chart_style style,
     for (size_t n = y_ticks(&chart, ticks), i = 0; i < n; i++) {
         AUTO_STRBUF struct strbuf label = STRBUF_INIT(LABEL_BYTES_MAX);
         scale_label(&y, ticks[i], &label);
-        size_t cells = text_cells(strbuf_str(&label));
+        size_t cells = display_width(strbuf_str(&label));
         chart.left = cells > chart.left ? cells : chart.left;
     }
     width = width < 20 ? 20 : width;
@@ -82,15 +79,15 @@ void chart_mark(struct chart *chart, double x, double y, char mark, enum ink ink
     }
 }
 
-/* Column and row count dots, from the lower left. */
-static void set_dot(struct chart *chart, size_t column, size_t row, enum ink ink)
+void chart_set_dot(struct chart *chart, size_t column, size_t row, enum ink ink)
 {
-    static const uint8_t bits[DOTS_Y][DOTS_X] = {
+    static const uint8_t bits[CHART_DOTS_Y][CHART_DOTS_X] = {
         { 0x40, 0x80 }, { 0x04, 0x20 }, { 0x02, 0x10 }, { 0x01, 0x08 }
     };
-    size_t at = (chart->height - 1 - row / DOTS_Y) * chart->width + column / DOTS_X;
+    size_t at =
+        (chart->height - 1 - row / CHART_DOTS_Y) * chart->width + column / CHART_DOTS_X;
     struct chart_cell *cell = &chart->cells[at];
-    cell->dots |= bits[row % DOTS_Y][column % DOTS_X];
+    cell->dots |= bits[row % CHART_DOTS_Y][column % CHART_DOTS_X];
     cell->ink = cell->mark == 0 ? (uint8_t)ink : cell->ink;
 }
 
@@ -100,9 +97,9 @@ void chart_dot(struct chart *chart, double x, double y, char mark, enum ink ink)
     size_t row = 0;
     if (!chart->style.unicode) {
         chart_mark(chart, x, y, mark, ink);
-    } else if (place(&chart->x, x, chart->width * DOTS_X, &column)
-               && place(&chart->y, y, chart->height * DOTS_Y, &row)) {
-        set_dot(chart, column, row, ink);
+    } else if (place(&chart->x, x, chart->width * CHART_DOTS_X, &column)
+               && place(&chart->y, y, chart->height * CHART_DOTS_Y, &row)) {
+        chart_set_dot(chart, column, row, ink);
     }
 }
 
@@ -129,7 +126,7 @@ void chart_line(struct chart *chart, const struct chart_line *line)
     double x1 = scale_at(&chart->x, line->x1);
     double y0 = scale_at(&chart->y, line->y0);
     double y1 = scale_at(&chart->y, line->y1);
-    double fine = chart->style.unicode ? DOTS_Y : 1;
+    double fine = chart->style.unicode ? CHART_DOTS_Y : 1;
     double across = fabs(x1 - x0) * (double)chart->width * fine;
     double up = fabs(y1 - y0) * (double)chart->height * fine;
     double longest = across > up ? across : up;
@@ -204,9 +201,12 @@ static void braille(uint8_t dots, char text[4])
     text[3] = '\0';
 }
 
-static void
-print_cell(const struct chart *chart, const struct chart_cell *cell, struct strbuf *out)
+void chart_print_cell(const struct chart *chart,
+                      size_t column,
+                      size_t row,
+                      struct strbuf *out)
 {
+    const struct chart_cell *cell = &chart->cells[row * chart->width + column];
     char text[4] = { cell->mark, '\0' };
     if (cell->mark == 0 && cell->dots == 0) {
         strbuf_adds(out, shade_text(chart->style, cell->shade));
@@ -235,7 +235,7 @@ static void print_left(const struct chart *chart,
             scale_label(&chart->y, ticks[i], &label);
         }
     }
-    text_put(strbuf_str(&label), chart->left, TEXT_RIGHT, out);
+    display_pad(strbuf_str(&label), chart->left, DISPLAY_ASCII | DISPLAY_RIGHT, out);
     const char *axis = is_tick ? " \xe2\x94\xa4" : " \xe2\x94\x82";
     strbuf_adds(out, chart->style.unicode ? axis : is_tick ? " +" : " |");
 }
@@ -253,7 +253,7 @@ static void print_below(const struct chart *chart,
         AUTO_STRBUF struct strbuf label = STRBUF_INIT(LABEL_BYTES_MAX);
         size_t at = 0;
         scale_label(&chart->x, ticks[i], &label);
-        size_t cells = text_cells(strbuf_str(&label));
+        size_t cells = display_width(strbuf_str(&label));
         cells = cells > slot ? slot : cells;
         if (!place(&chart->x, ticks[i], chart->width, &at) || cells > all) {
             continue;
@@ -262,12 +262,12 @@ static void print_below(const struct chart *chart,
         size_t from = at > cells / 2 ? at - cells / 2 : 0;
         from = from + cells > all ? all - cells : from;
         if (used == 0 || from > used) {
-            text_put(str_from(""), from - used, TEXT_LEFT, out);
-            text_put(strbuf_str(&label), cells, TEXT_LEFT, out);
+            display_pad(str_from(""), from - used, DISPLAY_ASCII, out);
+            display_pad(strbuf_str(&label), cells, DISPLAY_ASCII, out);
             used = from + cells;
         }
     }
-    text_put(str_from(""), all - used, TEXT_LEFT, out);
+    display_pad(str_from(""), all - used, DISPLAY_ASCII, out);
     strbuf_addc(out, '\n');
 }
 
@@ -277,7 +277,7 @@ static void print_axis(const struct chart *chart,
                        struct strbuf *out)
 {
     bool unicode = chart->style.unicode;
-    text_put(str_from(""), chart->left + 1, TEXT_LEFT, out);
+    display_pad(str_from(""), chart->left + 1, DISPLAY_ASCII, out);
     strbuf_adds(out, unicode ? "\xe2\x94\x94" : "+");
     for (size_t column = 0; column < chart->width; column++) {
         bool is_tick = false;
@@ -298,7 +298,7 @@ void chart_print(const struct chart *chart, struct strbuf *out)
     for (size_t row = 0; row < chart->height; row++) {
         print_left(chart, row, ticks, len, out);
         for (size_t column = 0; column < chart->width; column++) {
-            print_cell(chart, &chart->cells[row * chart->width + column], out);
+            chart_print_cell(chart, column, row, out);
         }
         strbuf_addc(out, '\n');
     }

@@ -36,6 +36,9 @@ struct chart_cell {
     uint8_t shade; /* 1 to CHART_SHADES */
 };
 #define CHART_SHADES 4
+/* Braille dots in a cell. */
+#define CHART_DOTS_X 2
+#define CHART_DOTS_Y 4
 
 struct chart {
     struct chart_style style;
@@ -70,6 +73,14 @@ void chart_line(struct chart *chart, const struct chart_line *line);
 /* A cell of the area, from its upper left; 1 is the lightest. */
 void chart_shade(struct chart *chart, size_t column, size_t row, unsigned shade);
 
+/* Sets one braille dot. Column and row count dots from the lower left. */
+void chart_set_dot(struct chart *chart, size_t column, size_t row, enum ink ink);
+
+/* Appends one cell, counted from the upper left. */
+void chart_print_cell(const struct chart *chart,
+                      size_t column,
+                      size_t row,
+                      struct strbuf *out);
 /* Appends the lines, each of the whole width. */
 void chart_print(const struct chart *chart, struct strbuf *out);
 

@@ -8,40 +8,41 @@
 
 #define LINE_BYTES ((size_t)1024 * 1024)
 
-void note_init(struct note *note, size_t width, const char *end)
+void common_values_init(struct common_values *common, size_t width, const char *end)
 {
-    *note =
-        (struct note){ .width = width, .end = end, .line = STRBUF_INIT(LINE_BYTES) };
+    *common = (struct common_values){ .width = width,
+                                      .end = end,
+                                      .line = STRBUF_INIT(LINE_BYTES) };
 }
 
-void note_add(struct note *note,
-              const char *name,
-              const json_t *value,
-              enum output_kind kind)
+void common_values_add(struct common_values *common,
+                       const char *name,
+                       const json_t *value,
+                       enum output_kind kind)
 {
-    size_t before = note->line.len;
-    strbuf_adds(&note->line, before > 0 ? ", " : "");
-    output_clean(name, &note->line);
-    strbuf_adds(&note->line, " = ");
-    output_cell_as(value, kind, &note->line);
-    size_t width = display_width(strbuf_str(&note->line)) + strlen(note->end)
+    size_t before = common->line.len;
+    strbuf_adds(&common->line, before > 0 ? ", " : "");
+    output_clean(name, &common->line);
+    strbuf_adds(&common->line, " = ");
+    output_cell_as(value, kind, &common->line);
+    size_t width = display_width(strbuf_str(&common->line)) + strlen(common->end)
                    + strlen(" and 999 more");
-    if (note->width > 0 && width > note->width) {
-        strbuf_truncate(&note->line, before);
-        note->left++;
+    if (common->width > 0 && width > common->width) {
+        strbuf_truncate(&common->line, before);
+        common->left++;
     }
 }
 
-void note_end(struct note *note, struct strbuf *out)
+void common_values_end(struct common_values *common, struct strbuf *out)
 {
-    strbuf_add_str(out, strbuf_str(&note->line));
-    if (note->left > 0) {
+    strbuf_add_str(out, strbuf_str(&common->line));
+    if (common->left > 0) {
         strbuf_addf(out,
-                    note->line.len > 0 ? " and %zu more" : "%zu columns are the same",
-                    note->left);
+                    common->line.len > 0 ? " and %zu more" : "%zu columns are the same",
+                    common->left);
     }
-    if (note->line.len + note->left > 0) {
-        strbuf_addf(out, "%s\n", note->end);
+    if (common->line.len + common->left > 0) {
+        strbuf_addf(out, "%s\n", common->end);
     }
-    strbuf_fini(&note->line);
+    strbuf_fini(&common->line);
 }

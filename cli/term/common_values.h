@@ -9,21 +9,21 @@
 
 #include "base/json.h"
 #include "base/strbuf.h"
-#include "cli/io/output.h"
+#include "cli/term/print.h"
 
-struct note {
+struct common_values {
     size_t width;    /* of the screen; 0: there is none */
     const char *end; /* " in all 20"; borrowed */
     struct strbuf line;
     size_t left; /* what had no room, of which only the number is told */
 };
 
-void note_init(struct note *note, size_t width, const char *end);
-void note_add(struct note *note,
-              const char *name,
-              const json_t *value,
-              enum output_kind kind);
+void common_values_init(struct common_values *common, size_t width, const char *end);
+void common_values_add(struct common_values *common,
+                       const char *name,
+                       const json_t *value,
+                       enum output_kind kind);
 /* Appends the line unless there is nothing to say, and frees it. */
-void note_end(struct note *note, struct strbuf *out);
+void common_values_end(struct common_values *common, struct strbuf *out);
 
 #endif

@@ -149,19 +149,26 @@ static bool is_among(const struct range *ranges, size_t len, uint32_t c)
     return low < len && c >= ranges[low].first;
 }
 
-/* Of the character that the text begins with; *bytes_out is at least 1. */
-static size_t width_of_first(struct str text, size_t *bytes_out)
+uint32_t display_code_point(struct str text)
 {
     static const unsigned char lead_mask[] = { 0, 0x7F, 0x1F, 0x0F, 0x07 };
     size_t len = str_utf8_len(text);
-    *bytes_out = len > 0 ? len : 1;
-    if (len <= 1) {
-        return 1; /* a wrong byte is shown as one sign */
-    }
-    uint32_t c = (unsigned char)text.ptr[0] & lead_mask[len];
+    uint32_t c = len > 0 ? (unsigned char)text.ptr[0] & lead_mask[len] : 0;
     for (size_t i = 1; i < len; i++) {
         c = c << 6U | ((unsigned char)text.ptr[i] & 0x3FU);
     }
+    return c;
+}
+
+/* Width of the first character; *bytes_out is at least 1. */
+static size_t width_of_first(struct str text, size_t *bytes_out)
+{
+    size_t len = str_utf8_len(text);
+    *bytes_out = len > 0 ? len : 1;
+    if (len <= 1) {
+        return 1; /* an invalid byte is shown as U+FFFD */
+    }
+    uint32_t c = display_code_point(text);
     if (is_among(zero, ARRAY_LEN(zero), c)) {
         return 0;
     }
@@ -192,8 +199,10 @@ struct str display_head(struct str text, size_t columns)
     return str_sub(text, 0, at);
 }
 
-void display_pad(struct str text, size_t columns, bool right, struct strbuf *out)
+void display_pad(struct str text, size_t columns, unsigned flags, struct strbuf *out)
 {
+    bool right = (flags & DISPLAY_RIGHT) != 0;
+    const char *ellipsis = (flags & DISPLAY_ASCII) != 0 ? "~" : "\xe2\x80\xa6";
     size_t width = display_width(text);
     bool cut = width > columns;
     struct str shown = cut ? display_head(text, columns > 0 ? columns - 1 : 0) : text;
@@ -202,7 +211,7 @@ void display_pad(struct str text, size_t columns, bool right, struct strbuf *out
         strbuf_addc(out, ' ');
     }
     strbuf_add_str(out, shown);
-    strbuf_adds(out, cut && columns > 0 ? "\xe2\x80\xa6" : "");
+    strbuf_adds(out, cut && columns > 0 ? ellipsis : "");
     for (size_t i = width; !right && i < columns; i++) {
         strbuf_addc(out, ' ');
     }

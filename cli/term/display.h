@@ -6,15 +6,24 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "base/str.h"
 #include "base/strbuf.h"
 
 size_t display_width(struct str text);
-/* As many of its first characters as fit into so many columns. */
+/* The longest prefix that fits into `columns`. */
 struct str display_head(struct str text, size_t columns);
-/* Appends the text in exactly so many columns: cut with an ellipsis, or padded. right:
- * it stands at the right end. */
-void display_pad(struct str text, size_t columns, bool right, struct strbuf *out);
+
+enum display_flags {
+    DISPLAY_LEFT = 0,
+    DISPLAY_RIGHT = 1u << 0, /* align right */
+    DISPLAY_ASCII = 1u << 1  /* mark truncation with "~" instead of an ellipsis */
+};
+/* Appends the text, padded or truncated to exactly `columns`. */
+void display_pad(struct str text, size_t columns, unsigned flags, struct strbuf *out);
+
+/* The first code point; 0 if the text does not start with valid UTF-8. */
+uint32_t display_code_point(struct str text);
 
 #endif

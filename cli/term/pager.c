@@ -17,7 +17,7 @@
 #include "base/mem.h"
 #include "base/printable.h"
 #include "base/sys/fsx.h"
-#include "cli/io/output.h"
+#include "cli/term/print.h"
 
 #define WORDS_MAX 32
 

@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "base/num.h"
-#include "cli/io/output.h"
 #include "cli/term/display.h"
+#include "cli/term/print.h"
 
 /* A terminal is redrawn at most so often. */
 #define REDRAW_MS 200
@@ -200,11 +200,11 @@ void progress_from_summary(const struct sweep_summary *summary,
     memcpy(out->counts, summary->counts, sizeof out->counts);
 }
 
-void progress_from_json(const json_t *answer, struct progress_view *out)
+void progress_from_json(const json_t *response, struct progress_view *out)
 {
-    const char *state = json_string_value(json_object_get(answer, "state"));
-    const char *name = json_string_value(json_object_get(answer, "name"));
-    const json_t *trials = json_object_get(answer, "trials");
+    const char *state = json_string_value(json_object_get(response, "state"));
+    const char *name = json_string_value(json_object_get(response, "name"));
+    const json_t *trials = json_object_get(response, "trials");
     *out = (struct progress_view){
         .name = name != NULL ? name : "",
         .paused = state != NULL && strcmp(state, "paused") == 0,
@@ -213,6 +213,6 @@ void progress_from_json(const json_t *answer, struct progress_view *out)
         const char *key = trial_state_name((enum trial_state)i);
         out->counts[i] = (uint32_t)json_integer_value(json_object_get(trials, key));
     }
-    const json_t *best = json_object_get(answer, "best");
+    const json_t *best = json_object_get(response, "best");
     out->has_best = best != NULL && json_f64_value(best, &out->best) == ERR_OK;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* table.c – see table.h.
  * Owns what is said above and below the rows. Does not know where rows come from. */
-#include "cli/tables/field.h"
+#include "cli/term/table.h"
 
 #include <string.h>
 
@@ -13,27 +13,18 @@
 /* A line of a table, or the names of its columns. */
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
 
-const struct table_column *field_column(const struct table *table,
-                                        const struct table_field *field)
-{
-    return &table->columns[field->column];
-}
-
-bool field_is_same(const struct table *table, const struct table_field *field)
-{
-    return table->rows > 1 && field->filled == table->rows && !field->differs;
-}
-
 /* ---- the columns that rows have -------------------------------------------------- */
 
-static struct table_field *find_path(const struct table *table, const char *path)
+static bool has_field(const struct table *table, size_t column, const char *path)
 {
     for (size_t i = 0; i < table->fields.len; i++) {
-        if (strcmp(table->fields.ptr[i]->path, path) == 0) {
-            return table->fields.ptr[i];
+        const struct table_field *field = table->fields.ptr[i];
+        if (field->column == &table->columns[column]
+            && strcmp(field->path, path) == 0) {
+            return true;
         }
     }
-    return NULL;
+    return false;
 }
 
 /* Takes the path, so it is not const. Stands behind what came from the same column or
@@ -45,13 +36,14 @@ static void add_field(struct table *table, size_t column, char *path, const char
     struct table_field *field = mem_alloc(sizeof *field);
     output_clean(table->columns[column].title, &title);
     output_clean(name, &title);
-    *field = (struct table_field){
-        .path = path, .title = strbuf_take(&title), .column = column, .numeric = true
-    };
+    *field = (struct table_field){ .path = path,
+                                   .title = strbuf_take(&title),
+                                   .column = &table->columns[column],
+                                   .numeric = true };
     size_t at = table->fields.len;
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): pointers are meant */
     vec_push(&table->fields, field);
-    for (; at > 0 && table->fields.ptr[at - 1]->column > column; at--) {
+    for (; at > 0 && table->fields.ptr[at - 1]->column > field->column; at--) {
         table->fields.ptr[at] = table->fields.ptr[at - 1];
     }
     table->fields.ptr[at] = field;
@@ -64,7 +56,7 @@ void table_expect(struct table *table, const char *head, const char *name)
     for (size_t i = 0; i < table->columns_len; i++) {
         if (strcmp(table->columns[i].path, all) == 0 && shown) {
             AUTO_FREE char *path = mem_printf("%s.%s", head, name);
-            if (find_path(table, path) == NULL) {
+            if (!has_field(table, i, path)) {
                 add_field(table, i, mem_take(&path), name);
             }
         }
@@ -79,7 +71,7 @@ static void find_fields(struct table *table, const json_t *row)
         const char *name = NULL;
         json_t *value = NULL;
         if (star == NULL) {
-            if (find_path(table, path) == NULL) {
+            if (!has_field(table, i, path)) {
                 add_field(table, i, mem_strdup(path), "");
             }
             continue;
@@ -96,7 +88,7 @@ static void
 measure(const struct table *table, struct table_field *field, const json_t *row)
 {
     AUTO_STRBUF struct strbuf cell = STRBUF_INIT(TEXT_BYTES_MAX);
-    enum output_kind kind = field_column(table, field)->kind;
+    enum output_kind kind = field->column->kind;
     const json_t *value = output_value_at(row, field->path);
     output_cell_as(value, kind, &cell);
     if (cell.len == 0) {
@@ -104,8 +96,10 @@ measure(const struct table *table, struct table_field *field, const json_t *row)
     }
     size_t width = display_width(strbuf_str(&cell));
     field->width = width > field->width ? width : field->width;
-    field->numeric = field->numeric && json_is_number(value)
-                     && (kind == OUTPUT_TEXT || kind == OUTPUT_RARE);
+    field->numeric =
+        field->numeric && json_is_number(value)
+        && (kind == OUTPUT_TEXT
+            || (kind == OUTPUT_RARE && table->overflow != TABLE_CUT_LINES));
     field->filled++;
     if (field->first == NULL) {
         field->first = json_deep_copy(value);
@@ -211,26 +205,29 @@ static void add_same(const struct table *table, struct strbuf *out)
 {
     AUTO_FREE char *end =
         mem_printf(" in %s %zu", table->more ? "the first" : "all", table->rows);
-    struct note note;
-    note_init(&note, table->width, end);
-    for (size_t i = 0; i < table->fields.len && table->wanted == NULL; i++) {
+    struct common_values common;
+    common_values_init(&common, table->width, end);
+    for (size_t i = 0; i < table->fields.len; i++) {
         const struct table_field *field = table->fields.ptr[i];
-        const struct table_column *column = field_column(table, field);
-        if (column->role != TABLE_KEY && field_is_same(table, field)) {
-            note_add(&note, field->title, field->first, column->kind);
+        if (table_folds(table, field)) {
+            common_values_add(&common, field->title, field->first, field->column->kind);
         }
     }
-    note_end(&note, out);
+    common_values_end(&common, out);
 }
 
-/* Without blanks at its end. */
-static void end_line(struct strbuf *line, struct strbuf *out)
+/* Appends the line without trailing spaces, truncated to the terminal's width. */
+static void end_line(const struct table *table, struct strbuf *line, struct strbuf *out)
 {
     while (line->len > 0 && line->ptr[line->len - 1] == ' ') {
         strbuf_truncate(line, line->len - 1);
     }
-    strbuf_addf(out, "%s\n", strbuf_cstr(line));
-    strbuf_reset(line);
+    if (table->width > 1 && display_width(strbuf_str(line)) > table->width) {
+        display_pad(strbuf_str(line), table->width, DISPLAY_LEFT, out);
+    } else {
+        strbuf_add_str(out, strbuf_str(line));
+    }
+    strbuf_addc(out, '\n');
 }
 
 /* row NULL: the titles. */
@@ -246,21 +243,24 @@ static void add_row(const struct table *table,
         strbuf_reset(&cell);
         if (row != NULL) {
             output_cell_as(output_value_at(row, fields[i]->path),
-                           field_column(table, fields[i])->kind, &cell);
+                           fields[i]->column->kind, &cell);
         }
-        strbuf_adds(&line, i > 0 ? "  " : "");
+        strbuf_adds(&line, line.len > 0 ? "  " : "");
         display_pad(row == NULL ? str_from(fields[i]->title) : strbuf_str(&cell),
-                    fields[i]->shown, fields[i]->numeric && table->rows > 0, &line);
+                    fields[i]->shown,
+                    fields[i]->numeric && table->rows > 0 ? DISPLAY_RIGHT
+                                                          : DISPLAY_LEFT,
+                    &line);
     }
-    end_line(&line, out);
+    end_line(table, &line, out);
 }
 
 void table_add(struct table *table, const json_t *rows, struct strbuf *out)
 {
     AUTO_STRBUF struct strbuf heading = STRBUF_INIT(TEXT_BYTES_MAX);
-    AUTO_STRBUF struct strbuf unshown = STRBUF_INIT(TEXT_BYTES_MAX);
+    AUTO_STRBUF struct strbuf omitted = STRBUF_INIT(TEXT_BYTES_MAX);
     size_t len = 0;
-    AUTO_FREE struct table_field **fields = field_layout(table, &len, &unshown);
+    AUTO_FREE struct table_field **fields = table_layout(table, &len, &omitted);
     add_row(table, fields, len, NULL, &heading);
     if (table->heading == NULL || strcmp(table->heading, strbuf_cstr(&heading)) != 0) {
         strbuf_adds(out, table->heading != NULL ? "\n" : "");
@@ -272,15 +272,15 @@ void table_add(struct table *table, const json_t *rows, struct strbuf *out)
     for (size_t r = 0; r < json_array_size(rows); r++) {
         add_row(table, fields, len, json_array_get(rows, r), out);
     }
-    mem_free(table->unshown);
-    table->unshown = strbuf_take(&unshown);
+    mem_free(table->omitted);
+    table->omitted = strbuf_take(&omitted);
 }
 
 void table_end(const struct table *table, struct strbuf *out)
 {
     const char *head =
-        table->unshown_says != NULL ? table->unshown_says : "--columns shows more:";
-    struct str rest = str_from(table->unshown);
+        table->omitted_label != NULL ? table->omitted_label : "--columns shows more:";
+    struct str rest = str_from(table->omitted);
     struct str name;
     size_t used = strlen(head);
     if (rest.len == 0) {
@@ -314,7 +314,7 @@ void table_fini(struct table *table)
     vec_fini(&table->fields);
     vec_fini(&table->chosen);
     mem_free(table->heading);
-    mem_free(table->unshown);
+    mem_free(table->omitted);
 }
 
 enum err_code table_print(struct table *table,

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* table.h – tables for people, which end where the screen does.
+/* table.h – lays out JSON rows as a table that fits the terminal.
  *
- * What every row has is left out and said in a line above; columns that do not fit are
- * named below. Rows come in pages, so that long tables begin at once: when a later page
- * shows that something differs after all, its columns are told again. */
+ * Rows arrive in pages, so that a long table starts printing immediately. If a later
+ * page changes the layout, the heading is printed again. */
 #ifndef CLI_TERM_TABLE_H
 #define CLI_TERM_TABLE_H
 
@@ -15,54 +14,89 @@
 #include "base/json.h"
 #include "base/strbuf.h"
 #include "base/vec.h"
-#include "cli/io/output.h"
+#include "cli/term/print.h"
 
+/* Wider cells are truncated, also when the output is not a terminal. */
+#define TABLE_CELL_WIDTH_MAX 60
+/* Spaces between columns. */
+#define TABLE_GAP 2
+
+/* A column as the caller declares it. */
 struct table_column {
-    const char *path;  /* as in struct output_column */
-    const char *title; /* with "*": put before each member's name */
+    const char *path;  /* "trials.finished"; "params.*" expands to all keys */
+    const char *title; /* with "*": a prefix for each key */
     enum output_kind kind;
     enum {
         TABLE_PLAIN,
-        TABLE_KEY, /* says what the row is: there even if it never changes */
-        TABLE_LONG /* text that gives way when the screen is narrow */
+        TABLE_KEY, /* identifies the row; shown even if it is constant */
+        TABLE_LONG /* free text, whose width adapts to the terminal */
     } role;
 };
 
-struct table_field; /* a column that rows have turned out to have */
+/* A column found in the rows. */
+struct table_field {
+    const struct table_column *column; /* its declaration */
+    char *path;                        /* owned */
+    char *title;                       /* owned, printable */
+    size_t width;                      /* of the widest cell */
+    size_t filled;                     /* rows with a value */
+    json_t *first;                     /* the first value, owned */
+    bool differs;                      /* some row has another value */
+    bool numeric;                      /* all values are numbers */
+    size_t shown;                      /* width assigned by table_layout */
+};
+
+/* How a table saves space. Columns without any value are always omitted. */
+enum table_overflow {
+    /* Constant columns move to a line above the table. Columns that do not fit are
+     * omitted and listed below it. */
+    TABLE_DROP_COLUMNS,
+    /* All columns stay, and each line is truncated at the terminal's edge. */
+    TABLE_CUT_LINES,
+    /* For full-screen views: narrow columns, the last of them truncated. */
+    TABLE_CUT_COLUMNS
+};
 
 struct table {
     const struct table_column *columns; /* borrowed */
     size_t columns_len;
-    const char *wanted; /* --columns: these, in that order; NULL: what differs */
-    size_t width;       /* of the screen; 0: there is none */
-    const char
-        *unshown_says; /* before the names of what had no room; NULL: --columns */
-    bool more;         /* rows follow those that were given so far */
+    enum table_overflow overflow;
+    const char *wanted;        /* the value of --columns, or NULL */
+    size_t width;              /* of the terminal; 0: unlimited */
+    const char *omitted_label; /* introduces the omitted columns; NULL: the default */
+    bool more;                 /* more pages follow */
     /* private */
     VEC(struct table_field *) fields;
-    VEC(struct table_field *) chosen; /* of `wanted` */
+    VEC(struct table_field *) chosen; /* by `wanted` */
     size_t rows;
-    char *heading; /* owned; as it was told last */
-    char *unshown; /* owned; names of what did not fit */
+    char *heading; /* owned; as last printed */
+    char *omitted; /* owned; titles of the columns that did not fit */
 };
 
-/* Looks at further rows, which table_add then prints. */
+/* Finds and measures the columns of a page of rows. */
 void table_learn(struct table *table, const json_t *rows);
-/* There may be a column of that path although no row had a value yet. */
+/* Declares the column "head.name" although no row has had a value for it yet. */
 void table_expect(struct table *table, const char *head, const char *name);
-/* Finds the columns of `wanted`; ERR_USAGE with the nearest name. */
+/* Resolves `wanted`. ERR_USAGE, with the nearest name, for an unknown column. */
 enum err_code table_choose(struct table *table, struct err *err) MUST_USE;
-/* Appends the rows that were learnt last. */
+/* Appends rows that table_learn has seen, after the heading if that has changed. */
 void table_add(struct table *table, const json_t *rows, struct strbuf *out);
-/* Appends what is to be said below. */
+/* Appends the list of omitted columns. */
 void table_end(const struct table *table, struct strbuf *out);
 void table_fini(struct table *table);
 #define AUTO_TABLE CLEANUP(table_fini)
 
-/* All of it at once, for rows that are there. */
+/* All of the above, for a single page. */
 enum err_code table_print(struct table *table,
                           const json_t *rows,
                           struct strbuf *out,
                           struct err *err) MUST_USE;
+
+/* Returns the visible fields in order, with `shown` set; the caller frees the array.
+ * Appends the titles of those that do not fit to `omitted`, separated by commas. */
+struct table_field **
+table_layout(const struct table *table, size_t *len_out, struct strbuf *omitted);
+/* Whether the field is constant, and so is printed above the table instead of in it. */
+bool table_folds(const struct table *table, const struct table_field *field);
 
 #endif

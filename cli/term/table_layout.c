@@ -1,49 +1,68 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* table_layout.c – which columns a screen has room for.
- * Owns the order in which they give way: first long texts get short, then what does not
- * fit is left out, from the left on. Does not know how cells look. */
-#include "cli/tables/field.h"
+/* table_layout.c – chooses the visible columns of a table and their widths.
+ *
+ * Free text is shortened first. Then columns are placed from left to right, skipping
+ * those that do not fit. */
+#include "cli/term/table.h"
 
 #include "base/mem.h"
 #include "cli/term/display.h"
 
-/* Wider cells are cut, also without a screen. */
-#define CELL_WIDTH_MAX 60
-/* A long text keeps so much, or this part of the screen. */
+/* Shortened text keeps this width, or this fraction of the terminal if that is more. */
 #define LONG_WIDTH_MIN 8
 #define LONG_PART      4
-#define GAP            2
+
+/* Limits for TABLE_CUT_COLUMNS. */
+#define NARROW_CELL_MAX  24
+#define NARROW_TITLE_MAX 12
+#define NARROW_CUT_MIN   6
 
 static size_t min(size_t a, size_t b)
 {
     return a < b ? a : b;
 }
 
-static size_t full_width(const struct table_field *field)
+static size_t max(size_t a, size_t b)
+{
+    return a > b ? a : b;
+}
+
+static bool is_long(const struct table_field *field)
+{
+    return field->column->role == TABLE_LONG;
+}
+
+static size_t full_width(const struct table *table, const struct table_field *field)
 {
     size_t title = display_width(str_from(field->title));
-    return min(title > field->width ? title : field->width, CELL_WIDTH_MAX);
+    if (table->overflow == TABLE_CUT_COLUMNS) {
+        return max(min(title, NARROW_TITLE_MAX),
+                   is_long(field) ? field->width : min(field->width, NARROW_CELL_MAX));
+    }
+    return min(max(title, field->width), TABLE_CELL_WIDTH_MAX);
 }
 
-static bool is_long(const struct table *table, const struct table_field *field)
+bool table_folds(const struct table *table, const struct table_field *field)
 {
-    return field_column(table, field)->role == TABLE_LONG;
+    return table->overflow == TABLE_DROP_COLUMNS && table->wanted == NULL
+           && field->column->role != TABLE_KEY && table->rows > 1
+           && field->filled == table->rows && !field->differs;
 }
 
-/* Those that are shown if there is room: what was chosen, else what differs. */
+/* The fields that an unlimited terminal would show, at their full widths. */
 static struct table_field **candidates(const struct table *table, size_t *len_out)
 {
     bool chosen = table->wanted != NULL;
-    size_t max = chosen ? table->chosen.len : table->fields.len;
+    size_t count = chosen ? table->chosen.len : table->fields.len;
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): pointers are meant */
-    struct table_field **list = mem_alloc_array(max + 1, sizeof *list);
+    struct table_field **list = mem_alloc_array(count + 1, sizeof *list);
     size_t len = 0;
-    for (size_t i = 0; i < max; i++) {
+    for (size_t i = 0; i < count; i++) {
         struct table_field *field =
             chosen ? table->chosen.ptr[i] : table->fields.ptr[i];
-        bool key = field_column(table, field)->role == TABLE_KEY;
         bool empty = field->filled == 0 && table->rows > 0;
-        if (chosen || (!empty && (key || !field_is_same(table, field)))) {
+        if (chosen || (!empty && !table_folds(table, field))) {
+            field->shown = full_width(table, field);
             list[len++] = field;
         }
     }
@@ -51,28 +70,28 @@ static struct table_field **candidates(const struct table *table, size_t *len_ou
     return list;
 }
 
-/* Takes the widths that the fields want; gives what all of them need. */
-static size_t want(const struct table *table,
-                   struct table_field **fields,
-                   size_t len,
-                   size_t long_max)
+/* Shortens free text if the table is wider than the terminal. */
+static void shorten(struct table_field **fields, size_t len, size_t width)
 {
     size_t total = 0;
     for (size_t i = 0; i < len; i++) {
-        size_t width = full_width(fields[i]);
-        fields[i]->shown = is_long(table, fields[i]) ? min(width, long_max) : width;
-        total += fields[i]->shown + (i > 0 ? GAP : 0);
+        total += fields[i]->shown + (i > 0 ? TABLE_GAP : 0);
     }
-    return total;
+    for (size_t i = 0; i < len && total > width; i++) {
+        if (is_long(fields[i])) {
+            fields[i]->shown =
+                min(fields[i]->shown, max(width / LONG_PART, LONG_WIDTH_MIN));
+        }
+    }
 }
 
-/* What is left over goes to the texts that were cut. */
+/* Returns the remaining space to the text that was shortened. */
 static void
 widen(const struct table *table, struct table_field **fields, size_t len, size_t left)
 {
     for (size_t i = 0; i < len; i++) {
-        if (is_long(table, fields[i])) {
-            size_t more = min(full_width(fields[i]) - fields[i]->shown, left);
+        if (is_long(fields[i])) {
+            size_t more = min(full_width(table, fields[i]) - fields[i]->shown, left);
             fields[i]->shown += more;
             left -= more;
         }
@@ -80,34 +99,33 @@ widen(const struct table *table, struct table_field **fields, size_t len, size_t
 }
 
 struct table_field **
-field_layout(const struct table *table, size_t *len_out, struct strbuf *unshown)
+table_layout(const struct table *table, size_t *len_out, struct strbuf *omitted)
 {
-    size_t len = 0;
-    struct table_field **fields = candidates(table, &len);
-    size_t width = table->width;
-    size_t part =
-        width / LONG_PART > LONG_WIDTH_MIN ? width / LONG_PART : LONG_WIDTH_MIN;
-    *len_out = len;
-    if (want(table, fields, len, CELL_WIDTH_MAX) <= width || width == 0) {
+    struct table_field **fields = candidates(table, len_out);
+    size_t len = *len_out;
+    size_t left = table->width;
+    bool cuts = table->overflow == TABLE_CUT_COLUMNS;
+    if (left == 0 || table->overflow == TABLE_CUT_LINES) {
         return fields;
     }
-    want(table, fields, len, part);
-    size_t used = 0;
-    size_t kept = 0;
-    for (size_t i = 0; i < len; i++) {
-        size_t gap = kept > 0 ? GAP : 0;
-        if (kept == 0) {
-            fields[i]->shown = min(fields[i]->shown, width);
-        }
-        if (used + gap + fields[i]->shown <= width) {
-            used += gap + fields[i]->shown;
-            fields[kept++] = fields[i];
-            continue;
-        }
-        fields[i]->shown = 0;
-        strbuf_addf(unshown, "%s%s", unshown->len > 0 ? ", " : "", fields[i]->title);
+    if (!cuts) {
+        shorten(fields, len, left);
     }
-    widen(table, fields, kept, width - used);
-    *len_out = kept;
+    size_t placed = 0;
+    for (size_t i = 0; i < len; i++) {
+        size_t gap = placed > 0 ? TABLE_GAP : 0;
+        if (cuts ? left >= gap + NARROW_CUT_MIN : placed == 0) {
+            fields[i]->shown = min(fields[i]->shown, left - gap);
+        }
+        if (gap + fields[i]->shown <= left) {
+            left -= gap + fields[i]->shown;
+            fields[placed++] = fields[i];
+        } else {
+            strbuf_addf(omitted, "%s%s", omitted->len > 0 ? ", " : "",
+                        fields[i]->title);
+        }
+    }
+    widen(table, fields, placed, left);
+    *len_out = placed;
     return fields;
 }

@@ -40,34 +40,34 @@ struct top {
     uv_signal_t signals[ARRAY_LEN(signals)];
     uv_work_t work;
     bool busy; /* the thread has wish and news */
-    struct top_wish wish;
-    struct top_news news;
+    struct top_request request;
+    struct top_update update;
     int64_t took_ms;
     int status;
 };
 
-static void draw(struct top *top, bool anew)
+static void draw(struct top *top, bool force)
 {
     AUTO_CANVAS struct canvas canvas = { .rows = 0 };
     canvas_init(&canvas, top->model.rows, top->model.cols);
     top_view(&top->model, clock_wall().ms, &canvas);
-    screen_draw(&canvas, anew);
+    screen_draw(&canvas, force);
 }
 
 /* ---- asking ---- */
 
-static void ask(struct top *top);
+static void start_fetch(struct top *top);
 
 static void on_time(uv_timer_t *timer)
 {
-    ask(timer->data);
+    start_fetch(timer->data);
 }
 
 static void do_work(uv_work_t *work)
 {
     struct top *top = work->data;
     struct mono start = clock_mono();
-    top_fetch(top->fetch, &top->wish, &top->news);
+    top_fetch(top->fetch, &top->request, &top->update);
     top->took_ms = mono_until_ms(clock_mono(), start);
 }
 
@@ -76,12 +76,12 @@ static void on_work(uv_work_t *work, int status)
     struct top *top = work->data;
     UNUSED(status);
     top->busy = false;
-    top_model_take(&top->model, &top->news);
-    top_news_fini(&top->news);
-    top_wish_fini(&top->wish);
+    top_model_take(&top->model, &top->update);
+    top_update_fini(&top->update);
+    top_request_fini(&top->request);
     draw(top, false);
-    if (top->model.anew || top->model.steer.wanted) {
-        ask(top);
+    if (top->model.force || top->model.action.wanted) {
+        start_fetch(top);
         return;
     }
     uint64_t pause_ms = (uint64_t)top->took_ms * PAUSE_FACTOR;
@@ -92,10 +92,10 @@ static void on_work(uv_work_t *work, int status)
 }
 
 /* Unless it is being done: then it is done again behind it, if need be. */
-static void ask(struct top *top)
+static void start_fetch(struct top *top)
 {
     if (!top->busy) {
-        top_model_wish(&top->model, &top->wish);
+        top_model_request(&top->model, &top->request);
         top->busy = true;
         IGNORE_ERR(uv_queue_work(&top->loop, &top->work, do_work, on_work),
                    "it fails only without a function");
@@ -114,13 +114,13 @@ static void on_keys(uv_poll_t *poll, int status, int events)
         return;
     }
     while ((key = screen_key()) != 0) {
-        enum top_answer answer = top_model_key(&top->model, key);
-        if (answer == TOP_END) {
+        enum top_effect effect = top_model_key(&top->model, key);
+        if (effect == TOP_QUIT) {
             uv_stop(&top->loop);
             return;
         }
-        if (answer == TOP_LOOK) {
-            ask(top);
+        if (effect == TOP_FETCH) {
+            start_fetch(top);
         }
     }
     draw(top, false);
@@ -139,7 +139,7 @@ static void on_signal(uv_signal_t *handle, int number)
     screen_size(&rows, &cols);
     top_model_resize(&top->model, rows, cols);
     draw(top, true);
-    ask(top);
+    start_fetch(top);
 }
 
 static void loop_open(struct top *top)
@@ -174,11 +174,11 @@ static void show(struct top *top)
     IGNORE_ERR(uv_poll_init(&top->loop, &top->keys, STDIN_FILENO), "a terminal");
     top->keys.data = top;
     IGNORE_ERR(uv_poll_start(&top->keys, UV_READABLE, on_keys), "it is open");
-    ask(top);
+    start_fetch(top);
     IGNORE_ERR(uv_run(&top->loop, UV_RUN_DEFAULT), "it was stopped");
     uv_close((uv_handle_t *)&top->keys, NULL);
     screen_close();
-    if (top->busy && !top->wish.steer.wanted) {
+    if (top->busy && !top->request.action.wanted) {
         /* Perhaps it waits for a coordinator that does not answer; people do not. */
         _exit(top->status);
     }
@@ -191,12 +191,12 @@ static int print(struct top *top)
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     int cols = output_width() > 0 ? (int)output_width() : PLAIN_COLS;
     top_model_resize(&top->model, PLAIN_ROWS, cols);
-    top_model_wish(&top->model, &top->wish);
-    top_fetch(top->fetch, &top->wish, &top->news);
-    if (top->news.lost) {
-        return output_fail(&top->news.error);
+    top_model_request(&top->model, &top->request);
+    top_fetch(top->fetch, &top->request, &top->update);
+    if (top->update.disconnected) {
+        return output_fail(&top->update.error);
     }
-    top_model_take(&top->model, &top->news);
+    top_model_take(&top->model, &top->update);
     canvas_init(&canvas, PLAIN_ROWS, cols);
     top_view(&top->model, clock_wall().ms, &canvas);
     canvas.rows--; /* the last line tells of keys */
@@ -239,7 +239,6 @@ int cmd_top(const struct opts *opts)
     }
     top_model_init(&top.model, where.connect != NULL ? where.connect : where.home,
                    sweep);
-    glyphs_begin();
     /* Before the terminal is taken: ncurses leaves signals alone that are handled. */
     loop_open(&top);
     bool shown = screen_open();
@@ -253,9 +252,8 @@ int cmd_top(const struct opts *opts)
         }
         top.status = print(&top);
     }
-    glyphs_end();
-    top_news_fini(&top.news);
-    top_wish_fini(&top.wish);
+    top_update_fini(&top.update);
+    top_request_fini(&top.request);
     top_model_fini(&top.model);
     top_fetch_close(top.fetch);
     return top.status;

@@ -10,7 +10,7 @@
 #define TAIL_BYTES     16384
 
 /* Appends the last words of a trial's newest attempt. */
-static void read_words(struct look *look, const char *run, struct strbuf *out)
+static void read_last_error(struct look *look, const char *run, struct strbuf *out)
 {
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *size = NULL;
@@ -33,7 +33,7 @@ static json_t *failure_of(struct look *look, const json_t *trial)
     AUTO_STRBUF struct strbuf words = STRBUF_INIT(ERROR_LINE_BYTES_MAX * 4);
     json_t *failure = json_object();
     const char *cause = json_text(trial, "cause");
-    read_words(look, json_text(trial, "run_id"), &words);
+    read_last_error(look, json_text(trial, "run_id"), &words);
     AUTO_FREE char *reason = words.len == 0 ? mem_strdup(cause)
                              : cause[0] == '\0'
                                  ? mem_strdup(strbuf_cstr(&words))
@@ -46,7 +46,7 @@ static json_t *failure_of(struct look *look, const json_t *trial)
 json_t *top_failures(struct look *look, const char *sweep)
 {
     AUTO_JSON json_t *args = json_object();
-    AUTO_JSON json_t *answer = NULL;
+    AUTO_JSON json_t *response = NULL;
     json_t *failures = json_array();
     size_t i = 0;
     const json_t *trial = NULL;
@@ -54,9 +54,9 @@ json_t *top_failures(struct look *look, const char *sweep)
     json_put_str(args, "filter", "state = 'failed'");
     json_put_str(args, "order_by", "end_time desc");
     json_put_i64(args, "max_results", FAILURES_SHOWN);
-    IGNORE_ERR(look_query(look, "search_trials", args, &answer, NULL),
+    IGNORE_ERR(look_query(look, "search_trials", args, &response, NULL),
                "none are shown");
-    json_array_foreach(json_object_get(answer, "trials"), i, trial)
+    json_array_foreach(json_object_get(response, "trials"), i, trial)
     {
         json_push(failures, failure_of(look, trial));
     }

@@ -17,7 +17,7 @@
 #include "samplers/registry.h"
 
 /* The share of the time that goes into reading whole sweeps is one part of so many. */
-#define COURSE_PAUSE 300
+#define TREND_PAUSE 300
 
 /* How much of a log is shown at first. */
 #define LOG_BYTES_FIRST 65536
@@ -28,7 +28,7 @@ struct top_fetch {
     struct look *look;     /* NULL: lost */
     struct client *client; /* to whoever holds a home that is read; NULL: nobody */
     int64_t last_event;
-    bool held;
+    bool has_coordinator;
     /* the sweep that is shown, as `ls` had it last */
     char *sweep;  /* its id; NULL: none */
     char *metric; /* of its objective */
@@ -37,7 +37,7 @@ struct top_fetch {
     bool has_total;
     int64_t ended_read, failed_read;
     struct objective objective;
-    struct mono course_at; /* not before */
+    struct mono trend_at; /* not before */
 };
 
 enum err_code
@@ -76,32 +76,37 @@ void top_fetch_close(struct top_fetch *fetch)
 
 /* ---- steering ---- */
 
-static void
-steer(struct top_fetch *fetch, const struct top_steer *wish, struct top_news *out)
+static void run_action(struct top_fetch *fetch,
+                       const struct top_action *request,
+                       struct top_update *out)
 {
-    AUTO_JSON json_t *answer = NULL;
+    AUTO_JSON json_t *response = NULL;
     struct err err = { 0 };
     struct trial_range range = { 0 };
-    const char *cause = wish->verb == STEER_PAUSE    ? WHERE_CAUSE_PAUSED
-                        : wish->verb == STEER_RESUME ? "resumed from the command line"
-                        : wish->verb == STEER_STOP   ? "stopped from the command line"
-                                                     : "retried from the command line";
-    struct ev_steer event = { .verb = wish->verb,
-                              .sweep = wish->sweep,
+    const char *cause = request->verb == STEER_PAUSE ? WHERE_CAUSE_PAUSED
+                        : request->verb == STEER_RESUME
+                            ? "resumed from the command line"
+                        : request->verb == STEER_STOP ? "stopped from the command line"
+                                                      : "retried from the command line";
+    struct ev_steer event = { .verb = request->verb,
+                              .sweep = request->sweep,
                               .cause = cause };
-    if (wish->trial != NO_TRIAL) {
-        range = (struct trial_range){ (uint32_t)wish->trial, (uint32_t)wish->trial };
+    if (request->trial != NO_TRIAL) {
+        range =
+            (struct trial_range){ (uint32_t)request->trial, (uint32_t)request->trial };
         event.retry =
             (struct steer_retry){ .ranges = &range, .ranges_len = 1, .states = 0 };
     }
-    out->said_is_bad = where_steer(fetch->where, &event, NULL, &answer, &err) != ERR_OK;
-    out->said = out->said_is_bad            ? mem_strdup(err.msg)
-                : wish->verb == STEER_RETRY ? mem_printf(
-                      "%s: %lld queued again", json_text(answer, "name"),
-                      (long long)json_integer_value(json_object_get(answer, "retried")))
-                                            : mem_printf("%s is %s now",
-                                                         json_text(answer, "name"),
-                                                         json_text(answer, "state"));
+    out->message_is_error =
+        where_steer(fetch->where, &event, NULL, &response, &err) != ERR_OK;
+    out->message =
+        out->message_is_error ? mem_strdup(err.msg)
+        : request->verb == STEER_RETRY
+            ? mem_printf(
+                "%s: %lld queued again", json_text(response, "name"),
+                (long long)json_integer_value(json_object_get(response, "retried")))
+            : mem_printf("%s is %s now", json_text(response, "name"),
+                         json_text(response, "state"));
 }
 
 /* ---- the sweep ---- */
@@ -125,7 +130,7 @@ static int64_t count_of(const json_t *sweep, const char *state)
 }
 
 /* How many trials it will try, and how values compare: both stand in its file. */
-static void read_file(struct top_fetch *fetch, struct top_news *out)
+static void read_file(struct top_fetch *fetch, struct top_update *out)
 {
     AUTO_JSON json_t *revisions = NULL;
     struct sweep_spec *spec = NULL;
@@ -152,25 +157,25 @@ static void read_file(struct top_fetch *fetch, struct top_news *out)
     fetch->has_total = true;
 }
 
-static void read_course(struct top_fetch *fetch, struct top_news *out)
+static void read_trend(struct top_fetch *fetch, struct top_update *out)
 {
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *columns = NULL;
     struct mono start = clock_mono();
     json_put_str(args, "sweep", fetch->sweep);
     json_put_i64(args, "points", 0);
-    if (mono_before(start, fetch->course_at)
+    if (mono_before(start, fetch->trend_at)
         || look_query(fetch->look, "columns", args, &columns, NULL) != ERR_OK) {
         return;
     }
-    course_read(columns, &fetch->objective, &out->course);
-    out->has_course = true;
+    trend_read(columns, &fetch->objective, &out->trend);
+    out->has_trend = true;
     struct mono end = clock_mono();
-    fetch->course_at = mono_add_ms(end, mono_until_ms(end, start) * COURSE_PAUSE);
+    fetch->trend_at = mono_add_ms(end, mono_until_ms(end, start) * TREND_PAUSE);
 }
 
 /* What is asked for only when trials have ended. */
-static void look_at_sweep(struct top_fetch *fetch, struct top_news *out)
+static void fetch_sweep(struct top_fetch *fetch, struct top_update *out)
 {
     if (!fetch->has_total) {
         read_file(fetch, out);
@@ -180,8 +185,8 @@ static void look_at_sweep(struct top_fetch *fetch, struct top_news *out)
         fetch->failed_read = fetch->failed;
     }
     if (fetch->ended != fetch->ended_read) {
-        read_course(fetch, out);
-        fetch->ended_read = out->has_course ? fetch->ended : fetch->ended_read;
+        read_trend(fetch, out);
+        fetch->ended_read = out->has_trend ? fetch->ended : fetch->ended_read;
     }
 }
 
@@ -198,7 +203,7 @@ static void choose(struct top_fetch *fetch, const json_t *sweep)
             strcmp(json_text(sweep, "goal"), "max") == 0 ? GOAL_MAX : GOAL_MIN;
         fetch->ended_read = fetch->failed_read = -1;
         fetch->has_total = false;
-        fetch->course_at = (struct mono){ 0 };
+        fetch->trend_at = (struct mono){ 0 };
     }
     fetch->running = count_of(sweep, "running");
     fetch->failed = count_of(sweep, "failed");
@@ -208,30 +213,31 @@ static void choose(struct top_fetch *fetch, const json_t *sweep)
 
 /* ---- trials ---- */
 
-static enum err_code
-search(struct top_fetch *fetch, const struct top_wish *wish, struct top_news *out)
+static enum err_code search(struct top_fetch *fetch,
+                            const struct top_request *request,
+                            struct top_update *out)
 {
     AUTO_JSON json_t *args = json_object();
     json_put_str(args, "sweep", fetch->sweep);
-    json_put_i64(args, "max_results", wish->rows);
-    if (wish->filter != NULL) {
-        json_put_str(args, "filter", wish->filter);
+    json_put_i64(args, "max_results", request->rows);
+    if (request->filter != NULL) {
+        json_put_str(args, "filter", request->filter);
     }
-    if (wish->order != NULL) {
-        json_put_str(args, "order_by", wish->order);
+    if (request->order != NULL) {
+        json_put_str(args, "order_by", request->order);
     }
-    if (wish->token != NULL) {
-        json_put_str(args, "page_token", wish->token);
+    if (request->token != NULL) {
+        json_put_str(args, "page_token", request->token);
     }
     return look_query(fetch->look, "search_trials", args, &out->page, &out->error);
 }
 
 static void read_log(struct top_fetch *fetch,
-                     const struct top_wish *wish,
+                     const struct top_request *request,
                      json_t *args,
                      json_t **out)
 {
-    int64_t offset = wish->log;
+    int64_t offset = request->log;
     if (offset < 0) {
         AUTO_JSON json_t *size = NULL;
         json_put_i64(args, "limit", 0);
@@ -246,10 +252,12 @@ static void read_log(struct top_fetch *fetch,
 }
 
 /* The open trial: its row, and what is new of its curve and its log. */
-static void
-open_trial(struct top_fetch *fetch, const struct top_wish *wish, struct top_news *out)
+static void open_trial(struct top_fetch *fetch,
+                       const struct top_request *request,
+                       struct top_update *out)
 {
-    AUTO_FREE char *run = mem_printf("%s/%lld", fetch->sweep, (long long)wish->trial);
+    AUTO_FREE char *run =
+        mem_printf("%s/%lld", fetch->sweep, (long long)request->trial);
     AUTO_JSON json_t *log_args = json_object();
     AUTO_JSON json_t *args = json_object();
     if (look_ask(fetch->look, "show", "ref", run, &out->trial, NULL) != ERR_OK) {
@@ -259,9 +267,9 @@ open_trial(struct top_fetch *fetch, const struct top_wish *wish, struct top_news
     json_put_str(args, "run", run);
     json_put_str(args, "key", fetch->metric);
     int64_t attempt = json_integer_value(json_object_get(out->trial, "attempts"));
-    struct top_wish from = { .log = wish->log, .points = wish->points };
-    if (attempt != wish->attempt) {
-        from = (struct top_wish){ .log = -1, .points = 0 };
+    struct top_request from = { .log = request->log, .points = request->points };
+    if (attempt != request->attempt) {
+        from = (struct top_request){ .log = -1, .points = 0 };
     }
     json_put_i64(args, "offset", from.points);
     json_put_i64(args, "limit", POINTS_MAX);
@@ -273,12 +281,12 @@ open_trial(struct top_fetch *fetch, const struct top_wish *wish, struct top_news
 /* ---- all of it ---- */
 
 /* Whoever holds a home that is read knows its agents. */
-static void look_at_agents(struct top_fetch *fetch, struct top_news *out)
+static void fetch_agents(struct top_fetch *fetch, struct top_update *out)
 {
     enum err_code code = ERR_OK;
     if (fetch->where->connect != NULL) {
         code = look_query(fetch->look, "agents", NULL, &out->agents, NULL);
-    } else if (out->held) {
+    } else if (out->has_coordinator) {
         if (fetch->client == NULL) {
             code = where_open_client(fetch->where, &fetch->client, NULL);
         }
@@ -286,7 +294,7 @@ static void look_at_agents(struct top_fetch *fetch, struct top_news *out)
             code = client_request(fetch->client, "agents", NULL, &out->agents, NULL);
         }
     }
-    if (code != ERR_OK || !out->held) {
+    if (code != ERR_OK || !out->has_coordinator) {
         client_close(fetch->client);
         fetch->client = NULL;
     }
@@ -302,27 +310,27 @@ find_change(struct top_fetch *fetch, bool *changed, struct err *err)
     AUTO_JSON json_t *events = NULL;
     enum err_code code = look_query(fetch->look, "events", NULL, &events, err);
     int64_t last = json_integer_value(json_object_get(events, "last"));
-    bool held = look_is_held(fetch->look);
-    *changed = last != fetch->last_event || held != fetch->held;
+    bool has_coordinator = look_is_held(fetch->look);
+    *changed = last != fetch->last_event || has_coordinator != fetch->has_coordinator;
     fetch->last_event = last;
-    fetch->held = held;
+    fetch->has_coordinator = has_coordinator;
     return code;
 }
 
 /* All sweeps, and which of them is meant. */
-static enum err_code look_at_sweeps(struct top_fetch *fetch,
-                                    const struct top_wish *wish,
-                                    struct top_news *out)
+static enum err_code fetch_sweeps(struct top_fetch *fetch,
+                                  const struct top_request *request,
+                                  struct top_update *out)
 {
     enum err_code code = look_query(fetch->look, "ls", NULL, &out->sweeps, &out->error);
     if (code != ERR_OK) {
         return code;
     }
-    if (wish->whole) {
+    if (request->reload) {
         mem_free(fetch->sweep);
         fetch->sweep = NULL;
     }
-    const json_t *sweep = find_sweep(out->sweeps, wish->sweep);
+    const json_t *sweep = find_sweep(out->sweeps, request->sweep);
     sweep = sweep != NULL ? sweep : find_sweep(out->sweeps, NULL);
     if (sweep != NULL) {
         choose(fetch, sweep);
@@ -330,8 +338,9 @@ static enum err_code look_at_sweeps(struct top_fetch *fetch,
     return ERR_OK;
 }
 
-static enum err_code
-look_at_home(struct top_fetch *fetch, const struct top_wish *wish, struct top_news *out)
+static enum err_code fetch_home(struct top_fetch *fetch,
+                                const struct top_request *request,
+                                struct top_update *out)
 {
     bool changed = false;
     enum err_code code = ERR_OK;
@@ -341,36 +350,37 @@ look_at_home(struct top_fetch *fetch, const struct top_wish *wish, struct top_ne
     if (code == ERR_OK) {
         code = find_change(fetch, &changed, &out->error);
     }
-    if (code == ERR_OK && (changed || wish->anew)) {
-        code = look_at_sweeps(fetch, wish, out);
+    if (code == ERR_OK && (changed || request->force)) {
+        code = fetch_sweeps(fetch, request, out);
     }
     if (code != ERR_OK || fetch->sweep == NULL) {
         return code;
     }
     out->sweep = mem_strdup(fetch->sweep);
-    look_at_sweep(fetch, out);
+    fetch_sweep(fetch, out);
     /* The points and the log of a trial that runs come without events. */
-    if (wish->trial != NO_TRIAL && (changed || wish->anew || fetch->running > 0)) {
-        open_trial(fetch, wish, out);
+    if (request->trial != NO_TRIAL
+        && (changed || request->force || fetch->running > 0)) {
+        open_trial(fetch, request, out);
     }
-    return changed || wish->anew ? search(fetch, wish, out) : ERR_OK;
+    return changed || request->force ? search(fetch, request, out) : ERR_OK;
 }
 
 void top_fetch(struct top_fetch *fetch,
-               const struct top_wish *wish,
-               struct top_news *out)
+               const struct top_request *request,
+               struct top_update *out)
 {
-    *out = (struct top_news){ .lost = false };
-    if (wish->steer.wanted) {
-        steer(fetch, &wish->steer, out);
+    *out = (struct top_update){ .disconnected = false };
+    if (request->action.wanted) {
+        run_action(fetch, &request->action, out);
     }
-    enum err_code code = look_at_home(fetch, wish, out);
-    out->refused = code == ERR_INVALID || code == ERR_USAGE;
-    out->lost = code != ERR_OK && !out->refused;
-    out->held = fetch->held;
-    if (out->lost) {
+    enum err_code code = fetch_home(fetch, request, out);
+    out->rejected = code == ERR_INVALID || code == ERR_USAGE;
+    out->disconnected = code != ERR_OK && !out->rejected;
+    out->has_coordinator = fetch->has_coordinator;
+    if (out->disconnected) {
         disconnect(fetch);
     } else {
-        look_at_agents(fetch, out);
+        fetch_agents(fetch, out);
     }
 }

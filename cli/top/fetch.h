@@ -20,7 +20,7 @@ void top_fetch_close(struct top_fetch *fetch);
 
 /* Asks for what may have changed since the last call. */
 void top_fetch(struct top_fetch *fetch,
-               const struct top_wish *wish,
-               struct top_news *out);
+               const struct top_request *request,
+               struct top_update *out);
 
 #endif

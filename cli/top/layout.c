@@ -3,9 +3,9 @@
 #include "cli/top/layout.h"
 
 /* Below them a curve or a list of sweeps would leave no room for trials. */
-#define ROWS_FOR_PANEL  18
-#define ROWS_FOR_SWEEPS 12
-#define COLS_FOR_BESIDE 72
+#define ROWS_FOR_PANEL   18
+#define ROWS_FOR_SWEEPS  12
+#define COLS_FOR_SIDEBAR 72
 
 struct top_layout top_layout(int rows, int cols, size_t sweeps)
 {
@@ -18,7 +18,7 @@ struct top_layout top_layout(int rows, int cols, size_t sweeps)
     }
     if (rows >= ROWS_FOR_PANEL) {
         out.panel = rows / 4;
-        out.beside = cols >= COLS_FOR_BESIDE ? cols / 2 : 0;
+        out.sidebar = cols >= COLS_FOR_SIDEBAR ? cols / 2 : 0;
     }
     /* The first and the last line, and the titles of both tables. */
     int taken = 3 + (out.sweeps > 0 ? out.sweeps + 1 : 0) + out.headline + out.panel

@@ -11,7 +11,7 @@ struct top_layout {
     int sweeps;   /* rows of the list, without its titles */
     int headline; /* 1: what the chosen sweep comes to */
     int panel;    /* the curve; where there is room agents and failures beside it */
-    int beside;   /* columns for these; 0: none */
+    int sidebar;  /* columns for these; 0: none */
     int caption;  /* 1: how the table of trials is sorted and filtered */
     int trials;   /* its rows, without titles; at least 1 */
 };

@@ -34,8 +34,8 @@ void top_model_init(struct top_model *model, const char *place, const char *swee
                                  .sweep = mem_strdup(sweep),
                                  .chosen = NO_TRIAL,
                                  .open = { .number = NO_TRIAL },
-                                 .anew = true,
-                                 .whole = true };
+                                 .force = true,
+                                 .reload = true };
     strbuf_init(&model->typed, TYPED_BYTES_MAX);
     strbuf_init(&model->open.log, OPEN_LOG_BYTES_MAX);
 }
@@ -64,7 +64,7 @@ static void first_page(struct top_model *model)
     replace(&model->next, NULL);
     model->row = 0;
     model->chosen = NO_TRIAL;
-    model->anew = true;
+    model->force = true;
 }
 
 static void open_trial(struct top_model *model, int64_t number)
@@ -78,7 +78,7 @@ static void open_trial(struct top_model *model, int64_t number)
     open->attempt = open->points_read = 0;
     open->log_read = -1;
     open->above = 0;
-    model->anew = true;
+    model->force = true;
 }
 
 void top_model_fini(struct top_model *model)
@@ -89,7 +89,7 @@ void top_model_fini(struct top_model *model)
     json_decref(model->agents);
     json_decref(model->trials);
     json_decref(model->failures);
-    course_fini(&model->course);
+    trend_fini(&model->trend);
     vec_fini(&model->tokens);
     vec_fini(&model->open.points);
     strbuf_fini(&model->open.log);
@@ -100,15 +100,15 @@ void top_model_fini(struct top_model *model)
     mem_free(model->order);
     mem_free(model->filter_before);
     mem_free(model->order_before);
-    mem_free(model->steer.sweep);
-    mem_free(model->said);
+    mem_free(model->action.sweep);
+    mem_free(model->message);
 }
 
 void top_model_resize(struct top_model *model, int rows, int cols)
 {
     model->rows = rows;
     model->cols = cols;
-    model->anew = true;
+    model->force = true;
 }
 
 static struct top_layout layout_of(const struct top_model *model)
@@ -116,10 +116,10 @@ static struct top_layout layout_of(const struct top_model *model)
     return top_layout(model->rows, model->cols, json_array_size(model->sweeps));
 }
 
-static void say(struct top_model *model, bool is_bad, const char *text)
+static void set_message(struct top_model *model, bool is_error, const char *text)
 {
-    replace(&model->said, mem_strdup(text));
-    model->said_is_bad = is_bad;
+    replace(&model->message, mem_strdup(text));
+    model->message_is_error = is_error;
 }
 
 /* ---- what is chosen ---- */
@@ -159,17 +159,17 @@ static void forget_sweep(struct top_model *model)
     json_decref(model->trials);
     json_decref(model->failures);
     model->trials = model->failures = NULL;
-    course_fini(&model->course);
+    trend_fini(&model->trend);
     model->total = 0;
-    model->whole = true;
+    model->reload = true;
 }
 
-static enum top_answer step_sweep(struct top_model *model, int by)
+static enum top_effect step_sweep(struct top_model *model, int by)
 {
     size_t at = 0;
     size_t len = json_array_size(model->sweeps);
     if (len < 2) {
-        return TOP_STAY;
+        return TOP_REDRAW;
     }
     top_model_sweep(model, &at);
     at = (at + len + (size_t)(by + (int)len)) % len;
@@ -177,7 +177,7 @@ static enum top_answer step_sweep(struct top_model *model, int by)
             mem_strdup(json_text(json_array_get(model->sweeps, at), "id")));
     forget_sweep(model);
     first_page(model);
-    return TOP_LOOK;
+    return TOP_FETCH;
 }
 
 static void choose_row(struct top_model *model, size_t row)
@@ -189,34 +189,34 @@ static void choose_row(struct top_model *model, size_t row)
         trial != NULL ? json_integer_value(json_object_get(trial, "number")) : NO_TRIAL;
 }
 
-static enum top_answer next_page(struct top_model *model)
+static enum top_effect next_page(struct top_model *model)
 {
     if (model->next == NULL) {
         choose_row(model, SIZE_MAX);
-        return TOP_STAY;
+        return TOP_REDRAW;
     }
     vec_push(&model->tokens, model->next);
     model->next = NULL;
     model->row = 0;
     model->chosen = NO_TRIAL;
-    model->anew = true;
-    return TOP_LOOK;
+    model->force = true;
+    return TOP_FETCH;
 }
 
-static enum top_answer page_before(struct top_model *model, size_t row)
+static enum top_effect page_before(struct top_model *model, size_t row)
 {
     if (model->tokens.len == 0) {
         choose_row(model, 0);
-        return TOP_STAY;
+        return TOP_REDRAW;
     }
     mem_free(vec_pop(&model->tokens));
     model->row = row;
     model->chosen = NO_TRIAL;
-    model->anew = true;
-    return TOP_LOOK;
+    model->force = true;
+    return TOP_FETCH;
 }
 
-static enum top_answer move(struct top_model *model, uint32_t key)
+static enum top_effect move(struct top_model *model, uint32_t key)
 {
     size_t len = json_array_size(model->trials);
     switch (key) {
@@ -226,14 +226,14 @@ static enum top_answer move(struct top_model *model, uint32_t key)
             return page_before(model, SIZE_MAX);
         }
         choose_row(model, model->row > 0 ? model->row - 1 : 0);
-        return TOP_STAY;
+        return TOP_REDRAW;
     case TOP_KEY_DOWN:
     case 'j':
         if (model->row + 1 >= len) {
             return next_page(model);
         }
         choose_row(model, model->row + 1);
-        return TOP_STAY;
+        return TOP_REDRAW;
     case TOP_KEY_PAGE_UP:
         return page_before(model, 0);
     case TOP_KEY_PAGE_DOWN:
@@ -241,87 +241,90 @@ static enum top_answer move(struct top_model *model, uint32_t key)
         return next_page(model);
     case TOP_KEY_HOME:
         first_page(model);
-        return TOP_LOOK;
+        return TOP_FETCH;
     case TOP_KEY_END:
         choose_row(model, SIZE_MAX);
-        return TOP_STAY;
+        return TOP_REDRAW;
     default:
-        return TOP_STAY;
+        return TOP_REDRAW;
     }
 }
 
 /* ---- questions ---- */
 
-static void ask_text(struct top_model *model, enum top_ask ask, const char *text)
+static void
+prompt_text(struct top_model *model, enum top_prompt prompt, const char *text)
 {
-    model->ask = ask;
+    model->prompt = prompt;
     strbuf_reset(&model->typed);
     strbuf_adds(&model->typed, text != NULL ? text : "");
 }
 
-static void ask_steer(struct top_model *model, enum steer_verb verb, int64_t trial)
+static void confirm_action(struct top_model *model, enum steer_verb verb, int64_t trial)
 {
     size_t at = 0;
     if (top_model_sweep(model, &at) == NULL) {
-        say(model, true, "there is no sweep");
-    } else if (verb == STEER_RESUME && !model->held) {
-        say(model, true, "no process runs this home: `winnow resume` goes on with it");
+        set_message(model, true, "there is no sweep");
+    } else if (verb == STEER_RESUME && !model->has_coordinator) {
+        set_message(model, true,
+                    "no process runs this home: `winnow resume` goes on with it");
     } else {
-        replace(&model->steer.sweep, mem_strdup(model->sweep));
-        model->steer.verb = verb;
-        model->steer.trial = trial;
-        model->ask = TOP_ASK_STEER;
+        replace(&model->action.sweep, mem_strdup(model->sweep));
+        model->action.verb = verb;
+        model->action.trial = trial;
+        model->prompt = TOP_PROMPT_CONFIRM;
     }
 }
 
-static void ask_pause(struct top_model *model)
+static void confirm_pause(struct top_model *model)
 {
     size_t at = 0;
     const char *state = json_text(top_model_sweep(model, &at), "state");
-    ask_steer(model, strcmp(state, "running") == 0 ? STEER_PAUSE : STEER_RESUME,
-              NO_TRIAL);
+    confirm_action(model, strcmp(state, "running") == 0 ? STEER_PAUSE : STEER_RESUME,
+                   NO_TRIAL);
 }
 
-static void ask_retry(struct top_model *model)
+static void confirm_retry(struct top_model *model)
 {
     const json_t *trial = chosen_trial(model);
     const char *state = json_text(trial, "state");
     if (strcmp(state, "failed") != 0 && strcmp(state, "cancelled") != 0) {
-        say(model, true, "only failed and cancelled trials can run again");
+        set_message(model, true, "only failed and cancelled trials can run again");
         return;
     }
-    ask_steer(model, STEER_RETRY, json_integer_value(json_object_get(trial, "number")));
+    confirm_action(model, STEER_RETRY,
+                   json_integer_value(json_object_get(trial, "number")));
 }
 
-static void ask_retry_all(struct top_model *model)
+static void confirm_retry_all(struct top_model *model)
 {
     size_t at = 0;
     if (top_sweep_count(top_model_sweep(model, &at), "failed") == 0) {
-        say(model, true, "no trial has failed");
+        set_message(model, true, "no trial has failed");
         return;
     }
-    ask_steer(model, STEER_RETRY, NO_TRIAL);
+    confirm_action(model, STEER_RETRY, NO_TRIAL);
 }
 
-char *top_model_question(const struct top_model *model)
+char *top_model_confirmation(const struct top_model *model)
 {
     size_t at = 0;
     const json_t *sweep = top_model_sweep(model, &at);
     const char *name = json_text(sweep, "name");
     long long running = top_sweep_count(sweep, "running");
-    if (model->steer.verb == STEER_PAUSE) {
+    if (model->action.verb == STEER_PAUSE) {
         return mem_printf("Pause %s? What runs (%lld) goes on to its end.", name,
                           running);
     }
-    if (model->steer.verb == STEER_RESUME) {
+    if (model->action.verb == STEER_RESUME) {
         return mem_printf("Go on with %s?", name);
     }
-    if (model->steer.verb == STEER_STOP) {
+    if (model->action.verb == STEER_STOP) {
         return mem_printf("End %s for good, with the %lld trials that run?", name,
                           running);
     }
-    if (model->steer.trial != NO_TRIAL) {
-        return mem_printf("Run trial %lld of %s again?", (long long)model->steer.trial,
+    if (model->action.trial != NO_TRIAL) {
+        return mem_printf("Run trial %lld of %s again?", (long long)model->action.trial,
                           name);
     }
     return mem_printf("Run all %lld failed trials of %s again?",
@@ -329,16 +332,16 @@ char *top_model_question(const struct top_model *model)
 }
 
 /* The typed text becomes the filter or the order. */
-static enum top_answer apply_typed(struct top_model *model)
+static enum top_effect apply_typed(struct top_model *model)
 {
     struct str text = str_trim(strbuf_str(&model->typed));
     char *given = text.len > 0 ? mem_strndup(text.ptr, text.len) : NULL;
     replace(&model->filter_before, mem_strdup(model->filter));
     replace(&model->order_before, mem_strdup(model->order));
-    replace(model->ask == TOP_ASK_FILTER ? &model->filter : &model->order, given);
-    model->ask = TOP_ASK_NONE;
+    replace(model->prompt == TOP_PROMPT_FILTER ? &model->filter : &model->order, given);
+    model->prompt = TOP_PROMPT_NONE;
     first_page(model);
-    return TOP_LOOK;
+    return TOP_FETCH;
 }
 
 static void erase(struct strbuf *typed)
@@ -364,14 +367,14 @@ static void type(struct strbuf *typed, uint32_t code)
     }
 }
 
-static enum top_answer answer_key(struct top_model *model, uint32_t key)
+static enum top_effect prompt_key(struct top_model *model, uint32_t key)
 {
     if (key == TOP_KEY_ESCAPE) {
-        model->ask = TOP_ASK_NONE;
-    } else if (model->ask == TOP_ASK_STEER) {
-        model->ask = TOP_ASK_NONE;
-        model->steer.wanted = key == 'y' || key == 'Y';
-        return model->steer.wanted ? TOP_LOOK : TOP_STAY;
+        model->prompt = TOP_PROMPT_NONE;
+    } else if (model->prompt == TOP_PROMPT_CONFIRM) {
+        model->prompt = TOP_PROMPT_NONE;
+        model->action.wanted = key == 'y' || key == 'Y';
+        return model->action.wanted ? TOP_FETCH : TOP_REDRAW;
     } else if (key == TOP_KEY_ENTER) {
         return apply_typed(model);
     } else if (key == TOP_KEY_ERASE) {
@@ -381,12 +384,12 @@ static enum top_answer answer_key(struct top_model *model, uint32_t key)
     } else if (key >= ' ' && key < TOP_KEY_UP) {
         type(&model->typed, key);
     }
-    return TOP_STAY;
+    return TOP_REDRAW;
 }
 
 /* ---- keys ---- */
 
-static enum top_answer sweep_key(struct top_model *model, uint32_t key)
+static enum top_effect sweep_key(struct top_model *model, uint32_t key)
 {
     switch (key) {
     case TOP_KEY_LEFT:
@@ -397,24 +400,24 @@ static enum top_answer sweep_key(struct top_model *model, uint32_t key)
     case TOP_KEY_ENTER:
         choose_row(model, model->row);
         if (model->chosen == NO_TRIAL) {
-            return TOP_STAY;
+            return TOP_REDRAW;
         }
         open_trial(model, model->chosen);
         model->mode = TOP_TRIAL;
-        return TOP_LOOK;
+        return TOP_FETCH;
     case '/':
-        ask_text(model, TOP_ASK_FILTER, model->filter);
-        return TOP_STAY;
+        prompt_text(model, TOP_PROMPT_FILTER, model->filter);
+        return TOP_REDRAW;
     case 'o':
-        ask_text(model, TOP_ASK_ORDER, model->order);
-        return TOP_STAY;
+        prompt_text(model, TOP_PROMPT_ORDER, model->order);
+        return TOP_REDRAW;
     case 's':
         model->sort = model->order != NULL
                           ? model->sort
                           : (model->sort + 1) % (unsigned)ARRAY_LEN(sorts);
         replace(&model->order, NULL);
         first_page(model);
-        return TOP_LOOK;
+        return TOP_FETCH;
     default:
         return move(model, key);
     }
@@ -430,7 +433,7 @@ static void log_up(struct top_open *open, size_t by)
     open->above = by < lines - open->above ? open->above + by : lines;
 }
 
-static enum top_answer trial_key(struct top_model *model, uint32_t key)
+static enum top_effect trial_key(struct top_model *model, uint32_t key)
 {
     size_t page = model->rows > 4 ? (size_t)model->rows / 2 : 1;
     size_t *above = &model->open.above;
@@ -441,30 +444,30 @@ static enum top_answer trial_key(struct top_model *model, uint32_t key)
     case TOP_KEY_LEFT:
         open_trial(model, NO_TRIAL);
         model->mode = TOP_SWEEP;
-        return TOP_LOOK;
+        return TOP_FETCH;
     case TOP_KEY_UP:
     case 'k':
         log_up(&model->open, 1);
-        return TOP_STAY;
+        return TOP_REDRAW;
     case TOP_KEY_DOWN:
     case 'j':
         *above -= *above > 0 ? 1 : 0;
-        return TOP_STAY;
+        return TOP_REDRAW;
     case TOP_KEY_PAGE_UP:
         log_up(&model->open, page);
-        return TOP_STAY;
+        return TOP_REDRAW;
     case TOP_KEY_PAGE_DOWN:
     case ' ':
         *above -= *above > page ? page : *above;
-        return TOP_STAY;
+        return TOP_REDRAW;
     case TOP_KEY_HOME:
         log_up(&model->open, SIZE_MAX);
-        return TOP_STAY;
+        return TOP_REDRAW;
     case TOP_KEY_END:
         *above = 0;
-        return TOP_STAY;
+        return TOP_REDRAW;
     default:
-        return TOP_STAY;
+        return TOP_REDRAW;
     }
 }
 
@@ -473,48 +476,48 @@ static bool common_key(struct top_model *model, uint32_t key)
 {
     switch (key) {
     case '?':
-        model->behind = model->mode;
+        model->previous_mode = model->mode;
         model->mode = TOP_HELP;
         return true;
     case 'p':
-        ask_pause(model);
+        confirm_pause(model);
         return true;
     case 'x':
-        ask_steer(model, STEER_STOP, NO_TRIAL);
+        confirm_action(model, STEER_STOP, NO_TRIAL);
         return true;
     case 'r':
-        ask_retry(model);
+        confirm_retry(model);
         return true;
     case 'R':
-        ask_retry_all(model);
+        confirm_retry_all(model);
         return true;
     default:
         return false;
     }
 }
 
-enum top_answer top_model_key(struct top_model *model, uint32_t key)
+enum top_effect top_model_key(struct top_model *model, uint32_t key)
 {
-    replace(&model->said, NULL);
-    if (model->ask != TOP_ASK_NONE) {
-        return answer_key(model, key);
+    replace(&model->message, NULL);
+    if (model->prompt != TOP_PROMPT_NONE) {
+        return prompt_key(model, key);
     }
     if (key == 'q') {
-        return TOP_END;
+        return TOP_QUIT;
     }
     if (model->mode == TOP_HELP) {
-        model->mode = model->behind;
-        return TOP_STAY;
+        model->mode = model->previous_mode;
+        return TOP_REDRAW;
     }
     if (common_key(model, key)) {
-        return TOP_STAY;
+        return TOP_REDRAW;
     }
     return model->mode == TOP_TRIAL ? trial_key(model, key) : sweep_key(model, key);
 }
 
 /* ---- what is wished for, and what comes ---- */
 
-void top_model_wish(struct top_model *model, struct top_wish *out)
+void top_model_request(struct top_model *model, struct top_request *out)
 {
     size_t at = 0;
     const char *goal = json_text(top_model_sweep(model, &at), "goal");
@@ -522,10 +525,10 @@ void top_model_wish(struct top_model *model, struct top_wish *out)
     const char *order = strcmp(goal, "max") == 0 ? sort->max : sort->min;
     struct top_layout layout = layout_of(model);
     const struct top_open *open = &model->open;
-    *out = (struct top_wish){
+    *out = (struct top_request){
         .sweep = mem_strdup(model->sweep),
-        .anew = model->anew || model->steer.wanted,
-        .whole = model->whole,
+        .force = model->force || model->action.wanted,
+        .reload = model->reload,
         .filter = mem_strdup(model->filter),
         .order = mem_strdup(model->order != NULL ? model->order : order),
         .token = mem_strdup(
@@ -536,11 +539,11 @@ void top_model_wish(struct top_model *model, struct top_wish *out)
         .points = open->points_read,
         .log = open->log_read,
     };
-    if (model->steer.wanted) {
-        out->steer = model->steer;
-        model->steer = (struct top_steer){ .wanted = false };
+    if (model->action.wanted) {
+        out->action = model->action;
+        model->action = (struct top_action){ .wanted = false };
     }
-    model->anew = model->whole = false;
+    model->force = model->reload = false;
 }
 
 /* The chosen trial stays so where it went; at the top new ones may come before it. */
@@ -596,66 +599,66 @@ static void take_log(struct top_open *open, const json_t *log)
     }
 }
 
-static void take_trial(struct top_model *model, struct top_news *news)
+static void take_trial(struct top_model *model, struct top_update *update)
 {
     struct top_open *open = &model->open;
-    const json_t *number = json_object_get(news->trial, "number");
+    const json_t *number = json_object_get(update->trial, "number");
     if (number == NULL || json_integer_value(number) != open->number) {
         return; /* another one was opened meanwhile */
     }
-    int64_t attempt = json_integer_value(json_object_get(news->trial, "attempts"));
+    int64_t attempt = json_integer_value(json_object_get(update->trial, "attempts"));
     if (attempt != open->attempt) {
         vec_reset(&open->points);
         strbuf_reset(&open->log);
         open->points_read = 0;
         open->attempt = attempt;
     }
-    replace_json(&open->trial, &news->trial);
-    take_points(open, news->points);
-    take_log(open, news->log);
+    replace_json(&open->trial, &update->trial);
+    take_points(open, update->points);
+    take_log(open, update->log);
 }
 
 /* The filter or the order cannot be read: as before. */
-static void take_refusal(struct top_model *model, const char *why)
+static void take_rejection(struct top_model *model, const char *why)
 {
-    say(model, true, why);
+    set_message(model, true, why);
     replace(&model->filter, mem_take(&model->filter_before));
     replace(&model->order, mem_take(&model->order_before));
     first_page(model);
 }
 
-void top_model_take(struct top_model *model, struct top_news *news)
+void top_model_take(struct top_model *model, struct top_update *update)
 {
-    model->lost = news->lost;
-    if (news->said != NULL) {
-        say(model, news->said_is_bad, news->said);
+    model->disconnected = update->disconnected;
+    if (update->message != NULL) {
+        set_message(model, update->message_is_error, update->message);
     }
-    if (news->lost) {
-        replace(&model->error, mem_strdup(news->error.msg));
+    if (update->disconnected) {
+        replace(&model->error, mem_strdup(update->error.msg));
         return;
     }
-    model->held = news->held;
-    replace_json(&model->sweeps, &news->sweeps);
-    replace_json(&model->agents, &news->agents);
-    bool same = model->sweep == NULL || news->sweep == NULL
-                || strcmp(model->sweep, news->sweep) == 0;
-    if (!same && model->anew) {
+    model->has_coordinator = update->has_coordinator;
+    replace_json(&model->sweeps, &update->sweeps);
+    replace_json(&model->agents, &update->agents);
+    bool same = model->sweep == NULL || update->sweep == NULL
+                || strcmp(model->sweep, update->sweep) == 0;
+    if (!same && model->force) {
         return; /* another one was chosen meanwhile, and is asked about next */
     }
-    if (news->sweep != NULL) {
-        replace(&model->sweep, mem_take(&news->sweep));
+    if (update->sweep != NULL) {
+        replace(&model->sweep, mem_take(&update->sweep));
     }
-    replace_json(&model->failures, &news->failures);
-    if (news->has_course) {
-        course_fini(&model->course);
-        model->course = news->course;
-        news->course = (struct course){ .recent_len = 0 };
+    replace_json(&model->failures, &update->failures);
+    if (update->has_trend) {
+        trend_fini(&model->trend);
+        model->trend = update->trend;
+        update->trend = (struct trend){ .recent_len = 0 };
     }
-    model->total = news->has_total ? news->total : model->total;
-    if (news->refused) {
-        take_refusal(model, news->error.msg);
-    } else if (news->page != NULL && !model->anew) {
-        take_page(model, news->page);
+    model->total = update->has_total ? update->total : model->total;
+    if (update->rejected) {
+        take_rejection(model, update->error.msg);
+    } else if (update->page != NULL && !model->force) {
+        take_page(model, update->page);
     }
-    take_trial(model, news);
+    take_trial(model, update);
 }

@@ -27,10 +27,10 @@ enum top_key {
     TOP_KEY_TAB
 };
 
-enum top_answer {
-    TOP_STAY, /* draw it again, nothing else */
-    TOP_LOOK, /* something else is wished for: ask now */
-    TOP_END
+enum top_effect {
+    TOP_REDRAW, /* draw it again, nothing else */
+    TOP_FETCH,  /* something else is wished for: ask now */
+    TOP_QUIT
 };
 
 enum top_mode {
@@ -40,11 +40,11 @@ enum top_mode {
 };
 
 /* What the last line asks for. */
-enum top_ask {
-    TOP_ASK_NONE,
-    TOP_ASK_FILTER,
-    TOP_ASK_ORDER,
-    TOP_ASK_STEER /* y or no */
+enum top_prompt {
+    TOP_PROMPT_NONE,
+    TOP_PROMPT_FILTER,
+    TOP_PROMPT_ORDER,
+    TOP_PROMPT_CONFIRM /* y or no */
 };
 
 /* The trial that is open. */
@@ -62,12 +62,12 @@ struct top_open {
 struct top_model {
     const char *place; /* the home or the coordinator; borrowed */
     int rows, cols;
-    bool lost; /* nobody answers; what is shown is from before */
-    bool held;
+    bool disconnected; /* nobody answers; what is shown is from before */
+    bool has_coordinator;
     char *error; /* why it is lost */
     json_t *sweeps, *agents, *trials, *failures;
     char *sweep; /* the chosen one's id; NULL: there is none */
-    struct course course;
+    struct trend trend;
     uint64_t total;
     /* the table of trials: pages follow each other by tokens */
     char *filter, *order; /* NULL: none, and as `sort` says */
@@ -82,15 +82,15 @@ struct top_model {
     size_t row;     /* its place on the page */
 
     enum top_mode mode;
-    enum top_mode behind; /* the help */
+    enum top_mode previous_mode; /* the help */
     struct top_open open;
-    enum top_ask ask;
+    enum top_prompt prompt;
     struct strbuf typed;
-    struct top_steer steer; /* asked about; goes out once it is `wanted` */
-    char *said;             /* shown in the last line until a key comes */
-    bool said_is_bad;
-    bool anew;  /* the wish is another one than the last */
-    bool whole; /* nothing is known of the chosen sweep */
+    struct top_action action; /* asked about; goes out once it is `wanted` */
+    char *message;            /* shown in the last line until a key comes */
+    bool message_is_error;
+    bool force;  /* the wish is another one than the last */
+    bool reload; /* nothing is known of the chosen sweep */
 };
 
 /* `sweep`: the id of the one to begin with, or NULL. */
@@ -98,12 +98,12 @@ void top_model_init(struct top_model *model, const char *place, const char *swee
 void top_model_fini(struct top_model *model);
 
 void top_model_resize(struct top_model *model, int rows, int cols);
-enum top_answer top_model_key(struct top_model *model, uint32_t key);
+enum top_effect top_model_key(struct top_model *model, uint32_t key);
 
-/* What to ask for; top_wish_fini. */
-void top_model_wish(struct top_model *model, struct top_wish *out);
+/* What to ask for; top_request_fini. */
+void top_model_request(struct top_model *model, struct top_request *out);
 /* Takes what was found out of the news, which answer that wish. */
-void top_model_take(struct top_model *model, struct top_news *news);
+void top_model_take(struct top_model *model, struct top_update *update);
 
 /* ---- for drawing ---- */
 
@@ -112,7 +112,7 @@ const json_t *top_model_sweep(const struct top_model *model, size_t *at);
 int64_t top_sweep_count(const json_t *sweep, const char *state);
 /* How the table is sorted, in words. */
 const char *top_model_sorted(const struct top_model *model);
-/* The question of TOP_ASK_STEER; mem_free. */
-char *top_model_question(const struct top_model *model) MUST_USE;
+/* The question of TOP_PROMPT_CONFIRM; mem_free. */
+char *top_model_confirmation(const struct top_model *model) MUST_USE;
 
 #endif

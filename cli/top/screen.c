@@ -3,6 +3,7 @@
 #include "cli/top/screen.h"
 
 #define NCURSES_WIDECHAR 1
+#include <locale.h>
 #include <ncurses.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -10,6 +11,7 @@
 #include <sys/ioctl.h>
 #include <term.h>
 #include <unistd.h>
+#include <wctype.h>
 
 #include "base/mem.h"
 #include "base/sys/fsx.h"
@@ -18,6 +20,29 @@
 #define ESCAPE_MS 50
 
 static SCREEN *screen;
+static locale_t utf8;
+
+/* ncurses needs a UTF-8 locale, whatever the environment specifies. Only this thread's
+ * character handling changes, not the format of numbers. */
+static void locale_begin(void)
+{
+    static const char *const names[] = { "C.UTF-8", "en_US.UTF-8" };
+    for (size_t i = 0; i < ARRAY_LEN(names) && utf8 == (locale_t)0; i++) {
+        utf8 = newlocale(LC_CTYPE_MASK, names[i], (locale_t)0);
+    }
+    if (utf8 != (locale_t)0) {
+        uselocale(utf8);
+    }
+}
+
+static void locale_end(void)
+{
+    if (utf8 != (locale_t)0) {
+        uselocale(LC_GLOBAL_LOCALE);
+        freelocale(utf8);
+        utf8 = (locale_t)0;
+    }
+}
 
 /* Signals of a program that is broken, or is told to leave a core. */
 static const int fatal[] = { SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGQUIT };
@@ -39,10 +64,10 @@ static void catch_fatal(bool on)
     }
 }
 
-static const struct look_of {
+static const struct appearance {
     short colour; /* -1: the terminal's own */
     attr_t attributes;
-} looks[STYLE_NR] = {
+} appearances[STYLE_NR] = {
     [STYLE_PLAIN] = { -1, A_NORMAL },         [STYLE_BAR] = { -1, A_REVERSE },
     [STYLE_TITLE] = { -1, A_BOLD },           [STYLE_FAINT] = { -1, A_DIM },
     [STYLE_GOOD] = { COLOR_GREEN, A_NORMAL }, [STYLE_BAD] = { COLOR_RED, A_NORMAL },
@@ -54,7 +79,7 @@ static void begin_colours(void)
 {
     if (has_colors() && start_color() == OK && use_default_colors() == OK) {
         for (int i = 0; i < STYLE_NR; i++) {
-            (void)init_pair((short)(i + 1), looks[i].colour, -1);
+            (void)init_pair((short)(i + 1), appearances[i].colour, -1);
         }
     }
 }
@@ -82,6 +107,7 @@ bool screen_open(void)
         return false;
     }
     find_descriptions();
+    locale_begin();
     screen = newterm(NULL, stdout, stdin);
     /* Nothing in this program changes the environment any more. */
     /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
@@ -89,6 +115,7 @@ bool screen_open(void)
         screen = newterm("xterm", stdout, stdin); /* a newer one that is like it */
     }
     if (screen == NULL) {
+        locale_end();
         return false;
     }
     if (cursor_address == NULL) {
@@ -113,6 +140,7 @@ void screen_close(void)
     catch_fatal(false);
     delscreen(screen);
     screen = NULL;
+    locale_end();
 }
 
 void screen_size(int *rows, int *cols)
@@ -134,7 +162,8 @@ static void add_wide(struct str text)
     int len = 0;
     while (text.len > 0) {
         size_t bytes = str_utf8_len(text);
-        wide[len++] = (wchar_t)glyph_code(text);
+        wint_t code = display_code_point(text);
+        wide[len++] = iswprint(code) != 0 ? (wchar_t)code : L' ';
         text = str_sub(text, bytes > 0 ? bytes : 1, text.len);
         if (len == (int)ARRAY_LEN(wide) || text.len == 0) {
             (void)addnwstr(wide, len);
@@ -146,23 +175,24 @@ static void add_wide(struct str text)
 static void draw_row(const struct canvas *canvas, int row)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT((size_t)1024 * 1024);
-    const struct place *places = canvas->places + (size_t)row * (size_t)canvas->cols;
+    const struct canvas_cell *cells =
+        canvas->cells + (size_t)row * (size_t)canvas->cols;
     for (int from = 0, to = 0; from < canvas->cols; from = to) {
-        const struct look_of *look = &looks[places[from].style];
-        while (to < canvas->cols && places[to].style == places[from].style) {
+        const struct appearance *look = &appearances[cells[from].style];
+        while (to < canvas->cols && cells[to].style == cells[from].style) {
             to++;
         }
         strbuf_reset(&text);
         canvas_text(canvas, row, from, to, &text);
-        (void)attr_set(look->attributes, (short)(places[from].style + 1), NULL);
+        (void)attr_set(look->attributes, (short)(cells[from].style + 1), NULL);
         (void)move(row, from);
         add_wide(strbuf_str(&text));
     }
 }
 
-void screen_draw(const struct canvas *canvas, bool anew)
+void screen_draw(const struct canvas *canvas, bool force)
 {
-    (void)clearok(curscr, anew);
+    (void)clearok(curscr, force);
     for (int row = 0; row < canvas->rows; row++) {
         draw_row(canvas, row);
     }

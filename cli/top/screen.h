@@ -18,7 +18,7 @@ void screen_close(void);
 void screen_size(int *rows, int *cols);
 /* Sends what differs from the page before; `anew`: all of it, as other programs may
  * have written there. */
-void screen_draw(const struct canvas *canvas, bool anew);
+void screen_draw(const struct canvas *canvas, bool force);
 /* A code point or an enum top_key; 0: no key waits. */
 uint32_t screen_key(void);
 

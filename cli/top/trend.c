@@ -14,7 +14,7 @@
 
 /* When nothing has ended for so long, and for twice what a trial takes, it stood still.
  */
-#define STILL_MS 10000
+#define IDLE_MS 10000
 
 /* A trial that ended; value NaN: none that counts. */
 struct ended {
@@ -66,26 +66,26 @@ read_ended(const json_t *columns, const struct objective *objective, size_t *len
 }
 
 /* The trials that ended last. */
-static void read_recent(const struct ended *list, size_t len, struct course *out)
+static void read_recent(const struct ended *list, size_t len, struct trend *out)
 {
-    int64_t took[COURSE_RECENT] = { 0 };
-    size_t from = len > COURSE_RECENT ? len - COURSE_RECENT : 0;
+    int64_t took[TREND_RECENT] = { 0 };
+    size_t from = len > TREND_RECENT ? len - TREND_RECENT : 0;
     for (size_t i = from; i < len; i++) {
         took[out->recent_len] = list[i].took_ms;
         out->recent[out->recent_len++] = list[i].time_ms;
     }
     sort_i64(took, out->recent_len);
-    out->usual_ms = took[out->recent_len / 2];
+    out->median_ms = took[out->recent_len / 2];
 }
 
-void course_read(const json_t *columns,
-                 const struct objective *objective,
-                 struct course *out)
+void trend_read(const json_t *columns,
+                const struct objective *objective,
+                struct trend *out)
 {
     size_t len = 0;
     double best = (double)NAN;
     AUTO_FREE struct ended *list = read_ended(columns, objective, &len);
-    *out = (struct course){ .recent_len = 0 };
+    *out = (struct trend){ .recent_len = 0 };
     for (size_t i = 0; i < len; i++) {
         if (isfinite(list[i].value)
             && objective_better(objective, list[i].value, best)) {
@@ -99,22 +99,22 @@ void course_read(const json_t *columns,
     }
 }
 
-void course_fini(struct course *course)
+void trend_fini(struct trend *trend)
 {
-    vec_fini(&course->best);
-    course->recent_len = 0;
+    vec_fini(&trend->best);
+    trend->recent_len = 0;
 }
 
-double course_rate(const struct course *course, int64_t now_ms)
+double trend_rate(const struct trend *trend, int64_t now_ms)
 {
-    int64_t most_ms = STILL_MS + 2 * course->usual_ms;
+    int64_t most_ms = IDLE_MS + 2 * trend->median_ms;
     int64_t sum_ms = 0;
-    for (size_t i = 1; i <= course->recent_len; i++) {
-        int64_t next = i < course->recent_len ? course->recent[i] : now_ms;
-        int64_t gap_ms = next - course->recent[i - 1];
+    for (size_t i = 1; i <= trend->recent_len; i++) {
+        int64_t next = i < trend->recent_len ? trend->recent[i] : now_ms;
+        int64_t gap_ms = next - trend->recent[i - 1];
         sum_ms += gap_ms < most_ms ? gap_ms : most_ms;
     }
-    return course->recent_len > 1 && sum_ms > 0
-               ? (double)(course->recent_len - 1) * MINUTE_MS / (double)sum_ms
+    return trend->recent_len > 1 && sum_ms > 0
+               ? (double)(trend->recent_len - 1) * MINUTE_MS / (double)sum_ms
                : 0;
 }

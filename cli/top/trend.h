@@ -11,23 +11,23 @@
 #include "core/spec/sweep_spec.h"
 
 /* The rate is that of so many trials that ended last. */
-#define COURSE_RECENT 128u
+#define TREND_RECENT 128u
 
-struct course {
+struct trend {
     struct points best; /* x: trials that had ended; where it got better, and the end */
-    int64_t recent[COURSE_RECENT]; /* ms, ascending */
+    int64_t recent[TREND_RECENT]; /* ms, ascending */
     size_t recent_len;
-    int64_t usual_ms; /* that these took, in the median */
+    int64_t median_ms; /* that these took, in the median */
 };
 
 /* From the answer to `columns`; of the objective goal and read are looked at. */
-void course_read(const json_t *columns,
-                 const struct objective *objective,
-                 struct course *out);
-void course_fini(struct course *course);
+void trend_read(const json_t *columns,
+                const struct objective *objective,
+                struct trend *out);
+void trend_fini(struct trend *trend);
 
 /* Trials that end in a minute; 0: not known. Time in which the sweep stood still counts
  * little. */
-double course_rate(const struct course *course, int64_t now_ms);
+double trend_rate(const struct trend *trend, int64_t now_ms);
 
 #endif

@@ -4,27 +4,27 @@
 
 #include "base/mem.h"
 
-void top_wish_fini(struct top_wish *wish)
+void top_request_fini(struct top_request *request)
 {
-    mem_free(wish->steer.sweep);
-    mem_free(wish->sweep);
-    mem_free(wish->filter);
-    mem_free(wish->order);
-    mem_free(wish->token);
-    *wish = (struct top_wish){ .trial = NO_TRIAL };
+    mem_free(request->action.sweep);
+    mem_free(request->sweep);
+    mem_free(request->filter);
+    mem_free(request->order);
+    mem_free(request->token);
+    *request = (struct top_request){ .trial = NO_TRIAL };
 }
 
-void top_news_fini(struct top_news *news)
+void top_update_fini(struct top_update *update)
 {
-    json_decref(news->sweeps);
-    json_decref(news->agents);
-    json_decref(news->page);
-    json_decref(news->failures);
-    json_decref(news->trial);
-    json_decref(news->points);
-    json_decref(news->log);
-    course_fini(&news->course);
-    mem_free(news->sweep);
-    mem_free(news->said);
-    *news = (struct top_news){ .lost = false };
+    json_decref(update->sweeps);
+    json_decref(update->agents);
+    json_decref(update->page);
+    json_decref(update->failures);
+    json_decref(update->trial);
+    json_decref(update->points);
+    json_decref(update->log);
+    trend_fini(&update->trend);
+    mem_free(update->sweep);
+    mem_free(update->message);
+    *update = (struct top_update){ .disconnected = false };
 }

@@ -16,18 +16,18 @@
 #define NO_TRIAL ((int64_t)-1)
 
 /* Something to do before looking; no verb: nothing. */
-struct top_steer {
+struct top_action {
     bool wanted;
     enum steer_verb verb;
     char *sweep;
     int64_t trial; /* for a retry; NO_TRIAL: all that failed */
 };
 
-struct top_wish {
-    struct top_steer steer;
+struct top_request {
+    struct top_action action;
     char *sweep; /* its id; NULL: the newest */
-    bool anew;   /* also if nothing has changed there: something else is wanted */
-    bool whole;  /* course, failures and total are not known there */
+    bool force;  /* also if nothing has changed there: something else is wanted */
+    bool reload; /* course, failures and total are not known there */
     /* the trials on the screen */
     char *filter, *order;
     char *token; /* NULL: the first page */
@@ -38,29 +38,29 @@ struct top_wish {
     int64_t points;
     int64_t log; /* bytes; -1: begin near its end */
 };
-void top_wish_fini(struct top_wish *wish);
+void top_request_fini(struct top_request *request);
 
 /* NULL stands for what is as it was. */
-struct top_news {
-    bool lost;    /* nobody answers; `error` says why, and nothing else is there */
-    bool held;    /* a process runs the home */
-    bool refused; /* the filter or the order, as `error` says */
+struct top_update {
+    bool disconnected; /* nobody answers; `error` says why, and nothing else is there */
+    bool has_coordinator; /* a process runs the home */
+    bool rejected;        /* the filter or the order, as `error` says */
     struct err error;
     json_t *sweeps; /* of `ls` */
     char *sweep;    /* the id of the one that was meant; NULL: there is none */
     json_t *agents;
     json_t *page;     /* of `search_trials` */
     json_t *failures; /* newest first: {"number", "reason"} */
-    bool has_course;
-    struct course course;
+    bool has_trend;
+    struct trend trend;
     bool has_total;
     uint64_t total; /* trials that the sweep will try; 0: not known */
     json_t *trial;  /* the open one */
     json_t *points; /* further ones */
     json_t *log;    /* a further piece */
-    char *said;     /* what came of steering */
-    bool said_is_bad;
+    char *message;  /* what came of steering */
+    bool message_is_error;
 };
-void top_news_fini(struct top_news *news);
+void top_update_fini(struct top_update *update);
 
 #endif

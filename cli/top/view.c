@@ -15,7 +15,7 @@
 /* Below it the first and the last line say only what is needed most. */
 #define COLS_FOR_WORDS 72
 
-static int64_t whole(const json_t *object, const char *key)
+static int64_t int_field(const json_t *object, const char *key)
 {
     return json_integer_value(json_object_get(object, key));
 }
@@ -23,14 +23,14 @@ static int64_t whole(const json_t *object, const char *key)
 /* Its slots that work; an agent has more attempts than these, so that none waits. */
 static int64_t busy_slots(const json_t *agent)
 {
-    int64_t slots = whole(agent, "slots");
-    int64_t attempts = whole(agent, "running");
+    int64_t slots = int_field(agent, "slots");
+    int64_t attempts = int_field(agent, "running");
     return attempts < slots ? attempts : slots;
 }
 
 /* ---- the first and the last line ---- */
 
-static void draw_first(const struct top_model *model, struct canvas *out)
+static void draw_header(const struct top_model *model, struct canvas *out)
 {
     struct strip at = { 0, 0, out->cols };
     int64_t slots = 0;
@@ -38,17 +38,17 @@ static void draw_first(const struct top_model *model, struct canvas *out)
     for (size_t i = 0; i < json_array_size(model->agents); i++) {
         const json_t *agent = json_array_get(model->agents, i);
         bool here = json_is_true(json_object_get(agent, "connected"));
-        slots += here ? whole(agent, "slots") : 0;
+        slots += here ? int_field(agent, "slots") : 0;
         busy += busy_slots(agent);
     }
     AUTO_FREE char *text =
-        model->lost ? mem_printf(" no answer, asking again: %s ", model->error)
-        : model->held
+        model->disconnected ? mem_printf(" no answer, asking again: %s ", model->error)
+        : model->has_coordinator
             ? mem_printf(" %lld of %lld slots busy ", (long long)busy, (long long)slots)
             : mem_strdup(" no process runs it ");
     canvas_paint(out, at, STYLE_BAR);
-    canvas_put_right(out, at, model->lost ? STYLE_BAD : STYLE_BAR, text);
-    at.width -= glyphs_width(str_from(text));
+    canvas_put_right(out, at, model->disconnected ? STYLE_BAD : STYLE_BAR, text);
+    at.width -= (int)display_width(str_from(text));
     canvas_putf(out, at, STYLE_BAR,
                 out->cols < COLS_FOR_WORDS ? " %s" : " winnow top  %s", model->place);
 }
@@ -68,27 +68,28 @@ static const char *hints(const struct top_model *model, int cols)
     return "↑↓ trial  Tab sweep  Enter open  / filter  s sort  ? all keys  q quit";
 }
 
-static void draw_last(const struct top_model *model, struct canvas *out)
+static void draw_footer(const struct top_model *model, struct canvas *out)
 {
     struct strip at = { out->rows - 1, 0, out->cols };
     canvas_paint(out, at, STYLE_BAR);
-    if (model->ask == TOP_ASK_STEER) {
-        AUTO_FREE char *question = top_model_question(model);
+    if (model->prompt == TOP_PROMPT_CONFIRM) {
+        AUTO_FREE char *question = top_model_confirmation(model);
         canvas_putf(out, at, STYLE_ODD, " y/n  %s", question);
-    } else if (model->ask != TOP_ASK_NONE) {
+    } else if (model->prompt != TOP_PROMPT_NONE) {
         const char *what =
-            model->ask == TOP_ASK_FILTER ? "only trials with" : "order by";
+            model->prompt == TOP_PROMPT_FILTER ? "only trials with" : "order by";
         int used = canvas_putf(out, at, STYLE_BAR, " %s: ", what);
         /* Of a long text its end is seen. */
         struct str typed = strbuf_str(&model->typed);
-        while (glyphs_width(typed) > out->cols - used - 2) {
-            typed = str_sub(typed, 1, typed.len);
+        while (typed.len > 0 && (int)display_width(typed) > out->cols - used - 2) {
+            size_t len = str_utf8_len(typed);
+            typed = str_sub(typed, len > 0 ? len : 1, typed.len);
         }
         canvas_putf(out, (struct strip){ at.row, used, out->cols - used }, STYLE_BAR,
                     "%.*s▏", STR_ARG(typed));
-    } else if (model->said != NULL) {
-        canvas_putf(out, at, model->said_is_bad ? STYLE_BAD : STYLE_GOOD, " %s",
-                    model->said);
+    } else if (model->message != NULL) {
+        canvas_putf(out, at, model->message_is_error ? STYLE_BAD : STYLE_GOOD, " %s",
+                    model->message);
     } else {
         canvas_putf(out, at, STYLE_BAR, " %s", hints(model, out->cols));
     }
@@ -182,7 +183,7 @@ static void add_pace(const struct top_model *model,
     int64_t done =
         top_sweep_count(sweep, "finished") + top_sweep_count(sweep, "pruned");
     int64_t failed = top_sweep_count(sweep, "failed");
-    double rate = course_rate(&model->course, now_ms);
+    double rate = trend_rate(&model->trend, now_ms);
     char text[NUM_TEXT_SIZE];
     if (strcmp(state_of(sweep), "running") != 0 || rate <= 0 || done == 0) {
         return;
@@ -241,8 +242,9 @@ static void draw_agent(const json_t *agent, struct strip at, struct canvas *out)
     }
     canvas_putf(out, at, STYLE_PLAIN, "%s: %lld of %lld slots, %lld of %lld CPUs",
                 json_text(agent, "id"), (long long)busy_slots(agent),
-                (long long)whole(agent, "slots"), (long long)whole(agent, "used_cpus"),
-                (long long)whole(agent, "cpus"));
+                (long long)int_field(agent, "slots"),
+                (long long)int_field(agent, "used_cpus"),
+                (long long)int_field(agent, "cpus"));
 }
 
 /* How many of the failures from i on have the reason of i; 0: an earlier one has it. */
@@ -270,18 +272,18 @@ draw_failures(const json_t *failures, struct strip at, int end, struct canvas *o
             AUTO_FREE char *more =
                 same > 1 ? mem_printf(" and %d more", same - 1) : NULL;
             canvas_putf(out, at, STYLE_BAD, "%lld%s failed: %s",
-                        (long long)whole(failure, "number"), more != NULL ? more : "",
-                        json_text(failure, "reason"));
+                        (long long)int_field(failure, "number"),
+                        more != NULL ? more : "", json_text(failure, "reason"));
             at.row++;
         }
     }
 }
 
 /* Agents, and below them the newest failures. */
-static void draw_beside(const struct top_model *model,
-                        struct strip at,
-                        int rows,
-                        struct canvas *out)
+static void draw_sidebar(const struct top_model *model,
+                         struct strip at,
+                         int rows,
+                         struct canvas *out)
 {
     size_t agents = json_array_size(model->agents);
     size_t failures = json_array_size(model->failures);
@@ -296,7 +298,7 @@ static void draw_beside(const struct top_model *model,
         }
         at.row++;
     }
-    if (agents == 0 && model->held) {
+    if (agents == 0 && model->has_coordinator) {
         canvas_put(out, at, STYLE_ODD, "no agent is connected");
         at.row++;
     }
@@ -335,13 +337,14 @@ draw_sweep_view(const struct top_model *model, int64_t now_ms, struct canvas *ou
     if (layout.panel > 0) {
         struct plot plot = { .row = row,
                              .rows = layout.panel,
-                             .cols = out->cols - layout.beside - 1,
-                             .points = &model->course.best,
+                             .cols = out->cols - layout.sidebar - 1,
+                             .points = &model->trend.best,
                              .steps = true,
                              .unit = "trials" };
         plot_draw(out, &plot);
-        struct strip beside = { row, out->cols - layout.beside + 1, layout.beside - 2 };
-        draw_beside(model, beside, layout.beside > 0 ? layout.panel : 0, out);
+        struct strip sidebar = { row, out->cols - layout.sidebar + 1,
+                                 layout.sidebar - 2 };
+        draw_sidebar(model, sidebar, layout.sidebar > 0 ? layout.panel : 0, out);
         row += layout.panel;
     }
     if (layout.caption > 0) {
@@ -388,6 +391,6 @@ void top_view(const struct top_model *model, int64_t now_ms, struct canvas *out)
     } else {
         draw_sweep_view(model, now_ms, out);
     }
-    draw_first(model, out);
-    draw_last(model, out);
+    draw_header(model, out);
+    draw_footer(model, out);
 }

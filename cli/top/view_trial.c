@@ -56,7 +56,7 @@ draw_params(const json_t *trial, struct strip at, int rows, struct canvas *out)
         output_clean(name, &text);
         strbuf_addc(&text, '=');
         output_cell(value, &text);
-        int width = glyphs_width(strbuf_str(&text));
+        int width = (int)display_width(strbuf_str(&text));
         if (col > 0 && col + width > at.width) {
             col = 0;
             at.row++;

@@ -7,33 +7,18 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
-#include "cli/io/output.h"
+#include "cli/term/table.h"
 
-#define COLUMNS_MAX    64
-#define CELL_COLS_MAX  24
-#define TITLE_COLS_MAX 12
 #define CELL_BYTES_MAX ((size_t)4096)
-/* Of a column that does not fit, so much is worth showing. */
-#define REST_COLS_MIN 6
 
-enum column_kind {
-    COLUMN_MEMBER, /* of the trial */
-    COLUMN_STATE,
-    COLUMN_TIME,
-    COLUMN_PARAM
-};
-
-struct column {
-    enum column_kind kind;
-    const char *key;
-    const char *title;
-    bool right;
-    int width; /* 0: no row has it */
-};
-
-struct table {
-    struct column columns[COLUMNS_MAX];
-    size_t len;
+static const struct table_column columns[] = {
+    { "number", "trial", OUTPUT_TEXT, TABLE_KEY },
+    { "phase", "state", OUTPUT_TEXT, TABLE_PLAIN },
+    { "value", "value", OUTPUT_TEXT, TABLE_PLAIN },
+    { "time", "time", OUTPUT_TEXT, TABLE_PLAIN },
+    { "params.*", "", OUTPUT_TEXT, TABLE_PLAIN },
+    { "agent", "agent", OUTPUT_TEXT, TABLE_PLAIN },
+    { "cause", "cause", OUTPUT_TEXT, TABLE_LONG },
 };
 
 void top_time_text(const json_t *trial, int64_t now_ms, struct strbuf *out)
@@ -65,88 +50,24 @@ enum style top_state_style(const char *state)
     return STYLE_FAINT;
 }
 
-static void cell_text(const struct column *column,
-                      const json_t *trial,
-                      int64_t now_ms,
-                      struct strbuf *out)
+/* Copies of the trials with the computed columns. New reference. */
+static json_t *make_rows(const struct top_model *model, int64_t now_ms)
 {
-    strbuf_reset(out);
-    switch (column->kind) {
-    case COLUMN_MEMBER:
-        output_cell(json_object_get(trial, column->key), out);
-        return;
-    case COLUMN_STATE: {
-        const char *phase = json_text(trial, "phase");
-        strbuf_adds(out, phase[0] != '\0' ? phase : json_text(trial, "state"));
-        return;
-    }
-    case COLUMN_TIME:
-        top_time_text(trial, now_ms, out);
-        return;
-    case COLUMN_PARAM:
-        output_cell(json_object_get(json_object_get(trial, "params"), column->key),
-                    out);
-        return;
-    }
-}
-
-static void add_column(struct table *table, struct column column)
-{
-    for (size_t i = 0; i < table->len; i++) {
-        const struct column *other = &table->columns[i];
-        if (other->kind == column.kind && strcmp(other->key, column.key) == 0) {
-            return;
+    json_t *rows = json_array();
+    for (size_t i = 0; i < json_array_size(model->trials); i++) {
+        AUTO_STRBUF struct strbuf time = STRBUF_INIT(CELL_BYTES_MAX);
+        json_t *row = json_copy(json_array_get(model->trials, i));
+        top_time_text(row, now_ms, &time);
+        json_put_str(row, "time", strbuf_cstr(&time));
+        if (json_text(row, "phase")[0] == '\0') {
+            json_put_str(row, "phase", json_text(row, "state"));
         }
-    }
-    if (table->len < COLUMNS_MAX) {
-        table->columns[table->len++] = column;
-    }
-}
-
-static void find_columns(const struct top_model *model, struct table *table)
-{
-    const json_t *trials = model->trials;
-    add_column(table, (struct column){ COLUMN_MEMBER, "number", "trial", true, 0 });
-    add_column(table, (struct column){ COLUMN_STATE, "", "state", false, 0 });
-    add_column(table, (struct column){ COLUMN_MEMBER, "value", "value", true, 0 });
-    add_column(table, (struct column){ COLUMN_TIME, "", "time", true, 0 });
-    for (size_t i = 0; i < json_array_size(trials); i++) {
-        json_t *params = json_object_get(json_array_get(trials, i), "params");
-        const char *name = NULL;
-        json_t *value = NULL;
-        json_object_foreach(params, name, value)
-        {
-            bool right = json_is_number(value);
-            add_column(table, (struct column){ COLUMN_PARAM, name, name, right, 0 });
+        if (json_array_size(model->agents) <= 1) {
+            json_put_str(row, "agent", "");
         }
+        json_push(rows, row);
     }
-    if (json_array_size(model->agents) > 1) {
-        add_column(table, (struct column){ COLUMN_MEMBER, "agent", "agent", false, 0 });
-    }
-    add_column(table, (struct column){ COLUMN_MEMBER, "cause", "cause", false, 0 });
-}
-
-static int at_most(int value, int most)
-{
-    return value < most ? value : most;
-}
-
-static void measure(const json_t *trials, int64_t now_ms, struct table *table)
-{
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(CELL_BYTES_MAX);
-    for (size_t i = 0; i < table->len; i++) {
-        struct column *column = &table->columns[i];
-        for (size_t row = 0; row < json_array_size(trials); row++) {
-            cell_text(column, json_array_get(trials, row), now_ms, &text);
-            int width = glyphs_width(strbuf_str(&text));
-            column->width = width > column->width ? width : column->width;
-        }
-        int title = at_most(glyphs_width(str_from(column->title)), TITLE_COLS_MAX);
-        bool last = i + 1 == table->len;
-        column->width = at_most(column->width, last ? INT16_MAX : CELL_COLS_MAX);
-        column->width =
-            column->width > 0 && column->width < title ? title : column->width;
-    }
+    return rows;
 }
 
 static void put_cell(
@@ -159,29 +80,32 @@ static void put_cell(
     }
 }
 
-/* One column from top to bottom. */
 static void draw_column(const struct top_model *model,
-                        const struct column *column,
-                        int64_t now_ms,
+                        const struct table_field *field,
+                        const json_t *rows,
                         struct strip at,
                         struct canvas *out)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(CELL_BYTES_MAX);
     size_t place = 0;
     const json_t *best = json_object_get(top_model_sweep(model, &place), "best");
-    put_cell(out, at, column->right, STYLE_TITLE, column->title);
-    for (size_t row = 0; row < json_array_size(model->trials); row++) {
-        const json_t *trial = json_array_get(model->trials, row);
-        enum style style = column->kind == COLUMN_STATE
-                               ? top_state_style(json_text(trial, "state"))
+    bool is_value = strcmp(field->path, "value") == 0;
+    bool right =
+        is_value || strcmp(field->path, "time") == 0 || json_is_number(field->first);
+    put_cell(out, at, right, STYLE_TITLE, field->title);
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        const json_t *value = output_value_at(row, field->path);
+        enum style style = strcmp(field->path, "phase") == 0
+                               ? top_state_style(json_text(row, "state"))
                                : STYLE_PLAIN;
-        if (strcmp(column->key, "value") == 0 && column->kind == COLUMN_MEMBER
-            && best != NULL && json_equal(best, json_object_get(trial, "value"))) {
+        if (is_value && json_equal(best, value) != 0) {
             style = STYLE_GOOD;
         }
         at.row++;
-        cell_text(column, trial, now_ms, &text);
-        put_cell(out, at, column->right, style, strbuf_cstr(&text));
+        strbuf_reset(&text);
+        output_cell(value, &text);
+        put_cell(out, at, right, style, strbuf_cstr(&text));
     }
 }
 
@@ -191,20 +115,21 @@ void top_view_trials(const struct top_model *model,
                      int rows,
                      struct canvas *out)
 {
-    struct table table = { .len = 0 };
+    AUTO_JSON json_t *trials = make_rows(model, now_ms);
+    AUTO_STRBUF struct strbuf omitted = STRBUF_INIT(CELL_BYTES_MAX);
+    AUTO_TABLE struct table table = { .columns = columns,
+                                      .columns_len = ARRAY_LEN(columns),
+                                      .overflow = TABLE_CUT_COLUMNS,
+                                      .width = at.width > 0 ? (size_t)at.width : 1 };
     int end = at.col + at.width;
-    find_columns(model, &table);
-    measure(model->trials, now_ms, &table);
+    size_t len = 0;
+    table_learn(&table, trials);
+    AUTO_FREE struct table_field **fields = table_layout(&table, &len, &omitted);
     canvas_paint(out, at, STYLE_TITLE);
-    for (size_t i = 0; i < table.len && at.col < end; i++) {
-        int width = table.columns[i].width;
-        int rest = end - at.col;
-        if (width == 0 || (width > rest && rest < REST_COLS_MIN)) {
-            continue;
-        }
-        at.width = at_most(width, rest);
-        draw_column(model, &table.columns[i], now_ms, at, out);
-        at.col += at.width + 2;
+    for (size_t i = 0; i < len && json_array_size(trials) > 0; i++) {
+        at.width = (int)fields[i]->shown;
+        draw_column(model, fields[i], trials, at, out);
+        at.col += at.width + TABLE_GAP;
     }
     if (json_array_size(model->trials) == 0) {
         canvas_put(out, (struct strip){ at.row + 1, 1, end - 1 }, STYLE_FAINT,

@@ -9,6 +9,7 @@
 
 #include <string.h>
 
+#include "base/json_view.h"
 #include "base/limits.h"
 #include "base/loose_json.h"
 #include "base/mem.h"
@@ -37,26 +38,11 @@ static enum err_code parse(struct str text, json_t **out, struct err *err)
 
 /* ---- one after another ---- */
 
-/* Length of the value that the text begins with: an object up to its last bracket; one
- * without an end, and anything else, up to the end of its line. */
+/* Length of the object that the text starts with, or else of its first line. */
 static size_t value_len(struct str text)
 {
-    size_t depth = 0;
-    bool quoted = false;
-    for (size_t at = 0; at < text.len && text.ptr[0] == '{'; at++) {
-        char c = text.ptr[at];
-        if (quoted) {
-            at += c == '\\' ? 1u : 0u;
-            quoted = c != '"';
-        } else if (c == '"') {
-            quoted = true;
-        } else if (c == '{') {
-            depth++;
-        } else if (c == '}' && --depth == 0) {
-            return at + 1;
-        }
-    }
-    return str_chr(text, '\n');
+    size_t len = text.ptr[0] == '{' ? json_view_collection_len(text) : 0;
+    return len > 0 ? len : str_chr(text, '\n');
 }
 
 /* Says what is wrong with the value, with its line in the file. */

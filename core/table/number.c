@@ -24,21 +24,23 @@ static bool is_digit(char c)
 
 /* ---- words ---- */
 
-static bool is_word(struct str text, const char *word)
+bool cell_is_word(struct str text, const char *word)
 {
-    return text.len == strlen(word) && strncasecmp(text.ptr, word, text.len) == 0;
+    text = str_trim(text);
+    return text.len == strlen(word)
+           && (text.len == 0 || strncasecmp(text.ptr, word, text.len) == 0);
 }
 
-static bool is_nothing(struct str text)
+bool cell_is_missing(struct str text)
 {
-    static const char *const words[] = { "na",   "n/a", "#n/a", "<na>", "nat",
-                                         "null", "nil", "none", "-",    "--" };
+    static const char *const words[] = { "nan", "na",   "n/a",  "#n/a", "<na>",
+                                         "nat", "null", "none", "nil",  "" };
     for (size_t i = 0; i < ARRAY_LEN(words); i++) {
-        if (is_word(text, words[i])) {
+        if (cell_is_word(text, words[i])) {
             return true;
         }
     }
-    return text.len == 0;
+    return false;
 }
 
 /* What is no number any more, as C, Windows and spreadsheets print it. */
@@ -61,7 +63,7 @@ static bool word_value(struct str text, double *value_out)
                   { "\xE2\x88\x9E", (double)INFINITY },
                   { "-\xE2\x88\x9E", -(double)INFINITY } };
     for (size_t i = 0; i < ARRAY_LEN(words); i++) {
-        if (is_word(text, words[i].word)) {
+        if (cell_is_word(text, words[i].word)) {
             *value_out = words[i].value;
             return true;
         }
@@ -301,7 +303,7 @@ enum cell_is cell_says(struct str text, char *decimal, double *value_out)
         }
         return CELL_NUMBER;
     }
-    if (is_nothing(text)) {
+    if (cell_is_missing(text) || str_eq_c(text, "-") || str_eq_c(text, "--")) {
         return CELL_EMPTY;
     }
     return word_value(text, value_out) ? CELL_NUMBER

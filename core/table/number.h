@@ -19,4 +19,9 @@ enum cell_is {
  * for a number only. */
 enum cell_is cell_says(struct str text, char *decimal, double *value_out);
 
+/* Whether the text equals the word, ignoring case and surrounding spaces. */
+bool cell_is_word(struct str text, const char *word);
+/* Whether the text is empty or a marker for a missing value: NaN, NA, null, None. */
+bool cell_is_missing(struct str text);
+
 #endif

@@ -9,14 +9,12 @@
 
 #include <math.h>
 #include <string.h>
-#include <strings.h>
 
 #include "base/compiler.h"
 #include "base/limits.h"
 #include "base/num.h"
 #include "base/printable.h"
 #include "base/strbuf.h"
-#include "core/table/number.h"
 
 /* Half the last place of a 32-bit float, and a little: what was computed or saved so is
  * the number that was meant. */
@@ -68,24 +66,6 @@ bool cell_whole(const json_t *cell, int64_t *out)
 }
 
 /* ---- words ---- */
-
-bool cell_is_word(struct str text, const char *word)
-{
-    text = str_trim(text);
-    return text.len == strlen(word) && strncasecmp(text.ptr, word, text.len) == 0;
-}
-
-bool cell_is_missing(struct str text)
-{
-    static const char *const words[] = { "nan", "na",   "n/a",  "#n/a", "<na>",
-                                         "nat", "null", "none", "nil",  "" };
-    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
-        if (cell_is_word(text, words[i])) {
-            return true;
-        }
-    }
-    return false;
-}
 
 /* Truth as programs write it, and spreadsheets in the language of their user. */
 bool cell_truth(struct str text, bool *out)

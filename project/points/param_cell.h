@@ -10,6 +10,7 @@
 #include "base/json.h"
 #include "base/str.h"
 #include "core/spec/space.h"
+#include "core/table/number.h"
 
 /* How a table writes 0.5. */
 enum decimal {
@@ -27,12 +28,6 @@ bool cell_number(struct str text, enum decimal decimal, double *out);
 
 /* The whole number that a value of JSON is, also 2.0; false: it is none. */
 bool cell_whole(const json_t *cell, int64_t *out);
-
-/* Whether the text is the word, but for case and blanks around it. */
-bool cell_is_word(struct str text, const char *word);
-
-/* Texts that stand for no value: NaN, NA, null, None. */
-bool cell_is_missing(struct str text);
 
 /* False: the text is neither true nor false, in English or as spreadsheets write it. */
 bool cell_truth(struct str text, bool *out);

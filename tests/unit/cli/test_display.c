@@ -22,7 +22,7 @@ static void test_width(void **state)
 static void assert_padded(const char *text, size_t columns, bool right, const char *out)
 {
     AUTO_STRBUF struct strbuf padded = STRBUF_INIT(64);
-    display_pad(str_from(text), columns, right, &padded);
+    display_pad(str_from(text), columns, right ? DISPLAY_RIGHT : DISPLAY_LEFT, &padded);
     assert_string_equal(strbuf_cstr(&padded), out);
 }
 

@@ -4,8 +4,8 @@
 
 #include <math.h>
 
-#include "cli/plot/text_cells.h"
 #include "cli/term/chart.h"
+#include "cli/term/display.h"
 
 static const struct chart_style ascii = { .unicode = false };
 static const struct chart_style braille = { .unicode = true };
@@ -99,25 +99,25 @@ static void test_ticks_are_round(void **state)
 }
 
 static void
-assert_put(const char *text, size_t cells, enum text_side side, const char *expected)
+assert_put(const char *text, size_t cells, unsigned side, const char *expected)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(1024);
-    text_put(str_from(text), cells, side, &out);
+    display_pad(str_from(text), cells, side, &out);
     assert_string_equal(strbuf_cstr(&out), expected);
 }
 
 static void test_texts_of_any_script(void **state)
 {
     UNUSED(state);
-    assert_int_equal(text_cells(str_from("\xe5\xad\xa6\xe7\xbf\x92")), 4);
-    assert_int_equal(text_cells(str_from("e\xcc\x81t\xc3\xa9")), 3);
-    assert_int_equal(text_cells(str_from("\xff")), 1);
-    assert_put("lr", 4, TEXT_RIGHT, "  lr");
-    assert_put("lr", 4, TEXT_LEFT, "lr  ");
-    assert_put("momentum", 4, TEXT_LEFT, "mom~");
-    assert_put("\xe5\xad\xa6\xe7\xbf\x92", 3, TEXT_LEFT, "\xe5\xad\xa6~");
-    assert_put("\xe5\xad\xa6\xe7\xbf\x92", 2, TEXT_LEFT, "~ ");
-    assert_put("lr", 0, TEXT_LEFT, "");
+    assert_int_equal(display_width(str_from("\xe5\xad\xa6\xe7\xbf\x92")), 4);
+    assert_int_equal(display_width(str_from("e\xcc\x81t\xc3\xa9")), 3);
+    assert_int_equal(display_width(str_from("\xff")), 1);
+    assert_put("lr", 4, DISPLAY_ASCII | DISPLAY_RIGHT, "  lr");
+    assert_put("lr", 4, DISPLAY_ASCII, "lr  ");
+    assert_put("momentum", 4, DISPLAY_ASCII, "mom~");
+    assert_put("\xe5\xad\xa6\xe7\xbf\x92", 3, DISPLAY_ASCII, "\xe5\xad\xa6~");
+    assert_put("\xe5\xad\xa6\xe7\xbf\x92", 2, DISPLAY_ASCII, "~ ");
+    assert_put("lr", 0, DISPLAY_ASCII, "");
 }
 
 int main(void)

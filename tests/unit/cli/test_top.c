@@ -75,7 +75,7 @@ static void test_layout(void **state)
             int used = 3 + (is.sweeps > 0 ? is.sweeps + 1 : 0) + is.headline + is.panel
                        + is.caption + is.trials;
             assert_true(is.trials >= 1 && (used == rows || is.trials == 1));
-            assert_true(is.beside < cols);
+            assert_true(is.sidebar < cols);
         }
     }
     assert_true(top_layout(24, 80, 1).trials >= 10);
@@ -83,7 +83,7 @@ static void test_layout(void **state)
 
 /* ---- how it went ---- */
 
-static void test_course(void **state)
+static void test_trend(void **state)
 {
     UNUSED(state);
     AUTO_JSON json_t *columns = parse(
@@ -91,19 +91,19 @@ static void test_course(void **state)
         " \"value\": [0.5, 0.1, null, 0.25, null],"
         " \"end_time\": [3000, 2000, 1000, 9000, null]}");
     struct objective objective = { .goal = GOAL_MIN, .read = READ_LAST };
-    struct course course;
-    course_read(columns, &objective, &course);
-    assert_int_equal(course.best.len, 3);
-    assert_true(course.best.ptr[0].x == 3 && course.best.ptr[0].y == 0.5);
-    assert_true(course.best.ptr[2].x == 4 && course.best.ptr[2].y == 0.25);
-    assert_true(course_rate(&course, 9000) == 22.5);
-    course.recent[0] = -1000000; /* a pause is none of its pace */
-    assert_true(course_rate(&course, 9000) > 10);
-    course_fini(&course);
+    struct trend trend;
+    trend_read(columns, &objective, &trend);
+    assert_int_equal(trend.best.len, 3);
+    assert_true(trend.best.ptr[0].x == 3 && trend.best.ptr[0].y == 0.5);
+    assert_true(trend.best.ptr[2].x == 4 && trend.best.ptr[2].y == 0.25);
+    assert_true(trend_rate(&trend, 9000) == 22.5);
+    trend.recent[0] = -1000000; /* a pause is none of its pace */
+    assert_true(trend_rate(&trend, 9000) > 10);
+    trend_fini(&trend);
     objective.read = READ_BEST; /* then a pruned trial's value counts */
-    course_read(columns, &objective, &course);
-    assert_true(course.best.ptr[0].x == 2 && course.best.ptr[0].y == 0.1);
-    course_fini(&course);
+    trend_read(columns, &objective, &trend);
+    assert_true(trend.best.ptr[0].x == 2 && trend.best.ptr[0].y == 0.1);
+    trend_fini(&trend);
 }
 
 /* ---- keys ---- */
@@ -121,16 +121,16 @@ static const char PAGE[] =
 
 static void take(struct top_model *model, const char *page)
 {
-    struct top_wish wish;
-    top_model_wish(model, &wish);
-    struct top_news news = { .held = true,
-                             .sweeps = parse(SWEEPS),
-                             .sweep =
-                                 mem_strdup(wish.sweep != NULL ? wish.sweep : "a1"),
-                             .page = parse(page) };
-    top_model_take(model, &news);
-    top_news_fini(&news);
-    top_wish_fini(&wish);
+    struct top_request request;
+    top_model_request(model, &request);
+    struct top_update update = { .has_coordinator = true,
+                                 .sweeps = parse(SWEEPS),
+                                 .sweep = mem_strdup(
+                                     request.sweep != NULL ? request.sweep : "a1"),
+                                 .page = parse(page) };
+    top_model_take(model, &update);
+    top_update_fini(&update);
+    top_request_fini(&request);
 }
 
 static void begin(struct top_model *model)
@@ -140,9 +140,9 @@ static void begin(struct top_model *model)
     take(model, PAGE);
 }
 
-static enum top_answer keys(struct top_model *model, const char *text)
+static enum top_effect keys(struct top_model *model, const char *text)
 {
-    enum top_answer answer = TOP_STAY;
+    enum top_effect answer = TOP_REDRAW;
     for (; *text != '\0'; text++) {
         answer = top_model_key(model, *text == '\n' ? TOP_KEY_ENTER : (uint32_t)*text);
     }
@@ -153,22 +153,23 @@ static void test_filter(void **state)
 {
     UNUSED(state);
     struct top_model model;
-    struct top_wish wish;
+    struct top_request request;
     begin(&model);
-    assert_int_equal(keys(&model, "/value > 1q\n"), TOP_LOOK);
-    top_model_wish(&model, &wish);
-    assert_string_equal(wish.filter, "value > 1q");
-    assert_string_equal(wish.order, "start_time desc");
-    assert_true(wish.anew);
-    top_wish_fini(&wish);
-    struct top_news news = { .refused = true, .error = { .msg = "no such thing" } };
-    top_model_take(&model, &news);
+    assert_int_equal(keys(&model, "/value > 1q\n"), TOP_FETCH);
+    top_model_request(&model, &request);
+    assert_string_equal(request.filter, "value > 1q");
+    assert_string_equal(request.order, "start_time desc");
+    assert_true(request.force);
+    top_request_fini(&request);
+    struct top_update update = { .rejected = true,
+                                 .error = { .msg = "no such thing" } };
+    top_model_take(&model, &update);
     assert_null(model.filter);
-    assert_string_equal(model.said, "no such thing");
-    assert_int_equal(keys(&model, "s"), TOP_LOOK);
-    top_model_wish(&model, &wish);
-    assert_string_equal(wish.order, "value desc"); /* the goal is max */
-    top_wish_fini(&wish);
+    assert_string_equal(model.message, "no such thing");
+    assert_int_equal(keys(&model, "s"), TOP_FETCH);
+    top_model_request(&model, &request);
+    assert_string_equal(request.order, "value desc"); /* the goal is max */
+    top_request_fini(&request);
     top_model_fini(&model);
 }
 
@@ -176,27 +177,27 @@ static void test_steer(void **state)
 {
     UNUSED(state);
     struct top_model model;
-    struct top_wish wish;
+    struct top_request request;
     begin(&model);
     keys(&model, "p");
-    AUTO_FREE char *question = top_model_question(&model);
+    AUTO_FREE char *question = top_model_confirmation(&model);
     assert_non_null(strstr(question, "Pause svm?"));
-    top_model_wish(&model, &wish); /* it looks on while it waits */
-    assert_false(wish.steer.wanted);
-    top_wish_fini(&wish);
-    assert_int_equal(keys(&model, "n"), TOP_STAY);
-    assert_int_equal(keys(&model, "py"), TOP_LOOK);
-    top_model_wish(&model, &wish);
-    assert_true(wish.steer.wanted && wish.steer.verb == STEER_PAUSE);
-    assert_string_equal(wish.steer.sweep, "a1");
-    top_wish_fini(&wish);
+    top_model_request(&model, &request); /* it looks on while it waits */
+    assert_false(request.action.wanted);
+    top_request_fini(&request);
+    assert_int_equal(keys(&model, "n"), TOP_REDRAW);
+    assert_int_equal(keys(&model, "py"), TOP_FETCH);
+    top_model_request(&model, &request);
+    assert_true(request.action.wanted && request.action.verb == STEER_PAUSE);
+    assert_string_equal(request.action.sweep, "a1");
+    top_request_fini(&request);
     keys(&model, "r"); /* the first one runs */
-    assert_int_equal(model.ask, TOP_ASK_NONE);
-    assert_int_equal(keys(&model, "jry"), TOP_LOOK);
-    top_model_wish(&model, &wish);
-    assert_true(wish.steer.verb == STEER_RETRY && wish.steer.trial == 2);
-    top_wish_fini(&wish);
-    assert_int_equal(keys(&model, "q"), TOP_END);
+    assert_int_equal(model.prompt, TOP_PROMPT_NONE);
+    assert_int_equal(keys(&model, "jry"), TOP_FETCH);
+    top_model_request(&model, &request);
+    assert_true(request.action.verb == STEER_RETRY && request.action.trial == 2);
+    top_request_fini(&request);
+    assert_int_equal(keys(&model, "q"), TOP_QUIT);
     top_model_fini(&model);
 }
 
@@ -204,23 +205,23 @@ static void test_pages(void **state)
 {
     UNUSED(state);
     struct top_model model;
-    struct top_wish wish;
+    struct top_request request;
     begin(&model);
-    assert_int_equal(keys(&model, "jj"), TOP_STAY);
-    assert_int_equal(keys(&model, "j"), TOP_LOOK); /* beyond the last */
-    top_model_wish(&model, &wish);
-    assert_string_equal(wish.token, "T2");
-    top_wish_fini(&wish);
+    assert_int_equal(keys(&model, "jj"), TOP_REDRAW);
+    assert_int_equal(keys(&model, "j"), TOP_FETCH); /* beyond the last */
+    top_model_request(&model, &request);
+    assert_string_equal(request.token, "T2");
+    top_request_fini(&request);
     take(&model, "{\"trials\": [{\"number\": 0, \"state\": \"finished\"}]}");
-    assert_int_equal(keys(&model, "j"), TOP_STAY);
+    assert_int_equal(keys(&model, "j"), TOP_REDRAW);
     assert_int_equal(model.chosen, 0);
-    assert_int_equal(keys(&model, "k"), TOP_LOOK);
+    assert_int_equal(keys(&model, "k"), TOP_FETCH);
     take(&model, PAGE);
     assert_int_equal(model.chosen, 1); /* the last of the page before */
     /* What is chosen stays so where it went. */
     take(&model, "{\"trials\": [{\"number\": 4}, {\"number\": 1}, {\"number\": 0}]}");
     assert_int_equal(model.row, 1);
-    assert_int_equal(top_model_key(&model, TOP_KEY_TAB), TOP_LOOK);
+    assert_int_equal(top_model_key(&model, TOP_KEY_TAB), TOP_FETCH);
     assert_string_equal(model.sweep, "b2");
     assert_null(model.trials);
     top_model_fini(&model);
@@ -233,17 +234,17 @@ static void test_log(void **state)
     AUTO_CANVAS struct canvas canvas = { .rows = 0 };
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(100000);
     begin(&model);
-    assert_int_equal(keys(&model, "\n"), TOP_LOOK);
-    struct top_news news = {
+    assert_int_equal(keys(&model, "\n"), TOP_FETCH);
+    struct top_update update = {
         .sweep = mem_strdup("a1"),
         .trial = parse("{\"number\": 3, \"attempts\": 1, \"state\": \"running\"}"),
         .points = parse("[{\"step\": 1, \"value\": 0.5}, {\"step\": 2, \"value\": 1}]"),
         .log = parse(
             "{\"data\": \"one\\n10%\\r20%\\r\\u001b[31mred\\n\", \"next\": 20}")
     };
-    model.anew = false;
-    top_model_take(&model, &news);
-    top_news_fini(&news);
+    model.force = false;
+    top_model_take(&model, &update);
+    top_update_fini(&update);
     assert_int_equal(model.open.points_read, 2);
     assert_int_equal(model.open.log_read, 20);
     canvas_init(&canvas, 24, 80);
@@ -282,11 +283,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_canvas), TEST(test_canvas_edges), TEST(test_layout),
-        TEST(test_course), TEST(test_filter),       TEST(test_steer),
+        TEST(test_trend),  TEST(test_filter),       TEST(test_steer),
         TEST(test_pages),  TEST(test_log),          TEST(test_sizes),
     };
-    glyphs_begin();
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
-    glyphs_end();
     return failed;
 }
