@@ -6,6 +6,7 @@
 #include "base/compiler.h"
 #include "base/json.h"
 #include "cli/io/opt.h"
+#include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/term/table.h"
 

@@ -2,7 +2,7 @@
 add_library(package_testlib STATIC tree.c)
 target_link_libraries(package_testlib PUBLIC packages base_sys testlib)
 
-add_unit_test(param_cell test_param_cell.c LIBS points)
+add_unit_test(param_cell test_param_cell.c LIBS cli)
 
 add_unit_test(package_blob test_blob.c LIBS packages base_sys)
 add_unit_test(package_ignore test_ignore.c LIBS packages base_sys)
