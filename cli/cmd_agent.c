@@ -11,8 +11,11 @@
 #include <uv.h>
 
 #include "agent/agent.h"
+#include "agent/batch/job.h"
+#include "agent/batch/task.h"
 #include "agent/engine/life.h"
 #include "agent/identity.h"
+#include "agent/join/join.h"
 #include "base/assert.h"
 #include "base/json.h"
 #include "base/mem.h"
@@ -22,9 +25,6 @@
 #include "cli/end_signals.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "cli/jobs/job.h"
-#include "cli/jobs/task.h"
-#include "cli/join/joining.h"
 #include "cli/offer.h"
 #include "coordinator/client/access.h"
 #include "coordinator/client/access_watch.h"

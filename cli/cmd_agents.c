@@ -6,11 +6,11 @@
 
 #include <string.h>
 
+#include "agent/batch/task.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "cli/jobs/task.h"
 
 /* A cell of the table; -o json has all of them. */
 #define TRIALS_SHOWN_MAX 8u

@@ -10,6 +10,7 @@
 
 #include <uv.h>
 
+#include "agent/join/invite.h"
 #include "base/assert.h"
 #include "base/json.h"
 #include "base/mem.h"
@@ -18,8 +19,7 @@
 #include "cli/io/http_token.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "cli/join/invite.h"
-#include "cli/pool/pool_text.h"
+#include "cli/pool/pool_options.h"
 #include "coordinator/client/access.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/http/http_thread.h"

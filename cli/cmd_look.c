@@ -15,9 +15,9 @@
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
 #include "cli/io/where_options.h"
-#include "cli/pool/waiting.h"
 #include "cli/tables/final_report.h"
 #include "cli/tables/list.h"
+#include "coordinator/launch/wait_reasons.h"
 #include "core/states.h"
 
 /* A page of JSON or csv for a million trials. */

@@ -5,9 +5,9 @@
 
 #include <string.h>
 
+#include "agent/batch/job.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "cli/jobs/job.h"
 #include "coordinator/http/http_thread.h"
 #include "proto/transport_loop.h"
 #include "pruners/registry.h"

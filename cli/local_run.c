@@ -29,14 +29,14 @@
 #include "cli/in_process.h"
 #include "cli/io/output.h"
 #include "cli/offload/offload.h"
-#include "cli/pool/local_pool.h"
-#include "cli/pool/pool_text.h"
+#include "cli/pool/pool_options.h"
 #include "cli/stop_warning.h"
 #include "cli/tables/final_report.h"
 #include "cli/term/progress.h"
 #include "cli/verbs.h"
 #include "coordinator/client/where.h"
 #include "coordinator/coordinator.h"
+#include "coordinator/launch/local_pool.h"
 #include "project/keep_project.h"
 
 /* Below the redraw time of progress, so that it is the one that decides. */

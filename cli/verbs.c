@@ -8,7 +8,7 @@
 #include "cli/io/cmd.h"
 #include "cli/io/where_options.h"
 #include "cli/offer.h"
-#include "cli/pool/pool_text.h"
+#include "cli/pool/pool_options.h"
 #include "cli/tables/list.h"
 
 #define PLACE OPT_HOME, OPT_CONNECT, OPT_KEY

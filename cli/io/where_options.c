@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/shell_word.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "cli/io/shell_word.h"
 #include "coordinator/client/access.h"
 #include "coordinator/client/default_home.h"
 

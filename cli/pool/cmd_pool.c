@@ -14,8 +14,8 @@
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "cli/pool/pool_text.h"
-#include "cli/pool/waiting.h"
+#include "cli/pool/pool_options.h"
+#include "coordinator/launch/wait_reasons.h"
 #include "coordinator/pool/pool_call.h"
 
 static enum err_code ask(const struct opts *opts,

@@ -6,12 +6,12 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/shell_word.h"
 #include "base/sys/fsx.h"
 #include "cli/follow.h"
 #include "cli/io/output.h"
-#include "cli/io/shell_word.h"
 #include "cli/io/where_options.h"
-#include "cli/pool/coordinator_job.h"
+#include "coordinator/launch/coordinator_job.h"
 #include "store/shared_home.h"
 
 void attach_print_help(const char *home, const char *sweep_name)

@@ -12,6 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "agent/batch/job.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/num.h"
@@ -20,9 +21,8 @@
 #include "base/sys/process.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "cli/jobs/job.h"
-#include "cli/pool/coordinator_job.h"
 #include "cli/run/start.h"
+#include "coordinator/launch/coordinator_job.h"
 #include "core/spec/pool_spec.h"
 #include "store/shared_home.h"
 

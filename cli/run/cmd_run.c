@@ -8,7 +8,7 @@
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/local_run.h"
-#include "cli/pool/pool_text.h"
+#include "cli/pool/pool_options.h"
 #include "cli/run/resume.h"
 #include "project/project_send.h"
 #include "project/spec_warnings.h"

@@ -10,8 +10,8 @@
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "cli/pool/coordinator_job.h"
 #include "cli/run/start.h"
+#include "coordinator/launch/coordinator_job.h"
 
 /* The home's sweeps, newest first; NULL if none of them has a launch. */
 static json_t *launched_sweeps(const char *home, const char *ref, char **id_out)

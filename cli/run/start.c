@@ -5,15 +5,15 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/shell_word.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/process.h"
 #include "cli/io/output.h"
-#include "cli/io/shell_word.h"
 #include "cli/io/where_options.h"
-#include "cli/pool/coordinator_job.h"
 #include "cli/run/attach.h"
 #include "cli/run/background.h"
+#include "coordinator/launch/coordinator_job.h"
 #include "core/spec/pool_spec.h"
 #include "store/shared_home.h"
 

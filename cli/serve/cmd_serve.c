@@ -14,11 +14,11 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/shell_word.h"
 #include "base/sys/fsx.h"
 #include "cli/end_signals.h"
 #include "cli/io/http_token.h"
 #include "cli/io/output.h"
-#include "cli/io/shell_word.h"
 #include "cli/io/where_options.h"
 #include "cli/serve/example.h"
 #include "cli/serve/keeper.h"

@@ -8,8 +8,8 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/shell_word.h"
 #include "cli/io/output.h"
-#include "cli/io/shell_word.h"
 #include "cli/io/where_options.h"
 #include "cli/term/common_values.h"
 #include "cli/term/display.h"

@@ -8,10 +8,10 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/printable.h"
+#include "base/shell_word.h"
 #include "base/str.h"
 #include "base/times.h"
 #include "cli/io/output.h"
-#include "cli/io/shell_word.h"
 #include "cli/try/origin.h"
 
 #define TEXT_BYTES_MAX ((size_t)256 * 1024)

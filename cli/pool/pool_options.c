@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* pool_options.c – see pool_text.h. Knows which option is which key. Does not know what
+ * keys a kind of site has: core/spec/pool_spec.c says what is wrong. */
+#include "cli/pool/pool_options.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/json.h"
+#include "base/mem.h"
+#include "base/num.h"
+#include "base/sys/fsx.h"
+#include "cli/io/output.h"
+#include "core/spec/pool_spec.h"
+#include "core/spec/sweep_spec.h"
+
+static const struct {
+    enum opt_id id;
+    const char *key;
+} keys[] = { { OPT_PARTITION, "partition" }, { OPT_MAX_JOBS, "max_jobs" },
+             { OPT_TIME, "time" },           { OPT_BEFORE, "before" },
+             { OPT_IMAGE, "image" },         { OPT_HOSTS, "hosts" },
+             { OPT_NAME, "name" },           { OPT_SLOTS, "slots" },
+             { OPT_IDLE_EXIT, "idle" },      { OPT_MAX_WAITING, "max_waiting" } };
+
+/* Numbers are numbers in a sweep file, too. */
+static void put(json_t *pool, const char *key, const char *value)
+{
+    uint64_t number = 0;
+    if (num_parse_u64(str_from(value), &number) == ERR_OK && number < UINT32_MAX) {
+        json_put_i64(pool, key, (int64_t)number);
+    } else {
+        json_put_str(pool, key, value);
+    }
+}
+
+static enum err_code put_set(json_t *pool, const char *text, struct err *err)
+{
+    const char *equals = strchr(text, '=');
+    if (equals == NULL || equals == text) {
+        return err_set(err, ERR_USAGE, "--set is '%s', expected KEY=VALUE", text);
+    }
+    AUTO_FREE char *key = mem_strndup(text, (size_t)(equals - text));
+    put(pool, key, equals + 1);
+    return ERR_OK;
+}
+
+enum err_code pool_text(const struct opts *opts,
+                        const char *kind,
+                        const char *const *words,
+                        size_t words_len,
+                        char **out,
+                        struct err *err)
+{
+    AUTO_JSON json_t *pool = json_object();
+    AUTO_POOL_SPEC struct pool_spec *spec = NULL;
+    enum err_code code = ERR_OK;
+    json_put_str(pool, "kind", kind);
+    for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
+        if (opt_given(opts, keys[i].id)) {
+            put(pool, keys[i].key, opts->values[keys[i].id]);
+        }
+    }
+    for (size_t i = 0; i < opts->repeats_len && code == ERR_OK; i++) {
+        code = put_set(pool, opts->repeats[i].value, err);
+    }
+    if (words_len > 0) {
+        json_t *args = json_array();
+        json_put(pool, "args", args);
+        for (size_t i = 0; i < words_len; i++) {
+            json_push(args, json_string(words[i]));
+        }
+    }
+    AUTO_FREE char *text = json_dump_line(pool);
+    if (code == ERR_OK) {
+        code = pool_spec_parse(text, "pool", &spec, err);
+    }
+    if (code == ERR_OK) {
+        *out = mem_take(&text);
+    }
+    return code;
+}
+
+/* The variable by which sbatch requests GPUs; NULL: none does. */
+static const char *gpu_variable(void)
+{
+    static const char *const names[] = { "SBATCH_GRES", "SBATCH_GPUS",
+                                         "SBATCH_GPUS_PER_NODE",
+                                         "SBATCH_GPUS_PER_SOCKET",
+                                         "SBATCH_GPUS_PER_TASK" };
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        /* Nothing in this program changes the environment after start. */
+        /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
+        const char *value = getenv(names[i]);
+        if (value != NULL && value[0] != '\0'
+            && (i > 0 || strstr(value, "gpu") != NULL)) {
+            return names[i];
+        }
+    }
+    return NULL;
+}
+
+static void warn_of_pool(const struct pool_spec *pool)
+{
+    const char *request = pool_spec_gpu_argument(pool);
+    if (request == NULL && strcmp(pool->kind, "slurm") == 0) {
+        request = gpu_variable();
+    }
+    if (request != NULL) {
+        AUTO_FREE char *why = pool_idle_gpus(1, 1, 0);
+        output_say("pool '%s' requests GPUs with '%s', but %s", pool->name, request,
+                   why);
+    }
+}
+
+void pool_warn_idle_gpus(const struct sweep_spec *sweep, const char *text)
+{
+    AUTO_POOL_SPEC struct pool_spec *pool = NULL;
+    if (sweep != NULL && sweep->run.resources.gpus > 0) {
+        return;
+    }
+    for (size_t i = 0; sweep != NULL && i < sweep->pools_len; i++) {
+        warn_of_pool(sweep->pools[i]);
+    }
+    if (text != NULL && pool_spec_parse(text, "pool", &pool, NULL) == ERR_OK) {
+        warn_of_pool(pool);
+    }
+}
+
+char *pool_programs(void)
+{
+    /* Of an installation, of the portable archive, and where it was built. */
+    static const char *const places[] = { "../share/winnow/pools", "share/winnow/pools",
+                                          "pools" };
+    AUTO_FREE char *exe = NULL;
+    if (fsx_real_path("/proc/self/exe", &exe, NULL) != ERR_OK) {
+        return NULL;
+    }
+    *strrchr(exe, '/') = '\0';
+    for (size_t i = 0; i < ARRAY_LEN(places); i++) {
+        AUTO_FREE char *path = fsx_path_join(exe, places[i]);
+        if (fsx_exists(path)) {
+            return mem_take(&path);
+        }
+    }
+    return NULL;
+}

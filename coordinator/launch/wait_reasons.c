@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* wait_reasons.c – see waiting.h. Knows the JSON of coordinator/pool_jobs.h. A
+ * coordinator that knows no pools, or none at all, has nothing to add. */
+#include "coordinator/launch/wait_reasons.h"
+
+#include <string.h>
+
+#include "base/json_reader.h"
+#include "base/mem.h"
+#include "coordinator/client/where.h"
+#include "coordinator/launch/coordinator_job.h"
+
+char *waiting_limit(const json_t *pool)
+{
+    const char *limit = json_text(pool, "limit");
+    return limit[0] != '\0' ? mem_printf("waits at a submit limit: %s", limit) : NULL;
+}
+
+/* Owned; NULL: nothing of it waits. */
+static char *words_of(const json_t *pool)
+{
+    size_t waiting = 0;
+    const char *why = "";
+    const json_t *jobs = json_object_get(pool, "jobs");
+    if (strcmp(json_text(pool, "state"), "stopped") == 0) {
+        return mem_printf("pool %s stopped: %s", json_text(pool, "name"),
+                          json_text(pool, "cause"));
+    }
+    for (size_t i = 0; i < json_array_size(jobs); i++) {
+        const json_t *job = json_array_get(jobs, i);
+        if (strcmp(json_text(job, "state"), "waits") == 0) {
+            waiting++;
+            why = json_text(job, "words");
+        }
+    }
+    AUTO_FREE char *limit = waiting_limit(pool);
+    if (waiting == 0 && limit != NULL) {
+        return mem_take(&limit);
+    }
+    return waiting == 0
+               ? NULL
+               : mem_printf("%zu job%s wait%s at %s%s%s", waiting,
+                            waiting == 1 ? "" : "s", waiting == 1 ? "s" : "",
+                            json_text(pool, "name"), why[0] != '\0' ? ": " : "", why);
+}
+
+static void show_at(json_t *sweep, const json_t *pool, const char *words)
+{
+    const char *of = json_text(pool, "sweep");
+    bool running = strcmp(json_text(sweep, "state"), "running") == 0;
+    bool serves = of[0] == '\0' || strcmp(of, json_text(sweep, "name")) == 0;
+    if (running && serves && json_text(sweep, "cause")[0] == '\0') {
+        json_put_str(sweep, "cause", words);
+    }
+}
+
+static bool any_runs(const json_t *sweeps)
+{
+    for (size_t i = 0; i < json_array_size(sweeps); i++) {
+        if (strcmp(json_text(json_array_get(sweeps, i), "state"), "running") == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+char *waiting_coordinator_job(const struct where *where)
+{
+    AUTO_LAUNCH struct launch launch = { .json = NULL };
+    struct coordinator_job_status job;
+    return where->connect == NULL && launch_read(where->home, &launch)
+                   && launch.job_pool != NULL
+                   && coordinator_job_status(&launch, &job, NULL) == ERR_OK
+                   && job.exists
+               ? coordinator_job_status_text(&job)
+               : NULL;
+}
+
+/* Between two jobs of a detached coordinator, nothing needs to be resumed. */
+static void show_coordinator_job(const struct where *where, json_t *sweep)
+{
+    AUTO_LAUNCH struct launch launch = { .json = NULL };
+    AUTO_FREE char *cause = waiting_coordinator_job(where);
+    if (cause == NULL && launch_read_sweep(where->home, json_text(sweep, "id"), &launch)
+        && launch.detached) {
+        cause = mem_printf("continue with winnow resume %s --detach",
+                           json_text(sweep, "name"));
+    }
+    if (cause != NULL) {
+        json_put_str(sweep, "cause", cause);
+    }
+}
+
+void waiting_show(const struct where *where, json_t *sweeps)
+{
+    AUTO_JSON json_t *pools = NULL;
+    for (size_t i = 0; i < json_array_size(sweeps) && where->connect == NULL; i++) {
+        json_t *sweep = json_array_get(sweeps, i);
+        if (strcmp(json_text(sweep, "state"), "interrupted") == 0) {
+            show_coordinator_job(where, sweep);
+        }
+    }
+    if (!any_runs(sweeps)
+        || where_request(where, "pools", NULL, &pools, NULL) != ERR_OK) {
+        return;
+    }
+    for (size_t i = 0; i < json_array_size(pools); i++) {
+        const json_t *pool = json_array_get(pools, i);
+        AUTO_FREE char *words = words_of(pool);
+        for (size_t k = 0; words != NULL && k < json_array_size(sweeps); k++) {
+            show_at(json_array_get(sweeps, k), pool, words);
+        }
+    }
+}
