@@ -9,9 +9,13 @@ add_module(agent_core engine metrics mirror EXCLUDE "metrics/(event_writers|file
 add_dependencies(agent_core tensorboard_gen_files)
 target_link_libraries(agent_core PUBLIC core base PRIVATE tensorboard_gen)
 
-add_module(agent . machine prepare process)
+add_module(agent . batch machine prepare process)
 target_sources(agent PRIVATE metrics/event_writers.c metrics/file_claim.c metrics/follow.c)
 target_link_libraries(agent PUBLIC agent_core proto_wire packages http base_sys PkgConfig::uv
   PRIVATE flush_bytes ${CMAKE_DL_LIBS})
 # Started by the library at run time.
 add_dependencies(agent winnow-trial)
+
+# Creates join tokens, and joins a coordinator with one.
+add_module(agent_join join)
+target_link_libraries(agent_join PUBLIC agent client)

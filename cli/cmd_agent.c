@@ -26,6 +26,7 @@
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/offer.h"
+#include "coordinator/chaos/chaos_trial.h"
 #include "coordinator/client/access.h"
 #include "coordinator/client/access_watch.h"
 #include "proto/transport_zmq.h"
@@ -191,7 +192,7 @@ static void say_ready(struct work *work)
     struct agent_status status;
     agent_status(work->agent, &status);
     work->told = false;
-    joined_keep(&work->joined);
+    joined_keep(&work->joined, output_say);
     output_say("connected to %s as %s, %u slots", work->endpoint, status.agent_id,
                (unsigned)status.slots);
 }
@@ -446,7 +447,8 @@ join(struct work *work, const struct opts *opts, const char *token, struct err *
     int64_t time_ms = 0;
     struct joining joining = { .token = token,
                                .connect = opts->values[OPT_CONNECT],
-                               .work_dir = work->work_dir };
+                               .work_dir = work->work_dir,
+                               .warn = output_say };
     struct opt_reader r = { .opts = opts, .err = err };
     opt_duration_ms(&r, OPT_IDLE_EXIT, &joining.try_ms);
     opt_duration_ms(&r, OPT_TIME, &time_ms);
@@ -579,7 +581,7 @@ int cmd_agent(const struct opts *opts)
                                        : find_coordinator(&work, opts, &access, &err);
     int status = code == ERR_OK ? work_run(&work, opts) : output_fail(&err);
     if (code == ERR_OK) {
-        joined_keep(&work.joined);
+        joined_keep(&work.joined, output_say);
     }
     if (folder == NULL) {
         retire_work_dir(&work);

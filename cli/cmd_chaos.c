@@ -306,7 +306,8 @@ int cmd_chaos(const struct opts *opts)
                                    .partitions = PARTITIONS_DEFAULT,
                                    .lease_ms = LEASE_MS_DEFAULT,
                                    .full_disk = opt_given(opts, OPT_FULL_DISK),
-                                   .quiet = opt_given(opts, OPT_QUIET) };
+                                   .quiet = opt_given(opts, OPT_QUIET),
+                                   .warn = output_say };
     enum output_format format = OUTPUT_TABLE;
     struct err err = { 0 };
     bool kept = false;
@@ -333,4 +334,15 @@ int cmd_chaos(const struct opts *opts)
     places_fini(&places);
     sweep_spec_destroy(spec);
     return status;
+}
+
+int cmd_chaos_trial(const struct opts *opts)
+{
+    struct err err = { 0 };
+    int status = 0;
+    bool has_command = opts->raw_argc >= 2 && strcmp(opts->raw_argv[0], "--") == 0;
+    char **argv = has_command ? opts->raw_argv + 1 : NULL;
+    return chaos_trial_run(argv, output_say, &status, &err) == ERR_OK
+               ? status
+               : output_fail(&err);
 }

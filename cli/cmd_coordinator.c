@@ -19,10 +19,10 @@
 #include "cli/io/http_token.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "cli/pool/pool_options.h"
 #include "coordinator/client/access.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/http/http_thread.h"
+#include "coordinator/launch/pool_setup.h"
 #include "proto/keys.h"
 
 #define LISTEN_DEFAULT "tcp://127.0.0.1:5570"
@@ -126,7 +126,8 @@ static int print_invite(const struct serve *serve, const char *home)
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     struct err err = { 0 };
     struct invite_wish wish = { .home = home,
-                                .endpoint = coordinator_endpoint(serve->coordinator) };
+                                .endpoint = coordinator_endpoint(serve->coordinator),
+                                .warn = output_say };
     return invite_print(&wish, &out, &err) == ERR_OK ? output_flush(&out)
                                                      : output_fail(&err);
 }

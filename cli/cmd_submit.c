@@ -13,7 +13,7 @@
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/local_run.h"
-#include "cli/pool/pool_options.h"
+#include "coordinator/launch/pool_setup.h"
 #include "project/project_send.h"
 #include "project/spec_warnings.h"
 
@@ -74,7 +74,7 @@ static enum err_code submit(const struct opts *opts,
                != ERR_OK) {
         return err->code;
     }
-    pool_warn_idle_gpus(spec, NULL);
+    pool_warn_idle_gpus(spec, NULL, output_say);
     *total_out = sweep_spec_trials(spec);
     enum err_code code = send(opts, where, &file, spec, answer_out, err);
     if (code == ERR_OK) {

@@ -29,7 +29,6 @@
 #include "cli/in_process.h"
 #include "cli/io/output.h"
 #include "cli/offload/offload.h"
-#include "cli/pool/pool_options.h"
 #include "cli/stop_warning.h"
 #include "cli/tables/final_report.h"
 #include "cli/term/progress.h"
@@ -37,6 +36,7 @@
 #include "coordinator/client/where.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/launch/local_pool.h"
+#include "coordinator/launch/pool_setup.h"
 #include "project/keep_project.h"
 
 /* Below the redraw time of progress, so that it is the one that decides. */
@@ -98,7 +98,7 @@ static void close_coordinator(struct local *local)
     /* Jobs that an earlier run had left are being cancelled; each tick looks again. */
     bool cancels = !local->has_pool && !local->keeps_jobs && local->agent_closed
                    && coordinator_jobs(local->coordinator) > 0
-                   && !local_pool_end(&local->pool, local->coordinator);
+                   && !local_pool_end(&local->pool, local->coordinator, output_say);
     if (local->agent_closed && !local->keep.running && !cancels && !local->closing) {
         local->closing = true;
         coordinator_close(local->coordinator, on_coordinator_closed, local);
@@ -132,7 +132,8 @@ static void on_project_kept(void *ctx, const struct sent_project *sent)
 static void pool_end(struct local *local)
 {
     if (!local->agent_closed
-        && (local->keeps_jobs || local_pool_end(&local->pool, local->coordinator))) {
+        && (local->keeps_jobs
+            || local_pool_end(&local->pool, local->coordinator, output_say))) {
         on_agent_closed(local);
     }
 }

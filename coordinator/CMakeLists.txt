@@ -17,3 +17,11 @@ target_link_libraries(client PUBLIC coordinator)
 # Runs a sweep whose trials the caller evaluates (`winnow ask-tell`).
 add_module(ask_tell ask_tell)
 target_link_libraries(ask_tell PUBLIC coordinator agent_core PRIVATE samplers pruners)
+
+# Starts a coordinator with pools, here or as a batch job.
+add_module(launch launch)
+target_link_libraries(launch PUBLIC client)
+
+# Injects faults into a cluster of real processes and audits the result (`winnow chaos`).
+add_module(chaos chaos)
+target_link_libraries(chaos PUBLIC agent client project)

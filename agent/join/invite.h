@@ -8,6 +8,7 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/strbuf.h"
+#include "base/warn.h"
 
 struct invite_wish {
     const char *home;     /* of the coordinator, which has a key */
@@ -15,6 +16,7 @@ struct invite_wish {
     const char *address;  /* as in places.h */
     int64_t for_ms;       /* 0: an hour */
     uint32_t uses;        /* 0: 100 */
+    warn_fn *warn;
 };
 
 /* Lets agents join the home from now on. Appends "winnow agent --join TOKEN" and says

@@ -16,7 +16,6 @@
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
-#include "cli/io/output.h"
 #include "coordinator/client/access.h"
 #include "coordinator/client/client.h"
 #include "proto/join_token.h"
@@ -25,7 +24,8 @@
  * is, the transport says so earlier. */
 #define ANSWER_MS 30000
 /* Between two rounds through the addresses. */
-#define AGAIN_S 3
+#define AGAIN_S          3
+#define ERRORS_BYTES_MAX ((size_t)64 * 1024)
 
 static char *access_path(const char *work_dir)
 {
@@ -90,11 +90,11 @@ static char *place(const struct attempt *attempt, size_t i)
     return join_token_endpoint(&attempt->token, i);
 }
 
-static void say_each(struct str lines)
+static void say_each(warn_fn *warn, struct str lines)
 {
     struct str line;
     while (str_split_next(&lines, '\n', &line)) {
-        output_say("%.*s", STR_ARG(line));
+        warn("%.*s", STR_ARG(line));
     }
 }
 
@@ -104,14 +104,14 @@ static void say_each(struct str lines)
  */
 static enum err_code join_anywhere(struct attempt *attempt, bool *hope, struct err *err)
 {
-    AUTO_STRBUF struct strbuf trouble = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    AUTO_STRBUF struct strbuf trouble = STRBUF_INIT(ERRORS_BYTES_MAX);
     enum err_code code = err_set(err, ERR_INVALID, "the token names no address");
     *hope = false;
     for (size_t i = 0;; i++) {
         AUTO_FREE char *endpoint = place(attempt, i);
         if (endpoint == NULL) {
             if (!attempt->told) {
-                say_each(strbuf_str(&trouble));
+                say_each(attempt->joining->warn, strbuf_str(&trouble));
             }
             return code;
         }
@@ -142,7 +142,8 @@ static enum err_code join_at_last(struct attempt *attempt, struct err *err)
             return err_set(err, ERR_TIMEOUT, "no coordinator answered in time");
         }
         if (!attempt->told) {
-            output_say("trying on; --connect tcp://HOST:PORT names another address");
+            attempt->joining->warn(
+                "trying on; --connect tcp://HOST:PORT names another address");
         }
         attempt->told = true;
         nanosleep(&(struct timespec){ .tv_sec = AGAIN_S }, NULL);
@@ -215,13 +216,13 @@ static enum err_code keep(const struct joined *joined, struct err *err)
     return access_save(path, joined->endpoint, &joined->keys, err);
 }
 
-void joined_keep(const struct joined *joined)
+void joined_keep(const struct joined *joined, warn_fn *warn)
 {
     struct err err = { 0 };
     AUTO_FREE char *path =
         joined->work_dir != NULL ? access_path(joined->work_dir) : NULL;
     if (path != NULL && !fsx_exists(path) && keep(joined, &err) != ERR_OK) {
-        output_say("%s; after a restart this agent needs a new token", err.msg);
+        warn("%s; after a restart this agent needs a new token", err.msg);
     }
 }
 

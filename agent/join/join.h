@@ -10,6 +10,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
+#include "base/warn.h"
 #include "proto/keys.h"
 
 /* Named so that project/package/scan.c knows a work-dir by it. */
@@ -20,6 +21,7 @@ struct joining {
     const char *connect;  /* "tcp://HOST:PORT" in place of what it says; NULL: none */
     const char *work_dir; /* wanted */
     int64_t try_ms;       /* while nobody answers; 0: for ever */
+    warn_fn *warn;
 };
 
 struct joined {
@@ -37,7 +39,7 @@ enum err_code joining_run(const struct joining *joining,
                           struct err *err) MUST_USE;
 
 /* Writes address and key again if somebody has cleaned the work-dir. */
-void joined_keep(const struct joined *joined);
+void joined_keep(const struct joined *joined, warn_fn *warn);
 void joined_fini(struct joined *joined);
 
 #endif

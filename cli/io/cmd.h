@@ -66,10 +66,6 @@ int cmd_doctor(const struct opts *opts);
 /* `plan --try`. */
 int cmd_try(const struct opts *opts);
 int cmd_chaos(const struct opts *opts);
-/* The folder of a chaos run's record. An agent that has it in its environment starts
- * trials through the verb, and uses projects where they lie. */
-#define CHAOS_RECORD_ENV "WINNOW_CHAOS_RECORD"
-#define CHAOS_TRIAL_VERB "chaos-trial"
 int cmd_chaos_trial(const struct opts *opts);
 /* For shells. */
 int cmd_complete(const struct opts *opts);

@@ -15,6 +15,7 @@
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/pool/pool_options.h"
+#include "coordinator/launch/pool_setup.h"
 #include "coordinator/launch/wait_reasons.h"
 #include "coordinator/pool/pool_call.h"
 
@@ -154,7 +155,7 @@ static int add(const struct opts *opts)
     if (ask(opts, "pool", args, &answer, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    pool_warn_idle_gpus(NULL, text);
+    pool_warn_idle_gpus(NULL, text, output_say);
     output_say("jobs are asked for when trials wait; `winnow pool` shows them");
     return 0;
 }

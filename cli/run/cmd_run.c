@@ -10,6 +10,7 @@
 #include "cli/local_run.h"
 #include "cli/pool/pool_options.h"
 #include "cli/run/resume.h"
+#include "coordinator/launch/pool_setup.h"
 #include "project/project_send.h"
 #include "project/spec_warnings.h"
 
@@ -105,7 +106,7 @@ int cmd_run(const struct opts *opts)
                != ERR_OK) {
         return output_fail(&err);
     }
-    pool_warn_idle_gpus(spec, pool);
+    pool_warn_idle_gpus(spec, pool, output_say);
     config.pool = pool;
     config.listen = opts->values[OPT_LISTEN];
     config.cache_dir = cache_dir;

@@ -28,7 +28,7 @@
 #include "base/json.h"
 #include "base/limits.h"
 #include "base/strbuf.h"
-#include "cli/io/cmd.h"
+#include "coordinator/chaos/chaos_trial.h"
 #include "core/spec/sweep_spec.h"
 #include "project/spec_file.h"
 
@@ -52,6 +52,7 @@ struct chaos_config {
     uint64_t seed;
     int64_t lease_ms;
     bool quiet;
+    warn_fn *warn; /* reports each fault, unless quiet */
 };
 
 /* What happened. Zeroed by the caller; chaos_report_fini frees. */

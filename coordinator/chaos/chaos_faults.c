@@ -13,7 +13,6 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/sys/clock.h"
-#include "cli/io/output.h"
 
 /* Between two faults, so that something happens in between. */
 #define FAULT_GAP_MS ((int64_t)150)
@@ -42,7 +41,8 @@ static void tell(const struct chaos_cluster *self, const char *fmt, ...)
     strbuf_addv(&text, fmt, args);
     va_end(args);
     if (!self->config->quiet) {
-        output_say("chaos: %" PRIu64 " done: %s", self->done, strbuf_cstr(&text));
+        self->config->warn("chaos: %" PRIu64 " done: %s", self->done,
+                           strbuf_cstr(&text));
     }
 }
 

@@ -11,7 +11,7 @@
  * A line is in the file before the agent can see it, so what winnow stored must be
  * there. The page cache outlives any kill of a process, so nothing is synced. Does not
  * know metrics. */
-#include "cli/io/cmd.h"
+#include "coordinator/chaos/chaos_trial.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -29,7 +29,6 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "base/vec.h"
-#include "cli/io/output.h"
 #include "coordinator/chaos/chaos.h"
 
 /* How soon the end of a trial whose daemon keeps its output open is seen. */
@@ -45,6 +44,7 @@ struct words {
 };
 
 struct recorder {
+    warn_fn *warn;
     int fd; /* of the record */
     int pipes[STREAMS];
     struct strbuf lines[STREAMS]; /* what has no newline yet */
@@ -81,7 +81,7 @@ static void record_line(const struct recorder *self, char kind, struct str text)
     strbuf_add_str(&line, text);
     strbuf_addc(&line, '\n');
     if (fsx_write_all(self->fd, line.ptr, line.len, &err) != ERR_OK) {
-        output_say("the chaos record: %s", err.msg);
+        self->warn("the chaos record: %s", err.msg);
     }
 }
 
@@ -235,7 +235,7 @@ static int run(struct recorder *self, char **argv)
     int error[2] = { -1, -1 };
     pid_t pid = 0;
     if (!make_pipe(out) || !make_pipe(error)) {
-        output_say("no pipes for the trial");
+        self->warn("no pipes for the trial");
         return NOT_STARTED;
     }
     self->pipes[0] = out[0];
@@ -244,24 +244,23 @@ static int run(struct recorder *self, char **argv)
     close(out[1]);
     close(error[1]);
     if (failed != 0) {
-        output_say("cannot start '%s'", argv[0]);
+        self->warn("cannot start '%s'", argv[0]);
         return NOT_STARTED;
     }
     int status = follow(self, pid);
     return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
-int cmd_chaos_trial(const struct opts *opts)
+enum err_code
+chaos_trial_run(char **argv, warn_fn *warn, int *status_out, struct err *err)
 {
-    struct recorder self = { .fd = -1, .pipes = { -1, -1 } };
-    struct err err = { 0 };
-    if (opts->raw_argc < 2 || strcmp(opts->raw_argv[0], "--") != 0
-        || variable(CHAOS_RECORD_ENV)[0] == '\0') {
-        output_say("chaos-trial: only `winnow chaos` starts it");
-        return err_exit_status(ERR_USAGE);
+    struct recorder self = { .warn = warn, .fd = -1, .pipes = { -1, -1 } };
+    if (argv == NULL || variable(CHAOS_RECORD_ENV)[0] == '\0') {
+        return err_set(err, ERR_USAGE, "chaos-trial: only `winnow chaos` starts it");
     }
-    if (record_open(&self.fd, &err) != ERR_OK) {
-        return output_fail(&err);
+    enum err_code code = record_open(&self.fd, err);
+    if (code != ERR_OK) {
+        return code;
     }
     for (size_t i = 0; i < STREAMS; i++) {
         strbuf_init(&self.lines[i], LINE_BYTES_MAX + READ_BYTES);
@@ -270,12 +269,13 @@ int cmd_chaos_trial(const struct opts *opts)
     IGNORE_ERR(signal(SIGTERM, SIG_IGN) == SIG_ERR, "cannot fail");
     IGNORE_ERR(signal(SIGPIPE, SIG_IGN) == SIG_ERR, "cannot fail");
     record_start(&self);
-    int status = run(&self, opts->raw_argv + 1);
+    int status = run(&self, argv);
     AUTO_FREE char *text = mem_printf("%d", status);
     record_line(&self, 'E', str_from(text));
     for (size_t i = 0; i < STREAMS; i++) {
         strbuf_fini(&self.lines[i]);
     }
     close(self.fd);
-    return status;
+    *status_out = status;
+    return ERR_OK;
 }

@@ -14,7 +14,7 @@
 #include "base/sys/fsx.h"
 #include "base/times.h"
 #include "base/vec.h"
-#include "cli/pool/pool_options.h"
+#include "coordinator/launch/pool_setup.h"
 #include "core/spec/command_internal.h"
 #include "core/spec/pool_spec.h"
 #include "store/journal/shared_store.h"

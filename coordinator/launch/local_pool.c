@@ -6,7 +6,6 @@
 #include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "cli/io/output.h"
 #include "coordinator/client/access.h"
 #include "coordinator/coordinator.h"
 
@@ -54,7 +53,9 @@ enum err_code local_pool_begin(const struct local_pool *pool,
     return code;
 }
 
-bool local_pool_end(struct local_pool *pool, struct coordinator *coordinator)
+bool local_pool_end(struct local_pool *pool,
+                    struct coordinator *coordinator,
+                    warn_fn *warn)
 {
     int64_t now_ms = clock_mono().ns / NS_PER_MS;
     size_t jobs = coordinator_jobs(coordinator);
@@ -65,8 +66,7 @@ bool local_pool_end(struct local_pool *pool, struct coordinator *coordinator)
         coordinator_pool(coordinator, &all);
     }
     if (jobs > 0 && now_ms - pool->since_ms > END_MS_MAX) {
-        output_say("%zu jobs are still at the site; their agents end by themselves",
-                   jobs);
+        warn("%zu jobs are still at the site; their agents end by themselves", jobs);
         return true;
     }
     return jobs == 0;

@@ -7,6 +7,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
+#include "base/warn.h"
 #include "coordinator/client/access.h"
 
 struct coordinator;
@@ -33,7 +34,9 @@ enum err_code local_pool_begin(const struct local_pool *pool,
                                struct err *err) MUST_USE;
 /* Gives all jobs back; true: there are none any more, or the site does not get on with
  * it, which is told. Call it again until then. */
-bool local_pool_end(struct local_pool *pool, struct coordinator *coordinator);
+bool local_pool_end(struct local_pool *pool,
+                    struct coordinator *coordinator,
+                    warn_fn *warn);
 void local_pool_fini(struct local_pool *pool);
 
 #endif
