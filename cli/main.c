@@ -7,8 +7,8 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/str.h"
+#include "cli/commands.h"
 #include "cli/io/output.h"
-#include "cli/verbs.h"
 
 static const char overview_head[] =
     "winnow runs hyperparameter sweeps: it suggests trials, runs them here or on "

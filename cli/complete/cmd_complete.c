@@ -9,12 +9,12 @@
 
 #include <string.h>
 
-#include "cli/complete/place.h"
-#include "cli/complete/stored.h"
+#include "cli/commands.h"
+#include "cli/complete/cursor.h"
+#include "cli/complete/suggestions.h"
 #include "cli/io/output.h"
 #include "cli/mlflow/models.h"
 #include "cli/plot/kinds.h"
-#include "cli/verbs.h"
 #include "core/states.h"
 
 static void propose_verbs(struct proposals *to)

@@ -5,9 +5,9 @@
 
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "cli/commands.h"
 #include "cli/io/output.h"
 #include "cli/manual/man_page.h"
-#include "cli/verbs.h"
 
 static enum err_code write_page(const char *dir,
                                 const char *name,

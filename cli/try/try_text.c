@@ -12,7 +12,7 @@
 #include "base/str.h"
 #include "base/times.h"
 #include "cli/io/output.h"
-#include "cli/try/origin.h"
+#include "project/plan/metric_source.h"
 
 #define TEXT_BYTES_MAX ((size_t)256 * 1024)
 /* What fits into a table beside the rest. */

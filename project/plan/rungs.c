@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* plan_rungs.c – the rung table of `winnow plan`.
+/* rungs.c – the rung table of `winnow plan`.
  * Owns how it is shown. Knows that a rule's rungs may depend on the length of trials,
  * which nobody knows before one has finished. Does not know any rule. */
-#include "cli/plan_rungs.h"
+#include "project/plan/rungs.h"
 
 #include "base/compiler.h"
 #include "core/pruner.h"

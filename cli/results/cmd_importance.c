@@ -7,8 +7,8 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
-#include "cli/answers/answers.h"
 #include "cli/io/cmd.h"
+#include "cli/results/query.h"
 
 /* Pairs with less are left to -o json. */
 #define PAIR_SHARE_MIN 0.02

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* plan_rungs.h – the steps at which a sweep's rules of early stopping look. */
-#ifndef CLI_PLAN_RUNGS_H
-#define CLI_PLAN_RUNGS_H
+/* rungs.h – the steps at which a sweep's rules of early stopping look. */
+#ifndef PROJECT_PLAN_RUNGS_H
+#define PROJECT_PLAN_RUNGS_H
 
 #include "base/json.h"
 #include "base/strbuf.h"

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* place.h – what may stand where the cursor is, made out from the table of verbs. Pure.
+/* cursor.h – what may stand where the cursor is, made out from the table of verbs.
+ * Pure.
  */
-#ifndef CLI_COMPLETE_PLACE_H
-#define CLI_COMPLETE_PLACE_H
+#ifndef CLI_COMPLETE_CURSOR_H
+#define CLI_COMPLETE_CURSOR_H
 
 #include <stddef.h>
 

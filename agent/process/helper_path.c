@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* helper_path.c – finds `winnow-trial` beside the running program.
  * Knows /proc. Does not know what the helper does. */
-#include "cli/helper_path.h"
+#include "agent/process/helper_path.h"
 
 #include <string.h>
 #include <unistd.h>

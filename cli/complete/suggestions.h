@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* stored.h – names that a home holds, as proposals for a place on the command line. */
-#ifndef CLI_COMPLETE_STORED_H
-#define CLI_COMPLETE_STORED_H
+/* suggestions.h – names that a home holds, as proposals for a place on the command
+ * line. */
+#ifndef CLI_COMPLETE_SUGGESTIONS_H
+#define CLI_COMPLETE_SUGGESTIONS_H
 
 #include "base/strbuf.h"
-#include "cli/complete/place.h"
+#include "cli/complete/cursor.h"
 
 struct proposals {
     struct str typed; /* others are left out */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* stored.c – see stored.h.
+/* suggestions.c – see stored.h.
  * Knows the JSON of store_query and the sections of a sweep file. Does not know shells.
  */
-#include "cli/complete/stored.h"
+#include "cli/complete/suggestions.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* metric_diff.h – the metrics of two runs side by side, point by point. */
-#ifndef CLI_AGAIN_METRIC_DIFF_H
-#define CLI_AGAIN_METRIC_DIFF_H
+#ifndef COORDINATOR_REPORTS_METRIC_DIFF_H
+#define COORDINATOR_REPORTS_METRIC_DIFF_H
 
 #include <stdbool.h>
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* origin.c – see the header.
+/* metric_source.c – see the header.
  * Owns how a value is traced to its line: some are told only when a later line shows
  * that they count, so the nearest line before it that has the name is the one.
  * Does not know how metrics are read (agent/metrics/metric_line.h). */
-#include "cli/try/origin.h"
+#include "project/plan/metric_source.h"
 
 #include <string.h>
 

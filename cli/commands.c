@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* verbs.c – the one table of verbs: what each takes, does and says of itself.
+/* commands.c – the one table of verbs: what each takes, does and says of itself.
  * Does not know how any of them does it. */
-#include "cli/verbs.h"
+#include "cli/commands.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* answers.c – see answers.h. */
-#include "cli/answers/answers.h"
+/* query.c – see answers.h. */
+#include "cli/results/query.h"
 
 #include "cli/io/where_options.h"
 

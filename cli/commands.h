@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* verbs.h – the verbs of the program, for everything that is made from their table: the
- * choice of one, help, manual pages, completion. */
-#ifndef CLI_VERBS_H
-#define CLI_VERBS_H
+/* commands.h – the verbs of the program, for everything that is made from their table:
+ * the choice of one, help, manual pages, completion. */
+#ifndef CLI_COMMANDS_H
+#define CLI_COMMANDS_H
 
 #include <stddef.h>
 

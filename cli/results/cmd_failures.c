@@ -5,8 +5,8 @@
 
 #include "base/json_reader.h"
 #include "base/strbuf.h"
-#include "cli/answers/answers.h"
 #include "cli/io/cmd.h"
+#include "cli/results/query.h"
 
 static const struct output_column cause_columns[] = {
     { "count", "trials", OUTPUT_TEXT },

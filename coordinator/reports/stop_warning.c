@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* stop_warning.c – see stop_warning.h. */
-#include "cli/stop_warning.h"
+#include "coordinator/reports/stop_warning.h"
 
 #include <string.h>
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* origin.h – which lines of a trial's output its metrics were read from. Pure. */
-#ifndef CLI_TRY_ORIGIN_H
-#define CLI_TRY_ORIGIN_H
+/* metric_source.h – which lines of a trial's output its metrics were read from. Pure.
+ */
+#ifndef PROJECT_PLAN_METRIC_SOURCE_H
+#define PROJECT_PLAN_METRIC_SOURCE_H
 
 #include "base/compiler.h"
 #include "base/err.h"

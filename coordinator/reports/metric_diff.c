@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* metric_diff.c – walks two histories step by step.
  * Knows the `metrics` look-up. Does not know sweeps, or why runs are compared. */
-#include "cli/again/metric_diff.h"
+#include "coordinator/reports/metric_diff.h"
 
 #include <math.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* stop_warning.h – warns when a sweep's pruner gets no learning curve to judge. */
-#ifndef CLI_STOP_WARNING_H
-#define CLI_STOP_WARNING_H
+#ifndef COORDINATOR_REPORTS_STOP_WARNING_H
+#define COORDINATOR_REPORTS_STOP_WARNING_H
 
 #include "base/json.h"
 #include "coordinator/client/where.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* helper_path.h – where this program and its helper lie. */
-#ifndef CLI_HELPER_PATH_H
-#define CLI_HELPER_PATH_H
+#ifndef AGENT_PROCESS_HELPER_PATH_H
+#define AGENT_PROCESS_HELPER_PATH_H
 
 #include "base/compiler.h"
 #include "base/err.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* answers.h – what the verbs share that tell what a sweep found. */
-#ifndef CLI_ANSWERS_ANSWERS_H
-#define CLI_ANSWERS_ANSWERS_H
+/* query.h – what the verbs share that tell what a sweep found. */
+#ifndef CLI_RESULTS_QUERY_H
+#define CLI_RESULTS_QUERY_H
 
 #include "base/json.h"
 #include "cli/io/opt.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* place.c – walks along a command line as opt.c would, but takes what is unfinished.
+/* cursor.c – walks along a command line as opt.c would, but takes what is unfinished.
  * Knows what the names of arguments in help texts stand for. Does not know which sweeps
  * there are. */
-#include "cli/complete/place.h"
+#include "cli/complete/cursor.h"
 
 #include <string.h>
 
