@@ -11,10 +11,10 @@ target_compile_definitions(cli PRIVATE
   WINNOW_SQLITE_VERSION="${sqlite_VERSION}"
   WINNOW_PROTOBUF_C_VERSION="${protobuf_c_VERSION}"
   WINNOW_SODIUM_VERSION="${sodium_VERSION}")
-# statfs of doctor, RLIMIT_NPROC and window sizes are not in POSIX.
-set_source_files_properties(cmd_doctor.c term/pager.c PROPERTIES COMPILE_DEFINITIONS _DEFAULT_SOURCE)
+# Window sizes are not in POSIX.
+set_source_files_properties(term/pager.c PROPERTIES COMPILE_DEFINITIONS _DEFAULT_SOURCE)
 target_link_libraries(cli PUBLIC agent_join chaos launch ask_tell base base_sys core samplers pruners store mlflow mlflow_registry proto project agent
-  store_verify coordinator client points serving_measure serving_worker
+  store_verify coordinator client points doctor plan reports serving_measure serving_worker
   $<TARGET_PROPERTY:PkgConfig::ncurses,INTERFACE_LINK_LIBRARIES>)
 # Its flags switch on more of the C library than the rest is written for.
 set_source_files_properties(top/screen.c PROPERTIES

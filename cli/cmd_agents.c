@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cmd_agents.c – `winnow agents` and `winnow drain AGENT`.
- * Owns the word for what an agent is doing, and the table. Knows the JSON of
- * coordinator/requests/look.h. Does not know what draining does. */
+/* cmd_agents.c – `winnow agents` lists the agents of a coordinator; `winnow drain`
+ * stops or resumes assigning trials to one. */
 #include "cli/io/cmd.h"
 
 #include <string.h>
@@ -12,7 +11,7 @@
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 
-/* A cell of the table; -o json has all of them. */
+/* Trials listed in a table cell; -o json has all of them. */
 #define TRIALS_SHOWN_MAX 8u
 
 static bool is_true(const json_t *object, const char *key)
@@ -42,9 +41,8 @@ static const char *state_of(const json_t *agent)
     return is_running(agent) ? "working" : "idle";
 }
 
-/* Of those that went long ago only what still matters: trials that may come back, and
- * what a user said of them. */
-static bool matters(const json_t *agent)
+/* A disconnected agent is listed only while it has trials or is drained. */
+static bool is_listed(const json_t *agent)
 {
     return is_true(agent, "connected") || is_running(agent)
            || is_true(agent, "drained");
@@ -65,7 +63,7 @@ static void put_trials_text(json_t *agent)
     json_put_str(agent, "trials", strbuf_cstr(&text));
 }
 
-/* An agent says it behind its version. */
+/* An agent appends its batch task to its version. */
 static void put_task(json_t *agent)
 {
     const char *task = strstr(json_text(agent, "program"), AGENT_TASK);
@@ -79,7 +77,7 @@ static json_t *rows_of(const json_t *agents, enum output_format format)
     json_t *rows = json_array();
     for (size_t i = 0; i < json_array_size(agents); i++) {
         json_t *agent = json_array_get(agents, i);
-        if (!matters(agent)) {
+        if (!is_listed(agent)) {
             continue;
         }
         json_put_str(agent, "state", state_of(agent));
@@ -92,11 +90,11 @@ static json_t *rows_of(const json_t *agents, enum output_format format)
     return rows;
 }
 
-static enum err_code ask(const struct opts *opts,
-                         const char *verb,
-                         const json_t *args,
-                         json_t **out,
-                         struct err *err)
+static enum err_code request(const struct opts *opts,
+                             const char *verb,
+                             const json_t *args,
+                             json_t **out,
+                             struct err *err)
 {
     return where_ask_running(opts, verb, args, "no agent is connected", out, err);
 }
@@ -116,7 +114,7 @@ int cmd_agents(const struct opts *opts)
     enum output_format format = OUTPUT_TABLE;
     struct err err = { 0 };
     if (output_format_get(opts, &format, &err) != ERR_OK
-        || ask(opts, "agents", NULL, &agents, &err) != ERR_OK) {
+        || request(opts, "agents", NULL, &agents, &err) != ERR_OK) {
         return output_fail(&err);
     }
     AUTO_JSON json_t *rows = rows_of(agents, format);
@@ -124,11 +122,11 @@ int cmd_agents(const struct opts *opts)
     return output_flush_as(&out, format);
 }
 
-static void print_drained(const json_t *answer, struct strbuf *out)
+static void print_drained(const json_t *response, struct strbuf *out)
 {
-    long long running = json_integer_value(json_object_get(answer, "running"));
-    output_clean(json_text(answer, "agent"), out);
-    if (!is_true(answer, "drained")) {
+    long long running = json_integer_value(json_object_get(response, "running"));
+    output_clean(json_text(response, "agent"), out);
+    if (!is_true(response, "drained")) {
         strbuf_adds(out, " gets work again\n");
     } else if (running == 0) {
         strbuf_adds(out, " is drained: nothing runs there\n");
@@ -141,20 +139,20 @@ static void print_drained(const json_t *answer, struct strbuf *out)
 int cmd_drain(const struct opts *opts)
 {
     AUTO_JSON json_t *args = json_object();
-    AUTO_JSON json_t *answer = NULL;
+    AUTO_JSON json_t *response = NULL;
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     enum output_format format = OUTPUT_TABLE;
     struct err err = { 0 };
     json_put_str(args, "agent", opts->args[0]);
     json_put_bool(args, "undo", opt_given(opts, OPT_UNDO));
     if (output_format_get(opts, &format, &err) != ERR_OK
-        || ask(opts, "drain", args, &answer, &err) != ERR_OK) {
+        || request(opts, "drain", args, &response, &err) != ERR_OK) {
         return output_fail(&err);
     }
     if (format == OUTPUT_TABLE) {
-        print_drained(answer, &out);
+        print_drained(response, &out);
     } else {
-        output_object(answer, format, &out);
+        output_object(response, format, &out);
     }
     return output_flush_as(&out, format);
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cmd_backup.c – `winnow backup`: a home as it is now, as a folder that is a home, too.
- * Owns the unfinished copy, which has another name. Knows which parts of a home last.
- */
+/* cmd_backup.c – `winnow backup`: copies a home, even a running one, to DIR.part,
+ * verifies the copy and renames it to DIR. */
 #include "cli/io/cmd.h"
 
 #include <string.h>
@@ -20,7 +19,8 @@
 /* Snapshots of the database, before a home counts as changing too fast. */
 #define SNAPSHOTS_MAX 50
 
-/* Which files are in the home's bucket, not their bytes: both homes read them there. */
+/* Copies the index of offloaded files, not their content: both homes share the bucket.
+ */
 static enum err_code
 copy_bucket(const char *home, const char *to, const char *address, struct err *err)
 {
@@ -129,7 +129,7 @@ verify_copy(const char *home, const char *copy, bool keep_going, struct err *err
     return code;
 }
 
-/* Under its name there is a whole, verified copy or none. */
+/* `to` appears only when the copy is complete and verified. */
 static enum err_code
 back_up(const char *home, const char *to, bool keep_going, struct err *err)
 {

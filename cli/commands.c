@@ -668,13 +668,13 @@ static const struct verb verbs[] = {
 };
 /* clang-format on */
 
-const struct verb *verbs_list(size_t *len)
+const struct verb *commands_list(size_t *len)
 {
     *len = ARRAY_LEN(verbs);
     return verbs;
 }
 
-const struct verb *verbs_find(const char *name)
+const struct verb *commands_find(const char *name)
 {
     for (size_t i = 0; i < ARRAY_LEN(verbs); i++) {
         if (strcmp(verbs[i].name, name) == 0) {

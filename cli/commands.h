@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* commands.h – the verbs of the program, for everything that is made from their table:
- * the choice of one, help, manual pages, completion. */
+/* commands.h – the table of commands, from which dispatch, help, manual pages and
+ * completion are derived. */
 #ifndef CLI_COMMANDS_H
 #define CLI_COMMANDS_H
 
@@ -8,10 +8,10 @@
 
 #include "cli/io/opt.h"
 
-/* All of them, hidden ones too, in the order of the overview. */
-const struct verb *verbs_list(size_t *len);
+/* All commands, including hidden ones. */
+const struct verb *commands_list(size_t *len);
 
-/* NULL: none has that name. */
-const struct verb *verbs_find(const char *name);
+/* NULL if there is no such command. */
+const struct verb *commands_find(const char *name);
 
 #endif

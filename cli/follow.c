@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* follow.c – shows a sweep that others run until it rests. Knows the `progress`
- * look-up. Does not know how sweeps run. */
+/* follow.c – polls the query `progress` and reconnects if the coordinator goes away. */
 #include "cli/follow.h"
 
 #include <string.h>
@@ -12,30 +11,30 @@
 #include "cli/term/progress.h"
 #include "coordinator/client/where.h"
 
-/* How often progress is asked for. */
+/* Polling interval. */
 #define FOLLOW_NS (200 * NS_PER_MS)
 
-/* Coordinators of the first release tell a person's pause only by its words. */
-static bool is_paused_by_user(const json_t *answer)
+/* Coordinators of the first release send no `by_user`, only the cause. */
+static bool is_paused_by_user(const json_t *response)
 {
-    const json_t *by_user = json_object_get(answer, "by_user");
+    const json_t *by_user = json_object_get(response, "by_user");
     return by_user != NULL
                ? json_is_true(by_user)
-               : strcmp(json_text(answer, "cause"), WHERE_CAUSE_PAUSED) == 0;
+               : strcmp(json_text(response, "cause"), WHERE_CAUSE_PAUSED) == 0;
 }
 
-/* Whether nothing more will come by itself. A pause by a person is waited out. */
-static bool is_at_rest(const json_t *answer)
+/* Whether the sweep has finished or paused itself. A pause by a user is waited out. */
+static bool is_done(const json_t *response)
 {
-    const char *state = json_string_value(json_object_get(answer, "state"));
+    const char *state = json_string_value(json_object_get(response, "state"));
     if (state == NULL || strcmp(state, "running") == 0) {
         return false;
     }
-    const json_t *trials = json_object_get(answer, "trials");
+    const json_t *trials = json_object_get(response, "trials");
     if (json_integer_value(json_object_get(trials, "running")) > 0) {
         return false;
     }
-    return strcmp(state, "paused") != 0 || !is_paused_by_user(answer);
+    return strcmp(state, "paused") != 0 || !is_paused_by_user(response);
 }
 
 struct follow {
@@ -44,15 +43,14 @@ struct follow {
     uint64_t total;
     struct progress *progress;
     struct look *look; /* NULL: not connected */
-    bool lost;         /* and that was told */
+    bool lost;         /* the lost connection was reported */
 };
 
-/* Asks once and shows the answer. */
-static enum err_code
-follow_once(struct follow *follow, bool *rests_out, struct err *err)
+/* Polls once and shows the progress. */
+static enum err_code follow_once(struct follow *follow, bool *done_out, struct err *err)
 {
     AUTO_JSON json_t *args = json_object();
-    AUTO_JSON json_t *answer = NULL;
+    AUTO_JSON json_t *response = NULL;
     struct progress_view view;
     json_put_str(args, "sweep", follow->id);
     enum err_code code = ERR_OK;
@@ -60,23 +58,23 @@ follow_once(struct follow *follow, bool *rests_out, struct err *err)
         code = look_open(follow->where, &follow->look, err);
     }
     if (code == ERR_OK) {
-        code = look_query(follow->look, "progress", args, &answer, err);
+        code = look_query(follow->look, "progress", args, &response, err);
     }
-    if (code == ERR_OK && json_is_true(json_object_get(answer, "interrupted"))) {
+    if (code == ERR_OK && json_is_true(json_object_get(response, "interrupted"))) {
         code = err_set(err, ERR_CLOSED, "no coordinator runs the sweep any more");
     }
     if (code != ERR_OK) {
         return code;
     }
-    progress_from_json(answer, &view);
+    progress_from_json(response, &view);
     view.total = follow->total;
     progress_show(follow->progress, &view, clock_mono());
     follow->lost = false;
-    *rests_out = is_at_rest(answer);
+    *done_out = is_done(response);
     return ERR_OK;
 }
 
-/* The coordinator went away: told once, and asked again. */
+/* Reports a lost connection once and prepares to reconnect. */
 static void follow_lost(struct follow *follow, const struct err *err)
 {
     progress_clear(follow->progress);
@@ -88,16 +86,16 @@ static void follow_lost(struct follow *follow, const struct err *err)
     follow->look = NULL;
 }
 
-/* Asks until the sweep rests. */
+/* Polls until the sweep is done. */
 static enum err_code follow_all(struct follow *follow, struct err *err)
 {
     static const struct timespec pause = { .tv_nsec = FOLLOW_NS };
-    bool rests = false;
+    bool done = false;
     for (;;) {
-        enum err_code code = follow_once(follow, &rests, err);
+        enum err_code code = follow_once(follow, &done, err);
         if (code == ERR_CLOSED || code == ERR_TIMEOUT) {
             follow_lost(follow, err);
-        } else if (code != ERR_OK || rests) {
+        } else if (code != ERR_OK || done) {
             return code;
         }
         IGNORE_ERR(nanosleep(&pause, NULL), "a signal ends the program");

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* follow.h – shows a sweep that others run until it rests. */
+/* follow.h – shows the progress of a sweep that another process runs, until it is done.
+ */
 #ifndef CLI_FOLLOW_H
 #define CLI_FOLLOW_H
 
@@ -10,8 +11,8 @@
 
 struct where;
 
-/* Progress on stderr, unless quiet. total: trials of the sweep, 0 when only time bounds
- * it. A coordinator that goes away is waited for. */
+/* Prints to stderr unless `quiet`. `total` is the trial budget, or 0 if there is none.
+ * Waits for a coordinator that restarts. */
 enum err_code follow_sweep(const struct where *where,
                            const char *id,
                            uint64_t total,

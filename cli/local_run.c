@@ -582,7 +582,7 @@ int local_run_result(const struct where *where,
                                    .sweep = sweep,
                                    .findings = findings,
                                    .width = output_width(),
-                                   .has_plot = verbs_find("plot") != NULL };
+                                   .has_plot = commands_find("plot") != NULL };
     if (final_report_best(&ending, &found, &out, &err) != ERR_OK) {
         return output_fail(&err);
     }

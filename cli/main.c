@@ -71,7 +71,7 @@ static void add_verb(const struct verb *verb, struct strbuf *out)
 static void add_others(struct strbuf *out)
 {
     size_t len = 0;
-    const struct verb *verbs = verbs_list(&len);
+    const struct verb *verbs = commands_list(&len);
     for (size_t i = 0; i < len; i++) {
         bool told = verbs[i].hidden;
         for (size_t g = 0; g < ARRAY_LEN(groups) && !told; g++) {
@@ -93,7 +93,7 @@ static int overview(void)
         strbuf_addf(&out, "%s%s\n", g > 0 ? "\n" : "", groups[g].title);
         while (str_split_next(&rest, ' ', &word)) {
             AUTO_FREE char *name = mem_strndup(word.ptr, word.len);
-            const struct verb *verb = verbs_find(name);
+            const struct verb *verb = commands_find(name);
             if (verb != NULL) {
                 add_verb(verb, &out);
             }
@@ -104,7 +104,7 @@ static int overview(void)
         &out,
         "\nA sweep is a name, an id or `last`, the newest; a trial is SWEEP/NUMBER:\n");
     for (size_t i = 0; i < ARRAY_LEN(questions); i++) {
-        if (verbs_find(questions[i].verb) != NULL) {
+        if (commands_find(questions[i].verb) != NULL) {
             strbuf_addf(&out, "    winnow %s\n", questions[i].line);
         }
     }
@@ -115,7 +115,7 @@ static int overview(void)
 static int unknown_verb(const char *name)
 {
     size_t verbs_len = 0;
-    const struct verb *verbs = verbs_list(&verbs_len);
+    const struct verb *verbs = commands_list(&verbs_len);
     AUTO_FREE const char **names = mem_alloc_array(verbs_len, sizeof *names);
     size_t len = 0;
     for (size_t i = 0; i < verbs_len; i++) {
@@ -166,13 +166,13 @@ int main(int argc, char **argv)
         name = "version";
     }
     if (strcmp(name, "help") == 0 && argc > 2) {
-        const struct verb *about = verbs_find(argv[2]);
+        const struct verb *about = commands_find(argv[2]);
         return about == NULL ? unknown_verb(argv[2]) : verb_help(about);
     }
     if (strcmp(name, "--help") == 0 || strcmp(name, "-h") == 0
         || strcmp(name, "help") == 0) {
         return overview();
     }
-    const struct verb *verb = verbs_find(name);
+    const struct verb *verb = commands_find(name);
     return verb == NULL ? unknown_verb(name) : verb_run(verb, argc - 1, argv + 1);
 }

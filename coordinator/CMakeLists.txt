@@ -25,3 +25,12 @@ target_link_libraries(launch PUBLIC client)
 # Injects faults into a cluster of real processes and audits the result (`winnow chaos`).
 add_module(chaos chaos)
 target_link_libraries(chaos PUBLIC agent client project)
+
+# Results that are assembled from several queries: exports, comparisons, the HTML report.
+add_module(reports reports)
+target_link_libraries(reports PUBLIC client points findings samplers pruners)
+
+add_module(doctor doctor)
+target_link_libraries(doctor PUBLIC client agent store_verify)
+# statfs and RLIMIT_NPROC are not in POSIX.
+target_compile_definitions(doctor PRIVATE _DEFAULT_SOURCE)

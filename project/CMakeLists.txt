@@ -14,3 +14,7 @@ target_link_libraries(infer PUBLIC core base_sys samplers pruners)
 # Loads a sweep file and its project, checks them, and submits them.
 add_module(project .)
 target_link_libraries(project PUBLIC infer points packages client agent)
+
+# Previews, simulates and tries a sweep for `winnow plan`.
+add_module(plan plan)
+target_link_libraries(plan PUBLIC reports agent_core)

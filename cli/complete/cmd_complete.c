@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cmd_complete.c – `winnow complete WORD…`: what may stand at the cursor, for shells.
- * The last word is the one being typed.
+/* cmd_complete.c – `winnow complete WORD…`: prints shell completions for the last word.
  *
- * One proposal a line, with a tab and words about it if there are any. The line
- * `:files` or `:folders` asks the shell for its own. Never says an error: somebody is
- * typing. */
+ * Each line has one suggestion, optionally followed by a tab and a description. The
+ * lines `:files` and `:folders` make the shell complete paths. Errors are never
+ * printed, because the user is typing. */
 #include "cli/io/cmd.h"
 
 #include <string.h>
@@ -17,85 +16,85 @@
 #include "cli/plot/kinds.h"
 #include "core/states.h"
 
-static void propose_verbs(struct proposals *to)
+static void suggest_commands(struct suggestions *to)
 {
     size_t len = 0;
-    const struct verb *verbs = verbs_list(&len);
+    const struct verb *verbs = commands_list(&len);
     for (size_t i = 0; i < len; i++) {
         if (!verbs[i].hidden) {
-            proposals_add(to, verbs[i].name, verbs[i].summary);
+            suggestions_add(to, verbs[i].name, verbs[i].summary);
         }
     }
 }
 
-static void propose_options(const struct verb *verb, struct proposals *to)
+static void suggest_options(const struct verb *verb, struct suggestions *to)
 {
     struct opt_about about;
     for (size_t id = 0; id < OPT_NR; id++) {
         if (opt_about(verb, (enum opt_id)id, &about)) {
-            proposals_add(to, about.name, about.help);
+            suggestions_add(to, about.name, about.help);
         }
     }
 }
 
-static void propose_words(const char *const *words, struct proposals *to)
+static void suggest_words(const char *const *words, struct suggestions *to)
 {
     for (; *words != NULL; words++) {
-        proposals_add(to, *words, NULL);
+        suggestions_add(to, *words, NULL);
     }
 }
 
-static void propose(const struct place *place, struct proposals *to)
+static void suggest_all(const struct cursor *cursor, struct suggestions *to)
 {
     static const char *const formats[] = { "table", "json", "csv", "tsv", NULL };
     static const char *const exports[] = { "csv", "jsonl", NULL };
-    switch (place->kind) {
-    case PLACE_VERB:
-        propose_verbs(to);
+    switch (cursor->kind) {
+    case EXPECT_COMMAND:
+        suggest_commands(to);
         return;
-    case PLACE_OPTION:
-        propose_options(place->verb, to);
+    case EXPECT_OPTION:
+        suggest_options(cursor->verb, to);
         return;
-    case PLACE_FILE:
+    case EXPECT_FILE:
         strbuf_adds(&to->out, ":files\n");
         return;
-    case PLACE_FOLDER:
+    case EXPECT_DIRECTORY:
         strbuf_adds(&to->out, ":folders\n");
         return;
-    case PLACE_FORMAT:
-        propose_words(formats, to);
+    case EXPECT_FORMAT:
+        suggest_words(formats, to);
         return;
-    case PLACE_EXPORT:
-        propose_words(exports, to);
+    case EXPECT_EXPORT:
+        suggest_words(exports, to);
         return;
-    case PLACE_STATE:
+    case EXPECT_STATE:
         for (size_t i = 0; i < TRIAL_STATE_NR; i++) {
-            proposals_add(to, trial_state_name((enum trial_state)i), NULL);
+            suggestions_add(to, trial_state_name((enum trial_state)i), NULL);
         }
         return;
-    case PLACE_MODELS:
+    case EXPECT_MODELS:
         for (size_t i = 0; models_word(i) != NULL; i++) {
-            proposals_add(to, models_word(i), NULL);
+            suggestions_add(to, models_word(i), NULL);
         }
         return;
-    case PLACE_PLOT:
+    case EXPECT_PLOT:
         for (size_t i = 0; plot_kind(i) != NULL; i++) {
-            proposals_add(to, plot_kind(i), NULL);
+            suggestions_add(to, plot_kind(i), NULL);
         }
         return;
-    case PLACE_SWEEP:
-    case PLACE_RUN:
-    case PLACE_TRIAL:
-    case PLACE_PARAM:
-    case PLACE_NAME:
-    case PLACE_DRAWN:
-    case PLACE_METRIC:
-    case PLACE_MODEL:
-    case PLACE_SETTING:
-        stored_propose(place, to);
+    case EXPECT_SWEEP:
+    case EXPECT_RUN:
+    case EXPECT_TRIAL:
+    case EXPECT_PARAM:
+    case EXPECT_NAME:
+    case EXPECT_SWEEP_OR_NAME:
+    case EXPECT_METRIC:
+    case EXPECT_MODEL:
+    case EXPECT_SETTING:
+        suggest_from_home(cursor, to);
         return;
-    case PLACE_NOTHING:
-    case PLACE_KIND_NR:
+    case EXPECT_NOTHING:
+    case EXPECT_KIND_NR:
         return;
     }
     UNREACHABLE();
@@ -103,16 +102,17 @@ static void propose(const struct place *place, struct proposals *to)
 
 int cmd_complete(const struct opts *opts)
 {
-    struct place place;
+    struct cursor cursor;
     char empty[] = "";
     char *none[] = { empty };
     bool any = opts->raw_argc > 0;
-    place_find(any ? opts->raw_argv : none, any ? (size_t)opts->raw_argc : 1,
-               verbs_find, &place);
-    struct proposals to = { .typed = place.typed,
-                            .lead = str_from_n(place.lead, place.lead_len),
-                            .out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX) };
-    propose(&place, &to);
+    cursor_find(any ? opts->raw_argv : none, any ? (size_t)opts->raw_argc : 1,
+                commands_find, &cursor);
+    struct suggestions to = { .typed = cursor.typed,
+                              .word_prefix = str_from_n(cursor.word_prefix,
+                                                        cursor.word_prefix_len),
+                              .out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX) };
+    suggest_all(&cursor, &to);
     int status = output_flush(&to.out);
     strbuf_fini(&to.out);
     return status;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cursor.c – walks along a command line as opt.c would, but takes what is unfinished.
- * Knows what the names of arguments in help texts stand for. Does not know which sweeps
- * there are. */
+/* cursor.c – parses an incomplete command line. The placeholders in the usage of a
+ * command (FILE, SWEEP, …) determine what an argument is. */
 #include "cli/complete/cursor.h"
 
 #include <string.h>
@@ -9,48 +8,48 @@
 #include "base/assert.h"
 #include "cli/plot/kinds.h"
 
-struct meaning {
-    const char *name; /* as in `args` of a verb, or the value of an option */
-    enum place_kind kind;
+struct placeholder {
+    const char *name; /* as in the usage of a command or an option */
+    enum cursor_kind kind;
 };
 
-static const struct meaning meanings[] = {
-    { "FILE", PLACE_FILE },      { "CURVES", PLACE_FILE },
-    { "PLACE", PLACE_FILE },     { "COMMAND", PLACE_FILE },
-    { "DIR", PLACE_FOLDER },     { "SWEEP", PLACE_SWEEP },
-    { "OTHER", PLACE_SWEEP },    { "REF", PLACE_RUN },
-    { "RUN", PLACE_RUN },        { "SWEEP|RUN", PLACE_RUN },
-    { "TRIAL", PLACE_TRIAL },    { "NAME=VALUE", PLACE_PARAM },
-    { "KEY", PLACE_METRIC },     { "FORMAT", PLACE_FORMAT },
-    { "STATE", PLACE_STATE },    { "KEY=VALUE", PLACE_SETTING },
-    { "KIND", PLACE_PLOT },      { "SWEEP|PARAM", PLACE_DRAWN },
-    { "PARAMETER", PLACE_NAME },
+static const struct placeholder placeholders[] = {
+    { "FILE", EXPECT_FILE },      { "CURVES", EXPECT_FILE },
+    { "PLACE", EXPECT_FILE },     { "COMMAND", EXPECT_FILE },
+    { "DIR", EXPECT_DIRECTORY },  { "SWEEP", EXPECT_SWEEP },
+    { "OTHER", EXPECT_SWEEP },    { "REF", EXPECT_RUN },
+    { "RUN", EXPECT_RUN },        { "SWEEP|RUN", EXPECT_RUN },
+    { "TRIAL", EXPECT_TRIAL },    { "NAME=VALUE", EXPECT_PARAM },
+    { "KEY", EXPECT_METRIC },     { "FORMAT", EXPECT_FORMAT },
+    { "STATE", EXPECT_STATE },    { "KEY=VALUE", EXPECT_SETTING },
+    { "KIND", EXPECT_PLOT },      { "SWEEP|PARAM", EXPECT_SWEEP_OR_NAME },
+    { "PARAMETER", EXPECT_NAME },
 };
 
-/* Where a name means something else. */
-static enum place_kind meaning_of_option(enum opt_id id, const char *value)
+/* Some options use a placeholder with another meaning. */
+static enum cursor_kind kind_of_option(enum opt_id id, const char *value)
 {
     if (id == OPT_FORMAT) {
-        return PLACE_EXPORT;
+        return EXPECT_EXPORT;
     }
     if (id == OPT_UNSET) {
-        return PLACE_SETTING;
+        return EXPECT_SETTING;
     }
     if (id == OPT_KEY) {
-        return PLACE_FILE;
+        return EXPECT_FILE;
     }
     if (id == OPT_METRIC) {
-        return PLACE_METRIC;
+        return EXPECT_METRIC;
     }
-    for (size_t i = 0; i < ARRAY_LEN(meanings); i++) {
-        if (value != NULL && strcmp(meanings[i].name, value) == 0) {
-            return meanings[i].kind;
+    for (size_t i = 0; i < ARRAY_LEN(placeholders); i++) {
+        if (value != NULL && strcmp(placeholders[i].name, value) == 0) {
+            return placeholders[i].kind;
         }
     }
-    return PLACE_NOTHING;
+    return EXPECT_NOTHING;
 }
 
-/* A name in help texts without what says that it may be left out or repeated. */
+/* Strips the brackets and the ellipsis from a placeholder. */
 static struct str bare(struct str name)
 {
     while (str_starts(name, STR_LIT("["))) {
@@ -64,28 +63,28 @@ static struct str bare(struct str name)
     return name;
 }
 
-/* What the n-th argument is, from 0; the last one may be repeated. */
-static enum place_kind meaning_of_arg(const struct verb *verb, size_t n)
+/* The kind of argument n, from 0. The last argument may be repeated. */
+static enum cursor_kind kind_of_arg(const struct verb *verb, size_t n)
 {
     struct str rest = str_from(verb->args != NULL ? verb->args : "");
     struct str part;
-    enum place_kind kind = PLACE_NOTHING;
+    enum cursor_kind kind = EXPECT_NOTHING;
     if (n >= verb->args_max && !verb->raw) {
-        return PLACE_NOTHING;
+        return EXPECT_NOTHING;
     }
     for (size_t at = 0; at <= n && str_split_next(&rest, ' ', &part);) {
         struct str name = bare(part);
         if (name.len == 0 || name.ptr[0] == '-') {
             continue;
         }
-        kind = PLACE_NOTHING;
-        for (size_t i = 0; i < ARRAY_LEN(meanings); i++) {
-            kind = str_eq_c(name, meanings[i].name) ? meanings[i].kind : kind;
+        kind = EXPECT_NOTHING;
+        for (size_t i = 0; i < ARRAY_LEN(placeholders); i++) {
+            kind = str_eq_c(name, placeholders[i].name) ? placeholders[i].kind : kind;
         }
         at++;
     }
     if (strcmp(verb->name, "models") == 0) {
-        return n == 0 ? PLACE_MODELS : PLACE_MODEL;
+        return n == 0 ? EXPECT_MODELS : EXPECT_MODEL;
     }
     return kind;
 }
@@ -106,69 +105,69 @@ option_of(const struct verb *verb, struct str word, struct opt_about *about)
     return OPT_NR;
 }
 
-static void note_option(struct place *place, enum opt_id id, const char *value)
+static void note_option(struct cursor *cursor, enum opt_id id, const char *value)
 {
     if (id == OPT_HOME) {
-        place->home = value;
+        cursor->home = value;
     } else if (id == OPT_CONNECT) {
-        place->connect = value;
+        cursor->connect = value;
     } else if (id == OPT_KEY) {
-        place->key = value;
+        cursor->key = value;
     }
 }
 
-/* What the n-th argument of `plot` is, behind its kind. */
-static enum place_kind meaning_of_drawn(const char *plot, size_t n)
+/* The kind of argument n of `plot`; argument 0 is the plot type. */
+static enum cursor_kind kind_of_plot_arg(const char *plot, size_t n)
 {
     switch (plot_takes(plot)) {
     case PLOT_SWEEP:
-        return n == 1 ? PLACE_SWEEP : PLACE_NOTHING;
+        return n == 1 ? EXPECT_SWEEP : EXPECT_NOTHING;
     case PLOT_SWEEPS:
-        return PLACE_SWEEP;
+        return EXPECT_SWEEP;
     case PLOT_PARAMS:
-        return n == 1 ? PLACE_DRAWN : PLACE_NAME;
+        return n == 1 ? EXPECT_SWEEP_OR_NAME : EXPECT_NAME;
     }
     UNREACHABLE();
 }
 
-/* The word at the cursor, which no option before it wants. */
-static void find_last(struct place *place, const char *word, size_t args)
+/* Classifies the last word when it is not the value of the preceding option. */
+static void find_last(struct cursor *cursor, const char *word, size_t args)
 {
     struct str text = str_from(word);
     struct opt_about about;
     size_t equals = str_chr(text, '=');
-    place->typed = text;
-    if (text.len == 0 || text.ptr[0] != '-' || place->verb->raw) {
-        place->kind = meaning_of_arg(place->verb, args);
-        if (place->kind == PLACE_DRAWN) {
-            place->kind = meaning_of_drawn(place->plot, args);
+    cursor->typed = text;
+    if (text.len == 0 || text.ptr[0] != '-' || cursor->verb->raw) {
+        cursor->kind = kind_of_arg(cursor->verb, args);
+        if (cursor->kind == EXPECT_SWEEP_OR_NAME) {
+            cursor->kind = kind_of_plot_arg(cursor->plot, args);
         }
         return;
     }
-    place->kind = PLACE_OPTION;
+    cursor->kind = EXPECT_OPTION;
     if (equals < text.len) {
-        enum opt_id id = option_of(place->verb, text, &about);
-        place->kind = id != OPT_NR ? meaning_of_option(id, about.value) : PLACE_NOTHING;
-        place->lead = word;
-        place->lead_len = equals + 1;
-        place->typed = str_sub(text, equals + 1, text.len);
+        enum opt_id id = option_of(cursor->verb, text, &about);
+        cursor->kind = id != OPT_NR ? kind_of_option(id, about.value) : EXPECT_NOTHING;
+        cursor->word_prefix = word;
+        cursor->word_prefix_len = equals + 1;
+        cursor->typed = str_sub(text, equals + 1, text.len);
     }
 }
 
-void place_find(char *const *words,
-                size_t words_len,
-                const struct verb *(*find)(const char *name),
-                struct place *out)
+void cursor_find(char *const *words,
+                 size_t words_len,
+                 const struct verb *(*find)(const char *name),
+                 struct cursor *out)
 {
-    struct place place = { .kind = PLACE_VERB,
-                           .typed = str_from(words[words_len - 1]) };
+    struct cursor cursor = { .kind = EXPECT_COMMAND,
+                             .typed = str_from(words[words_len - 1]) };
     size_t first = words_len > 2 && strcmp(words[0], "help") == 0 ? 1 : 0;
     size_t args = 0;
-    *out = place;
+    *out = cursor;
     if (words_len - first < 2 || strcmp(words[first], "help") == 0) {
         return;
     }
-    out->kind = PLACE_NOTHING;
+    out->kind = EXPECT_NOTHING;
     out->verb = find(words[first]);
     if (out->verb == NULL) {
         return;
@@ -179,14 +178,14 @@ void place_find(char *const *words,
         enum opt_id id = option_of(out->verb, word, &about);
         size_t equals = str_chr(word, '=');
         if (id == OPT_NR) {
-            bool kind = meaning_of_arg(out->verb, args) == PLACE_PLOT;
+            bool kind = kind_of_arg(out->verb, args) == EXPECT_PLOT;
             out->plot = kind ? words[i] : out->plot;
             out->of = out->of == NULL && !kind ? words[i] : out->of;
             args++;
         } else if (equals < word.len) {
             note_option(out, id, words[i] + equals + 1);
         } else if (about.value != NULL && i + 2 == words_len) {
-            out->kind = meaning_of_option(id, about.value);
+            out->kind = kind_of_option(id, about.value);
             return;
         } else if (about.value != NULL) {
             i++;

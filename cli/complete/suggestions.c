@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* suggestions.c – see stored.h.
- * Knows the JSON of store_query and the sections of a sweep file. Does not know shells.
- */
+/* suggestions.c – completes the names of sweeps, trials, parameters, metrics and models
+ * from a home. */
 #include "cli/complete/suggestions.h"
 
 #include <string.h>
@@ -13,10 +12,10 @@
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 
-/* More than anybody reads. */
+/* Maximum number of trials suggested. */
 #define TRIALS_SHOWN 500
-/* Of a sweep so many trials are asked which metrics they have. */
-#define TRIALS_ASKED 100
+/* Metric names are collected from this many trials of a sweep. */
+#define TRIALS_SAMPLED 100
 
 /* Keys that people change while a sweep runs; `space.NAME` comes from its file. */
 static const char *const settings[] = {
@@ -40,13 +39,13 @@ static bool is_plain(const char *name)
     return true;
 }
 
-void proposals_add(struct proposals *to, const char *name, const char *about)
+void suggestions_add(struct suggestions *to, const char *name, const char *about)
 {
     if (name == NULL || name[0] == '\0' || !is_plain(name)
         || !str_starts(str_from(name), to->typed)) {
         return;
     }
-    strbuf_add_str(&to->out, to->lead);
+    strbuf_add_str(&to->out, to->word_prefix);
     output_clean(name, &to->out);
     if (about != NULL && about[0] != '\0') {
         strbuf_addc(&to->out, '\t');
@@ -55,64 +54,67 @@ void proposals_add(struct proposals *to, const char *name, const char *about)
     strbuf_addc(&to->out, '\n');
 }
 
-/* The answer, or NULL. */
+/* `arg` is NULL for a query without arguments. */
 static json_t *
-ask(struct look *look, const char *verb, const char *arg, const char *value)
+query_or_null(struct look *look, const char *verb, const char *arg, const char *value)
 {
-    json_t *answer = NULL;
+    json_t *response = NULL;
     struct err err = { 0 };
-    enum err_code code = arg != NULL ? look_ask(look, verb, arg, value, &answer, &err)
-                                     : look_query(look, verb, NULL, &answer, &err);
-    return code == ERR_OK ? answer : NULL;
+    enum err_code code = arg != NULL ? look_ask(look, verb, arg, value, &response, &err)
+                                     : look_query(look, verb, NULL, &response, &err);
+    return code == ERR_OK ? response : NULL;
 }
 
-static void sweeps(struct look *look, struct proposals *to)
+static void sweeps(struct look *look, struct suggestions *to)
 {
-    AUTO_JSON json_t *answer = ask(look, "ls", NULL, NULL);
+    AUTO_JSON json_t *response = query_or_null(look, "ls", NULL, NULL);
     AUTO_JSON json_t *seen = json_object();
     size_t i = 0;
     json_t *sweep = NULL;
-    proposals_add(to, "last", "the newest sweep");
-    json_array_foreach(answer, i, sweep)
+    suggestions_add(to, "last", "the newest sweep");
+    json_array_foreach(response, i, sweep)
     {
         const char *name = json_text(sweep, "name");
         if (name != NULL && json_object_get(seen, name) == NULL) {
-            proposals_add(to, name, json_text(sweep, "state"));
+            suggestions_add(to, name, json_text(sweep, "state"));
             json_put_bool(seen, name, true);
         }
     }
 }
 
-/* `lead` stands before the number. */
-static void
-trials(struct look *look, const char *sweep, const char *lead, struct proposals *to)
+/* Suggests trial numbers, each after the prefix. */
+static void trials(struct look *look,
+                   const char *sweep,
+                   const char *word_prefix,
+                   struct suggestions *to)
 {
     AUTO_JSON json_t *args = json_object();
-    AUTO_JSON json_t *answer = NULL;
+    AUTO_JSON json_t *response = NULL;
     struct err err = { 0 };
     size_t i = 0;
     json_t *trial = NULL;
     json_put_str(args, "sweep", sweep);
     json_put_i64(args, "max_results", TRIALS_SHOWN);
-    if (look_query(look, "search_trials", args, &answer, &err) != ERR_OK) {
+    if (look_query(look, "search_trials", args, &response, &err) != ERR_OK) {
         return;
     }
-    json_array_foreach(json_object_get(answer, "trials"), i, trial)
+    json_array_foreach(json_object_get(response, "trials"), i, trial)
     {
-        AUTO_FREE char *name = mem_printf(
-            "%s%lld", lead, json_integer_value(json_object_get(trial, "number")));
+        AUTO_FREE char *name =
+            mem_printf("%s%lld", word_prefix,
+                       json_integer_value(json_object_get(trial, "number")));
         struct strbuf about = STRBUF_INIT(256);
         strbuf_adds(&about, json_text(trial, "state"));
         if (json_is_number(json_object_get(trial, "value"))) {
             strbuf_addf(&about, " %.6g",
                         json_number_value(json_object_get(trial, "value")));
         }
-        proposals_add(to, name, strbuf_cstr(&about));
+        suggestions_add(to, name, strbuf_cstr(&about));
         strbuf_fini(&about);
     }
 }
 
-static void runs(struct look *look, struct proposals *to)
+static void runs(struct look *look, struct suggestions *to)
 {
     size_t slash = str_chr(to->typed, '/');
     if (slash == to->typed.len) {
@@ -120,20 +122,20 @@ static void runs(struct look *look, struct proposals *to)
         return;
     }
     AUTO_FREE char *sweep = mem_strndup(to->typed.ptr, slash);
-    AUTO_FREE char *lead = mem_strndup(to->typed.ptr, slash + 1);
-    trials(look, sweep, lead, to);
+    AUTO_FREE char *word_prefix = mem_strndup(to->typed.ptr, slash + 1);
+    trials(look, sweep, word_prefix, to);
 }
 
 /* The choices of a parameter, as `opt=adam`. */
 static void
-choices(const char *name, const struct yaml_node *param, struct proposals *to)
+choices(const char *name, const struct yaml_node *param, struct suggestions *to)
 {
     const struct yaml_node *list =
         param->kind == YAML_MAP ? yaml_get(param, "choice") : param;
     for (size_t i = 0; list != NULL && list->kind == YAML_SEQ && i < list->len; i++) {
         if (list->items[i]->kind == YAML_SCALAR) {
             AUTO_FREE char *word = mem_printf("%s=%s", name, list->items[i]->text);
-            proposals_add(to, word, NULL);
+            suggestions_add(to, word, NULL);
         }
     }
 }
@@ -142,7 +144,7 @@ choices(const char *name, const struct yaml_node *param, struct proposals *to)
 static const struct yaml_node *
 space_of(struct look *look, const char *of, struct yaml_node **root)
 {
-    AUTO_JSON json_t *sweep = ask(look, "show", "ref", of);
+    AUTO_JSON json_t *sweep = query_or_null(look, "show", "ref", of);
     const char *text = json_text(sweep, "text");
     if (text == NULL || yaml_parse(text, strlen(text), "", root, NULL) != ERR_OK) {
         return NULL;
@@ -153,7 +155,7 @@ space_of(struct look *look, const char *of, struct yaml_node **root)
 
 /* The parameters of a sweep: `prefix` before each name. */
 static void
-params(struct look *look, const char *of, const char *prefix, struct proposals *to)
+params(struct look *look, const char *of, const char *prefix, struct suggestions *to)
 {
     AUTO_YAML struct yaml_node *root = NULL;
     const struct yaml_node *space = space_of(look, of, &root);
@@ -163,14 +165,14 @@ params(struct look *look, const char *of, const char *prefix, struct proposals *
         if (str_chr(to->typed, '=') < to->typed.len) {
             choices(name, space->items[i], to);
         } else {
-            proposals_add(to, word, NULL);
+            suggestions_add(to, word, NULL);
         }
     }
 }
 
-/* Their names alone. Where a sweep may be left out, `of` may be a parameter: then they
- * are those of the newest. */
-static void names(struct look *look, const char *of, struct proposals *to)
+/* Suggests parameter names. If the sweep was omitted, `of` is a parameter, and the
+ * newest sweep is used. */
+static void names(struct look *look, const char *of, struct suggestions *to)
 {
     AUTO_YAML struct yaml_node *root = NULL;
     AUTO_YAML struct yaml_node *newest = NULL;
@@ -179,49 +181,49 @@ static void names(struct look *look, const char *of, struct proposals *to)
         space = space_of(look, "last", &newest);
     }
     for (size_t i = 0; space != NULL && i < space->len; i++) {
-        proposals_add(to, space->keys[i]->text, "a parameter");
+        suggestions_add(to, space->keys[i]->text, "a parameter");
     }
 }
 
 /* Of a run, or of the trials of a sweep. */
-static void metrics(struct look *look, const char *of, struct proposals *to)
+static void metrics(struct look *look, const char *of, struct suggestions *to)
 {
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *names = NULL;
     struct err err = { 0 };
     json_put_str(args, "of", of);
-    json_put_i64(args, "some", TRIALS_ASKED);
+    json_put_i64(args, "some", TRIALS_SAMPLED);
     if (look_query(look, "names", args, &names, &err) != ERR_OK) {
         return;
     }
     const json_t *found = json_object_get(names, "metrics");
     for (size_t i = 0; i < json_array_size(found); i++) {
-        proposals_add(to, json_string_value(json_array_get(found, i)), NULL);
+        suggestions_add(to, json_string_value(json_array_get(found, i)), NULL);
     }
 }
 
-static void models(struct look *look, struct proposals *to)
+static void models(struct look *look, struct suggestions *to)
 {
     AUTO_JSON json_t *request = json_object();
-    AUTO_JSON json_t *answer = NULL;
+    AUTO_JSON json_t *response = NULL;
     struct err err = { 0 };
     size_t i = 0;
     json_t *model = NULL;
-    if (look_track(look, EP_MODEL_SEARCH, request, &answer, &err) != ERR_OK) {
+    if (look_track(look, EP_MODEL_SEARCH, request, &response, &err) != ERR_OK) {
         return;
     }
-    json_array_foreach(json_object_get(answer, "registered_models"), i, model)
+    json_array_foreach(json_object_get(response, "registered_models"), i, model)
     {
-        proposals_add(to, json_text(model, "name"), NULL);
+        suggestions_add(to, json_text(model, "name"), NULL);
     }
 }
 
-void stored_propose(const struct place *place, struct proposals *to)
+void suggest_from_home(const struct cursor *cursor, struct suggestions *to)
 {
-    struct opts opts = { .values = { [OPT_HOME] = place->home,
-                                     [OPT_CONNECT] = place->connect,
-                                     [OPT_KEY] = place->key } };
-    const char *of = place->of != NULL ? place->of : "last";
+    struct opts opts = { .values = { [OPT_HOME] = cursor->home,
+                                     [OPT_CONNECT] = cursor->connect,
+                                     [OPT_KEY] = cursor->key } };
+    const char *of = cursor->of != NULL ? cursor->of : "last";
     AUTO_LOOK struct look *look = NULL;
     struct where where;
     struct err err = { 0 };
@@ -229,26 +231,26 @@ void stored_propose(const struct place *place, struct proposals *to)
     if (look_open(&where, &look, &err) != ERR_OK) {
         return;
     }
-    if (place->kind == PLACE_SWEEP) {
+    if (cursor->kind == EXPECT_SWEEP) {
         sweeps(look, to);
-    } else if (place->kind == PLACE_RUN) {
+    } else if (cursor->kind == EXPECT_RUN) {
         runs(look, to);
-    } else if (place->kind == PLACE_TRIAL) {
+    } else if (cursor->kind == EXPECT_TRIAL) {
         trials(look, of, "", to);
-    } else if (place->kind == PLACE_PARAM) {
+    } else if (cursor->kind == EXPECT_PARAM) {
         params(look, of, "", to);
-    } else if (place->kind == PLACE_NAME) {
+    } else if (cursor->kind == EXPECT_NAME) {
         names(look, of, to);
-    } else if (place->kind == PLACE_DRAWN) {
+    } else if (cursor->kind == EXPECT_SWEEP_OR_NAME) {
         sweeps(look, to);
         names(look, "last", to);
-    } else if (place->kind == PLACE_METRIC) {
+    } else if (cursor->kind == EXPECT_METRIC) {
         metrics(look, of, to);
-    } else if (place->kind == PLACE_MODEL) {
+    } else if (cursor->kind == EXPECT_MODEL) {
         models(look, to);
-    } else if (place->kind == PLACE_SETTING) {
+    } else if (cursor->kind == EXPECT_SETTING) {
         for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
-            proposals_add(to, settings[i], NULL);
+            suggestions_add(to, settings[i], NULL);
         }
         params(look, of, "space.", to);
     }

@@ -1,24 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* suggestions.h – names that a home holds, as proposals for a place on the command
- * line. */
+/* suggestions.h – collects shell completions. */
 #ifndef CLI_COMPLETE_SUGGESTIONS_H
 #define CLI_COMPLETE_SUGGESTIONS_H
 
 #include "base/strbuf.h"
 #include "cli/complete/cursor.h"
 
-struct proposals {
-    struct str typed; /* others are left out */
-    struct str lead;  /* stands before each */
+struct suggestions {
+    struct str typed;       /* only names that start with this are added */
+    struct str word_prefix; /* printed before each name */
     struct strbuf out;
 };
 
-/* `about` may be NULL. What holds a blank, a quote or a sign that steers a terminal is
- * left out: no shell would take it as it is. */
-void proposals_add(struct proposals *to, const char *name, const char *about);
+/* `about` is a description or NULL. Names that would need shell quoting are skipped. */
+void suggestions_add(struct suggestions *to, const char *name, const char *about);
 
-/* Asks the home or the coordinator that the command line names; nothing when it does
- * not answer. */
-void stored_propose(const struct place *place, struct proposals *to);
+/* Queries the home or coordinator named on the command line. Adds nothing on error. */
+void suggest_from_home(const struct cursor *cursor, struct suggestions *to);
 
 #endif

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cmd_manual.c – `winnow manual DIR`: writes the manual pages into a folder, for the
- * build. */
+/* cmd_manual.c – `winnow manual DIR`: writes the manual pages. The build runs it. */
 #include "cli/io/cmd.h"
 
 #include "base/mem.h"
@@ -23,7 +22,7 @@ static enum err_code write_pages(const char *dir, struct err *err)
 {
     AUTO_STRBUF struct strbuf page = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     size_t len = 0;
-    const struct verb *verbs = verbs_list(&len);
+    const struct verb *verbs = commands_list(&len);
     enum err_code code = fsx_mkdirs(dir, 0755, err);
     if (code == ERR_OK) {
         man_page_program(verbs, len, &page);

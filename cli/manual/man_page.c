@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* man_page.c – writes text as man(7).
- * Knows which signs mean something to it, and how help texts are laid out: paragraphs
- * between empty lines, and lines that begin with blanks stand as they are. Does not
- * know what verbs there are. */
+/* man_page.c – converts help text to man(7). Empty lines separate paragraphs, and
+ * indented lines are preformatted. */
 #include "cli/manual/man_page.h"
 
 #include "base/str.h"
 
-/* Signs that a reader may want to copy are written so that they stay plain ASCII. */
+/* Escapes characters so that they are rendered as ASCII and can be copied. */
 static void add_char(char c, struct strbuf *out)
 {
     switch (c) {
@@ -41,7 +39,7 @@ static void add_text(struct str text, struct strbuf *out)
     }
 }
 
-/* A line of its own; a dot at its beginning would be a request. */
+/* A leading dot is escaped, because roff would read it as a request. */
 static void add_line(struct str line, struct strbuf *out)
 {
     if (line.len > 0 && line.ptr[0] == '.') {
@@ -51,7 +49,7 @@ static void add_line(struct str line, struct strbuf *out)
     strbuf_addc(out, '\n');
 }
 
-/* A text of --help: filled, but for what begins with blanks. */
+/* Fills paragraphs; indented lines stay as they are. */
 static void add_paragraphs(const char *text, struct strbuf *out)
 {
     struct str rest = str_from(text);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* man_page.h – manual pages in the language of man(7), made from the table of verbs. */
+/* man_page.h – generates manual pages from the table of commands. */
 #ifndef CLI_MANUAL_MAN_PAGE_H
 #define CLI_MANUAL_MAN_PAGE_H
 
 #include "base/strbuf.h"
 #include "cli/io/opt.h"
 
-/* Appends the page of one verb, winnow-VERB(1). */
+/* Appends the page of one command, winnow-COMMAND(1). */
 void man_page_verb(const struct verb *verb, struct strbuf *out);
 
 /* Appends winnow(1), which lists the others. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cmd_failures.c – `winnow failures`: failed trials by their cause, and what they have
- * in common. Knows the JSON of the query `failures`. */
+/* cmd_failures.c – `winnow failures`: prints failed trials grouped by cause, with the
+ * parameter values that each group has in common. */
 #include <string.h>
 
 #include "base/json_reader.h"
@@ -65,16 +65,16 @@ static void print_cause(const json_t *cause, struct strbuf *out)
 
 int cmd_failures(const struct opts *opts)
 {
-    AUTO_STRBUF struct strbuf out = STRBUF_INIT(ANSWER_BYTES_MAX);
-    AUTO_JSON json_t *answer = NULL;
+    AUTO_STRBUF struct strbuf out = STRBUF_INIT(RESULT_BYTES_MAX);
+    AUTO_JSON json_t *response = NULL;
     enum output_format format = OUTPUT_TABLE;
     struct err err = { 0 };
     json_t *args = json_object();
-    json_put_str(args, "sweep", answers_sweep(opts));
-    if (answers_ask(opts, "failures", args, &format, &answer, &err) != ERR_OK) {
+    json_put_str(args, "sweep", results_sweep_arg(opts));
+    if (results_query(opts, "failures", args, &format, &response, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    const json_t *causes = json_object_get(answer, "causes");
+    const json_t *causes = json_object_get(response, "causes");
     if (format != OUTPUT_TABLE) {
         output_rows(causes, cause_columns, ARRAY_LEN(cause_columns), format, 0, &out);
         return output_flush_as(&out, format);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cmd_importance.c – `winnow importance`: which parameters matter, and what they do.
- * Knows the JSON of the queries `importance` and `effects`. Computes nothing. */
+/* cmd_importance.c – `winnow importance`: prints the results of the queries
+ * `importance` and `effects`. */
 #include <math.h>
 #include <string.h>
 
@@ -10,9 +10,9 @@
 #include "cli/io/cmd.h"
 #include "cli/results/query.h"
 
-/* Pairs with less are left to -o json. */
+/* Weaker interactions appear only in -o json. */
 #define PAIR_SHARE_MIN 0.02
-/* A smaller share misleads nobody, even if it is chance. */
+/* Smaller shares are not marked as uncertain. */
 #define UNCERTAIN_SHARE_MIN 0.1
 /* With fewer trials the best tenth, which --fast describes, is mostly chance. */
 #define FAST_TRIALS_MIN 200
@@ -54,7 +54,7 @@ static void put_share(json_t *row, double share)
     json_put_str(row, "share", text);
 }
 
-/* What a number cannot say: whose share it is, or why there is none. */
+/* Notes the condition of a parameter, its uncertainty, or why it has no share. */
 static void put_note(json_t *row, const json_t *from)
 {
     const char *when = json_text(from, "when");
@@ -76,13 +76,13 @@ static void put_note(json_t *row, const json_t *from)
     }
 }
 
-/* A row for people of each parameter. */
-static json_t *rows_of(const json_t *answer)
+/* A table row for each parameter. */
+static json_t *rows_of(const json_t *response)
 {
     json_t *rows = json_array();
     size_t i = 0;
     const json_t *from = NULL;
-    json_array_foreach(json_object_get(answer, "parameters"), i, from)
+    json_array_foreach(json_object_get(response, "parameters"), i, from)
     {
         json_t *row = json_object();
         json_put_str(row, "parameter", json_text(from, "parameter"));
@@ -101,10 +101,10 @@ static json_t *rows_of(const json_t *answer)
     return rows;
 }
 
-/* Pairs stand with both of their parameters: told once, where they come first. */
-static void add_pairs(json_t *rows, const json_t *answer)
+/* The response lists an interaction under both parameters; the table has it once. */
+static void add_pairs(json_t *rows, const json_t *response)
 {
-    const json_t *params = json_object_get(answer, "parameters");
+    const json_t *params = json_object_get(response, "parameters");
     for (size_t i = 0; i < json_array_size(params); i++) {
         const json_t *a = json_array_get(params, i);
         const json_t *with = json_object_get(a, "with");
@@ -124,9 +124,9 @@ static void add_pairs(json_t *rows, const json_t *answer)
     }
 }
 
-static void add_rest(json_t *rows, const json_t *answer)
+static void add_rest(json_t *rows, const json_t *response)
 {
-    double rest = number(answer, "rest");
+    double rest = number(response, "rest");
     if (rest >= PAIR_SHARE_MIN) {
         json_t *row = json_object();
         json_put_str(row, "parameter", "the rest");
@@ -136,59 +136,61 @@ static void add_rest(json_t *rows, const json_t *answer)
     }
 }
 
-static void print_counts(const json_t *answer, struct strbuf *out)
+static void print_counts(const json_t *response, struct strbuf *out)
 {
-    int counted = (int)number(answer, "counted");
-    int diverged = (int)number(answer, "diverged");
-    int sample = (int)number(answer, "sample");
-    strbuf_addf(out, "\n%d of %d trials count", counted, (int)number(answer, "trials"));
+    int counted = (int)number(response, "counted");
+    int diverged = (int)number(response, "diverged");
+    int sample = (int)number(response, "sample");
+    strbuf_addf(out, "\n%d of %d trials count", counted,
+                (int)number(response, "trials"));
     if (sample > 0) {
         strbuf_addf(out, ", %d of them were looked at", sample);
     }
-    if (number(answer, "stopped") > 0) {
+    if (number(response, "stopped") > 0) {
         strbuf_addf(out, "; %d were stopped early and count with a forecast",
-                    (int)number(answer, "stopped"));
+                    (int)number(response, "stopped"));
     }
-    if (number(answer, "unfinished") > 0) {
-        strbuf_addf(out, "; %d did not finish", (int)number(answer, "unfinished"));
+    if (number(response, "unfinished") > 0) {
+        strbuf_addf(out, "; %d did not finish", (int)number(response, "unfinished"));
     }
     if (diverged > 0) {
         strbuf_addf(out, "; %d diverged (winnow failures)", diverged);
     }
     strbuf_addc(out, '\n');
-    if (strcmp(json_text(answer, "method"), "fast") == 0) {
+    if (strcmp(json_text(response, "method"), "fast") == 0) {
         strbuf_adds(out,
                     "What the best tenth has in common; without --fast: what moves "
                     "the result.\n");
     }
 }
 
-static void print_shares(const json_t *answer, bool named, struct strbuf *out)
+static void print_shares(const json_t *response, bool named, struct strbuf *out)
 {
-    AUTO_JSON json_t *rows = rows_of(answer);
-    add_pairs(rows, answer);
-    add_rest(rows, answer);
+    AUTO_JSON json_t *rows = rows_of(response);
+    add_pairs(rows, response);
+    add_rest(rows, response);
     if (named) {
         strbuf_adds(out, "objective ");
-        output_clean(json_text(answer, "metric"), out);
+        output_clean(json_text(response, "metric"), out);
         strbuf_adds(out, ":\n");
     }
     output_rows(rows, share_columns, ARRAY_LEN(share_columns), OUTPUT_TABLE,
                 output_width(), out);
-    print_counts(answer, out);
+    print_counts(response, out);
 }
 
-static int print_importance(const json_t *answer, bool named, enum output_format format)
+static int
+print_importance(const json_t *response, bool named, enum output_format format)
 {
-    AUTO_STRBUF struct strbuf out = STRBUF_INIT(ANSWER_BYTES_MAX);
+    AUTO_STRBUF struct strbuf out = STRBUF_INIT(RESULT_BYTES_MAX);
     if (format != OUTPUT_TABLE) {
-        output_rows(json_object_get(answer, "parameters"), row_columns,
+        output_rows(json_object_get(response, "parameters"), row_columns,
                     ARRAY_LEN(row_columns), format, 0, &out);
         return output_flush_as(&out, format);
     }
-    const json_t *results = json_object_get(answer, "objectives");
+    const json_t *results = json_object_get(response, "objectives");
     if (results == NULL) {
-        print_shares(answer, named, &out);
+        print_shares(response, named, &out);
     }
     for (size_t i = 0; i < json_array_size(results); i++) {
         strbuf_adds(&out, i > 0 ? "\n" : "");
@@ -198,11 +200,11 @@ static int print_importance(const json_t *answer, bool named, enum output_format
 }
 
 /* A row for each cell of a curve or a map. */
-static json_t *cells_of(const json_t *answer)
+static json_t *cells_of(const json_t *response)
 {
-    const json_t *axes = json_object_get(answer, "axes");
-    const json_t *means = json_object_get(answer, "mean");
-    const json_t *counts = json_object_get(answer, "count");
+    const json_t *axes = json_object_get(response, "axes");
+    const json_t *means = json_object_get(response, "mean");
+    const json_t *counts = json_object_get(response, "count");
     const json_t *last = json_array_get(axes, json_array_size(axes) - 1);
     size_t width = json_array_size(json_object_get(last, "values"));
     json_t *rows = json_array();
@@ -223,21 +225,21 @@ static json_t *cells_of(const json_t *answer)
     return rows;
 }
 
-static int print_effects(const json_t *answer, enum output_format format)
+static int print_effects(const json_t *response, enum output_format format)
 {
-    AUTO_STRBUF struct strbuf out = STRBUF_INIT(ANSWER_BYTES_MAX);
-    AUTO_JSON json_t *rows = cells_of(answer);
-    const char *reason = json_text(answer, "reason");
+    AUTO_STRBUF struct strbuf out = STRBUF_INIT(RESULT_BYTES_MAX);
+    AUTO_JSON json_t *rows = cells_of(response);
+    const char *reason = json_text(response, "reason");
     if (reason[0] != '\0') {
-        output_say("%s (%d trials)", reason, (int)number(answer, "trials"));
+        output_say("%s (%d trials)", reason, (int)number(response, "trials"));
     }
-    if (number(answer, "objective_count") > 1) {
+    if (number(response, "objective_count") > 1) {
         output_say("means of '%s'; --metric selects another objective",
-                   json_text(answer, "metric"));
+                   json_text(response, "metric"));
     }
-    if (number(answer, "stopped") > 0) {
+    if (number(response, "stopped") > 0) {
         output_say("%d of the %d trials were stopped early and count with a forecast",
-                   (int)number(answer, "stopped"), (int)number(answer, "trials"));
+                   (int)number(response, "stopped"), (int)number(response, "trials"));
     }
     output_rows(rows, effect_columns, ARRAY_LEN(effect_columns), format, output_width(),
                 &out);
@@ -246,12 +248,12 @@ static int print_effects(const json_t *answer, enum output_format format)
 
 int cmd_importance(const struct opts *opts)
 {
-    AUTO_JSON json_t *answer = NULL;
+    AUTO_JSON json_t *response = NULL;
     enum output_format format = OUTPUT_TABLE;
     struct err err = { 0 };
     bool effects = opts->args_len > 1;
     json_t *args = json_object();
-    json_put_str(args, "sweep", answers_sweep(opts));
+    json_put_str(args, "sweep", results_sweep_arg(opts));
     if (effects) {
         json_put_str(args, "parameter", opts->args[1]);
     }
@@ -265,18 +267,18 @@ int cmd_importance(const struct opts *opts)
     if (!effects && opt_given(opts, OPT_FAST)) {
         json_put_str(args, "method", "fast");
     }
-    if (answers_ask(opts, effects ? "effects" : "importance", args, &format, &answer,
-                    &err)
+    if (results_query(opts, effects ? "effects" : "importance", args, &format,
+                      &response, &err)
         != ERR_OK) {
         return output_fail(&err);
     }
-    if (strcmp(json_text(answer, "method"), "fast") == 0
-        && number(answer, "counted") < FAST_TRIALS_MIN) {
+    if (strcmp(json_text(response, "method"), "fast") == 0
+        && number(response, "counted") < FAST_TRIALS_MIN) {
         output_say(
             "--fast often misses the dominant parameter with fewer than %d trials; "
             "run winnow importance without it",
             FAST_TRIALS_MIN);
     }
-    return effects ? print_effects(answer, format)
-                   : print_importance(answer, named, format);
+    return effects ? print_effects(response, format)
+                   : print_importance(response, named, format);
 }

@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* query.c – see answers.h. */
+/* query.c – runs one query for a command and reads its output format. */
 #include "cli/results/query.h"
 
 #include "cli/io/where_options.h"
 
-const char *answers_sweep(const struct opts *opts)
+const char *results_sweep_arg(const struct opts *opts)
 {
     return opts->args_len > 0 ? opts->args[0] : "last";
 }
 
-enum err_code answers_ask(const struct opts *opts,
-                          const char *verb,
-                          json_t *args,
-                          enum output_format *format_out,
-                          json_t **answer_out,
-                          struct err *err)
+enum err_code results_query(const struct opts *opts,
+                            const char *query,
+                            json_t *args,
+                            enum output_format *format_out,
+                            json_t **response_out,
+                            struct err *err)
 {
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *owned = args;
@@ -24,5 +24,5 @@ enum err_code answers_ask(const struct opts *opts,
     if (code == ERR_OK) {
         code = look_open(&where, &look, err);
     }
-    return code == ERR_OK ? look_query(look, verb, owned, answer_out, err) : code;
+    return code == ERR_OK ? look_query(look, query, owned, response_out, err) : code;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* try_text.c – see the header.
- * Owns the layout, and the words for what to change. Does not know how it was found. */
+/* try_text.c – lays out the command, last log lines, metrics and objective of a tried
+ * trial. */
 #include "cli/try/try_text.h"
 
 #include <string.h>
@@ -15,7 +15,7 @@
 #include "project/plan/metric_source.h"
 
 #define TEXT_BYTES_MAX ((size_t)256 * 1024)
-/* What fits into a table beside the rest. */
+/* Longer source lines are shortened to fit the table. */
 #define LINE_SHOWN_MAX 50
 
 static void add_command(const json_t *report, struct strbuf *out)
@@ -59,12 +59,12 @@ static void add_lines(const char *text, struct strbuf *out)
     strbuf_addc(out, '\n');
 }
 
-/* Of a long line, such as a progress bar, what stands from the name on. */
+/* Shortens a long line, such as a progress bar, to start at the metric's name. */
 static void cut_line(json_t *metric)
 {
     struct str line = str_from(json_text(metric, "line"));
     if (line.len > LINE_SHOWN_MAX) {
-        struct str part = origin_excerpt(json_text(metric, "key"), line);
+        struct str part = metric_source_excerpt(json_text(metric, "key"), line);
         AUTO_FREE char *text =
             mem_printf("%s%.*s", part.ptr > line.ptr ? "…" : "", STR_ARG(part));
         json_put_str(metric, "line", text);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* try_text.h – what `plan --try` found, in words. */
+/* try_text.h – formats the report of `plan --try` as text. */
 #ifndef CLI_TRY_TRY_TEXT_H
 #define CLI_TRY_TRY_TEXT_H
 
 #include "base/json.h"
 #include "base/strbuf.h"
 
-/* Appends the report (its members: docs/reference/json.md). */
+/* docs/reference/json.md lists the fields of `report`. */
 void try_print(const json_t *report, struct strbuf *out);
 
 #endif

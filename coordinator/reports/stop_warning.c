@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* stop_warning.c – see stop_warning.h. */
+/* stop_warning.c – checks that a trial reported the pruner's metric at more than one
+ * step. */
 #include "coordinator/reports/stop_warning.h"
 
 #include <string.h>

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* metric_source.c – see the header.
- * Owns how a value is traced to its line: some are told only when a later line shows
- * that they count, so the nearest line before it that has the name is the one.
- * Does not know how metrics are read (agent/metrics/metric_line.h). */
+/* metric_source.c – parses a trial's output as an agent does, and records the source
+ * line of each metric.
+ *
+ * The parser emits some values only after a later line confirms them, so the source is
+ * the nearest preceding line that contains the name. */
 #include "project/plan/metric_source.h"
 
 #include <string.h>
@@ -15,10 +16,10 @@
 #include "core/output_guess.h"
 #include "core/spec/sweep_spec.h"
 
-/* A value is not told later than so many lines. */
+/* The parser emits a value at most this many lines after reading it. */
 #define LINES_BACK_MAX 200
 
-/* The nearest line before `end` that has the text; false: none of the last ones. */
+/* Finds the nearest line before `end` that contains `text`. */
 static bool
 find_back(struct str output, size_t end, struct str text, struct str *line_out)
 {
@@ -33,7 +34,7 @@ find_back(struct str output, size_t end, struct str text, struct str *line_out)
     return false;
 }
 
-/* `end`: behind the line whose reading gave the value. */
+/* `end` is the end of the line at which the parser emitted the value. */
 static struct str trace(struct str output, size_t end, const char *name)
 {
     struct str line = { "", 0 };
@@ -64,7 +65,7 @@ static void read_lines(const struct metric_rules *rules,
 {
     struct metric_points points = { .items = { 0 } };
     size_t begin = 0;
-    int64_t time_ms = 0; /* a second a line: patterns have a budget for each */
+    int64_t time_ms = 0; /* one second per line, as patterns are rate-limited */
     while (begin < output.len) {
         size_t len = 0;
         while (begin + len < output.len && output.ptr[begin + len] != '\n'
@@ -84,10 +85,10 @@ static void read_lines(const struct metric_rules *rules,
     vec_fini(&points.items);
 }
 
-enum err_code origin_find(const struct sweep_spec *spec,
-                          struct str output,
-                          json_t **lines_out,
-                          struct err *err)
+enum err_code metric_source_lines(const struct sweep_spec *spec,
+                                  struct str output,
+                                  json_t **lines_out,
+                                  struct err *err)
 {
     struct metric_rules *rules = NULL;
     enum err_code code =
@@ -106,17 +107,17 @@ enum err_code origin_find(const struct sweep_spec *spec,
     return ERR_OK;
 }
 
-struct str origin_excerpt(const char *name, struct str line)
+struct str metric_source_excerpt(const char *name, struct str line)
 {
     size_t at = output_word(line, str_from(name));
     at = at < line.len ? at : output_word(line, output_last_word(name));
     return at < line.len ? str_sub(line, at, line.len) : line;
 }
 
-const char *origin_alike(const char *metric, json_t *names)
+const char *metric_similar_name(const char *metric, json_t *names)
 {
     struct str word = output_last_word(metric);
-    const char *near = NULL;
+    const char *nearest = NULL;
     size_t least = SIZE_MAX;
     const char *name = NULL;
     json_t *value = NULL;
@@ -130,9 +131,9 @@ const char *origin_alike(const char *metric, json_t *names)
         size_t distance = str_distance(str_from(metric), str_from(name));
         if ((begins_alike || str_nearest(str_from(metric), &name, 1) != NULL)
             && distance < least) {
-            near = name;
+            nearest = name;
             least = distance;
         }
     }
-    return near;
+    return nearest;
 }

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* metric_source.h – which lines of a trial's output its metrics were read from. Pure.
- */
+/* metric_source.h – finds the output line that each metric was read from. Pure. */
 #ifndef PROJECT_PLAN_METRIC_SOURCE_H
 #define PROJECT_PLAN_METRIC_SOURCE_H
 
@@ -11,16 +10,16 @@
 
 struct sweep_spec;
 
-/* {NAME: the last line that gave it}, read as an agent does; new reference. */
-enum err_code origin_find(const struct sweep_spec *spec,
-                          struct str output,
-                          json_t **lines_out,
-                          struct err *err) MUST_USE;
+/* Returns an owned object that maps each metric to its last source line. */
+enum err_code metric_source_lines(const struct sweep_spec *spec,
+                                  struct str output,
+                                  json_t **lines_out,
+                                  struct err *err) MUST_USE;
 
 /* The part of a metric's line that begins with its name, or all of it. */
-struct str origin_excerpt(const char *name, struct str line);
+struct str metric_source_excerpt(const char *name, struct str line);
 
-/* Of the names (members of an object) the one that may be meant; NULL: none. */
-const char *origin_alike(const char *metric, json_t *names);
+/* The key of `names` that most resembles `metric`; NULL if none is similar. */
+const char *metric_similar_name(const char *metric, json_t *names);
 
 #endif

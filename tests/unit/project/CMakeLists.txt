@@ -19,3 +19,4 @@ add_unit_test(help_text test_help_text.c LIBS infer)
 target_compile_definitions(test_help_text PRIVATE
   "FIXTURES=\"${PROJECT_SOURCE_DIR}/tests/fixtures/help\"")
 add_unit_test(source test_source.c LIBS infer)
+add_unit_test(metric_source test_metric_source.c LIBS plan)

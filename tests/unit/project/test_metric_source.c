@@ -17,7 +17,7 @@ static void test_excerpt(void **state)
         { "loss", "closs 1", "closs 1" },
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        struct str part = origin_excerpt(cases[i].name, str_from(cases[i].line));
+        struct str part = metric_source_excerpt(cases[i].name, str_from(cases[i].line));
         assert_true(str_eq_c(part, cases[i].part));
     }
 }
@@ -30,9 +30,9 @@ static void test_alike(void **state)
     json_put_bool(names, "eval_loss", true);
     json_put_bool(names, "train_loss", true);
     json_put_bool(names, "Accuracy", true);
-    assert_string_equal(origin_alike("val_loss", names), "eval_loss");
-    assert_string_equal(origin_alike("acc", names), "Accuracy");
-    assert_null(origin_alike("f1", names));
+    assert_string_equal(metric_similar_name("val_loss", names), "eval_loss");
+    assert_string_equal(metric_similar_name("acc", names), "Accuracy");
+    assert_null(metric_similar_name("f1", names));
 }
 
 int main(void)

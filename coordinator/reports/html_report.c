@@ -1,97 +1,93 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cmd_report.c – `winnow report SWEEP -o FILE`: the web page with a sweep's answers
- * inside, one file that opens offline.
- *
- * Knows what the page asks for (web/src/report.ts reads it). Does not know what it
- * shows. */
-#include "cli/io/cmd.h"
+/* html_report.c – embeds the responses to the requests of the web page in the page
+ * itself. web/src/report.ts reads them. */
+#include "coordinator/reports/html_report.h"
 
 #include <string.h>
-#include <unistd.h>
 
 #include "base/json.h"
 #include "base/json_reader.h"
+#include "base/limits.h"
 #include "base/mem.h"
-#include "base/sys/fsx.h"
-#include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "coordinator/http/page.h"
 
-#define REPORT_BYTES_MAX ((size_t)512 * 1024 * 1024)
-/* Trials that the file holds; the best of more. */
+/* A larger sweep is cut to its best trials. */
 #define TRIALS_SHOWN_MAX 20000
-/* … with their curves, output and attempts; and of those that failed. */
+/* Curves, logs and attempts are included for this many best and failed trials. */
 #define DETAILS_MAX 50
 #define FAILED_MAX  10
-/* Rows that are asked for at once; query_order.c has the limit. */
-#define ROWS_AT_ONCE 500
-/* Runs below one that are named. */
+/* The limit of query_order.c. */
+#define ROWS_PER_QUERY 500
+/* Nested runs listed for one trial. */
 #define CHILDREN_MAX 1000
 #define CURVE_POINTS 300
 #define OUTPUT_BYTES INT64_C(65536)
 
-struct paper {
+struct page_data {
     struct look *look;
-    char *sweep; /* its id; owned */
-    json_t *answers;
-    json_t *trials; /* best first */
+    char *sweep;       /* its id; owned */
+    json_t *responses; /* by request path */
+    json_t *trials;    /* best first */
 };
 
-/* Puts what a verb answers under the path that the page asks; takes args. What cannot
- * be answered is left out: the page does without. Borrowed, or NULL. */
-static const json_t *
-add(struct paper *paper, const char *path, const char *verb, json_t *args)
+/* Stores the result of a query under the path that the page requests; takes `args`.
+ * Returns the borrowed result. A failed query returns NULL and is omitted, which the
+ * page tolerates. */
+static const json_t *add_response(struct page_data *report,
+                                  const char *path,
+                                  const char *query,
+                                  json_t *args)
 {
     AUTO_JSON json_t *given = args;
-    json_t *answer = NULL;
+    json_t *response = NULL;
     struct err err = { 0 };
-    if (look_query(paper->look, verb, given, &answer, &err) != ERR_OK) {
+    if (look_query(report->look, query, given, &response, &err) != ERR_OK) {
         return NULL;
     }
-    json_put(paper->answers, path, answer);
-    return answer;
+    json_put(report->responses, path, response);
+    return response;
 }
 
-static json_t *about(const char *name, const char *value)
+static json_t *make_args(const char *name, const char *value)
 {
     json_t *args = json_object();
     json_put_str(args, name, value);
     return args;
 }
 
-static void add_curve(struct paper *paper, const char *run, const char *metric)
+static void add_curve(struct page_data *report, const char *run, const char *metric)
 {
-    AUTO_JSON json_t *request = about("metric_key", metric);
+    AUTO_JSON json_t *request = make_args("metric_key", metric);
     AUTO_FREE char *key = mem_printf("curve %s %s", run, metric);
-    json_t *answer = NULL;
+    json_t *response = NULL;
     struct err err = { 0 };
     json_t *runs = json_array();
     json_push(runs, json_string(run));
     json_put(request, "run_ids", runs);
     json_put_i64(request, "max_results", CURVE_POINTS);
-    if (look_track(paper->look, EP_METRIC_HISTORY_INTERVAL, request, &answer, &err)
+    if (look_track(report->look, EP_METRIC_HISTORY_INTERVAL, request, &response, &err)
         == ERR_OK) {
-        json_put(paper->answers, key, answer);
+        json_put(report->responses, key, response);
     }
 }
 
-static void add_details(struct paper *paper, const json_t *trial)
+static void add_details(struct page_data *report, const json_t *trial)
 {
     const char *run = json_text(trial, "run_id");
     long long number = json_integer_value(json_object_get(trial, "number"));
-    AUTO_FREE char *name = mem_printf("%s/%lld", paper->sweep, number);
-    AUTO_FREE char *page = mem_printf("sweeps/%s/trials/%lld", paper->sweep, number);
+    AUTO_FREE char *name = mem_printf("%s/%lld", report->sweep, number);
+    AUTO_FREE char *page = mem_printf("sweeps/%s/trials/%lld", report->sweep, number);
     AUTO_FREE char *output = mem_printf("runs/%s/log", run);
-    const json_t *details = add(paper, page, "show", about("ref", name));
-    json_t *log = about("run", name);
+    const json_t *details = add_response(report, page, "show", make_args("ref", name));
+    json_t *log = make_args("run", name);
     json_put_i64(log, "limit", OUTPUT_BYTES);
-    add(paper, output, "log", log);
+    add_response(report, output, "log", log);
     AUTO_FREE char *history = mem_printf("%s/history", page);
-    add(paper, history, "history", about("ref", name));
+    add_response(report, history, "history", make_args("ref", name));
     AUTO_FREE char *below = mem_printf("runs?parent=%s&limit=%d", run, CHILDREN_MAX);
-    json_t *children = about("parent", run);
+    json_t *children = make_args("parent", run);
     json_put_i64(children, "limit", CHILDREN_MAX);
-    add(paper, below, "runs", children);
+    add_response(report, below, "runs", children);
     const char *metric = NULL;
     const json_t *value = NULL;
     /* It is not changed. NOLINTNEXTLINE(performance-no-int-to-ptr) */
@@ -99,26 +95,26 @@ static void add_details(struct paper *paper, const json_t *trial)
     json_object_foreach(metrics, metric, value)
     {
         if (strncmp(metric, "system/", strlen("system/")) != 0) {
-            add_curve(paper, run, metric);
+            add_curve(report, run, metric);
         }
     }
 }
 
-/* The trials of an answer of `order`, with the last line that each wrote. */
+/* Appends the trials with these numbers, each with its last log line. */
 static enum err_code
-add_rows(struct paper *paper, const json_t *numbers, json_t *rows, struct err *err)
+add_rows(struct page_data *report, const json_t *numbers, json_t *rows, struct err *err)
 {
     size_t len = json_array_size(numbers);
-    for (size_t from = 0; from < len; from += ROWS_AT_ONCE) {
+    for (size_t from = 0; from < len; from += ROWS_PER_QUERY) {
         AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
-        AUTO_JSON json_t *args = about("sweep", paper->sweep);
+        AUTO_JSON json_t *args = make_args("sweep", report->sweep);
         AUTO_JSON json_t *found = NULL;
-        for (size_t i = from; i < len && i < from + ROWS_AT_ONCE; i++) {
+        for (size_t i = from; i < len && i < from + ROWS_PER_QUERY; i++) {
             json_int_t number = json_integer_value(json_array_get(numbers, i));
             strbuf_addf(&text, "%s%lld", i > from ? "," : "", (long long)number);
         }
         json_put_str(args, "numbers", strbuf_cstr(&text));
-        enum err_code code = look_query(paper->look, "rows", args, &found, err);
+        enum err_code code = look_query(report->look, "rows", args, &found, err);
         if (code != ERR_OK) {
             return code;
         }
@@ -127,15 +123,15 @@ add_rows(struct paper *paper, const json_t *numbers, json_t *rows, struct err *e
     return ERR_OK;
 }
 
-/* So many of the sweep's trials that fit the filter, in an order; NULL: the best first.
- * Owned; NULL with the error set. */
-static json_t *read_trials(struct paper *paper,
+/* Up to `count` trials that match the filter, best first if `order_by` is NULL. Returns
+ * an owned array, or NULL on error. */
+static json_t *read_trials(struct page_data *report,
                            const char *filter,
                            const char *order_by,
                            int64_t count,
                            struct err *err)
 {
-    AUTO_JSON json_t *args = about("sweep", paper->sweep);
+    AUTO_JSON json_t *args = make_args("sweep", report->sweep);
     AUTO_JSON json_t *found = NULL;
     json_put_str(args, "filter", filter);
     if (order_by != NULL) {
@@ -145,8 +141,8 @@ static json_t *read_trials(struct paper *paper,
     }
     json_put_i64(args, "max_results", count);
     json_t *rows = json_array();
-    if (look_query(paper->look, "order", args, &found, err) != ERR_OK
-        || add_rows(paper, json_object_get(found, "number"), rows, err) != ERR_OK) {
+    if (look_query(report->look, "order", args, &found, err) != ERR_OK
+        || add_rows(report, json_object_get(found, "number"), rows, err) != ERR_OK) {
         json_decref(rows);
         return NULL;
     }
@@ -154,10 +150,11 @@ static json_t *read_trials(struct paper *paper,
 }
 
 /* The sweep and its trials, the best first. */
-static enum err_code read_sweep(struct paper *paper, const char *ref, struct err *err)
+static enum err_code
+read_sweep(struct page_data *report, const char *ref, struct err *err)
 {
     json_t *sweep = NULL;
-    enum err_code code = look_ask(paper->look, "show", "ref", ref, &sweep, err);
+    enum err_code code = look_ask(report->look, "show", "ref", ref, &sweep, err);
     if (code != ERR_OK) {
         return code;
     }
@@ -167,41 +164,41 @@ static enum err_code read_sweep(struct paper *paper, const char *ref, struct err
         return err_set(err, ERR_INVALID, "'%s' is no sweep", ref);
     }
     AUTO_FREE char *page = mem_printf("sweeps/%s", id);
-    paper->sweep = mem_strdup(id);
-    json_put(paper->answers, page, sweep);
-    paper->trials = read_trials(paper, "", NULL, TRIALS_SHOWN_MAX, err);
-    return paper->trials != NULL ? ERR_OK : err->code;
+    report->sweep = mem_strdup(id);
+    json_put(report->responses, page, sweep);
+    report->trials = read_trials(report, "", NULL, TRIALS_SHOWN_MAX, err);
+    return report->trials != NULL ? ERR_OK : err->code;
 }
 
-static enum err_code read_report(struct paper *paper, const char *ref, struct err *err)
+static enum err_code
+read_report(struct page_data *report, const char *ref, struct err *err)
 {
     static const char *const parts[] = { "best",       "results",  "columns",
                                          "importance", "failures", "findings" };
-    enum err_code code = read_sweep(paper, ref, err);
+    enum err_code code = read_sweep(report, ref, err);
     if (code != ERR_OK) {
         return code;
     }
     for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
-        AUTO_FREE char *path = mem_printf("sweeps/%s/%s", paper->sweep, parts[i]);
-        add(paper, path, parts[i], about("sweep", paper->sweep));
+        AUTO_FREE char *path = mem_printf("sweeps/%s/%s", report->sweep, parts[i]);
+        add_response(report, path, parts[i], make_args("sweep", report->sweep));
     }
-    size_t len = json_array_size(paper->trials);
+    size_t len = json_array_size(report->trials);
     for (size_t i = 0; i < len && i < DETAILS_MAX; i++) {
-        add_details(paper, json_array_get(paper->trials, i));
+        add_details(report, json_array_get(report->trials, i));
     }
     AUTO_JSON json_t *failed =
-        read_trials(paper, "state = 'failed'", "number", FAILED_MAX, err);
+        read_trials(report, "state = 'failed'", "number", FAILED_MAX, err);
     for (size_t i = 0; i < json_array_size(failed); i++) {
-        add_details(paper, json_array_get(failed, i));
+        add_details(report, json_array_get(failed, i));
     }
     return failed != NULL ? ERR_OK : err->code;
 }
 
 /* ---- one file ---- */
 
-/* A script ends at the first `</`, wherever that stands; `<!--` changes how it is read.
- * Within texts of JavaScript and JSON `\u003c` is the same sign; it occurs nowhere
- * else. */
+/* `</` and `<!--` would end a script element or change how it is parsed. They only
+ * occur in JavaScript and JSON strings, where `<` can be written as `\u003c`. */
 static void add_script(const char *text, size_t len, struct strbuf *out)
 {
     for (size_t i = 0; i < len; i++) {
@@ -235,12 +232,12 @@ static enum err_code add_file(const char *name,
 }
 
 static enum err_code
-write_page(const struct paper *paper, struct strbuf *out, struct err *err)
+write_page(const struct page_data *report, struct strbuf *out, struct err *err)
 {
     AUTO_JSON json_t *data = json_object();
-    json_put_str(data, "sweep", paper->sweep);
-    json_put(data, "answers", json_incref(paper->answers));
-    json_put(data, "trials", json_incref(paper->trials));
+    json_put_str(data, "sweep", report->sweep);
+    json_put(data, "answers", json_incref(report->responses));
+    json_put(data, "trials", json_incref(report->trials));
     AUTO_FREE char *text = json_dump_line(data);
     strbuf_adds(out, "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n"
                      "<meta name=\"viewport\" content=\"width=device-width\">\n"
@@ -261,42 +258,16 @@ write_page(const struct paper *paper, struct strbuf *out, struct err *err)
                : code;
 }
 
-static enum err_code
-write_report(const struct opts *opts, struct paper *paper, struct err *err)
+enum err_code
+html_report(struct look *look, const char *sweep, struct strbuf *out, struct err *err)
 {
-    const char *ref = opts->args_len > 0 ? opts->args[0] : "last";
-    const char *path = opts->values[OPT_OUTPUT];
-    struct where where;
-    struct strbuf page = STRBUF_INIT(REPORT_BYTES_MAX);
-    where_resolve(opts, &where);
-    enum err_code code = look_open(&where, &paper->look, err);
+    struct page_data report = { .look = look, .responses = json_object() };
+    enum err_code code = read_report(&report, sweep, err);
     if (code == ERR_OK) {
-        code = read_report(paper, ref, err);
+        code = write_page(&report, out, err);
     }
-    if (code == ERR_OK) {
-        code = write_page(paper, &page, err);
-    }
-    if (code == ERR_OK && path != NULL && strcmp(path, "-") == 0) {
-        code = fsx_write_all(STDOUT_FILENO, page.ptr, page.len, err);
-    } else if (code == ERR_OK) {
-        path = path != NULL ? path : "report.html";
-        code = fsx_write_output(path, page.ptr, page.len, err);
-    }
-    if (code == ERR_OK && path != NULL && strcmp(path, "-") != 0) {
-        output_say("wrote %s, which opens in any browser", path);
-    }
-    strbuf_fini(&page);
+    json_decref(report.responses);
+    json_decref(report.trials);
+    mem_free(report.sweep);
     return code;
-}
-
-int cmd_report(const struct opts *opts)
-{
-    struct paper paper = { .answers = json_object() };
-    struct err err = { 0 };
-    enum err_code code = write_report(opts, &paper, &err);
-    json_decref(paper.answers);
-    json_decref(paper.trials);
-    look_close(paper.look);
-    mem_free(paper.sweep);
-    return code == ERR_OK ? 0 : output_fail(&err);
 }

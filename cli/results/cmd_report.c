@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* cmd_report.c – `winnow report`: saves a sweep as one HTML file that works offline. */
+#include "cli/io/cmd.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "base/sys/fsx.h"
+#include "cli/io/output.h"
+#include "cli/io/where_options.h"
+#include "coordinator/reports/html_report.h"
+
+int cmd_report(const struct opts *opts)
+{
+    const char *ref = opts->args_len > 0 ? opts->args[0] : "last";
+    const char *path =
+        opt_given(opts, OPT_OUTPUT) ? opts->values[OPT_OUTPUT] : "report.html";
+    bool to_stdout = strcmp(path, "-") == 0;
+    AUTO_STRBUF struct strbuf page = STRBUF_INIT(HTML_REPORT_BYTES_MAX);
+    AUTO_LOOK struct look *look = NULL;
+    struct where where;
+    struct err err = { 0 };
+    where_resolve(opts, &where);
+    if (look_open(&where, &look, &err) != ERR_OK
+        || html_report(look, ref, &page, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    enum err_code code = to_stdout
+                             ? fsx_write_all(STDOUT_FILENO, page.ptr, page.len, &err)
+                             : fsx_write_output(path, page.ptr, page.len, &err);
+    if (code != ERR_OK) {
+        return output_fail(&err);
+    }
+    if (!to_stdout) {
+        output_say("wrote %s, which opens in any browser", path);
+    }
+    return 0;
+}

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* confirm.h – chooses the trials for `winnow confirm` and collects the results of their
+ * repeats. */
+#ifndef COORDINATOR_REPORTS_CONFIRM_H
+#define COORDINATOR_REPORTS_CONFIRM_H
+
+#include "analysis/findings/leaderboard.h"
+#include "base/err.h"
+#include "base/json.h"
+#include "coordinator/client/where.h"
+#include "core/spec/sweep_spec.h"
+
+struct confirm {
+    struct leaderboard leaderboard; /* not sorted yet; the trials' JSON is owned */
+    struct sweep_spec *spec;        /* owned; NULL: one objective and no constraint */
+    json_int_t edit_time;           /* of the last edit of the program; 0: none */
+    json_t *best;                   /* owned; the first trials of `winnow best` */
+    json_int_t stopped;             /* pruned trials of the sweep */
+    uint32_t wanted;                /* number of trials to compare */
+    uint32_t repeats;               /* repeats that the sweep itself gives a trial */
+};
+
+/* With noisy results the best values are partly chance, so this chooses the trials that
+ * a model of all results expects to be best. The best observed trial comes second,
+ * because apparent noise may be a rough objective. The second best follows if more than
+ * 3 are wanted or the values are means.
+ *
+ * Returns how many numbers it wrote. Returns 0 without noise or on any error; the
+ * coordinator then chooses by value and reports errors itself. */
+size_t confirm_choose(const struct where *where,
+                      const struct ev_steer *steer,
+                      uint32_t numbers[RUNS_MAX]);
+
+/* Waits for the repeats of the trials in the response to STEER_CONFIRM, and reads them.
+ */
+enum err_code confirm_read(const struct where *where,
+                           const json_t *response,
+                           struct confirm *confirm,
+                           struct err *err) MUST_USE;
+
+void confirm_fini(struct confirm *confirm);
+
+#endif

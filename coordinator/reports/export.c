@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* export.c – queries the columns, metric points and trial outcomes of an export. */
+#include "coordinator/reports/export.h"
+
+#include <string.h>
+
+#include "base/json_reader.h"
+#include "base/limits.h"
+#include "base/mem.h"
+#include "coordinator/client/run_origins.h"
+
+/* Points read at once. */
+#define POINTS_PAGE 20000
+
+static const char *const run_columns[] = {
+    "run_id", "parent_id",       "name",         "kind",       "number",
+    "status", "lifecycle_stage", "created_time", "start_time", "end_time",
+    "state",  "objective",       "value",        "step",
+};
+static const char *const point_columns[] = { "run_id", "name",    "key",      "step",
+                                             "value",  "attempt", "timestamp" };
+
+/* ---- columns ---- */
+
+static void
+add_column(struct export_columns *columns, const char *prefix, const char *name)
+{
+    AUTO_FREE char *column = mem_printf("%s%s", prefix, name);
+    for (size_t i = 0; i < columns->names.len; i++) {
+        if (strcmp(columns->names.ptr[i], column) == 0) {
+            return;
+        }
+    }
+    vec_push(&columns->names, mem_take(&column));
+}
+
+void export_base_columns(bool points, struct export_columns *columns)
+{
+    size_t len = points ? ARRAY_LEN(point_columns) : ARRAY_LEN(run_columns);
+    for (size_t i = 0; i < len; i++) {
+        add_column(columns, "", points ? point_columns[i] : run_columns[i]);
+    }
+}
+
+enum err_code export_add_columns(struct look *look,
+                                 const char *ref,
+                                 struct export_columns *columns,
+                                 struct err *err)
+{
+    static const char *const kinds[] = { "params", "metrics", "tags" };
+    AUTO_JSON json_t *args = json_object();
+    AUTO_JSON json_t *names = NULL;
+    if (ref != NULL) {
+        json_put_str(args, "of", ref);
+    }
+    enum err_code code = look_query(look, "names", args, &names, err);
+    for (size_t i = 0; i < ARRAY_LEN(kinds) && code == ERR_OK; i++) {
+        AUTO_FREE char *prefix = mem_printf("%s.", kinds[i]);
+        const json_t *list = json_object_get(names, kinds[i]);
+        for (size_t k = 0; k < json_array_size(list); k++) {
+            add_column(columns, prefix, json_string_value(json_array_get(list, k)));
+        }
+    }
+    return code;
+}
+
+void export_columns_fini(struct export_columns *columns)
+{
+    for (size_t i = 0; i < columns->names.len; i++) {
+        mem_free(columns->names.ptr[i]);
+    }
+    vec_fini(&columns->names);
+}
+
+/* ---- points ---- */
+
+static json_t *point_rows(const json_t *run, const char *key, const json_t *points)
+{
+    const char *name = json_string_value(json_object_get(run, "name"));
+    json_t *rows = json_array();
+    for (size_t i = 0; i < json_array_size(points); i++) {
+        json_t *row = json_object();
+        json_put_str(row, "run_id", json_text(run, "run_id"));
+        if (name != NULL) {
+            json_put_str(row, "name", name);
+        }
+        json_put_str(row, "key", key);
+        IGNORE_ERR(json_object_update(row, json_array_get(points, i)),
+                   "fails only without memory");
+        json_push(rows, row);
+    }
+    return rows;
+}
+
+static enum err_code export_metric(struct look *look,
+                                   const json_t *run,
+                                   const char *key,
+                                   export_rows_fn *fn,
+                                   void *ctx,
+                                   struct err *err)
+{
+    AUTO_JSON json_t *args = json_object();
+    json_put_str(args, "run", json_text(run, "run_id"));
+    json_put_str(args, "key", key);
+    json_put_i64(args, "limit", POINTS_PAGE);
+    enum err_code code = ERR_OK;
+    size_t len = POINTS_PAGE;
+    for (int64_t offset = 0; len == POINTS_PAGE && code == ERR_OK;
+         offset += POINTS_PAGE) {
+        AUTO_JSON json_t *points = NULL;
+        json_put_i64(args, "offset", offset);
+        code = look_query(look, "metrics", args, &points, err);
+        len = json_array_size(points);
+        AUTO_JSON json_t *rows = point_rows(run, key, points);
+        code = code == ERR_OK ? fn(ctx, rows, err) : code;
+    }
+    return code;
+}
+
+enum err_code export_points(struct look *look,
+                            const json_t *run,
+                            export_rows_fn *fn,
+                            void *ctx,
+                            struct err *err)
+{
+    const char *key = NULL;
+    json_t *value = NULL;
+    enum err_code code = ERR_OK;
+    json_object_foreach(json_object_get(run, "metrics"), key, value)
+    {
+        code = code == ERR_OK ? export_metric(look, run, key, fn, ctx, err) : code;
+    }
+    return code;
+}
+
+/* ---- outcomes ---- */
+
+/* Of a trial without an outcome yet; NULL: the row is none. */
+static const char *sweep_without_outcome(const json_t *run)
+{
+    const char *kind = json_string_value(json_object_get(run, "kind"));
+    bool trial = kind != NULL && strcmp(kind, "trial") == 0;
+    return trial && json_object_get(run, "state") == NULL
+               ? json_string_value(json_object_get(run, "parent_id"))
+               : NULL;
+}
+
+/* The trials of the sweep among the runs, by their ids. */
+static enum err_code ask_trials(struct look *look,
+                                const json_t *runs,
+                                const char *sweep,
+                                json_t **out,
+                                struct err *err)
+{
+    AUTO_STRBUF struct strbuf filter = STRBUF_INIT(FILTER_BYTES_MAX);
+    AUTO_JSON json_t *args = json_object();
+    AUTO_JSON json_t *answer = NULL;
+    for (size_t i = 0; i < json_array_size(runs); i++) {
+        const json_t *run = json_array_get(runs, i);
+        const char *of = sweep_without_outcome(run);
+        if (of != NULL && strcmp(of, sweep) == 0) {
+            strbuf_addf(&filter, "%s'%s'", filter.len == 0 ? "run_id IN (" : ", ",
+                        json_string_value(json_object_get(run, "run_id")));
+        }
+    }
+    strbuf_addc(&filter, ')');
+    json_put_str(args, "sweep", sweep);
+    json_put_str(args, "filter", strbuf_cstr(&filter));
+    json_put_i64(args, "max_results", (int64_t)json_array_size(runs));
+    enum err_code code = look_query(look, "search_trials", args, &answer, err);
+    json_t *trials = json_object();
+    for (size_t i = 0; i < json_array_size(json_object_get(answer, "trials")); i++) {
+        json_t *trial = json_array_get(json_object_get(answer, "trials"), i);
+        const char *id = json_string_value(json_object_get(trial, "run_id"));
+        json_put(trials, id, json_incref(trial));
+    }
+    *out = trials;
+    return code;
+}
+
+static void put_outcome(const json_t *trial, const char *objective, json_t *run)
+{
+    static const char *const members[] = { "state", "value", "step" };
+    for (size_t i = 0; i < ARRAY_LEN(members); i++) {
+        json_t *value = json_object_get(trial, members[i]);
+        if (value != NULL) {
+            json_put(run, members[i], json_incref(value));
+        }
+    }
+    json_put_str(run, "objective", objective);
+}
+
+enum err_code export_add_outcomes(struct look *look,
+                                  json_t *runs,
+                                  json_t *objectives,
+                                  struct err *err)
+{
+    for (size_t i = 0; i < json_array_size(runs); i++) {
+        const char *sweep = sweep_without_outcome(json_array_get(runs, i));
+        const char *objective = NULL;
+        AUTO_JSON json_t *trials = NULL;
+        if (sweep == NULL) {
+            continue;
+        }
+        enum err_code code =
+            run_origins_metric(look, sweep, objectives, &objective, err);
+        code = code == ERR_OK ? ask_trials(look, runs, sweep, &trials, err) : code;
+        if (code != ERR_OK) {
+            return code;
+        }
+        for (size_t k = i; k < json_array_size(runs); k++) {
+            json_t *run = json_array_get(runs, k);
+            const char *id = json_string_value(json_object_get(run, "run_id"));
+            const json_t *trial = json_object_get(trials, id);
+            if (trial != NULL) {
+                put_outcome(trial, objective, run);
+            }
+        }
+    }
+    return ERR_OK;
+}
