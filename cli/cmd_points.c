@@ -10,7 +10,7 @@
 #include "base/str.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "cli/mlflow/import_mlflow.h"
+#include "mlflow/import/import_mlflow.h"
 #include "project/points/import.h"
 #include "project/points/import_rows.h"
 

@@ -29,7 +29,6 @@
 #include "cli/end_signals.h"
 #include "cli/in_process.h"
 #include "cli/io/output.h"
-#include "cli/offload/offload.h"
 #include "cli/tables/final_report.h"
 #include "cli/term/progress.h"
 #include "coordinator/client/where.h"
@@ -38,6 +37,7 @@
 #include "coordinator/launch/pool_setup.h"
 #include "coordinator/reports/stop_warning.h"
 #include "project/keep_project.h"
+#include "store/s3/offload.h"
 
 /* Below the redraw time of progress, so that it is the one that decides. */
 #define TICK_MS          100

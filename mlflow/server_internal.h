@@ -3,7 +3,7 @@
 #ifndef MLFLOW_SERVER_INTERNAL_H
 #define MLFLOW_SERVER_INTERNAL_H
 
-#include "mlflow/curl.h"
+#include "mlflow/rest.h"
 #include "mlflow/source_internal.h"
 
 #define MLFLOW_API "/api/2.0/mlflow/"

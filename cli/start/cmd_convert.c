@@ -10,7 +10,7 @@
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "project/convert/convert.h"
-#include "project/infer/spread.h"
+#include "project/infer/distribution.h"
 #include "project/infer/sweep_check.h"
 
 static enum err_code

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* offloader.c – see movers.h. Owns when a mover works: at once when something arrived,
  * after a pause when the bucket did not take it, and now and then, as the store removes
- * files without a word. Does not know how files move (store/s3/mover.h). */
+ * files without a word. Does not know how files move (store/s3/uploader.h). */
 #include "coordinator/files/offloader.h"
 
 #include <assert.h>
@@ -10,8 +10,8 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "coordinator/thread_pool.h"
-#include "store/s3/mover.h"
-#include "store/s3/trouble.h"
+#include "store/s3/last_error.h"
+#include "store/s3/uploader.h"
 
 /* Between two passes at least, and without a word from anybody. */
 #define AGAIN_MS 1000

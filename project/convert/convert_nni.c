@@ -11,8 +11,8 @@
 #include "base/limits.h"
 #include "base/num.h"
 #include "core/spec/spec_sections.h"
-#include "project/convert/passed.h"
-#include "project/infer/spread.h"
+#include "project/convert/arguments.h"
+#include "project/infer/distribution.h"
 
 struct nni {
     const struct yaml_node *config; /* NULL: only a search space */

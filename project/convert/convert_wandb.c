@@ -10,9 +10,9 @@
 
 #include "base/limits.h"
 #include "base/num.h"
-#include "project/convert/passed.h"
+#include "project/convert/arguments.h"
+#include "project/infer/distribution.h"
 #include "project/infer/find.h"
-#include "project/infer/spread.h"
 
 struct wandb {
     const struct yaml_node *root;

@@ -8,7 +8,7 @@
 #include "base/num.h"
 #include "project/infer/default_guess.h"
 #include "project/infer/find.h"
-#include "project/infer/guess.h"
+#include "project/infer/search_range.h"
 
 enum {
     PARTS_MAX = 8,    /* of an option that takes several values */

@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "base/yaml.h"
+#include "project/infer/distribution.h"
 #include "project/infer/find.h"
-#include "project/infer/spread.h"
 
 /* ---- MLproject ---- */
 

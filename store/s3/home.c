@@ -14,8 +14,8 @@
 #include "store/s3/access.h"
 #include "store/s3/address.h"
 #include "store/s3/bucket.h"
-#include "store/s3/mover.h"
 #include "store/s3/profile.h"
+#include "store/s3/uploader.h"
 
 /* Of a file that comes back. */
 #define PIECE_BYTES ((size_t)8 * 1024 * 1024)

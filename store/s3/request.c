@@ -21,8 +21,8 @@
 #include "base/sys/libcurl.h"
 #include "store/s3/access.h"
 #include "store/s3/credentials.h"
+#include "store/s3/error_response.h"
 #include "store/s3/profile.h"
-#include "store/s3/refusal.h"
 
 /* The first version whose signatures S3 takes: 7.87. */
 #define VERSION_MIN 0x075700

@@ -14,7 +14,7 @@ add_unit_test(package_unpack test_unpack.c LIBS package_testlib packages base_sy
 target_compile_definitions(test_package_unpack PRIVATE
   "ARCHIVES=\"${CMAKE_CURRENT_SOURCE_DIR}/../../fixtures/archives\"")
 
-add_unit_test(guess test_guess.c LIBS infer)
+add_unit_test(search_range test_search_range.c LIBS infer)
 add_unit_test(help_text test_help_text.c LIBS infer)
 target_compile_definitions(test_help_text PRIVATE
   "FIXTURES=\"${PROJECT_SOURCE_DIR}/tests/fixtures/help\"")

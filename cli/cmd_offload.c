@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* cmd_offload.c – `winnow offload`: files of runs go to a bucket, or come back.
+ * Knows who may do it: whoever holds the home. Does not know how files move. */
+#include "cli/io/cmd.h"
+
+#include <string.h>
+
+#include "base/mem.h"
+#include "base/num.h"
+#include "cli/io/output.h"
+#include "cli/io/where_options.h"
+#include "store/offloaded.h"
+#include "store/s3/home.h"
+#include "store/s3/last_error.h"
+#include "store/s3/offload.h"
+#include "store/s3/uploader.h"
+#include "store/store.h"
+#include "store/verify/verify.h"
+
+static void
+say_sums(const char *what, const struct offload_sums *sums, const char *place)
+{
+    char size[NUM_TEXT_SIZE];
+    (void)num_format_size_about(sums->bytes, size);
+    output_say("%s %llu files, %s, %s", what, (unsigned long long)sums->files, size,
+               place);
+}
+
+struct undo {
+    const char *home;
+    struct store_reader *reader; /* opened for the first file that must be named */
+    struct offload_sums sums;
+};
+
+static void on_fetched(void *ctx, uint64_t bytes)
+{
+    struct undo *undo = ctx;
+    undo->sums.files++;
+    undo->sums.bytes += bytes;
+}
+
+static void on_failed(void *ctx, const char *hash, const char *why)
+{
+    struct undo *undo = ctx;
+    if (undo->reader == NULL) {
+        IGNORE_ERR(store_reader_open(undo->home, &undo->reader, NULL),
+                   "then the hash is its name");
+    }
+    AUTO_FREE char *name = undo->reader != NULL
+                               ? verify_artifact_name(undo->reader, hash)
+                               : mem_strdup(hash);
+    output_say("%s: %s", name, why);
+}
+
+static enum err_code bring_back(const struct store *store,
+                                const char *home,
+                                const char *address,
+                                struct err *err)
+{
+    struct undo undo = { .home = home };
+    const struct bucket_progress progress = { .fetched = on_fetched,
+                                              .failed = on_failed,
+                                              .ctx = &undo };
+    if (address == NULL) {
+        return err_set(err, ERR_STATE, "the files of this home are in no bucket");
+    }
+    struct err refusal = { 0 };
+    enum err_code code =
+        bucket_leave(home, store_home_id(store), &progress, &refusal, err);
+    store_reader_close(undo.reader);
+    say_sums("brought back", &undo.sums, "to this home");
+    if (refusal.code != ERR_OK) {
+        output_say("warning: objects remain in %s/%s and could not be deleted: %s",
+                   address, store_home_id(store), refusal.msg);
+    }
+    return code;
+}
+
+static enum err_code move_there(const struct store *store,
+                                const struct opts *opts,
+                                const char *home,
+                                const char *address,
+                                struct err *err)
+{
+    struct offload_sums sums = { .files = 0 };
+    const char *asked = opts->args_len > 0 ? opts->args[0] : address;
+    if (asked == NULL) {
+        return err_set(err, ERR_USAGE, "where to? Give the bucket, as s3://lab/winnow");
+    }
+    enum err_code code = bucket_choose(home, store_home_id(store), asked, err);
+    if (code == ERR_OK) {
+        code = offload_files(home, store_home_id(store), opt_given(opts, OPT_QUIET),
+                             &sums, err);
+        AUTO_FREE char *to = mem_printf("to %s", asked);
+        say_sums("moved", &sums, to);
+    }
+    if (code == ERR_OK) {
+        bucket_trouble_note(home, NULL);
+    }
+    return code;
+}
+
+/* Whoever holds the home moves its files, if it has a bucket. */
+static enum err_code tell_held(const char *home, const char *address, struct err *err)
+{
+    if (address == NULL) {
+        return err_set(err, ERR_LOCKED,
+                       "%s; it moves the files itself when it is started again with "
+                       "--artifacts s3://BUCKET/PREFIX",
+                       err->msg);
+    }
+    struct mover_waiting all = mover_waiting(home, MOVER_SHARES);
+    AUTO_FREE char *trouble = bucket_trouble(home);
+    struct offload_sums sums = { .files = all.files, .bytes = all.bytes };
+    AUTO_FREE char *place =
+        mem_printf("to %s%s%s", address, trouble != NULL ? "; last error: " : "",
+                   trouble != NULL ? trouble : "");
+    say_sums("who holds this home is moving", &sums, place);
+    return ERR_OK;
+}
+
+int cmd_offload(const struct opts *opts)
+{
+    struct where where;
+    struct store *store = NULL;
+    struct err err = { 0 };
+    bool back = opt_given(opts, OPT_UNDO);
+    where_resolve_home(opts, &where);
+    if (back && opts->args_len > 0) {
+        err_set(&err, ERR_USAGE, "--undo takes no bucket: all files come back");
+        return output_fail(&err);
+    }
+    if (where_check_home(&where, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    AUTO_FREE char *address = away_address(where.home);
+    enum err_code code = store_open(where.home, &store, &err);
+    if (code == ERR_LOCKED && !back) {
+        code = tell_held(where.home, address, &err);
+    } else if (code == ERR_OK) {
+        code = back ? bring_back(store, where.home, address, &err)
+                    : move_there(store, opts, where.home, address, &err);
+    }
+    store_close(store);
+    return code == ERR_OK ? 0 : output_fail(&err);
+}

@@ -1,0 +1,502 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* export_mlflow.c – a folder that MLflow opens, made of runs, models and files.
+ *
+ * Reads one run after another, so the memory it takes does not grow with their number.
+ * Owns what is chosen and how a change is noticed. Does not know MLflow's files. */
+#include "mlflow/export/export_mlflow.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/json_reader.h"
+#include "base/mem.h"
+#include "base/str.h"
+#include "base/sys/clock.h"
+#include "base/sys/fsx.h"
+#include "cli/io/output.h"
+#include "cli/io/pages.h"
+#include "mlflow/mlruns.h"
+
+/* Points read at once. */
+#define POINTS_PAGE 20000
+/* Text of so many points, and to spare. */
+#define POINTS_BYTES_MAX ((size_t)4 * 1024 * 1024)
+/* Between lines of progress. */
+#define PROGRESS_MS 3000
+/* So many things that are left out are told one by one. */
+#define REPORTS_MAX 10
+
+struct job {
+    struct look *look;
+    const struct opts *opts;
+    struct mlruns *mlruns;
+    uint64_t counts[TARGET_CHANGED + 1]; /* of runs */
+    uint64_t left_out;
+    struct mono say_next; /* progress */
+};
+
+/* Everything is exported, not just some runs. */
+static bool is_whole(const struct job *job)
+{
+    return job->opts->args_len == 0 && !opt_given(job->opts, OPT_FILTER);
+}
+
+static void report(void *ctx, const char *whose, const char *what, const char *why)
+{
+    struct job *job = ctx;
+    if (job->left_out++ < REPORTS_MAX) {
+        output_say("%s: without %s: %s", whose, what, why);
+    }
+}
+
+/* ---- stamps ---- */
+
+/* Stands for the texts of the values: 16 digits for each. */
+static char *stamp_of(const json_t *const *values, size_t len)
+{
+    AUTO_STRBUF struct strbuf out = STRBUF_INIT(len * 16 + 2);
+    strbuf_addc(&out, '1'); /* the form of what is written */
+    for (size_t i = 0; i < len; i++) {
+        AUTO_FREE char *text = json_dump_line(values[i]);
+        strbuf_addf(&out, "%016" PRIx64, str_hash64(str_from(text)));
+    }
+    return strbuf_take(&out);
+}
+
+/* ---- files ---- */
+
+/* Appends the files of a run or logged model: [{path, hash, state, …}, …]. */
+static enum err_code
+find_files(struct job *job, const char *holder, json_t *files, struct err *err)
+{
+    /* A sweep's trials have files of their own, which a list of it would hold too; the
+     * level below its own folder has not. */
+    AUTO_JSON json_t *args = json_object();
+    AUTO_JSON json_t *level = NULL;
+    json_put_str(args, "run", holder);
+    json_put_bool(args, "level", true);
+    enum err_code code = look_query(job->look, "artifacts", args, &level, err);
+    json_object_del(args, "level");
+    for (size_t i = 0; i < json_array_size(level) && code == ERR_OK; i++) {
+        json_t *entry = json_array_get(level, i);
+        AUTO_JSON json_t *below = NULL;
+        if (!json_is_true(json_object_get(entry, "folder"))) {
+            json_push(files, json_incref(entry));
+            continue;
+        }
+        json_put_str(args, "path", json_text(entry, "path"));
+        code = look_query(job->look, "artifacts", args, &below, err);
+        if (code == ERR_OK) {
+            IGNORE_ERR(json_array_extend(files, below), "fails only without memory");
+        }
+    }
+    return code;
+}
+
+static enum err_code
+write_file(struct job *job, const char *holder, const json_t *file, struct err *err)
+{
+    const char *path = json_text(file, "path");
+    AUTO_FD int fd = -1;
+    if (strcmp(json_text(file, "state"), "here") != 0) {
+        report(job, holder, path, "its bytes are not here");
+        return ERR_OK;
+    }
+    enum err_code code = mlruns_open_artifact(job->mlruns, path, &fd, err);
+    if (code != ERR_OK || fd < 0) {
+        return code;
+    }
+    code = look_receive(job->look, json_text(file, "hash"), fd, err);
+    if (code == ERR_CORRUPT || code == ERR_NOTFOUND) {
+        report(job, holder, path, err->msg);
+        code = mlruns_drop_artifact(job->mlruns, path, err);
+    }
+    return code;
+}
+
+static enum err_code
+write_files(struct job *job, const char *holder, const json_t *files, struct err *err)
+{
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < json_array_size(files) && code == ERR_OK; i++) {
+        code = write_file(job, holder, json_array_get(files, i), err);
+    }
+    return code;
+}
+
+/* ---- metrics ---- */
+
+static enum err_code
+write_points(struct job *job, const char *run, const char *key, int fd, struct err *err)
+{
+    AUTO_JSON json_t *args = json_object();
+    AUTO_STRBUF struct strbuf lines = STRBUF_INIT(POINTS_BYTES_MAX);
+    enum err_code code = ERR_OK;
+    size_t len = POINTS_PAGE;
+    json_put_str(args, "run", run);
+    json_put_str(args, "key", key);
+    json_put_i64(args, "limit", POINTS_PAGE);
+    for (int64_t at = 0; code == ERR_OK && len == POINTS_PAGE; at += POINTS_PAGE) {
+        AUTO_JSON json_t *points = NULL;
+        json_put_i64(args, "offset", at);
+        code = look_query(job->look, "metrics", args, &points, err);
+        len = json_array_size(points);
+        strbuf_reset(&lines);
+        for (size_t i = 0; i < len; i++) {
+            mlruns_add_point(json_array_get(points, i), &lines);
+        }
+        code = code == ERR_OK ? fsx_write_all(fd, lines.ptr, lines.len, err) : code;
+    }
+    return code;
+}
+
+/* A metric of one point, as most results of trials are, is its latest. */
+static enum err_code write_point(const json_t *latest, int fd, struct err *err)
+{
+    AUTO_STRBUF struct strbuf line = STRBUF_INIT(POINTS_BYTES_MAX);
+    mlruns_add_point(latest, &line);
+    return fsx_write_all(fd, line.ptr, line.len, err);
+}
+
+static enum err_code
+write_metrics(struct job *job, const char *run, const json_t *latest, struct err *err)
+{
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < json_array_size(latest) && code == ERR_OK; i++) {
+        const json_t *metric = json_array_get(latest, i);
+        const char *key = json_text(metric, "key");
+        bool single = json_integer_value(json_object_get(metric, "count")) == 1;
+        AUTO_FD int fd = -1;
+        code = mlruns_open_metric(job->mlruns, key, &fd, err);
+        if (code == ERR_OK && fd >= 0) {
+            code = single ? write_point(metric, fd, err)
+                          : write_points(job, run, key, fd, err);
+        }
+    }
+    return code;
+}
+
+/* ---- logged models ---- */
+
+static enum err_code write_logged_model(struct job *job, json_t *model, struct err *err)
+{
+    AUTO_JSON json_t *files = json_array();
+    enum target_found found = TARGET_SAME;
+    const char *id = json_text(json_object_get(model, "info"), "model_id");
+    enum err_code code = find_files(job, id, files, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    const json_t *const whole[] = { model, files };
+    AUTO_FREE char *stamp = stamp_of(whole, ARRAY_LEN(whole));
+    code = mlruns_begin_logged_model(job->mlruns, model, stamp, &found, err);
+    if (code != ERR_OK || found != TARGET_OPEN) {
+        return code;
+    }
+    code = write_files(job, id, files, err);
+    return code == ERR_OK ? mlruns_end(job->mlruns, err) : code;
+}
+
+/* Those that a run made. */
+static enum err_code write_outputs(struct job *job, const json_t *run, struct err *err)
+{
+    const json_t *outputs =
+        json_object_get(json_object_get(run, "outputs"), "model_outputs");
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < json_array_size(outputs) && code == ERR_OK; i++) {
+        AUTO_JSON json_t *args = json_object();
+        AUTO_JSON json_t *answer = NULL;
+        json_put_str(args, "model_id",
+                     json_text(json_array_get(outputs, i), "model_id"));
+        code = look_track(job->look, EP_LOGGED_MODEL_GET, args, &answer, err);
+        if (code == ERR_NOTFOUND) {
+            code = ERR_OK; /* deleted since */
+        } else if (code == ERR_OK) {
+            code = write_logged_model(job, json_object_get(answer, "model"), err);
+        }
+    }
+    return code;
+}
+
+/* ---- runs ---- */
+
+static void tell_progress(struct job *job)
+{
+    struct mono now = clock_mono();
+    if (!opt_given(job->opts, OPT_QUIET) && !mono_before(now, job->say_next)) {
+        job->say_next = mono_add_ms(now, PROGRESS_MS);
+        output_say("%" PRIu64 " runs so far", job->counts[TARGET_OPEN]
+                                                  + job->counts[TARGET_SAME]
+                                                  + job->counts[TARGET_CHANGED]);
+    }
+}
+
+static enum err_code write_run(struct job *job, const char *id, struct err *err)
+{
+    AUTO_JSON json_t *args = json_object();
+    AUTO_JSON json_t *of = json_object();
+    AUTO_JSON json_t *answer = NULL;
+    AUTO_JSON json_t *latest = NULL;
+    AUTO_JSON json_t *files = json_array();
+    enum target_found found = TARGET_SAME;
+    json_put_str(args, "run_id", id);
+    json_put_str(of, "run", id);
+    if (look_track(job->look, EP_RUN_GET, args, &answer, err) != ERR_OK
+        || look_query(job->look, "metrics", of, &latest, err) != ERR_OK
+        || find_files(job, id, files, err) != ERR_OK) {
+        return err->code;
+    }
+    const json_t *run = json_object_get(answer, "run");
+    const json_t *const whole[] = { run, latest, files };
+    AUTO_FREE char *stamp = stamp_of(whole, ARRAY_LEN(whole));
+    enum err_code code = mlruns_begin_run(job->mlruns, run, stamp, &found, err);
+    job->counts[found]++;
+    if (code != ERR_OK || found != TARGET_OPEN) {
+        return code;
+    }
+    if (write_metrics(job, id, latest, err) != ERR_OK
+        || write_files(job, id, files, err) != ERR_OK
+        || mlruns_end(job->mlruns, err) != ERR_OK) {
+        return err->code;
+    }
+    return is_whole(job) ? ERR_OK : write_outputs(job, run, err);
+}
+
+/* Searches `of` and all below it; NULL: all runs. */
+static enum err_code
+begin_pages(struct job *job, const char *of, struct pages *pages, struct err *err)
+{
+    *pages = (struct pages){ .look = job->look, .verb = "search", .member = "runs" };
+    enum err_code code = pages_init(pages, job->opts, NULL, err);
+    if (code == ERR_OK) {
+        json_put_str(pages->args, "view", "all");
+    }
+    if (code == ERR_OK && of != NULL) {
+        json_put_str(pages->args, "below", of);
+    }
+    return code;
+}
+
+/* Calls fn for each object, page by page. */
+typedef enum err_code (*object_fn)(struct job *job, json_t *object, struct err *err);
+
+static enum err_code
+each_row(struct job *job, struct pages *pages, object_fn fn, struct err *err)
+{
+    enum err_code code = ERR_OK;
+    size_t len = 1;
+    while (code == ERR_OK && len > 0) {
+        AUTO_JSON json_t *rows = NULL;
+        code = pages_next(pages, &rows, err);
+        len = json_array_size(rows);
+        for (size_t i = 0; i < len && code == ERR_OK; i++) {
+            code = fn(job, json_array_get(rows, i), err);
+        }
+    }
+    return code;
+}
+
+static enum err_code write_found(struct job *job, json_t *run, struct err *err)
+{
+    enum err_code code = write_run(job, json_text(run, "run_id"), err);
+    tell_progress(job);
+    return code;
+}
+
+static enum err_code write_runs(struct job *job, const char *of, struct err *err)
+{
+    AUTO_PAGES struct pages pages = { .look = NULL };
+    enum err_code code = begin_pages(job, of, &pages, err);
+    return code == ERR_OK ? each_row(job, &pages, write_found, err) : code;
+}
+
+/* ---- what belongs to no run ---- */
+
+/* All objects that an endpoint gives. */
+struct listing {
+    enum endpoint_id endpoint;
+    const char *member;
+    json_t *args; /* owned */
+    object_fn fn;
+};
+
+static enum err_code
+each(struct job *job, const struct listing *listing, struct err *err)
+{
+    static const struct opts none;
+    AUTO_PAGES struct pages pages = { .look = job->look,
+                                      .endpoint = listing->endpoint,
+                                      .member = listing->member };
+    enum err_code code = pages_init(&pages, &none, NULL, err);
+    IGNORE_ERR(json_object_update(pages.args, listing->args),
+               "fails only without memory");
+    json_decref(listing->args);
+    return code == ERR_OK ? each_row(job, &pages, listing->fn, err) : code;
+}
+
+/* With the models logged in it, if all are exported. */
+static enum err_code
+add_experiment(struct job *job, json_t *experiment, struct err *err)
+{
+    struct listing models = { .endpoint = EP_LOGGED_MODEL_SEARCH,
+                              .member = "models",
+                              .fn = write_logged_model };
+    bool whole = is_whole(job);
+    enum err_code code = mlruns_add_experiment(job->mlruns, experiment, whole, err);
+    if (code != ERR_OK || !whole) {
+        return code;
+    }
+    models.args = json_object();
+    json_put(models.args, "experiment_ids",
+             json_pack("[s]", json_text(experiment, "experiment_id")));
+    return each(job, &models, err);
+}
+
+/* ---- the registry ---- */
+
+/* Where its files are: a source may be the address of another model. */
+static enum err_code put_place(struct job *job, json_t *version, struct err *err)
+{
+    AUTO_JSON json_t *args = json_object();
+    AUTO_JSON json_t *answer = NULL;
+    json_put_str(args, "name", json_text(version, "name"));
+    json_put_str(args, "version", json_text(version, "version"));
+    enum err_code code = look_track(job->look, EP_VERSION_DOWNLOAD, args, &answer, err);
+    json_put_str(version, "artifact_uri", json_text(answer, "artifact_uri"));
+    return code;
+}
+
+/* All versions of the model. */
+static enum err_code
+find_versions(struct job *job, const json_t *model, json_t *versions, struct err *err)
+{
+    static const struct opts none;
+    AUTO_PAGES struct pages pages = { .look = job->look,
+                                      .endpoint = EP_VERSION_SEARCH,
+                                      .member = "model_versions" };
+    AUTO_JSON json_t *found = NULL;
+    const char *name = json_text(model, "name");
+    /* A name with both quotes cannot be said: then all versions are looked at. */
+    char quote = strchr(name, '\'') != NULL ? '"' : '\'';
+    bool can_be_said = strchr(name, quote) == NULL;
+    AUTO_FREE char *filter = mem_printf("name = %c%s%c", quote, name, quote);
+    enum err_code code = pages_init(&pages, &none, can_be_said ? filter : NULL, err);
+    if (code == ERR_OK) {
+        code = pages_all(&pages, &found, err);
+    }
+    for (size_t i = 0; i < json_array_size(found) && code == ERR_OK; i++) {
+        json_t *version = json_array_get(found, i);
+        if (strcmp(json_text(version, "name"), name) == 0) {
+            json_push(versions, json_incref(version));
+            code = put_place(job, version, err);
+        }
+    }
+    return code;
+}
+
+static enum err_code write_model(struct job *job, json_t *model, struct err *err)
+{
+    AUTO_JSON json_t *versions = json_array();
+    enum target_found found = TARGET_SAME;
+    enum err_code code = find_versions(job, model, versions, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    const json_t *const whole[] = { model, versions };
+    AUTO_FREE char *stamp = stamp_of(whole, ARRAY_LEN(whole));
+    code = mlruns_begin_model(job->mlruns, model, versions, stamp, &found, err);
+    if (code == ERR_UNSUPPORTED) {
+        report(job, "the registry", json_text(model, "name"), err->msg);
+        return ERR_OK;
+    }
+    return code == ERR_OK && found == TARGET_OPEN ? mlruns_end(job->mlruns, err) : code;
+}
+
+/* ---- all of it ---- */
+
+/* Calls fn for each name on the command line, or once with NULL. */
+typedef enum err_code (*chosen_fn)(struct job *job, const char *of, struct err *err);
+
+static enum err_code each_chosen(struct job *job, chosen_fn fn, struct err *err)
+{
+    const struct opts *opts = job->opts;
+    enum err_code code = opts->args_len == 0 ? fn(job, NULL, err) : ERR_OK;
+    for (size_t i = 0; i < opts->args_len && code == ERR_OK; i++) {
+        code = fn(job, opts->args[i], err);
+    }
+    return code;
+}
+
+/* Whether the name and the filter mean something, before anything is made. */
+static enum err_code check_runs(struct job *job, const char *of, struct err *err)
+{
+    AUTO_PAGES struct pages pages = { .look = NULL };
+    AUTO_JSON json_t *first = NULL;
+    enum err_code code = begin_pages(job, of, &pages, err);
+    pages.left = 1;
+    return code == ERR_OK ? pages_next(&pages, &first, err) : code;
+}
+
+static enum err_code write_all(struct job *job, struct err *err)
+{
+    struct listing experiments = { .endpoint = EP_EXPERIMENT_SEARCH,
+                                   .member = "experiments",
+                                   .args = json_pack("{s:s}", "view_type", "ALL"),
+                                   .fn = add_experiment };
+    struct listing models = { .endpoint = EP_MODEL_SEARCH,
+                              .member = "registered_models",
+                              .fn = write_model };
+    if (each(job, &experiments, err) != ERR_OK
+        || each_chosen(job, write_runs, err) != ERR_OK
+        || (is_whole(job) && each(job, &models, err) != ERR_OK)) {
+        return err->code;
+    }
+    return mlruns_finish(job->mlruns, err);
+}
+
+static void tell(const struct job *job, const char *dir)
+{
+    uint64_t changed = job->counts[TARGET_CHANGED];
+    if (job->left_out > REPORTS_MAX) {
+        output_say("… and without %" PRIu64 " more", job->left_out - REPORTS_MAX);
+    }
+    if (changed > 0) {
+        output_say("%" PRIu64 " run%s changed in '%s' and stay%s as there", changed,
+                   changed == 1 ? " was" : "s were", dir, changed == 1 ? "s" : "");
+    }
+    output_say("'%s' has %" PRIu64 " new or renewed runs, %" PRIu64 " were there", dir,
+               job->counts[TARGET_OPEN], job->counts[TARGET_SAME]);
+}
+
+enum err_code export_mlflow(struct look *look,
+                            const struct opts *opts,
+                            bool *complete_out,
+                            struct err *err)
+{
+    struct job job = { .look = look,
+                       .opts = opts,
+                       .say_next = mono_add_ms(clock_mono(), PROGRESS_MS) };
+    struct mlruns_config config = { .dir = opts->values[OPT_MLFLOW],
+                                    .report = report,
+                                    .ctx = &job };
+    AUTO_FREE char *origin = NULL;
+    enum err_code code = look_home_id(look, &origin, err);
+    config.origin = origin;
+    if (code == ERR_OK) {
+        code = each_chosen(&job, check_runs, err);
+    }
+    if (code == ERR_OK) {
+        code = mlruns_open(&config, &job.mlruns, err);
+    }
+    if (code == ERR_OK) {
+        code = write_all(&job, err);
+    }
+    if (code == ERR_OK) {
+        tell(&job, config.dir);
+    } else if (job.counts[TARGET_OPEN] > 0) {
+        err_set(err, code, "%s; the same command goes on from here", err->msg);
+    }
+    *complete_out = job.left_out == 0;
+    mlruns_close(job.mlruns);
+    return code;
+}

@@ -1,0 +1,387 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* import_mlflow.c – `winnow import --mlflow`: everything that a store of MLflow holds
+ * comes into a home.
+ *
+ * Owns the order (experiments, their runs and logged models, then the registry, which
+ * names runs), the counts and what is said. Does not know where MLflow keeps things,
+ * nor who writes here. */
+#include "mlflow/import/import_mlflow.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "base/sys/clock.h"
+#include "base/sys/fsx.h"
+#include "cli/io/output.h"
+#include "cli/io/where_options.h"
+#include "mlflow/import/import_internal.h"
+
+/* Lines about single things that are left out; the rest is counted. */
+#define LEFT_OUT_SAID 20
+/* Between lines of progress. */
+#define PROGRESS_MS 3000
+
+/* ---- JSON ---- */
+
+const char *import_text(const json_t *object, const char *name)
+{
+    return json_string_value(json_object_get(object, name));
+}
+
+int64_t import_number(const json_t *object, const char *name)
+{
+    int64_t number = 0;
+    IGNORE_ERR(json_opt_i64(object, name, "", &number, NULL), "then it is 0");
+    return number;
+}
+
+void import_copy(const json_t *from, const char *name, json_t *to, const char *as)
+{
+    json_t *value = json_object_get(from, name);
+    if (value != NULL && !json_is_null(value)) {
+        json_put(to, as, json_incref(value));
+    }
+}
+
+json_t *import_pairs_new(const json_t *theirs, const json_t *ours)
+{
+    size_t i = 0;
+    json_t *pair = NULL;
+    AUTO_JSON json_t *known = json_object();
+    json_t *fresh = json_array();
+    json_array_foreach(ours, i, pair)
+    {
+        import_copy(pair, "value", known, import_text(pair, "key"));
+    }
+    json_array_foreach(theirs, i, pair)
+    {
+        const char *key = import_text(pair, "key");
+        const char *value = import_text(pair, "value");
+        const char *here = key != NULL ? import_text(known, key) : NULL;
+        if (here == NULL || strcmp(here, value != NULL ? value : "") != 0) {
+            json_push(fresh, json_incref(pair));
+        }
+    }
+    return fresh;
+}
+
+/* ---- what is said ---- */
+
+void import_left_out(struct import *import, const char *what, const char *why)
+{
+    if (++import->counts.left_out <= LEFT_OUT_SAID) {
+        output_say("%s is left out: %s", what, why);
+    }
+}
+
+static void report(void *ctx, const char *what, const char *why)
+{
+    import_left_out(ctx, what, why);
+}
+
+void import_progress(struct import *import)
+{
+    const struct import_counts *counts = &import->counts;
+    struct mono now = clock_mono();
+    if (import->quiet || mono_before(now, import->say_next)) {
+        return;
+    }
+    import->say_next = mono_add_ms(now, PROGRESS_MS);
+    output_say(
+        "%llu runs, %llu points, %llu files so far",
+        (unsigned long long)(counts->runs_new + counts->runs_more + counts->runs_same),
+        (unsigned long long)counts->points, (unsigned long long)counts->files);
+}
+
+/* ---- what came of a write ---- */
+
+/* Of a run that fails in several pieces the first is told. */
+static void run_failed(struct import *import, const char *id, const char *why)
+{
+    if (map_str_set(&import->failed, str_from(id), import) == NULL) {
+        AUTO_FREE char *what = mem_printf("run %s", id);
+        import_left_out(import, what, why);
+    }
+}
+
+static void
+on_done(void *ctx, const struct tracker_note *note, enum err_code code, const char *why)
+{
+    struct import *import = ctx;
+    bool failed = map_str_has(&import->failed, str_from(note->name));
+    switch ((enum import_note)note->kind) {
+    case IMPORT_NEW:
+        import->counts.runs_new += code == ERR_OK && !failed ? 1 : 0;
+        break;
+    case IMPORT_MORE:
+        import->counts.runs_more += code == ERR_OK && !failed ? 1 : 0;
+        break;
+    case IMPORT_FILE:
+        import_file_done(import, code);
+        break;
+    case IMPORT_PIECE:
+        break;
+    case IMPORT_ENTRY:
+        if (code != ERR_OK) {
+            IGNORE_ERR(map_str_set(&import->failed, str_from(note->name), import)
+                           != NULL,
+                       "once");
+            import_left_out(import, note->name, why);
+        }
+        return;
+    }
+    if (code != ERR_OK) {
+        run_failed(import, note->name, why);
+    }
+}
+
+/* ---- experiments ---- */
+
+/* Repeated --experiment; without it all. */
+static bool is_chosen(const struct opts *opts, const char *name)
+{
+    bool any = false;
+    for (size_t i = 0; i < opts->repeats_len; i++) {
+        any = true;
+        if (strcmp(opts->repeats[i].value, name) == 0) {
+            return true;
+        }
+    }
+    return !any;
+}
+
+struct experiments {
+    const struct opts *opts;
+    json_t *chosen;
+};
+
+static enum err_code choose(void *ctx, json_t *page, struct err *err)
+{
+    struct experiments *experiments = ctx;
+    size_t i = 0;
+    json_t *experiment = NULL;
+    UNUSED(err);
+    json_array_foreach(page, i, experiment)
+    {
+        const char *name = import_text(experiment, "name");
+        if (name != NULL && import_text(experiment, "experiment_id") != NULL
+            && is_chosen(experiments->opts, name)) {
+            json_push(experiments->chosen, json_incref(experiment));
+        }
+    }
+    return ERR_OK;
+}
+
+/* Each name that was given must be one. */
+static enum err_code
+check_chosen(const struct opts *opts, const json_t *chosen, struct err *err)
+{
+    for (size_t i = 0; i < opts->repeats_len; i++) {
+        size_t k = 0;
+        size_t len = json_array_size(chosen);
+        while (k < len
+               && strcmp(import_text(json_array_get(chosen, k), "name"),
+                         opts->repeats[i].value)
+                      != 0) {
+            k++;
+        }
+        if (k == len) {
+            return err_set(err, ERR_NOTFOUND,
+                           "there is no experiment '%s' in that store",
+                           opts->repeats[i].value);
+        }
+    }
+    return ERR_OK;
+}
+
+/* Its id here (owned). */
+static enum err_code import_experiment(struct import *import,
+                                       const json_t *experiment,
+                                       char **id_out,
+                                       struct err *err)
+{
+    static const char *const names[] = { "name", "experiment_id", "creation_time",
+                                         "last_update_time", "tags" };
+    const char *stage = import_text(experiment, "lifecycle_stage");
+    AUTO_JSON json_t *answer = NULL;
+    json_t *request = json_object();
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        import_copy(experiment, names[i], request, names[i]);
+    }
+    const char *location = import_text(experiment, "artifact_location");
+    if (location != NULL && mlflow_is_elsewhere(location)) {
+        import_copy(experiment, "artifact_location", request, "artifact_location");
+    }
+    json_put_bool(request, "deleted", stage != NULL && strcmp(stage, "deleted") == 0);
+    enum err_code code =
+        tracker_ask(import->tracker, EP_IMPORT_EXPERIMENT, request, &answer, err);
+    if (code == ERR_OK) {
+        *id_out = mem_strdup(import_text(answer, "experiment_id"));
+    }
+    return code;
+}
+
+static enum err_code
+import_one(struct import *import, const json_t *experiment, struct err *err)
+{
+    struct err own = { 0 };
+    const char *id = import_text(experiment, "experiment_id");
+    AUTO_FREE char *here = NULL;
+    enum err_code code = ERR_OK;
+    if (import->dry_run) {
+        here = mem_strdup("0");
+    } else {
+        code = import_experiment(import, experiment, &here, &own);
+    }
+    if (code == ERR_INVALID || code == ERR_EXISTS) { /* of this one, not of the home */
+        AUTO_FREE char *what =
+            mem_printf("experiment '%s'", import_text(experiment, "name"));
+        import_left_out(import, what, own.msg);
+        return ERR_OK;
+    }
+    if (code != ERR_OK) {
+        return err_set(err, code, "%s", own.msg);
+    }
+    import->counts.experiments++;
+    code = import_runs(import, id, here, err);
+    return code == ERR_OK ? import_logged_models(import, id, here, err) : code;
+}
+
+/* ---- all of it ---- */
+
+static enum err_code
+import_all(struct import *import, const struct opts *opts, struct err *err)
+{
+    AUTO_JSON json_t *chosen = json_array();
+    struct experiments experiments = { .opts = opts, .chosen = chosen };
+    enum err_code code = import->source->ops->list(import->source, MLFLOW_EXPERIMENTS,
+                                                   NULL, choose, &experiments, err);
+    if (code == ERR_OK) {
+        code = check_chosen(opts, chosen, err);
+    }
+    for (size_t i = 0; i < json_array_size(chosen) && code == ERR_OK; i++) {
+        code = import_one(import, json_array_get(chosen, i), err);
+    }
+    if (code == ERR_OK) {
+        code = import_late_children(import, err);
+    }
+    if (code == ERR_OK) { /* the registry asks where files of runs are */
+        code = tracker_flush(import->tracker, err);
+    }
+    if (code == ERR_OK && opts->repeats_len == 0) {
+        code = import_registry(import, err);
+    }
+    if (code == ERR_OK) {
+        code = tracker_flush(import->tracker, err);
+    }
+    return code == ERR_OK && import->file_err.code != ERR_OK
+               ? err_set(err, import->file_err.code, "%s", import->file_err.msg)
+               : code;
+}
+
+static json_t *summary_of(const struct import_counts *counts)
+{
+    const struct {
+        const char *name;
+        uint64_t count;
+    } rows[] = {
+        { "experiments", counts->experiments },
+        { "runs_new", counts->runs_new },
+        { "runs_updated", counts->runs_more },
+        { "runs_unchanged", counts->runs_same },
+        { "points", counts->points },
+        { "files", counts->files },
+        { "size_bytes", counts->file_bytes },
+        { "files_elsewhere", counts->files_stay },
+        { "files_not_found", counts->files_lost },
+        { "logged_models", counts->logged_models },
+        { "models", counts->models },
+        { "model_versions", counts->versions },
+        { "left_out", counts->left_out },
+    };
+    json_t *summary = json_object();
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        json_put_i64(summary, rows[i].name, (int64_t)rows[i].count);
+    }
+    return summary;
+}
+
+static int print_summary(const struct import *import, enum output_format format)
+{
+    AUTO_JSON json_t *summary = summary_of(&import->counts);
+    AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    output_object(summary, format, &out);
+    if (import->counts.left_out > LEFT_OUT_SAID) {
+        output_say("%llu more are left out",
+                   (unsigned long long)(import->counts.left_out - LEFT_OUT_SAID));
+    }
+    if (import->counts.files_lost > 0) {
+        output_say(
+            "where the files of %llu runs may be is not known: give --artifacts DIR",
+            (unsigned long long)import->counts.files_lost);
+    }
+    int status = output_flush_as(&out, format);
+    return status == 0 && import->counts.left_out > 0 ? 1 : status;
+}
+
+static void import_fini(struct import *import)
+{
+    import_files_end(import);
+    tracker_close(import->tracker);
+    mlflow_source_close(import->source);
+    map_str_fini(&import->failed);
+    map_str_fini(&import->seen);
+    vec_fini(&import->late);
+}
+
+static enum err_code
+open_both(struct import *import, const struct opts *opts, struct err *err)
+{
+    const struct mlflow_config source = { .place = opts->values[OPT_MLFLOW],
+                                          .artifacts = opts->values[OPT_ARTIFACTS],
+                                          .report = report,
+                                          .report_ctx = import };
+    const struct tracker_config tracker = { .home = import->home,
+                                            .only_read = import->dry_run,
+                                            .done = on_done,
+                                            .ctx = import };
+    enum err_code code =
+        source.artifacts != NULL && !fsx_is_dir(source.artifacts)
+            ? err_set(err, ERR_NOTFOUND, "no folder '%s'", source.artifacts)
+            : ERR_OK;
+    if (code == ERR_OK) {
+        code = mlflow_source_open(&source, &import->source, err);
+    }
+    return code == ERR_OK ? tracker_open(&tracker, &import->tracker, err) : code;
+}
+
+int import_mlflow(const struct opts *opts)
+{
+    struct err err = { 0 };
+    struct where where;
+    enum output_format format = OUTPUT_TABLE;
+    where_resolve_home(opts, &where);
+    struct import import = { .home = where.home,
+                             .dry_run = opt_given(opts, OPT_DRY_RUN),
+                             .quiet = opt_given(opts, OPT_QUIET),
+                             .say_next = mono_add_ms(clock_mono(), PROGRESS_MS) };
+    map_str_init(&import.failed);
+    map_str_init(&import.seen);
+    enum err_code code = output_format_get(opts, &format, &err);
+    if (code == ERR_OK && opt_given(opts, OPT_CONNECT)) {
+        code = err_set(&err, ERR_USAGE, "--mlflow needs the home itself: give --home");
+    }
+    if (code == ERR_OK) {
+        code = open_both(&import, opts, &err);
+    }
+    if (code == ERR_OK) {
+        code = import_all(&import, opts, &err);
+    }
+    if (code != ERR_OK && import.counts.runs_new + import.counts.runs_more > 0) {
+        err_set(&err, code, "%s; the same command goes on from here", err.msg);
+    }
+    int status = code == ERR_OK ? print_summary(&import, format) : output_fail(&err);
+    import_fini(&import);
+    return status;
+}

@@ -1,0 +1,349 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* import_registry.c – registered models, their versions and aliases, and logged models
+ * of MLflow 3. Runs are here before: a version whose files came along names them where
+ * they are now. */
+#include "mlflow/import/import_internal.h"
+
+#include <string.h>
+
+#include "base/mem.h"
+#include "base/str.h"
+
+/* ---- asking ---- */
+
+/* object[name] of the answer to a look-up with these fields; NULL: it is not here. */
+static json_t *find(struct import *import,
+                    enum endpoint_id endpoint,
+                    json_t *request_taken,
+                    const char *name)
+{
+    AUTO_JSON json_t *answer = NULL;
+    return tracker_read(import->tracker, endpoint, request_taken, &answer, NULL)
+                   == ERR_OK
+               ? json_incref(json_object_get(answer, name))
+               : NULL;
+}
+
+static json_t *with(const char *name, const char *value)
+{
+    json_t *request = json_object();
+    json_put_str(request, name, value);
+    return request;
+}
+
+static bool is_same_text(const json_t *a, const json_t *b, const char *name)
+{
+    const char *x = import_text(a, name);
+    const char *y = import_text(b, name);
+    return strcmp(x != NULL ? x : "", y != NULL ? y : "") == 0;
+}
+
+static enum err_code write_entry(struct import *import,
+                                 const char *what,
+                                 enum endpoint_id endpoint,
+                                 json_t *request,
+                                 struct err *err)
+{
+    const struct tracker_note note = { .kind = IMPORT_ENTRY, .name = what };
+    return tracker_write(import->tracker, &note, endpoint, request, err);
+}
+
+/* ---- registered models ---- */
+
+static enum err_code take_models(void *ctx, json_t *models, struct err *err)
+{
+    static const char *const names[] = { "name", "description", "creation_timestamp",
+                                         "last_updated_timestamp" };
+    struct import *import = ctx;
+    size_t i = 0;
+    json_t *model = NULL;
+    enum err_code code = ERR_OK;
+    json_array_foreach(models, i, model)
+    {
+        const char *name = import_text(model, "name");
+        if (name == NULL) {
+            import_left_out(import, "a registered model", "it has no name");
+            continue;
+        }
+        AUTO_JSON json_t *here =
+            find(import, EP_MODEL_GET, with("name", name), "registered_model");
+        json_t *tags = import_pairs_new(json_object_get(model, "tags"),
+                                        json_object_get(here, "tags"));
+        json_push(import->models, json_incref(model));
+        if (here != NULL && json_array_size(tags) == 0) {
+            json_decref(tags);
+            continue;
+        }
+        AUTO_FREE char *what = mem_printf("registered model '%s'", name);
+        json_t *request = json_object();
+        for (size_t k = 0; k < ARRAY_LEN(names); k++) {
+            import_copy(model, names[k], request, names[k]);
+        }
+        json_put(request, "tags", tags);
+        import->counts.models += here == NULL ? 1 : 0;
+        code = write_entry(import, what, EP_IMPORT_MODEL, request, err);
+        if (code != ERR_OK) {
+            break;
+        }
+    }
+    return code;
+}
+
+/* ---- versions ---- */
+
+/* Where the files of a run or logged model are here; owned. NULL: it is not here. */
+static char *uri_here(struct import *import, const char *id)
+{
+    bool is_model = strncmp(id, "m-", 2) == 0;
+    AUTO_JSON json_t *found =
+        is_model ? find(import, EP_LOGGED_MODEL_GET, with("model_id", id), "model")
+                 : find(import, EP_RUN_GET, with("run_id", id), "run");
+    const char *uri = import_text(json_object_get(found, "info"), "artifact_uri");
+    return uri != NULL ? mem_strdup(uri) : NULL;
+}
+
+/* Whose files a source names: …/ID/artifacts/REST; NULL: nobody's that we know. */
+static char *uri_of_source(struct import *import, const char *source)
+{
+    static const char end[] = "/artifacts";
+    for (const char *at = strstr(source, end); at != NULL; at = strstr(at + 1, end)) {
+        const char *id = at;
+        while (id > source && id[-1] != '/') {
+            id--;
+        }
+        AUTO_FREE char *name = mem_strndup(id, (size_t)(at - id));
+        AUTO_FREE char *uri = name[0] != '\0' ? uri_here(import, name) : NULL;
+        if (uri != NULL) {
+            return mem_printf("%s%s", uri, at + strlen(end));
+        }
+    }
+    return NULL;
+}
+
+static void put_source(struct import *import, const char *source, json_t *request)
+{
+    bool moves = source != NULL && !mlflow_is_elsewhere(source);
+    AUTO_FREE char *here = moves ? uri_of_source(import, source) : NULL;
+    if (source != NULL) {
+        json_put_str(request, "source", here != NULL ? here : source);
+    }
+}
+
+static json_t *version_here(struct import *import, const json_t *version)
+{
+    json_t *request = json_object();
+    import_copy(version, "name", request, "name");
+    import_copy(version, "version", request, "version");
+    return find(import, EP_VERSION_GET, request, "model_version");
+}
+
+/* As it is named in messages, and among what failed. Owned. */
+static char *name_of_version(const char *model, const char *version)
+{
+    return mem_printf("version %s of model '%s'", version, model);
+}
+
+static enum err_code take_versions(void *ctx, json_t *versions, struct err *err)
+{
+    static const char *const names[] = {
+        "name",     "version", "description",        "current_stage",         "run_id",
+        "run_link", "user_id", "creation_timestamp", "last_updated_timestamp"
+    };
+    struct import *import = ctx;
+    size_t i = 0;
+    json_t *version = NULL;
+    enum err_code code = ERR_OK;
+    json_array_foreach(versions, i, version)
+    {
+        const char *name = import_text(version, "name");
+        const char *number = import_text(version, "version");
+        if (name == NULL || number == NULL) {
+            import_left_out(import, "a model version", "it has no name");
+            continue;
+        }
+        AUTO_JSON json_t *here = version_here(import, version);
+        json_t *request = json_object();
+        json_t *tags = import_pairs_new(json_object_get(version, "tags"),
+                                        json_object_get(here, "tags"));
+        bool same = here != NULL && json_array_size(tags) == 0
+                    && is_same_text(version, here, "current_stage")
+                    && is_same_text(version, here, "description")
+                    && import_number(version, "creation_timestamp")
+                           == import_number(here, "creation_timestamp");
+        for (size_t k = 0; k < ARRAY_LEN(names); k++) {
+            import_copy(version, names[k], request, names[k]);
+        }
+        json_put(request, "tags", tags);
+        put_source(import, import_text(version, "source"), request);
+        AUTO_FREE char *what = name_of_version(name, number);
+        import->counts.versions += here == NULL ? 1 : 0;
+        if (same) {
+            json_decref(request);
+            continue;
+        }
+        code = write_entry(import, what, EP_IMPORT_VERSION, request, err);
+        if (code != ERR_OK) {
+            break;
+        }
+    }
+    return code;
+}
+
+/* ---- aliases ---- */
+
+static const char *version_of_alias(const json_t *model, const char *alias)
+{
+    size_t i = 0;
+    json_t *entry = NULL;
+    json_array_foreach(json_object_get(model, "aliases"), i, entry)
+    {
+        const char *name = import_text(entry, "alias");
+        if (name != NULL && strcmp(name, alias) == 0) {
+            return import_text(entry, "version");
+        }
+    }
+    return NULL;
+}
+
+static enum err_code
+set_aliases(struct import *import, const json_t *model, struct err *err)
+{
+    size_t i = 0;
+    json_t *entry = NULL;
+    enum err_code code = ERR_OK;
+    const char *name = import_text(model, "name");
+    AUTO_JSON json_t *here =
+        find(import, EP_MODEL_GET, with("name", name), "registered_model");
+    json_array_foreach(json_object_get(model, "aliases"), i, entry)
+    {
+        const char *alias = import_text(entry, "alias");
+        const char *version = import_text(entry, "version");
+        const char *now = alias != NULL ? version_of_alias(here, alias) : NULL;
+        AUTO_FREE char *target = name_of_version(name, version != NULL ? version : "");
+        bool set = now != NULL && version != NULL && strcmp(now, version) == 0;
+        /* A version that was left out leaves its number to another one. */
+        if (alias == NULL || version == NULL || set
+            || map_str_has(&import->failed, str_from(target))) {
+            continue;
+        }
+        AUTO_FREE char *what = mem_printf("alias '%s' of model '%s'", alias, name);
+        json_t *request = with("name", name);
+        json_put_str(request, "alias", alias);
+        json_put_str(request, "version", version);
+        code = write_entry(import, what, EP_ALIAS_SET, request, err);
+        if (code != ERR_OK) {
+            break;
+        }
+    }
+    return code;
+}
+
+enum err_code import_registry(struct import *import, struct err *err)
+{
+    const struct mlflow_source_ops *ops = import->source->ops;
+    import->models = json_array();
+    enum err_code code =
+        ops->list(import->source, MLFLOW_MODELS, NULL, take_models, import, err);
+    if (code == ERR_OK) {
+        code = tracker_flush(import->tracker, err);
+    }
+    if (code == ERR_OK) {
+        code = ops->list(import->source, MLFLOW_VERSIONS, NULL, take_versions, import,
+                         err);
+    }
+    if (code == ERR_OK) { /* aliases need to know which versions are here */
+        code = tracker_flush(import->tracker, err);
+    }
+    for (size_t i = 0; i < json_array_size(import->models) && code == ERR_OK; i++) {
+        code = set_aliases(import, json_array_get(import->models, i), err);
+    }
+    json_decref(import->models);
+    return code;
+}
+
+/* ---- logged models ---- */
+
+struct logged {
+    struct import *import;
+    const char *experiment_id;
+    const char *here_id;
+};
+
+static enum err_code
+write_logged(const struct logged *of, const json_t *model, struct err *err)
+{
+    static const char *const names[] = { "model_id",
+                                         "name",
+                                         "model_type",
+                                         "source_run_id",
+                                         "status",
+                                         "creation_timestamp_ms",
+                                         "last_updated_timestamp_ms" };
+    struct import *import = of->import;
+    const json_t *info = json_object_get(model, "info");
+    const char *id = import_text(info, "model_id");
+    AUTO_JSON json_t *here = find(import, EP_LOGGED_MODEL_GET,
+                                  with("model_id", id != NULL ? id : "?"), "model");
+    const json_t *info_here = json_object_get(here, "info");
+    json_t *tags = import_pairs_new(json_object_get(info, "tags"),
+                                    json_object_get(info_here, "tags"));
+    const json_t *data = json_object_get(model, "data");
+    const json_t *data_here = json_object_get(here, "data");
+    json_t *params = import_pairs_new(json_object_get(data, "params"),
+                                      json_object_get(data_here, "params"));
+    json_t *request = json_object();
+    size_t metrics = json_array_size(json_object_get(data, "metrics"));
+    bool same = here != NULL && json_array_size(tags) == 0
+                && json_array_size(params) == 0
+                && metrics == json_array_size(json_object_get(data_here, "metrics"))
+                && is_same_text(info, info_here, "status");
+    json_put_str(request, "experiment_id", of->here_id);
+    for (size_t k = 0; k < ARRAY_LEN(names); k++) {
+        import_copy(info, names[k], request, names[k]);
+    }
+    json_put(request, "tags", tags);
+    json_put(request, "params", params);
+    import_copy(data, "metrics", request, "metrics");
+    import->counts.logged_models += here == NULL ? 1 : 0;
+    if (same) {
+        json_decref(request);
+        return ERR_OK;
+    }
+    AUTO_FREE char *what = mem_printf("logged model %s", id != NULL ? id : "?");
+    return write_entry(import, what, EP_IMPORT_LOGGED_MODEL, request, err);
+}
+
+static enum err_code take_logged(void *ctx, json_t *models, struct err *err)
+{
+    const struct logged *of = ctx;
+    VEC(struct mlflow_holder) holders = { 0 };
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < json_array_size(models) && code == ERR_OK; i++) {
+        const json_t *model = json_array_get(models, i);
+        const json_t *info = json_object_get(model, "info");
+        const struct mlflow_holder holder = { of->experiment_id,
+                                              import_text(info, "model_id"),
+                                              import_text(info, "artifact_uri") };
+        code = write_logged(of, model, err);
+        if (holder.id != NULL && holder.uri != NULL) {
+            vec_push(&holders, holder);
+        }
+    }
+    if (code == ERR_OK) {
+        code = import_files(of->import, holders.ptr, holders.len, err);
+    }
+    vec_fini(&holders);
+    return code;
+}
+
+enum err_code import_logged_models(struct import *import,
+                                   const char *experiment_id,
+                                   const char *here_id,
+                                   struct err *err)
+{
+    struct logged of = { .import = import,
+                         .experiment_id = experiment_id,
+                         .here_id = here_id };
+    return import->source->ops->list(import->source, MLFLOW_LOGGED_MODELS,
+                                     experiment_id, take_logged, &of, err);
+}

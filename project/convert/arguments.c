@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* arguments.c – writes converted parameters into a command. Owns nothing. */
+#include "project/convert/arguments.h"
+
+#include <string.h>
+
+#include "base/json.h"
+#include "base/limits.h"
+
+static void write_json(const struct passed_list *passed, struct draft *draft)
+{
+    struct strbuf AUTO_STRBUF text = STRBUF_INIT(YAML_BYTES_MAX);
+    strbuf_adds(&text, "'{{");
+    for (size_t i = 0; i < passed->list.len; i++) {
+        const struct passed *one = &passed->list.ptr[i];
+        const char *mark = one->text ? "\"" : "";
+        strbuf_adds(&text, i > 0 ? ", " : "");
+        json_emit_str(str_from(one->flag), &text);
+        strbuf_addf(&text, ": %s{%s}%s", mark, one->param, mark);
+    }
+    strbuf_adds(&text, "}}'");
+    draft_add_template(draft, strbuf_cstr(&text));
+}
+
+void passed_write(const struct passed_list *passed,
+                  enum passed_form form,
+                  struct draft *draft)
+{
+    if (form == PASSED_JSON) {
+        write_json(passed, draft);
+        return;
+    }
+    const char *dashes = form == PASSED_PLAIN ? "" : "--";
+    for (size_t i = 0; i < passed->list.len; i++) {
+        const struct passed *one = &passed->list.ptr[i];
+        bool is_switch = form == PASSED_SWITCHES && one->truth;
+        const char *word =
+            is_switch ? draft_keep(draft, "{--%s}", one->param)
+                      : draft_keep(draft, "%s%s={%s}", dashes, one->flag, one->param);
+        if (one->conditional) {
+            word = draft_keep(draft, "[ %s ]", word);
+        }
+        draft_add_template(draft, word);
+    }
+}

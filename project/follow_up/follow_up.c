@@ -1,0 +1,577 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* follow_up.c – `winnow init --from SWEEP`: the sweep file that continues from what
+ * a sweep found. Owns the new name, and that the new file is valid: every change is
+ * parsed before it is kept. Does not know how a parameter changes (changes.c). */
+#include "cli/io/cmd.h"
+
+#include <math.h>
+#include <string.h>
+
+#include "analysis/findings/ranges.h"
+#include "base/json_reader.h"
+#include "base/limits.h"
+#include "base/mem.h"
+#include "base/num.h"
+#include "base/sys/fsx.h"
+#include "cli/io/output.h"
+#include "cli/io/where_options.h"
+#include "core/spec/results.h"
+#include "core/spec/spec_set.h"
+#include "project/follow_up/changes.h"
+#include "project/follow_up/comments.h"
+#include "project/spec_file.h"
+#include "pruners/registry.h"
+#include "samplers/registry.h"
+
+#define DEFAULT_FILE "sweep.yaml"
+
+struct follow_up {
+    struct opts opts;
+    bool force;
+    /* Responses about the earlier sweep. */
+    json_t *sweep, *findings, *importance, *best;
+    struct spec_file file; /* its newest revision */
+    struct sweep_spec *spec;
+    bool command_optional; /* its MLproject file is not on this machine */
+    char *name, *path;     /* of the new sweep and its file */
+    char *text;            /* of the new file, without the new comments */
+    struct change *changes;
+    bool guesses;  /* the best trial is the guess */
+    json_t *notes; /* as comments_add takes them */
+};
+
+static void follow_up_fini(struct follow_up *next)
+{
+    json_decref(next->sweep);
+    json_decref(next->findings);
+    json_decref(next->importance);
+    json_decref(next->best);
+    json_decref(next->notes);
+    spec_file_fini(&next->file);
+    sweep_spec_destroy(next->spec);
+    mem_free(next->name);
+    mem_free(next->path);
+    mem_free(next->text);
+    mem_free(next->changes);
+}
+
+/* ---- the command line ---- */
+
+bool init_has_from(char *const *words)
+{
+    for (; *words != NULL && (*words)[0] == '-' && strcmp(*words, "--") != 0; words++) {
+        if (strcmp(*words, "--from") == 0 || strncmp(*words, "--from=", 7) == 0) {
+            return true;
+        }
+        bool has_value = strcmp(*words, "--force") != 0 && strchr(*words, '=') == NULL;
+        words += has_value && words[1] != NULL;
+    }
+    return false;
+}
+
+static enum err_code
+read_options(const struct opts *raw, struct follow_up *next, struct err *err)
+{
+    const struct verb verb = {
+        .name = "init",
+        .options = OPTS(OPT_FROM, OPT_OUTPUT, OPT_NAME, OPT_HOME, OPT_CONNECT, OPT_KEY),
+    };
+    char **AUTO_FREE words = mem_alloc_array((size_t)raw->raw_argc + 2, sizeof *words);
+    int len = 0;
+    for (int i = -1; i < raw->raw_argc; i++) { /* from the command's name on */
+        if (strcmp(raw->raw_argv[i], "--force") == 0) {
+            next->force = true;
+        } else {
+            words[len++] = raw->raw_argv[i];
+        }
+    }
+    return opt_parse(&verb, len, words, &next->opts, err);
+}
+
+/* ---- the earlier sweep ---- */
+
+static enum err_code parse(const struct follow_up *next,
+                           const char *text,
+                           struct sweep_spec **spec_out,
+                           struct err *err)
+{
+    const struct sweep_spec_input input = {
+        .text = text,
+        .text_len = strlen(text),
+        .source = "the new file",
+        .mlproject = next->file.mlproject,
+        .mlproject_len = next->file.mlproject_len,
+        .mlproject_source = next->file.mlproject_source,
+        .samplers = &sampler_registry_all,
+        .pruners = &pruner_registry_all,
+        .command_optional = next->command_optional,
+    };
+    return sweep_spec_parse(&input, spec_out, err);
+}
+
+/* How the notes of an earlier `init --from` begin that do not hold for the next file.
+ */
+static const char *const outdated_notes[] = {
+    "# made by `winnow init --from",
+    "# the guesses are trial",
+    "# no guess",
+    "# nothing is narrowed",
+    "# narrowed: in",
+    "# widened: the best trials",
+    "# the best trials of",
+    "# unchanged, because",
+    "# about the best trial: ",
+    "# earlier results: ",
+    "# a new seed",
+};
+
+static enum err_code read_spec(struct follow_up *next, struct err *err)
+{
+    AUTO_FREE char *text = comments_remove(json_text(next->sweep, "text"),
+                                           outdated_notes, ARRAY_LEN(outdated_notes));
+    const char *name = json_text(next->sweep, "name");
+    if (spec_file_from_text(text, name, json_text(next->sweep, "directory"),
+                            &next->file, err)
+        != ERR_OK) {
+        return err->code;
+    }
+    next->text = mem_strdup(text);
+    if (parse(next, text, &next->spec, err) == ERR_OK) {
+        return ERR_OK;
+    }
+    next->command_optional = true;
+    return parse(next, text, &next->spec, err);
+}
+
+static enum err_code
+read_sweep(struct look *look, struct follow_up *next, struct err *err)
+{
+    const char *ref = next->opts.values[OPT_FROM];
+    AUTO_JSON json_t *args = json_object();
+    json_put_str(args, "sweep", ref);
+    json_put_bool(args, "ranges", true);
+    if (look_query(look, "findings", args, &next->findings, err) != ERR_OK
+        || look_ask(look, "show", "ref", ref, &next->sweep, err) != ERR_OK) {
+        return err->code;
+    }
+    const char *id = json_text(next->sweep, "id");
+    const json_t *trial = json_object_get(next->findings, "trial");
+    if (trial == NULL) {
+        return err_set(
+            err, ERR_STATE,
+            "sweep '%s' has no best trial to start from: none has a finite value%s; "
+            "see winnow trials %s",
+            json_text(next->sweep, "name"),
+            json_object_get(next->sweep, "constraints") != NULL
+                ? " and meets the constraints"
+                : "",
+            ref);
+    }
+    AUTO_FREE char *best =
+        mem_printf("%s/%lld", id, (long long)json_integer_value(trial));
+    if (look_ask(look, "show", "ref", best, &next->best, err) != ERR_OK
+        || look_ask(look, "importance", "sweep", id, &next->importance, err)
+               != ERR_OK) {
+        return err->code;
+    }
+    return read_spec(next, err);
+}
+
+/* ---- names and paths ---- */
+
+/* digits-2 follows digits, and digits-3 follows that; names in use are skipped. */
+static char *next_name(struct look *look, const char *name)
+{
+    const char *dash = strrchr(name, '-');
+    uint64_t number = 1;
+    size_t stem = strlen(name);
+    if (dash != NULL && strlen(dash) <= 3 && dash[1] != '0'
+        && num_parse_u64(str_from(dash + 1), &number) == ERR_OK) {
+        stem = (size_t)(dash - name);
+    }
+    for (;;) {
+        AUTO_FREE char *next =
+            mem_printf("%.*s-%llu", (int)stem, name, (unsigned long long)++number);
+        AUTO_JSON json_t *found = NULL;
+        if (look_ask(look, "resolve", "ref", next, &found, NULL) != ERR_OK) {
+            return mem_take(&next);
+        }
+    }
+}
+
+static enum err_code choose_path(struct follow_up *next, struct err *err)
+{
+    const char *given = next->opts.values[OPT_OUTPUT];
+    next->path = given != NULL              ? mem_strdup(given)
+                 : fsx_exists(DEFAULT_FILE) ? mem_printf("%s.yaml", next->name)
+                                            : mem_strdup(DEFAULT_FILE);
+    if (strcmp(next->path, "-") != 0 && fsx_exists(next->path) && !next->force) {
+        return err_set(err, ERR_EXISTS,
+                       "'%s' exists: -o FILE writes another one, --force replaces it",
+                       next->path);
+    }
+    return ERR_OK;
+}
+
+static void add_note(struct follow_up *next, const char *key, const char *note)
+{
+    AUTO_FREE char *notes = mem_printf("%s%s\n", json_text(next->notes, key), note);
+    json_put_str(next->notes, key, notes);
+}
+
+static enum err_code
+set_string(struct follow_up *next, const char *key, const char *string, struct err *err)
+{
+    AUTO_STRBUF struct strbuf value = STRBUF_INIT(YAML_BYTES_MAX);
+    json_emit_str(str_from(string), &value);
+    return spec_text_replace(&next->text, key, strbuf_cstr(&value), err);
+}
+
+/* The new file is not in the directory of the old one, if that is on this machine. */
+static bool has_moved(const struct follow_up *next)
+{
+    const char *slash = strrchr(next->path, '/');
+    AUTO_FREE char *parent =
+        slash != NULL ? mem_strndup(next->path, (size_t)(slash - next->path) + 1)
+                      : mem_strdup(".");
+    AUTO_FREE char *here = NULL;
+    AUTO_FREE char *there = NULL;
+    return fsx_real_path(parent, &here, NULL) == ERR_OK
+           && fsx_real_path(json_text(next->sweep, "directory"), &there, NULL) == ERR_OK
+           && strcmp(here, there) != 0;
+}
+
+/* A path of the old file as the new one must write it. Owned. */
+static char *moved_path(const struct follow_up *next, const char *path)
+{
+    const char *directory = json_text(next->sweep, "directory");
+    return path[0] == '/' || !has_moved(next) ? mem_strdup(path)
+           : strcmp(path, ".") == 0           ? mem_strdup(directory)
+                                              : fsx_path_join(directory, path);
+}
+
+static enum err_code
+move_path(struct follow_up *next, const char *key, const char *path, struct err *err)
+{
+    AUTO_FREE char *moved = path != NULL ? moved_path(next, path) : NULL;
+    AUTO_FREE char *section = mem_strndup(key, strcspn(key, "."));
+    if (moved == NULL || strcmp(moved, path) == 0) {
+        return ERR_OK;
+    }
+    add_note(next, section,
+             "the path is absolute, because the earlier file is in another directory");
+    return set_string(next, key, moved, err);
+}
+
+static enum err_code move_paths(struct follow_up *next, struct err *err)
+{
+    const struct project *project = &next->spec->project;
+    bool local_git = project->git != NULL && strchr(project->git, ':') == NULL;
+    bool in_place = project->git == NULL && project->archive == NULL;
+    if (move_path(next, "project.path", in_place ? project->path : NULL, err) != ERR_OK
+        || move_path(next, "project.git", local_git ? project->git : NULL, err)
+               != ERR_OK
+        || move_path(next, "project.archive", project->archive, err) != ERR_OK) {
+        return err->code;
+    }
+    return move_path(next, "run.checkpoint.path", next->spec->run.checkpoint_path, err);
+}
+
+/* ---- the space ---- */
+
+/* Replaces the key in the text, unless the file would not be valid then. */
+static enum err_code
+try_key(struct follow_up *next, const char *key, const char *value, struct err *err)
+{
+    AUTO_FREE char *text = mem_strdup(next->text);
+    AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
+    if (spec_text_replace(&text, key, value, err) != ERR_OK
+        || parse(next, text, &spec, err) != ERR_OK) {
+        return err->code;
+    }
+    mem_free(next->text);
+    next->text = mem_take(&text);
+    return ERR_OK;
+}
+
+/* With the changes of the first `changed` parameters. */
+static enum err_code try_space(struct follow_up *next, size_t changed, struct err *err)
+{
+    const struct space *space = next->spec->space;
+    AUTO_STRBUF struct strbuf value = STRBUF_INIT(YAML_BYTES_MAX);
+    strbuf_addc(&value, '{');
+    for (size_t p = 0; p < space->len; p++) {
+        struct change change =
+            p < changed ? next->changes[p] : change_dropped(&next->changes[p]);
+        if (!next->guesses && !change.fixed) {
+            change.guess = (double)NAN;
+        }
+        strbuf_adds(&value, p > 0 ? ", " : "");
+        json_emit_str(str_from(space->params[p].name), &value);
+        strbuf_adds(&value, ": ");
+        change_print(space, p, &change, &value);
+    }
+    strbuf_addc(&value, '}');
+    return try_key(next, "space", strbuf_cstr(&value), err);
+}
+
+/* A message of the parser without the position, which is of no file that the user sees.
+ */
+static const char *reason_of(const struct err *err)
+{
+    const char *after = strstr(err->msg, ": ");
+    return after != NULL ? after + 2 : err->msg;
+}
+
+static void change_param(struct follow_up *next, size_t p)
+{
+    const struct param *param = &next->spec->space->params[p];
+    struct change *change = &next->changes[p];
+    AUTO_STRBUF struct strbuf note = STRBUF_INIT(YAML_BYTES_MAX);
+    AUTO_FREE char *key = mem_printf("space.%s", param->name);
+    struct err refusal = { 0 };
+    if (next->guesses && isnan(change->guess)
+        && json_object_get(json_object_get(next->best, "params"), param->name)
+               != NULL) {
+        output_say("%s has no guess: an edit has excluded its value in the best trial",
+                   param->name);
+        strbuf_adds(&note,
+                    "no guess: an edit has excluded its value in the best trial\n");
+    }
+    if (change_alters_range(change) && try_space(next, p + 1, &refusal) != ERR_OK) {
+        strbuf_adds(&note,
+                    "unchanged, because another range would not fit this file: ");
+        output_clean(reason_of(&refusal), &note);
+        *change = change_dropped(change);
+    } else {
+        change_explain(param, change, json_text(next->sweep, "name"), &note);
+    }
+    add_note(next, key, strbuf_cstr(&note));
+}
+
+static bool mixes_programs(const struct follow_up *next)
+{
+    return json_object_get(next->findings, "edit") != NULL;
+}
+
+static void note_space(struct follow_up *next, const struct err *refusal)
+{
+    AUTO_STRBUF struct strbuf note = STRBUF_INIT(YAML_BYTES_MAX);
+    const char *name = json_text(next->sweep, "name");
+    const json_t *trials = json_object_get(next->sweep, "trials");
+    long long results = json_integer_value(json_object_get(trials, "finished"))
+                        + json_integer_value(json_object_get(trials, "pruned"));
+    if (next->guesses) {
+        strbuf_addf(
+            &note, "the guesses are trial %lld of %s, the best%s\n",
+            (long long)json_integer_value(json_object_get(next->best, "number")), name,
+            next->spec->more_len > 0 ? " in the first objective" : "");
+    } else {
+        strbuf_adds(&note,
+                    "no guesses, because the best trial does not fit this file: ");
+        output_clean(reason_of(refusal), &note);
+        strbuf_addc(&note, '\n');
+    }
+    if (results < (long long)RANGES_TRIALS_MIN) {
+        strbuf_addf(
+            &note,
+            "nothing is narrowed or fixed: that needs %u results, and %s has %lld",
+            RANGES_TRIALS_MIN, name, results);
+    } else if (mixes_programs(next)) {
+        strbuf_adds(
+            &note, "nothing is narrowed or fixed: the results are of several programs");
+    } else if (results_len(next->spec) > 1) {
+        strbuf_adds(&note, "nothing is narrowed: the best trade-off between several "
+                           "results may lie anywhere");
+    }
+    add_note(next, "space", strbuf_cstr(&note));
+}
+
+/* What speaks against building on the best trial. */
+static void warn_of_best(struct follow_up *next)
+{
+    const json_t *notes = json_object_get(next->findings, "notes");
+    for (size_t i = 0; i < json_array_size(notes); i++) {
+        const json_t *note = json_array_get(notes, i);
+        const char *kind = json_text(note, "kind");
+        if (strcmp(kind, "runs") == 0 || strcmp(kind, "erratic") == 0
+            || strcmp(kind, "edit") == 0 || strcmp(kind, "imported") == 0) {
+            output_say("%s", json_text(note, "text"));
+            AUTO_FREE char *text =
+                mem_printf("about the best trial: %s", json_text(note, "text"));
+            add_note(next, "space", text);
+        }
+    }
+}
+
+static enum err_code change_space(struct follow_up *next, struct err *err)
+{
+    const struct space *space = next->spec->space;
+    const struct change_evidence evidence = { next->findings, next->importance,
+                                              json_object_get(next->best, "params") };
+    struct err refusal = { 0 };
+    next->changes = mem_alloc_array(space->len + 1, sizeof *next->changes);
+    for (size_t p = 0; p < space->len; p++) {
+        next->changes[p] = change_find(space, p, &evidence);
+    }
+    next->guesses = true;
+    if (try_space(next, 0, &refusal) != ERR_OK) {
+        next->guesses = false;
+        if (try_space(next, 0, err) != ERR_OK) {
+            return err->code;
+        }
+    }
+    warn_of_best(next);
+    note_space(next, &refusal);
+    for (size_t p = 0; p < space->len; p++) {
+        change_param(next, p);
+    }
+    return ERR_OK;
+}
+
+/* ---- earlier results ---- */
+
+/* The old sweep's own sources of the same task still count. */
+static void print_old_imports(const struct follow_up *next, struct strbuf *out)
+{
+    for (size_t i = 0; i < next->spec->imports_len; i++) {
+        const struct import_source *source = &next->spec->imports[i];
+        if (source->related) {
+            continue;
+        }
+        AUTO_FREE char *file =
+            source->file != NULL ? moved_path(next, source->file) : NULL;
+        strbuf_adds(out, file != NULL ? ", {file: " : ", {sweep: ");
+        json_emit_str(str_from(file != NULL ? file : source->sweep), out);
+        if (source->metric != NULL) {
+            strbuf_adds(out, ", metric: ");
+            json_emit_str(str_from(source->metric), out);
+        }
+        strbuf_addc(out, '}');
+    }
+}
+
+/* Trials with other values of a fixed parameter are not points of the new space, so
+ * only the best ones are carried over, as those of a related task. The same is done
+ * when some are of an earlier program. */
+static void import_results(struct follow_up *next)
+{
+    AUTO_STRBUF struct strbuf value = STRBUF_INIT(YAML_BYTES_MAX);
+    struct err refusal = { 0 };
+    bool related = mixes_programs(next);
+    for (size_t p = 0; p < next->spec->space->len; p++) {
+        related = related || next->changes[p].fixed;
+    }
+    strbuf_addf(&value, "[{sweep: \"%s\"%s}", json_text(next->sweep, "id"),
+                related ? ", related: true" : "");
+    if (!related) {
+        print_old_imports(next, &value);
+    }
+    strbuf_addc(&value, ']');
+    if (next->spec->sampler->learns
+        && try_key(next, "import", strbuf_cstr(&value), &refusal) == ERR_OK) {
+        AUTO_FREE char *note =
+            mem_printf(related ? "earlier results: the best points of %s run first; "
+                                 "remove this to run in another home"
+                               : "earlier results: those of %s count; remove this if "
+                                 "the program or its data "
+                                 "has changed, or to run in another home",
+                       json_text(next->sweep, "name"));
+        add_note(next, "import", note);
+    }
+}
+
+/* ---- the file ---- */
+
+static void say_changes(const struct follow_up *next)
+{
+    const struct space *space = next->spec->space;
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
+    for (size_t p = 0; p < space->len; p++) {
+        const struct change *change = &next->changes[p];
+        bool widened =
+            (change->on_bound[SIDE_LOWER] && !isnan(change->bounds[SIDE_LOWER]))
+            || (change->on_bound[SIDE_UPPER] && !isnan(change->bounds[SIDE_UPPER]));
+        if (change_alters_range(change)) {
+            strbuf_addf(&text, "%s%s %s", text.len > 0 ? ", " : "",
+                        space->params[p].name,
+                        change->fixed ? "fixed"
+                        : widened     ? "widened"
+                                      : "narrowed");
+        }
+    }
+    output_say(
+        "wrote %s for sweep %s: %s. Next: winnow plan %s", next->path, next->name,
+        text.len > 0 ? strbuf_cstr(&text) : "the results justify no other ranges",
+        next->path);
+}
+
+/* A seed that the file gives would repeat the earlier points and the seeds of their
+ * runs. */
+static enum err_code change_seed(struct follow_up *next, struct err *err)
+{
+    AUTO_FREE char *seed =
+        mem_printf("%llu", (unsigned long long)(next->spec->seed % INT32_MAX) + 1);
+    add_note(next, "search", "a new seed, so that the earlier runs are not repeated");
+    return spec_text_replace(&next->text, "search.seed", seed, err);
+}
+
+static enum err_code
+print_file(struct follow_up *next, struct strbuf *out, struct err *err)
+{
+    AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
+    const char *state = json_text(next->sweep, "state");
+    if (set_string(next, "name", next->name, err) != ERR_OK
+        || parse(next, next->text, &spec, err) != ERR_OK) {
+        return err_wrap(err, "cannot name the sweep '%s'; give another --name",
+                        next->name);
+    }
+    if ((spec->seed == next->spec->seed && change_seed(next, err) != ERR_OK)
+        || move_paths(next, err) != ERR_OK || change_space(next, err) != ERR_OK) {
+        return err->code;
+    }
+    import_results(next);
+    AUTO_FREE char *origin =
+        mem_printf("made by `winnow init --from %s`%s", json_text(next->sweep, "name"),
+                   strcmp(state, "finished") == 0 ? "" : ", which had not finished");
+    add_note(next, "name", origin);
+    if (comments_add(next->text, next->file.text, next->notes, out, err) != ERR_OK) {
+        return err->code;
+    }
+    AUTO_SWEEP_SPEC struct sweep_spec *written = NULL;
+    return parse(next, strbuf_cstr(out), &written, err);
+}
+
+static enum err_code draft(struct follow_up *next, struct strbuf *out, struct err *err)
+{
+    AUTO_LOOK struct look *look = NULL;
+    const char *name = next->opts.values[OPT_NAME];
+    struct where where;
+    where_resolve(&next->opts, &where);
+    if (look_open(&where, &look, err) != ERR_OK
+        || read_sweep(look, next, err) != ERR_OK) {
+        return err->code;
+    }
+    next->name = name != NULL ? mem_strdup(name)
+                              : next_name(look, json_text(next->sweep, "name"));
+    return choose_path(next, err) == ERR_OK ? print_file(next, out, err) : err->code;
+}
+
+int cmd_init_from(const struct opts *opts)
+{
+    struct follow_up CLEANUP(follow_up_fini) next = { .notes = json_object() };
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
+    struct err err = { 0 };
+    if (read_options(opts, &next, &err) != ERR_OK
+        || draft(&next, &text, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    if (strcmp(next.path, "-") == 0) {
+        return output_flush(&text);
+    }
+    if (fsx_write_output(next.path, text.ptr, text.len, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    say_changes(&next);
+    return 0;
+}

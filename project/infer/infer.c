@@ -1,0 +1,442 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* infer.c – `winnow init`: a sweep file for a program that never heard of winnow.
+ * Owns the draft while it is put together. Knows whom to ask: the program, its source,
+ * its MLproject. Does not know how any of them is read. */
+#include "cli/io/cmd.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/json.h"
+#include "base/limits.h"
+#include "base/sys/fsx.h"
+#include "cli/io/output.h"
+#include "project/infer/command_draft.h"
+#include "project/infer/entry_point.h"
+#include "project/infer/sweep_check.h"
+
+struct init {
+    const char *file; /* "-": standard output */
+    bool force;
+    struct program program;
+    struct settings settings;
+    struct usage usage;
+    struct strbuf help; /* `usage` points into it */
+    struct strbuf source;
+    struct strbuf mlproject;
+    struct objective_guess objective;
+    struct draft draft;
+};
+
+static void init_fini(struct init *init)
+{
+    settings_fini(&init->settings);
+    draft_fini(&init->draft);
+    strbuf_fini(&init->help);
+    strbuf_fini(&init->source);
+    strbuf_fini(&init->mlproject);
+}
+
+/* ---- the command line ---- */
+
+/* Takes -o FILE and --force; the first other word begins the command. */
+static enum err_code read_words(struct init *init, char **words, struct err *err)
+{
+    for (; *words != NULL && (*words)[0] == '-'; words++) {
+        if (strcmp(*words, "--") == 0) {
+            words++;
+            break;
+        }
+        if (strcmp(*words, "--force") == 0) {
+            init->force = true;
+        } else if ((strcmp(*words, "-o") == 0 || strcmp(*words, "--output") == 0)
+                   && words[1] != NULL) {
+            init->file = *++words;
+        } else {
+            return err_set(err, ERR_USAGE,
+                           "init: unknown option '%s', see winnow init --help", *words);
+        }
+    }
+    if (*words == NULL) {
+        return err_set(
+            err, ERR_USAGE,
+            "init: expected the command that starts your program, as: winnow init "
+            "python train.py");
+    }
+    size_t last = 0;
+    while (words[last + 1] != NULL) {
+        last++;
+    }
+    if (last > 0 && strcmp(words[last], "--help") == 0) {
+        words[last] = NULL; /* typed as one would ask by hand */
+    }
+    init->program = (struct program){ .words = words, .len = program_len(words) };
+    if (strcmp(init->file, "-") != 0 && fsx_exists(init->file) && !init->force) {
+        return err_set(
+            err, ERR_EXISTS,
+            "'%s' is there already: -o FILE writes another one, --force replaces it",
+            init->file);
+    }
+    return ERR_OK;
+}
+
+/* The command as it was typed, for comments. */
+static const char *typed(struct init *init)
+{
+    struct strbuf AUTO_STRBUF text = STRBUF_INIT(YAML_BYTES_MAX);
+    for (char *const *word = init->program.words; *word != NULL; word++) {
+        strbuf_addf(&text, "%s%s", text.len > 0 ? " " : "", *word);
+    }
+    return draft_keep(&init->draft, "%s", strbuf_cstr(&text));
+}
+
+/* ---- programs ---- */
+
+static bool holds(struct str text, const char *words)
+{
+    return str_find(text, str_from(words)) < text.len;
+}
+
+/* A training prints no such words, but may print lines that begin with dashes. */
+static bool is_help(struct str text)
+{
+    return holds(text, "sage:") || holds(text, "ptions") || holds(text, "--help")
+           || holds(text, "lags from") || holds(text, "Hydra");
+}
+
+static struct str last_line(struct str text)
+{
+    text = str_trim(text);
+    struct str line = { 0 };
+    while (str_split_next(&text, '\n', &line)) {
+    }
+    return str_trim(line);
+}
+
+/* Why the source has to tell what the help did not. */
+static void say_no_help(struct init *init, enum err_code code)
+{
+    const char *command = typed(init);
+    const char *instead = init->settings.list.len > 0
+                              ? "; its source tells its options instead"
+                          : init->program.words[init->program.len] != NULL
+                              ? "; the values that you gave are searched"
+                              : "";
+    struct str line = str_head(last_line(strbuf_str(&init->help)), 200);
+    if (code == ERR_TIMEOUT) {
+        output_say(
+            "'%s --help' printed no help and was ended after 30 s: it seems to train%s",
+            command, instead);
+    } else if (code != ERR_OK) {
+        output_say("'%s --help' failed%s%.*s%s", command, line.len > 0 ? ": " : "",
+                   STR_ARG(line), instead);
+    } else {
+        output_say("'%s --help' printed no options%s", command, instead);
+    }
+}
+
+/* Its help has the configuration, unless the program has a help of its own. */
+static void read_hydra(struct init *init)
+{
+    struct err ignored = { 0 };
+    if (help_read_hydra(strbuf_str(&init->help), &init->settings)) {
+        return;
+    }
+    strbuf_reset(&init->help);
+    strbuf_adds(&init->help, "== Config ==\n");
+    if (program_help(&init->program, true, "--cfg=job", &init->help, &ignored)
+        == ERR_OK) {
+        help_read_hydra(strbuf_str(&init->help), &init->settings);
+    }
+}
+
+static void read_help(struct init *init, enum err_code code)
+{
+    struct str text = strbuf_str(&init->help);
+    if (code == ERR_TIMEOUT || !is_help(text)) {
+        return;
+    }
+    if (holds(text, "owered by Hydra")
+        || holds(strbuf_str(&init->source), "hydra.main(")) {
+        read_hydra(init);
+    } else {
+        help_read(text, &init->settings);
+        init->usage = help_usage(text, &init->settings);
+    }
+}
+
+static enum err_code ask_program(struct init *init, struct err *err)
+{
+    struct str source = strbuf_str(&init->source);
+    init->objective = source_objective(source);
+    if (program_is_script(&init->program) && !source_takes_options(source)) {
+        output_say(
+            "'%s' does not read its command line, so it was not started: let it take "
+            "its hyperparameters as options, or from the variables WINNOW_PARAM_…",
+            typed(init));
+        return ERR_OK;
+    }
+    enum err_code code =
+        program_help(&init->program, false, "--help", &init->help, err);
+    if (code == ERR_NOTFOUND || code == ERR_DENIED) {
+        return code;
+    }
+    read_help(init, code);
+    if (init->settings.list.len == 0 && code != ERR_TIMEOUT
+        && init->program.words[init->program.len] != NULL) {
+        /* Its arguments came first, and it did not like or obeyed them. */
+        strbuf_reset(&init->help);
+        code = program_help(&init->program, true, "--help", &init->help, err);
+        read_help(init, code);
+    }
+    if (init->usage.command && init->usage.words_len == 0) {
+        return err_set(err, ERR_USAGE,
+                       "'%s' has several commands, name one of them as well (its "
+                       "--help lists them)",
+                       typed(init));
+    }
+    if (init->settings.list.len == 0) {
+        source_read(source, &init->settings);
+        say_no_help(init, code);
+    } else {
+        source_describe(source, &init->settings);
+    }
+    return ERR_OK;
+}
+
+static bool is_xgboost(const struct program *program)
+{
+    const char *slash = strrchr(program->words[0], '/');
+    return strcmp(slash != NULL ? slash + 1 : program->words[0], "xgboost") == 0
+           && program->words[1] != NULL;
+}
+
+static enum err_code draft_program(struct init *init, struct err *err)
+{
+    char *const *words = init->program.words;
+    enum err_code code = ERR_OK;
+    if (is_xgboost(&init->program)) {
+        struct strbuf AUTO_STRBUF config = STRBUF_INIT(YAML_BYTES_MAX);
+        code = fsx_read_text(words[1], &config, err);
+        xgboost_read(strbuf_str(&config), &init->settings, &init->objective);
+        init->program.len = 2; /* the file comes before what it is given */
+    } else {
+        program_source(&init->program, &init->source);
+        code = ask_program(init, err);
+    }
+    if (code != ERR_OK) {
+        return code;
+    }
+    command_draft(&init->program, &init->settings, &init->usage, &init->draft);
+    const char *name = words[init->program.len - 1];
+    const char *point = strrchr(name, '.');
+    bool module =
+        init->program.len > 2 && strcmp(words[init->program.len - 2], "-m") == 0;
+    draft_set_name(&init->draft, module && point != NULL ? point + 1 : name);
+    if (init->draft.space.len > 0) {
+        return ERR_OK;
+    }
+    struct strbuf AUTO_STRBUF asked = STRBUF_INIT(ERR_MSG_SIZE);
+    for (size_t i = 0; i < init->usage.words_len; i++) {
+        strbuf_addf(&asked, "%s%.*s", i == 0 ? ", which takes " : " ",
+                    STR_ARG(init->usage.words[i]));
+    }
+    return err_set(
+        err, ERR_INVALID,
+        "found no hyperparameter of '%s'%s: give those to search with usual values, as "
+        "in winnow init %s %s",
+        typed(init), strbuf_cstr(&asked), typed(init),
+        asked.len > 0 ? "0.1" : "--lr 0.1");
+}
+
+/* ---- MLproject ---- */
+
+/* The MLproject that the first word names, itself or by its folder. Owned; NULL: none.
+ */
+static char *find_mlproject(const char *word)
+{
+    const char *slash = strrchr(word, '/');
+    if (strcasecmp(slash != NULL ? slash + 1 : word, "MLproject") == 0
+        && fsx_exists(word)) {
+        return mem_strdup(word);
+    }
+    char *AUTO_FREE inside = fsx_path_join(word, "MLproject");
+    return fsx_is_dir(word) && fsx_exists(inside) ? mem_take(&inside) : NULL;
+}
+
+/* The script that an entry point's command runs tells what it prints. */
+static void read_entry_source(struct init *init, const char *folder, struct str command)
+{
+    struct str word = { 0 };
+    while (str_split_next(&command, ' ', &word)) {
+        if (str_ends(word, STR_LIT(".py")) || str_ends(word, STR_LIT(".R"))) {
+            char *AUTO_FREE name = mem_strndup(word.ptr, word.len);
+            char *AUTO_FREE path = fsx_path_join(folder, name);
+            char *words[] = { path, NULL };
+            const struct program program = { .words = words, .len = 1 };
+            program_source(&program, &init->source);
+        }
+    }
+    init->objective = source_objective(strbuf_str(&init->source));
+}
+
+static enum err_code
+draft_mlproject(struct init *init, const char *path, struct err *err)
+{
+    struct strbuf AUTO_STRBUF command = STRBUF_INIT(YAML_BYTES_MAX);
+    const char *entry =
+        init->program.words[1] != NULL ? init->program.words[1] : "main";
+    const char *slash = strrchr(path, '/');
+    char *AUTO_FREE folder =
+        slash == NULL ? mem_strdup(".") : mem_strndup(path, (size_t)(slash - path));
+    if (fsx_read_text(path, &init->mlproject, err) != ERR_OK
+        || mlproject_read(strbuf_str(&init->mlproject), path, entry, &init->settings,
+                          &command, err)
+               != ERR_OK) {
+        return err->code;
+    }
+    read_entry_source(init, folder, strbuf_str(&command));
+    source_describe(strbuf_str(&init->source), &init->settings);
+    entry_draft(&init->settings, &init->draft);
+    char *AUTO_FREE real = NULL;
+    if (fsx_real_path(folder, &real, err) != ERR_OK) {
+        return err->code;
+    }
+    draft_set_name(&init->draft, strcmp(entry, "main") == 0 ? real : entry);
+    struct draft_row project = { .name = "project", .note = "" };
+    project.value =
+        draft_keep(&init->draft, "{path: %s, entry: %s}",
+                   draft_text(&init->draft, folder), draft_text(&init->draft, entry));
+    vec_push(&init->draft.front, project);
+    return init->draft.space.len > 0
+               ? ERR_OK
+               : err_set(err, ERR_INVALID, "%s: entry point '%s' has no hyperparameter",
+                         path, entry);
+}
+
+/* ---- the rest of the file ---- */
+
+static void draft_objective(struct init *init)
+{
+    const struct objective_guess *guess = &init->objective;
+    struct draft *draft = &init->draft;
+    const char *wish = NULL;
+    if (guess->metric[0] == '\0') {
+        wish = DRAFT_CHECK
+            "the metric to optimise, and whether its goal is min or max. `winnow plan "
+            "FILE --try` runs one trial and shows all metrics that it prints.";
+    } else {
+        draft->metric = draft_keep(draft, "%s", guess->metric);
+        draft->goal = guess->max ? "max" : "min";
+        wish = draft_keep(draft, "%s%s%s%s",
+                          guess->sure ? ""
+                                      : DRAFT_CHECK "is this the metric to optimise? ",
+                          guess->others[0] != '\0' ? "The program also prints " : "",
+                          guess->others, guess->others[0] != '\0' ? "." : "");
+    }
+    if (wish[0] != '\0') {
+        vec_push(&draft->wishes, wish);
+    }
+}
+
+static void draft_rest(struct init *init)
+{
+    struct draft *draft = &init->draft;
+    const struct draft_row rest[] = {
+        { .name = "stop",
+          .value = "{pruner: auto}",
+          .note = "ends poor trials early, which saves a sixth of the compute" },
+        { .name = "budget",
+          .value = "{trials: 60}",
+          .note = "about the compute of 50 whole trainings" },
+    };
+    const char *file = strcmp(init->file, "-") == 0 ? "FILE" : init->file;
+    vec_push(&draft->title,
+             draft_keep(draft, "Made by `winnow init %s`.", typed(init)));
+    vec_push(&draft->title,
+             draft_keep(draft,
+                        "`winnow plan %s` checks it, `winnow run %s` starts the sweep.",
+                        file, file));
+    draft_objective(init);
+    for (size_t i = 0; i < ARRAY_LEN(rest); i++) {
+        vec_push(&draft->more, rest[i]);
+    }
+}
+
+/* Programs run in the folder where they were asked, wherever the file is written. */
+static enum err_code draft_folder(struct init *init, struct err *err)
+{
+    char *AUTO_FREE here = NULL;
+    if (strchr(init->file, '/') == NULL || init->draft.front.len > 0) {
+        return ERR_OK;
+    }
+    if (fsx_real_path(".", &here, err) != ERR_OK) {
+        return err->code;
+    }
+    struct draft_row project = { .name = "project", .note = "" };
+    project.value =
+        draft_keep(&init->draft, "{path: %s}", draft_text(&init->draft, here));
+    vec_push(&init->draft.front, project);
+    return ERR_OK;
+}
+
+static enum err_code write_file(struct init *init, struct str text, struct err *err)
+{
+    struct draft *draft = &init->draft;
+    if (strcmp(init->file, "-") == 0) {
+        (void)fwrite(text.ptr, 1, text.len, stdout);
+        return fflush(stdout) == 0 ? ERR_OK
+                                   : err_set(err, ERR_IO, "cannot write the file");
+    }
+    if (fsx_write_output(init->file, text.ptr, text.len, err) != ERR_OK) {
+        return err->code;
+    }
+    struct strbuf AUTO_STRBUF names = STRBUF_INIT(YAML_BYTES_MAX);
+    for (size_t i = 0; i < draft->space.len; i++) {
+        strbuf_addf(&names, "%s%s", i > 0 ? ", " : "", draft->space.ptr[i].name);
+    }
+    bool marked = str_find(text, STR_LIT(DRAFT_CHECK)) < text.len;
+    output_say("wrote %s, which searches %s. Next: %swinnow plan %s", init->file,
+               strbuf_cstr(&names), marked ? "look where it says CHECK, then " : "",
+               init->file);
+    return ERR_OK;
+}
+
+static enum err_code make(struct init *init, struct err *err)
+{
+    struct strbuf AUTO_STRBUF text = STRBUF_INIT(YAML_BYTES_MAX);
+    char *AUTO_FREE mlproject = find_mlproject(init->program.words[0]);
+    enum err_code code = mlproject != NULL ? draft_mlproject(init, mlproject, err)
+                                           : draft_program(init, err);
+    if (code == ERR_OK) {
+        code = draft_folder(init, err);
+    }
+    if (code != ERR_OK) {
+        return code;
+    }
+    draft_rest(init);
+    draft_print(&init->draft, &text);
+    code = sweep_check(strbuf_str(&text), strbuf_str(&init->mlproject), err);
+    return code == ERR_OK ? write_file(init, strbuf_str(&text), err) : code;
+}
+
+int cmd_init(const struct opts *opts)
+{
+    if (init_has_from(opts->raw_argv)) {
+        return cmd_init_from(opts);
+    }
+    struct err err = { 0 };
+    struct init init = { .file = "sweep.yaml",
+                         .help = STRBUF_INIT(2 * HELP_BYTES_MAX),
+                         .source = STRBUF_INIT(SOURCE_BYTES_MAX),
+                         .mlproject = STRBUF_INIT(YAML_BYTES_MAX) };
+    settings_init(&init.settings);
+    draft_init(&init.draft);
+    enum err_code code = read_words(&init, opts->raw_argv, &err);
+    if (code == ERR_OK) {
+        code = make(&init, &err);
+    }
+    init_fini(&init);
+    return code == ERR_OK ? 0 : output_fail(&err);
+}

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* offload.c – see offload.h. Owns a thread for each share of the files. Does not know
+ * how they move. */
+#include "store/s3/offload.h"
+
+#include <stdatomic.h>
+#include <string.h>
+
+#include <uv.h>
+
+#include "base/assert.h"
+#include "base/mem.h"
+#include "base/num.h"
+#include "base/sys/clock.h"
+#include "cli/io/output.h"
+#include "store/offloaded.h"
+#include "store/s3/uploader.h"
+#include "store/store.h"
+
+#define LOOK_MS 100
+#define SAY_MS  5000
+
+struct offload {
+    atomic_ullong files, bytes;
+    atomic_uint running;
+    atomic_bool stall_reported;
+};
+
+struct share {
+    uv_thread_t thread;
+    struct offload *owner;
+    struct mover mover;
+    enum err_code code;
+    struct err err;
+};
+
+static void on_moved(void *ctx, uint64_t bytes)
+{
+    struct offload *offload = ctx;
+    atomic_fetch_add(&offload->files, 1);
+    atomic_fetch_add(&offload->bytes, bytes);
+}
+
+static void on_stalled(void *ctx, const char *message)
+{
+    struct offload *offload = ctx;
+    if (!atomic_exchange(&offload->stall_reported, true)) {
+        output_say("warning: %s", message);
+    }
+}
+
+static void move_share(void *arg)
+{
+    struct share *share = arg;
+    share->code = mover_pass(&share->mover, &share->err);
+    mover_fini(&share->mover);
+    atomic_fetch_sub(&share->owner->running, 1);
+}
+
+static void say(const struct offload *offload, struct mover_waiting all)
+{
+    char done[NUM_TEXT_SIZE];
+    char size[NUM_TEXT_SIZE];
+    (void)num_format_size_about(atomic_load(&offload->bytes), done);
+    (void)num_format_size_about(all.bytes, size);
+    output_say("%llu of %llu files moved, %s of %s", atomic_load(&offload->files),
+               (unsigned long long)all.files, done, size);
+}
+
+enum err_code offload_files(const char *home,
+                            const char *home_id,
+                            bool quiet,
+                            struct offload_sums *out,
+                            struct err *err)
+{
+    struct offload offload;
+    struct share shares[MOVER_SHARES];
+    struct mover_waiting all = mover_waiting(home, MOVER_SHARES);
+    struct mono next = mono_add_ms(clock_mono(), SAY_MS);
+    enum err_code code = ERR_OK;
+    atomic_init(&offload.files, 0);
+    atomic_init(&offload.bytes, 0);
+    atomic_init(&offload.stall_reported, false);
+    atomic_init(&offload.running, MOVER_SHARES);
+    for (unsigned i = 0; i < MOVER_SHARES; i++) {
+        shares[i] = (struct share){ .owner = &offload,
+                                    .mover = { .home = home,
+                                               .folder = home_id,
+                                               .share = i,
+                                               .moved = on_moved,
+                                               .stalled = on_stalled,
+                                               .ctx = &offload } };
+        int rc = uv_thread_create(&shares[i].thread, move_share, &shares[i]);
+        ASSERT(rc == 0);
+    }
+    while (atomic_load(&offload.running) > 0) {
+        uv_sleep(LOOK_MS);
+        if (!quiet && mono_before(next, clock_mono())) {
+            next = mono_add_ms(next, SAY_MS);
+            say(&offload, all);
+        }
+    }
+    for (unsigned i = 0; i < MOVER_SHARES; i++) {
+        int rc = uv_thread_join(&shares[i].thread);
+        ASSERT(rc == 0);
+        if (code == ERR_OK && shares[i].code != ERR_OK) {
+            code = err_set(err, shares[i].code, "%s", shares[i].err.msg);
+        }
+    }
+    *out = (struct offload_sums){ .files = atomic_load(&offload.files),
+                                  .bytes = atomic_load(&offload.bytes) };
+    return code;
+}
+
+void offload_rest(const char *home, bool quiet)
+{
+    AUTO_FREE char *address = away_address(home);
+    struct mover_waiting all = { .files = 0 };
+    struct offload_sums sums = { .files = 0 };
+    struct store *store = NULL;
+    struct err err = { 0 };
+    char size[NUM_TEXT_SIZE];
+    if (address != NULL) {
+        all = mover_waiting(home, MOVER_SHARES);
+    }
+    if (all.files == 0 || store_open(home, &store, NULL) != ERR_OK) {
+        return; /* whoever holds it goes on */
+    }
+    (void)num_format_size_about(all.bytes, size);
+    if (!quiet) {
+        output_say("moving %llu files (%s) to %s; Ctrl-C leaves the rest for later",
+                   (unsigned long long)all.files, size, address);
+    }
+    if (offload_files(home, store_home_id(store), quiet, &sums, &err) != ERR_OK) {
+        uint64_t waiting = mover_waiting(home, MOVER_SHARES).files;
+        if (waiting == 0) {
+            output_say("warning: %s", err.msg);
+        } else {
+            output_say("%llu files wait for the bucket: %s; winnow offload moves them",
+                       (unsigned long long)waiting, err.msg);
+        }
+    }
+    store_close(store);
+}
