@@ -163,9 +163,15 @@ static int to_mlflow(const struct opts *opts)
             return output_fail(&err);
         }
     }
+    const struct mlflow_export_config config = { .dir = opts->values[OPT_MLFLOW],
+                                                 .names = opts->args,
+                                                 .names_len = opts->args_len,
+                                                 .filter = opts->values[OPT_FILTER],
+                                                 .quiet = opt_given(opts, OPT_QUIET),
+                                                 .warn = output_say };
     where_resolve(opts, &where);
     if (look_open(&where, &look, &err) != ERR_OK
-        || export_mlflow(look, opts, &complete, &err) != ERR_OK) {
+        || mlflow_export(look, &config, &complete, &err) != ERR_OK) {
         return output_fail(&err);
     }
     return complete ? 0 : 1;

@@ -90,7 +90,7 @@ static enum err_code move_there(const struct store *store,
     enum err_code code = bucket_choose(home, store_home_id(store), asked, err);
     if (code == ERR_OK) {
         code = offload_files(home, store_home_id(store), opt_given(opts, OPT_QUIET),
-                             &sums, err);
+                             output_say, &sums, err);
         AUTO_FREE char *to = mem_printf("to %s", asked);
         say_sums("moved", &sums, to);
     }

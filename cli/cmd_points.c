@@ -10,7 +10,6 @@
 #include "base/str.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "mlflow/import/import_mlflow.h"
 #include "project/points/import.h"
 #include "project/points/import_rows.h"
 
@@ -331,5 +330,5 @@ static int import_points(const struct opts *opts)
 
 int cmd_import(const struct opts *opts)
 {
-    return opt_given(opts, OPT_MLFLOW) ? import_mlflow(opts) : import_points(opts);
+    return opt_given(opts, OPT_MLFLOW) ? cmd_import_mlflow(opts) : import_points(opts);
 }

@@ -678,7 +678,7 @@ int local_run(const struct local_run_config *config)
     ASSERT(closed == 0);
     status = status != 0 ? status : local_result(&local);
     if (!local.keeps_jobs) { /* else the next coordinator must not be kept waiting */
-        offload_rest(home, config->quiet);
+        offload_rest(home, config->quiet, output_say);
     }
     mem_free(local.sweep_id);
     local_pool_fini(&local.pool);

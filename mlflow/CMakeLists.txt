@@ -5,6 +5,10 @@ add_module(mlflow .)
 set_source_files_properties(target.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE)
 target_link_libraries(mlflow PUBLIC core base base_sys store)
 
+# Imports into a home, and exports from one.
+add_module(mlflow_transfer import export)
+target_link_libraries(mlflow_transfer PUBLIC mlflow client)
+
 # Looks up and adds models in a home's registry.
 add_module(mlflow_registry registry)
 target_link_libraries(mlflow_registry PUBLIC client serving_model)

@@ -3,7 +3,7 @@
  *
  * Owns the questions: lists in pages, histories and files many at a time. A server may
  * be anybody's: an endless list ends when its pages say nothing new, and no name leads
- * out of a run's folder. Does not know how questions travel (curl.h). */
+ * out of a run's folder. Does not know how questions travel (rest.h). */
 #include "mlflow/server_internal.h"
 
 #include <string.h>
@@ -33,10 +33,10 @@ static void add_field(struct strbuf *out, const char *name, const char *value)
 {
     strbuf_addc(out, strchr(strbuf_cstr(out), '?') == NULL ? '?' : '&');
     strbuf_addf(out, "%s=", name);
-    curl_escape(value, out);
+    rest_escape(value, out);
 }
 
-struct curl_question server_get(const char *path, const json_t *request)
+struct rest_request server_get(const char *path, const json_t *request)
 {
     const char *name = NULL;
     json_t *value = NULL;
@@ -51,13 +51,13 @@ struct curl_question server_get(const char *path, const json_t *request)
             add_field(&out, name, json_string_value(value));
         }
     }
-    return (struct curl_question){ .path = strbuf_take(&out) };
+    return (struct rest_request){ .path = strbuf_take(&out) };
 }
 
-static struct curl_question post(const char *path, const json_t *request)
+static struct rest_request post(const char *path, const json_t *request)
 {
-    return (struct curl_question){ .path = mem_strdup(path),
-                                   .body = json_dump_line(request) };
+    return (struct rest_request){ .path = mem_strdup(path),
+                                  .body = json_dump_line(request) };
 }
 
 /* ---- lists ---- */
@@ -76,13 +76,13 @@ static enum err_code ask_page(struct mlflow_server *self,
                               json_t **page_out,
                               struct err *err)
 {
-    struct curl_question question = listing->posts ? post(listing->path, request)
-                                                   : server_get(listing->path, request);
-    enum err_code code = curl_ask(self->curl, &question, 1, 0, err);
+    struct rest_request question = listing->posts ? post(listing->path, request)
+                                                  : server_get(listing->path, request);
+    enum err_code code = rest_send(self->rest, &question, 1, 0, err);
     if (code == ERR_OK) {
-        code = curl_json(self->curl, 0, page_out, err);
+        code = rest_json(self->rest, 0, page_out, err);
     }
-    curl_question_fini(&question);
+    rest_request_fini(&question);
     return code;
 }
 
@@ -195,8 +195,8 @@ static bool is_model(const struct mlflow_holder *holder)
     return strncmp(holder->id, "m-", 2) == 0;
 }
 
-static struct curl_question ask_folder(const struct mlflow_holder *holder,
-                                       const char *path)
+static struct rest_request ask_folder(const struct mlflow_holder *holder,
+                                      const char *path)
 {
     AUTO_JSON json_t *request = json_object();
     AUTO_FREE char *of_model =
@@ -212,8 +212,8 @@ static struct curl_question ask_folder(const struct mlflow_holder *holder,
                       request);
 }
 
-static struct curl_question ask_file(const struct mlflow_holder *holder,
-                                     const char *path)
+static struct rest_request ask_file(const struct mlflow_holder *holder,
+                                    const char *path)
 {
     AUTO_JSON json_t *request = json_object();
     AUTO_FREE char *of_model =
@@ -274,23 +274,23 @@ take_entries(struct gathering *all, const struct place *folder, const json_t *en
 /* Lists as many folders as one call takes. */
 static enum err_code list_folders(struct gathering *all, struct err *err)
 {
-    struct curl_question questions[CURL_QUESTIONS_MAX];
-    struct place asked[CURL_QUESTIONS_MAX];
+    struct rest_request questions[REST_REQUESTS_MAX];
+    struct place asked[REST_REQUESTS_MAX];
     size_t len = 0;
-    while (len < CURL_QUESTIONS_MAX && all->folders.len > 0) {
+    while (len < REST_REQUESTS_MAX && all->folders.len > 0) {
         asked[len] = vec_pop(&all->folders);
         questions[len] = ask_folder(&all->holders[asked[len].at], asked[len].path);
         len++;
     }
-    enum err_code code = curl_ask(all->self->curl, questions, len, 0, err);
+    enum err_code code = rest_send(all->self->rest, questions, len, 0, err);
     for (size_t i = 0; i < len; i++) {
         struct err own = { 0 };
         AUTO_JSON json_t *answer = NULL;
-        if (code == ERR_OK && curl_json(all->self->curl, i, &answer, &own) != ERR_OK) {
+        if (code == ERR_OK && rest_json(all->self->rest, i, &answer, &own) != ERR_OK) {
             report_place(all, &asked[i], own.msg);
         }
         take_entries(all, &asked[i], json_object_get(answer, "files"));
-        curl_question_fini(&questions[i]);
+        rest_request_fini(&questions[i]);
         mem_free(asked[i].path);
     }
     return code;
@@ -303,7 +303,7 @@ static enum err_code take_fetched(struct gathering *all,
 {
     struct err own = { 0 };
     int fd = -1;
-    if (curl_file(all->self->curl, answer, &fd, &own) != ERR_OK) {
+    if (rest_file(all->self->rest, answer, &fd, &own) != ERR_OK) {
         report_place(all, place, own.msg);
         return ERR_OK;
     }
@@ -313,7 +313,7 @@ static enum err_code take_fetched(struct gathering *all,
 /* Fetches some of the files. */
 static enum err_code fetch_files(struct gathering *all, struct err *err)
 {
-    struct curl_question questions[FILES_MAX];
+    struct rest_request questions[FILES_MAX];
     struct place asked[FILES_MAX];
     int64_t bytes = 0;
     int64_t largest = 0;
@@ -326,11 +326,11 @@ static enum err_code fetch_files(struct gathering *all, struct err *err)
         questions[len] = ask_file(&all->holders[place.at], place.path);
         asked[len++] = place;
     }
-    enum err_code code = curl_ask(all->self->curl, questions, len,
-                                  (uint64_t)largest + JSON_BYTES_MAX, err);
+    enum err_code code = rest_send(all->self->rest, questions, len,
+                                   (uint64_t)largest + JSON_BYTES_MAX, err);
     for (size_t i = 0; i < len; i++) {
         code = code == ERR_OK ? take_fetched(all, &asked[i], i, err) : code;
-        curl_question_fini(&questions[i]);
+        rest_request_fini(&questions[i]);
         mem_free(asked[i].path);
     }
     return code;
@@ -374,7 +374,7 @@ static enum err_code files(struct mlflow_source *source,
 
 static void close_server(struct mlflow_source *source)
 {
-    curl_close(server_of(source)->curl);
+    rest_close(server_of(source)->rest);
     mem_free(source);
 }
 
@@ -387,7 +387,7 @@ enum err_code mlflow_open_server(const struct mlflow_config *config,
     };
     struct mlflow_server *self = mem_alloc(sizeof *self);
     self->source.ops = &ops;
-    enum err_code code = curl_open(config->place, &self->curl, err);
+    enum err_code code = rest_open(config->place, &self->rest, err);
     if (code != ERR_OK) {
         close_server(&self->source);
         return code;

@@ -10,13 +10,13 @@
 
 struct mlflow_server {
     struct mlflow_source source; /* first */
-    struct curl *curl;
+    struct rest *rest;
     bool no_bulk; /* it does not tell the histories of many runs at once */
 };
 
 /* A question for the path, with the request's texts as its query; lists of texts are
  * repeated. Owned. */
-struct curl_question server_get(const char *path, const json_t *request);
+struct rest_request server_get(const char *path, const json_t *request);
 /* "next_page_token" of an answer; NULL: it was the last page. */
 const char *server_next_token(const json_t *page);
 

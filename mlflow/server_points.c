@@ -66,8 +66,8 @@ struct history {
     char *token; /* of its next page; NULL: the first */
 };
 
-static struct curl_question ask_history(const struct mlflow_metric *metric,
-                                        const char *token)
+static struct rest_request ask_history(const struct mlflow_metric *metric,
+                                       const char *token)
 {
     AUTO_JSON json_t *request = json_object();
     json_put_str(request, "run_id", metric->run_id);
@@ -86,7 +86,7 @@ take_history(const struct reading *reading, size_t answer, struct history *histo
     struct err err = { 0 };
     AUTO_JSON json_t *page = NULL;
     AUTO_FREE char *last = mem_take(&history->token);
-    if (curl_json(reading->self->curl, answer, &page, &err) != ERR_OK) {
+    if (rest_json(reading->self->rest, answer, &page, &err) != ERR_OK) {
         return reading->fn(reading->ctx, history->at, NULL, 0, &err);
     }
     const json_t *metrics = json_object_get(page, "metrics");
@@ -100,21 +100,21 @@ take_history(const struct reading *reading, size_t answer, struct history *histo
 
 static enum err_code read_single(struct reading *reading, struct err *err)
 {
-    struct curl_question questions[CURL_QUESTIONS_MAX];
-    struct history open[CURL_QUESTIONS_MAX];
+    struct rest_request questions[REST_REQUESTS_MAX];
+    struct history open[REST_REQUESTS_MAX];
     size_t open_len = 0;
     enum err_code code = ERR_OK;
     while (code == ERR_OK && (reading->single.len > 0 || open_len > 0)) {
-        while (open_len < CURL_QUESTIONS_MAX && reading->single.len > 0) {
+        while (open_len < REST_REQUESTS_MAX && reading->single.len > 0) {
             open[open_len++] = (struct history){ .at = vec_pop(&reading->single) };
         }
         for (size_t i = 0; i < open_len; i++) {
             questions[i] = ask_history(&reading->metrics[open[i].at], open[i].token);
         }
-        code = curl_ask(reading->self->curl, questions, open_len, 0, err);
+        code = rest_send(reading->self->rest, questions, open_len, 0, err);
         size_t kept = 0;
         for (size_t i = 0; i < open_len; i++) {
-            curl_question_fini(&questions[i]);
+            rest_request_fini(&questions[i]);
             code = code == ERR_OK ? take_history(reading, i, &open[i]) : code;
             if (open[i].token != NULL) {
                 open[kept++] = open[i];
@@ -153,7 +153,7 @@ static struct bulk next_bulk(const struct reading *reading, size_t from)
     return bulk;
 }
 
-static struct curl_question ask_bulk(const struct reading *reading, struct bulk bulk)
+static struct rest_request ask_bulk(const struct reading *reading, struct bulk bulk)
 {
     AUTO_JSON json_t *request = json_object();
     json_t *runs = json_array();
@@ -212,7 +212,7 @@ static enum err_code take_bulk(struct reading *reading,
                                struct leftover *again)
 {
     AUTO_JSON json_t *page = NULL;
-    if (curl_json(reading->self->curl, answer, &page, NULL) == ERR_OK) {
+    if (rest_json(reading->self->rest, answer, &page, NULL) == ERR_OK) {
         return take_runs(reading, bulk, json_object_get(page, "metrics"), again);
     }
     reading->self->no_bulk = true; /* or it has no such thing */
@@ -229,7 +229,7 @@ static enum err_code read_many(struct reading *reading, struct err *err)
     enum err_code code = ERR_OK;
     size_t next = 0;
     while (next < reading->many.len && code == ERR_OK) {
-        struct curl_question questions[BULK_QUESTIONS];
+        struct rest_request questions[BULK_QUESTIONS];
         struct bulk bulks[BULK_QUESTIONS];
         size_t len = 0;
         for (; len < BULK_QUESTIONS && next < reading->many.len; len++) {
@@ -237,9 +237,9 @@ static enum err_code read_many(struct reading *reading, struct err *err)
             questions[len] = ask_bulk(reading, bulks[len]);
             next += bulks[len].len;
         }
-        code = curl_ask(reading->self->curl, questions, len, 0, err);
+        code = rest_send(reading->self->rest, questions, len, 0, err);
         for (size_t i = 0; i < len; i++) {
-            curl_question_fini(&questions[i]);
+            rest_request_fini(&questions[i]);
             code = code == ERR_OK ? take_bulk(reading, bulks[i], i, &again) : code;
         }
     }

@@ -12,8 +12,8 @@ add_module(infer infer convert)
 target_link_libraries(infer PUBLIC core base_sys samplers pruners)
 
 # Loads a sweep file and its project, checks them, and submits them.
-add_module(project .)
-target_link_libraries(project PUBLIC infer points packages client agent)
+add_module(project . follow_up)
+target_link_libraries(project PUBLIC findings infer points packages client agent)
 
 # Previews, simulates and tries a sweep for `winnow plan`.
 add_module(plan plan)

@@ -9,14 +9,22 @@
 #include <unistd.h>
 
 #define LIBRARY "libcurl.so.4"
+/* CURLOPT_PROTOCOLS_STR and CURLOPT_REDIR_PROTOCOLS_STR, since 7.85, … */
+#define OPT_SCHEMES       ((CURLoption)(CURLOPTTYPE_STRINGPOINT + 318))
+#define OPT_REDIR_SCHEMES ((CURLoption)(CURLOPTTYPE_STRINGPOINT + 319))
+/* … and what was there before, CURLOPT_PROTOCOLS and CURLOPT_REDIR_PROTOCOLS. */
+#define OPT_OLD_SCHEMES       ((CURLoption)(CURLOPTTYPE_LONG + 181))
+#define OPT_OLD_REDIR_SCHEMES ((CURLoption)(CURLOPTTYPE_LONG + 182))
 
 enum err_code libcurl_load(struct libcurl *out, struct err *err)
 {
     static const char *const names[] = {
-        "curl_easy_init",    "curl_easy_setopt",   "curl_easy_perform",
-        "curl_easy_getinfo", "curl_easy_strerror", "curl_easy_cleanup",
-        "curl_easy_reset",   "curl_slist_append",  "curl_slist_free_all",
-        "curl_version_info",
+        "curl_easy_init",           "curl_easy_setopt",   "curl_easy_perform",
+        "curl_easy_getinfo",        "curl_easy_strerror", "curl_easy_cleanup",
+        "curl_easy_reset",          "curl_slist_append",  "curl_slist_free_all",
+        "curl_version_info",        "curl_multi_init",    "curl_multi_add_handle",
+        "curl_multi_remove_handle", "curl_multi_perform", "curl_multi_wait",
+        "curl_multi_info_read",     "curl_multi_cleanup",
     };
     void *functions[ARRAY_LEN(names)];
     static_assert(sizeof functions == sizeof *out, "one name a member");
@@ -50,4 +58,14 @@ const char *libcurl_authorities(const struct libcurl *lib)
         }
     }
     return NULL;
+}
+
+bool libcurl_allow_only_http(const struct libcurl *lib, CURL *curl)
+{
+    static const char schemes[] = "http,https";
+    const long old = CURLPROTO_HTTP | CURLPROTO_HTTPS;
+    return (lib->set(curl, OPT_SCHEMES, schemes) == CURLE_OK
+            || lib->set(curl, OPT_OLD_SCHEMES, old) == CURLE_OK)
+           && (lib->set(curl, OPT_REDIR_SCHEMES, schemes) == CURLE_OK
+               || lib->set(curl, OPT_OLD_REDIR_SCHEMES, old) == CURLE_OK);
 }

@@ -5,6 +5,8 @@
 #ifndef BASE_SYS_LIBCURL_H
 #define BASE_SYS_LIBCURL_H
 
+#include <stdbool.h>
+
 /* Its checks of types are macros in place of the functions. */
 #define CURL_DISABLE_TYPECHECK
 #include <curl/curl.h>
@@ -23,6 +25,17 @@ struct libcurl {
     struct curl_slist *(*append)(struct curl_slist *list, const char *text);
     void (*free_list)(struct curl_slist *list);
     curl_version_info_data *(*version)(CURLversion age);
+    CURLM *(*multi_init)(void);
+    CURLMcode (*multi_add)(CURLM *multi, CURL *curl);
+    CURLMcode (*multi_remove)(CURLM *multi, CURL *curl);
+    CURLMcode (*multi_perform)(CURLM *multi, int *running);
+    CURLMcode (*multi_wait)(CURLM *multi,
+                            struct curl_waitfd *more,
+                            unsigned more_len,
+                            int timeout_ms,
+                            int *ready);
+    CURLMsg *(*multi_read)(CURLM *multi, int *left);
+    CURLMcode (*multi_cleanup)(CURLM *multi);
 };
 
 /* It stays loaded. ERR_INVALID: it is missing; the message names the package. */
@@ -31,5 +44,8 @@ enum err_code libcurl_load(struct libcurl *out, struct err *err) MUST_USE;
 /* A file with the authorities that this system trusts, if the library would look for
  * one that is not here, as one of another system does; NULL: its own is right. */
 const char *libcurl_authorities(const struct libcurl *lib);
+
+/* Restricts the request and its redirects to HTTP and HTTPS; false if that fails. */
+bool libcurl_allow_only_http(const struct libcurl *lib, CURL *curl);
 
 #endif

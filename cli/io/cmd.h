@@ -8,8 +8,6 @@
 
 int cmd_init(const struct opts *opts);
 /* `init --from`, and whether the words after `init` ask for it. */
-int cmd_init_from(const struct opts *opts);
-bool init_has_from(char *const *words);
 int cmd_convert(const struct opts *opts);
 int cmd_run(const struct opts *opts);
 int cmd_plan(const struct opts *opts);
@@ -19,6 +17,7 @@ int cmd_submit(const struct opts *opts);
 int cmd_ask_tell(const struct opts *opts);
 int cmd_enqueue(const struct opts *opts);
 int cmd_import(const struct opts *opts);
+int cmd_import_mlflow(const struct opts *opts);
 int cmd_pause(const struct opts *opts);
 int cmd_resume(const struct opts *opts);
 int cmd_retry(const struct opts *opts);

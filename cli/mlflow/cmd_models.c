@@ -12,9 +12,24 @@
 #include "base/str.h"
 #include "cli/io/where_options.h"
 #include "cli/mlflow/models.h"
+#include "mlflow/registry/model_add.h"
 
 /* As in cmd_look.c. */
 #define ANSWER_BYTES_MAX ((size_t)512 * 1024 * 1024)
+
+static enum err_code models_add(struct models *models, struct err *err)
+{
+    struct model_ref ref = { .name = models->args[0] };
+    const struct model_add add = { .where = &models->where,
+                                   .look = models->look,
+                                   .name = ref.name,
+                                   .from = models->args[1],
+                                   .path =
+                                       models->args_len > 2 ? models->args[2] : NULL,
+                                   .description = models->opts->values[OPT_MESSAGE] };
+    enum err_code code = model_add_version(&add, &ref.version, err);
+    return code == ERR_OK ? models_tell(models, &ref, "added", err) : code;
+}
 
 /* ---- stages ---- */
 
@@ -182,45 +197,11 @@ static enum err_code rename_model(struct models *models, struct err *err)
 
 /* ---- rm ---- */
 
-/* Somebody may load it by a name that does not say which version it is. */
-static bool is_served(const json_t *object)
-{
-    const char *stage = json_text(object, "current_stage");
-    return json_array_size(json_object_get(object, "aliases")) > 0
-           || strcmp(stage, "Staging") == 0 || strcmp(stage, "Production") == 0;
-}
-
-/* What is in use is not removed by a slip of the hand. */
-static enum err_code
-check_unused(struct models *models, const struct model_ref *ref, struct err *err)
-{
-    AUTO_JSON json_t *request = model_ref_args(ref);
-    AUTO_JSON json_t *answer = NULL;
-    const json_t *latest = json_object_get(ref->model, "latest_versions");
-    enum err_code code = ERR_OK;
-    bool served = false;
-    if (ref->version != 0) {
-        code = look_track(models->look, EP_VERSION_GET, request, &answer, err);
-        served = is_served(json_object_get(answer, "model_version"));
-    } else {
-        served = is_served(ref->model);
-        for (size_t i = 0; i < json_array_size(latest); i++) {
-            served = served || is_served(json_array_get(latest, i));
-        }
-    }
-    return code == ERR_OK && served
-               ? err_set(err, ERR_USAGE,
-                         "'%.100s' is in use: it has an alias, or is in Staging or "
-                         "Production; take that away first",
-                         models->args[0])
-               : code;
-}
-
 static enum err_code rm(struct models *models, struct err *err)
 {
     AUTO_MODEL struct model_ref ref = { .model = NULL };
     if (model_find(models->look, models->args[0], &ref, err) != ERR_OK
-        || check_unused(models, &ref, err) != ERR_OK) {
+        || model_check_unused(models->look, &ref, models->args[0], err) != ERR_OK) {
         return err->code;
     }
     AUTO_JSON json_t *request = model_ref_args(&ref);

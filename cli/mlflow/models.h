@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* models.h – what the files of `winnow models` share.
  *
- *   cmd_models.c    its words, and most of those that change something
- *   models_add.c    the one that makes versions
+ *   cmd_models.c    its words, and those that change something
  *   models_look.c   those that only look, and what is printed
- *   models_shape.c  in which shape
  *
  * Which model or version a text means says model_ref.h. */
 #ifndef CLI_MLFLOW_MODELS_H
@@ -21,6 +19,7 @@
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "mlflow/registry/model_ref.h"
+#include "mlflow/registry/shape.h"
 
 /* The verb at work. */
 struct models {
@@ -56,26 +55,6 @@ enum err_code models_tell(struct models *models,
 enum err_code models_tell_check(struct models *models,
                                 const struct model_ref *ref,
                                 struct err *err) MUST_USE;
-
-/* ---- models_shape.c ---- */
-
-/* Copies a member under another name, unless it is absent or an empty text. */
-void models_take(json_t *to, const char *as, const json_t *from, const char *name);
-/* New objects of what MLflow's interface answers with. */
-json_t *model_shape(const json_t *model);
-json_t *version_shape(const json_t *version);
-json_t *request_shape(const json_t *request);
-json_t *event_shape(const json_t *event);
-/* For tables, which have no lists: a member's texts as one. */
-void models_join(json_t *row, const char *name);
-/* For people: the version's check in place of its tags. */
-void models_join_check(json_t *row);
-/* For people: the endpoint's last word, and what was asked as NAME=VALUE. */
-void event_shorten(json_t *row);
-
-/* ---- models_add.c ---- */
-
-enum err_code models_add(struct models *models, struct err *err) MUST_USE;
 
 /* The names of the commands of `winnow models`; NULL behind the last. */
 const char *models_word(size_t i);

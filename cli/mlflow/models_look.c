@@ -5,11 +5,10 @@
 
 #include <string.h>
 
-#include "base/map.h"
 #include "base/mem.h"
 #include "base/str.h"
 #include "cli/io/pages.h"
-#include "core/ids.h"
+#include "mlflow/registry/check_tags.h"
 
 static const struct output_column model_columns[] = {
     { "name", "model", OUTPUT_TEXT },
@@ -50,64 +49,55 @@ static const struct output_column event_columns[] = {
     { "action", "action", OUTPUT_TEXT }, { "request", "with", OUTPUT_TEXT },
 };
 
-/* ---- what belongs to a version ---- */
+/* ---- cells for tables ---- */
 
-/* The run that a version comes from, as `winnow runs` gives it; NULL: it is not here.
- */
-static enum err_code
-find_run(struct models *models, const json_t *version, json_t **out, struct err *err)
+/* Tables have no lists: joins the strings of an array. */
+static void models_join(json_t *row, const char *name)
 {
-    const char *run_id = json_text(version, "run_id");
-    AUTO_JSON json_t *args = json_object();
-    AUTO_JSON json_t *answer = NULL;
-    *out = NULL;
-    if (!run_id_is_valid(run_id)) {
-        return ERR_OK;
-    }
-    AUTO_FREE char *filter = mem_printf("run_id = '%s'", run_id);
-    json_put_str(args, "filter", filter);
-    json_put_str(args, "view", "all");
-    enum err_code code = look_query(models->look, "search", args, &answer, err);
-    if (code == ERR_OK) {
-        *out = json_incref(json_array_get(json_object_get(answer, "runs"), 0));
-    }
-    return code;
-}
-
-/* Open requests for another stage; a new array. */
-static enum err_code
-find_requests(struct models *models, const json_t *row, json_t **out, struct err *err)
-{
-    AUTO_JSON json_t *request = json_object();
-    AUTO_JSON json_t *answer = NULL;
-    models_take(request, "name", row, "name");
-    models_take(request, "version", row, "version");
-    enum err_code code =
-        look_track(models->look, EP_REQUEST_LIST, request, &answer, err);
-    const json_t *list = json_object_get(answer, "requests");
-    *out = json_array();
+    const json_t *list = json_object_get(row, name);
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     for (size_t i = 0; i < json_array_size(list); i++) {
-        json_push(*out, request_shape(json_array_get(list, i)));
+        strbuf_addf(&text, "%s%s", i > 0 ? ", " : "",
+                    json_string_value(json_array_get(list, i)));
     }
-    return code;
+    json_put_str(row, name, strbuf_cstr(&text));
 }
 
-/* Adds the run's name and the stages that are asked for. */
-static enum err_code add_context(struct models *models, json_t *row, struct err *err)
+/* Shows the version's check instead of its tags. */
+static void models_join_check(json_t *row)
 {
-    AUTO_JSON json_t *run = NULL;
-    AUTO_JSON json_t *requests = NULL;
-    enum err_code code = find_run(models, row, &run, err);
-    if (code == ERR_OK) {
-        code = find_requests(models, row, &requests, err);
+    json_t *tags = json_object_get(row, "tags");
+    models_take(json_object_get(row, "check"), "metrics", tags, CHECK_TAG_METRICS);
+    void *next = NULL;
+    const char *key = NULL;
+    json_t *value = NULL;
+    json_object_foreach_safe(tags, next, key, value)
+    {
+        if (strncmp(key, CHECK_TAG, strlen(CHECK_TAG)) == 0) {
+            json_object_del(tags, key);
+        }
     }
-    models_take(row, "run", run, "name");
-    json_t *asked = json_array();
-    for (size_t i = 0; i < json_array_size(requests); i++) {
-        json_push(asked, json_string(json_text(json_array_get(requests, i), "stage")));
+}
+
+/* Shortens the action to its last word, and the request to NAME=VALUE pairs. */
+static void event_shorten(json_t *row)
+{
+    const char *whole = json_text(row, "action");
+    bool asks = strcmp(whole, "transition-requests/create") == 0;
+    const char *slash = asks ? "/request" : strchr(whole, '/');
+    const char *key = NULL;
+    json_t *value = NULL;
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    json_object_foreach(json_object_get(row, "request"), key, value)
+    {
+        strbuf_addf(&text, "%s%s=", text.len > 0 ? " " : "", key);
+        output_cell(value, &text);
     }
-    json_put(row, "requested", asked);
-    return code;
+    json_put_str(row, "request", strbuf_cstr(&text));
+    if (slash != NULL) {
+        AUTO_FREE char *action = mem_strdup(slash + 1);
+        json_put_str(row, "action", action);
+    }
 }
 
 /* ---- lists ---- */
@@ -161,7 +151,7 @@ get_versions(struct models *models, const char *name, json_t *rows, struct err *
         code = get_rows(models, &pages, version_shape, rows, err);
     }
     for (size_t i = 0; i < json_array_size(rows) && code == ERR_OK; i++) {
-        code = add_context(models, json_array_get(rows, i), err);
+        code = version_add_context(models->look, json_array_get(rows, i), err);
     }
     return code;
 }
@@ -217,20 +207,6 @@ show_model(struct models *models, const struct model_ref *ref, struct err *err)
     return ERR_OK;
 }
 
-static enum err_code get_version(struct models *models,
-                                 const struct model_ref *ref,
-                                 json_t **out,
-                                 struct err *err)
-{
-    AUTO_JSON json_t *request = model_ref_args(ref);
-    AUTO_JSON json_t *answer = NULL;
-    if (look_track(models->look, EP_VERSION_GET, request, &answer, err) != ERR_OK) {
-        return err->code;
-    }
-    *out = version_shape(json_object_get(answer, "model_version"));
-    return ERR_OK;
-}
-
 /* With what its run had, and who asks for which stage. */
 static enum err_code
 show_version(struct models *models, const struct model_ref *ref, struct err *err)
@@ -238,15 +214,15 @@ show_version(struct models *models, const struct model_ref *ref, struct err *err
     AUTO_JSON json_t *row = NULL;
     AUTO_JSON json_t *run = NULL;
     json_t *requests = NULL;
-    if (get_version(models, ref, &row, err) != ERR_OK
-        || find_run(models, row, &run, err) != ERR_OK) {
+    if (version_get(models->look, ref, &row, err) != ERR_OK
+        || version_find_run(models->look, row, &run, err) != ERR_OK) {
         return err->code;
     }
     models_take(row, "run", run, "name");
     models_take(row, "run_status", run, "status");
     models_take(row, "params", run, "params");
     models_take(row, "metrics", run, "metrics");
-    enum err_code code = find_requests(models, row, &requests, err);
+    enum err_code code = version_find_requests(models->look, row, &requests, err);
     json_put(row, "requests", requests);
     if (code != ERR_OK) {
         return code;
@@ -288,7 +264,7 @@ print_now(struct models *models, const struct model_ref *ref, struct err *err)
     AUTO_JSON json_t *request = model_ref_args(ref);
     enum err_code code = ERR_OK;
     if (ref->version != 0) {
-        code = get_version(models, ref, &row, err);
+        code = version_get(models->look, ref, &row, err);
     } else {
         code = look_track(models->look, EP_MODEL_GET, request, &answer, err);
         row = model_shape(json_object_get(answer, "registered_model"));
@@ -306,7 +282,7 @@ models_tell_check(struct models *models, const struct model_ref *ref, struct err
     if (models->format != OUTPUT_TABLE) {
         return ERR_OK; /* models_tell has told it */
     }
-    enum err_code code = get_version(models, ref, &row, err);
+    enum err_code code = version_get(models->look, ref, &row, err);
     const json_t *check = json_object_get(row, "check");
     const char *result = json_text(check, "result");
     if (code == ERR_OK && check != NULL) {

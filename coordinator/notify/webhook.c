@@ -8,12 +8,6 @@
 #include "base/sys/libcurl.h"
 
 #define REDIRECTS_MAX 3L
-/* CURLOPT_PROTOCOLS_STR and CURLOPT_REDIR_PROTOCOLS_STR, since 7.85, … */
-#define OPT_SCHEMES       ((CURLoption)(CURLOPTTYPE_STRINGPOINT + 318))
-#define OPT_REDIR_SCHEMES ((CURLoption)(CURLOPTTYPE_STRINGPOINT + 319))
-/* … and what was there before, CURLOPT_PROTOCOLS and CURLOPT_REDIR_PROTOCOLS. */
-#define OPT_OLD_SCHEMES       ((CURLoption)(CURLOPTTYPE_LONG + 181))
-#define OPT_OLD_REDIR_SCHEMES ((CURLoption)(CURLOPTTYPE_LONG + 182))
 
 /* Gives it as taken. */
 /* NOLINTNEXTLINE(readability-non-const-parameter): libcurl's type */
@@ -22,17 +16,6 @@ static size_t drop(char *data, size_t size, size_t len, void *ctx)
     UNUSED(data);
     UNUSED(ctx);
     return size * len;
-}
-
-/* Nothing but the web; false: that cannot be had. */
-static bool only_web(const struct libcurl *lib, CURL *curl)
-{
-    static const char schemes[] = "http,https";
-    const long old = CURLPROTO_HTTP | CURLPROTO_HTTPS;
-    return (lib->set(curl, OPT_SCHEMES, schemes) == CURLE_OK
-            || lib->set(curl, OPT_OLD_SCHEMES, old) == CURLE_OK)
-           && (lib->set(curl, OPT_REDIR_SCHEMES, schemes) == CURLE_OK
-               || lib->set(curl, OPT_OLD_REDIR_SCHEMES, old) == CURLE_OK);
 }
 
 static enum err_code judge(const struct libcurl *lib,
@@ -68,7 +51,7 @@ web_post(const char *url, const char *json, int64_t limit_ms, struct err *err)
     }
     /* NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): it is loaded */
     CURL *curl = lib.init();
-    if (curl == NULL || !only_web(&lib, curl)) {
+    if (curl == NULL || !libcurl_allow_only_http(&lib, curl)) {
         lib.cleanup(curl);
         return err_set(err, ERR_INVALID, "libcurl does not work");
     }

@@ -13,10 +13,10 @@
 #include "base/str.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "cli/io/output.h"
-#include "cli/io/pages.h"
 #include "mlflow/mlruns.h"
 
+/* Rows of a search read at once. */
+#define ROWS_PAGE 1000
 /* Points read at once. */
 #define POINTS_PAGE 20000
 /* Text of so many points, and to spare. */
@@ -28,7 +28,7 @@
 
 struct job {
     struct look *look;
-    const struct opts *opts;
+    const struct mlflow_export_config *config;
     struct mlruns *mlruns;
     uint64_t counts[TARGET_CHANGED + 1]; /* of runs */
     uint64_t left_out;
@@ -38,14 +38,14 @@ struct job {
 /* Everything is exported, not just some runs. */
 static bool is_whole(const struct job *job)
 {
-    return job->opts->args_len == 0 && !opt_given(job->opts, OPT_FILTER);
+    return job->config->names_len == 0 && job->config->filter == NULL;
 }
 
 static void report(void *ctx, const char *whose, const char *what, const char *why)
 {
     struct job *job = ctx;
     if (job->left_out++ < REPORTS_MAX) {
-        output_say("%s: without %s: %s", whose, what, why);
+        job->config->warn("%s: without %s: %s", whose, what, why);
     }
 }
 
@@ -223,11 +223,11 @@ static enum err_code write_outputs(struct job *job, const json_t *run, struct er
 static void tell_progress(struct job *job)
 {
     struct mono now = clock_mono();
-    if (!opt_given(job->opts, OPT_QUIET) && !mono_before(now, job->say_next)) {
+    if (!job->config->quiet && !mono_before(now, job->say_next)) {
         job->say_next = mono_add_ms(now, PROGRESS_MS);
-        output_say("%" PRIu64 " runs so far", job->counts[TARGET_OPEN]
-                                                  + job->counts[TARGET_SAME]
-                                                  + job->counts[TARGET_CHANGED]);
+        job->config->warn("%" PRIu64 " runs so far", job->counts[TARGET_OPEN]
+                                                         + job->counts[TARGET_SAME]
+                                                         + job->counts[TARGET_CHANGED]);
     }
 }
 
@@ -262,38 +262,58 @@ static enum err_code write_run(struct job *job, const char *id, struct err *err)
     return is_whole(job) ? ERR_OK : write_outputs(job, run, err);
 }
 
-/* Searches `of` and all below it; NULL: all runs. */
-static enum err_code
-begin_pages(struct job *job, const char *of, struct pages *pages, struct err *err)
-{
-    *pages = (struct pages){ .look = job->look, .verb = "search", .member = "runs" };
-    enum err_code code = pages_init(pages, job->opts, NULL, err);
-    if (code == ERR_OK) {
-        json_put_str(pages->args, "view", "all");
-    }
-    if (code == ERR_OK && of != NULL) {
-        json_put_str(pages->args, "below", of);
-    }
-    return code;
-}
-
-/* Calls fn for each object, page by page. */
 typedef enum err_code (*object_fn)(struct job *job, json_t *object, struct err *err);
 
+/* A search, and what to do with each row. */
+struct listing {
+    const char *query;         /* of store_query; NULL: … */
+    enum endpoint_id endpoint; /* … this endpoint of MLflow's interface */
+    const char *member;        /* of the response, with the rows */
+    json_t *args;              /* owned; may be NULL */
+    object_fn fn;              /* NULL: rows are appended to `rows` */
+    json_t *rows;
+};
+
+/* Reads all pages. Takes listing->args. */
 static enum err_code
-each_row(struct job *job, struct pages *pages, object_fn fn, struct err *err)
+each(struct job *job, const struct listing *listing, struct err *err)
 {
-    enum err_code code = ERR_OK;
-    size_t len = 1;
-    while (code == ERR_OK && len > 0) {
-        AUTO_JSON json_t *rows = NULL;
-        code = pages_next(pages, &rows, err);
-        len = json_array_size(rows);
-        for (size_t i = 0; i < len && code == ERR_OK; i++) {
-            code = fn(job, json_array_get(rows, i), err);
+    AUTO_JSON json_t *args = listing->args != NULL ? listing->args : json_object();
+    json_put_i64(args, "max_results", ROWS_PAGE);
+    for (;;) {
+        AUTO_JSON json_t *page = NULL;
+        enum err_code code =
+            listing->query != NULL
+                ? look_query(job->look, listing->query, args, &page, err)
+                : look_track(job->look, listing->endpoint, args, &page, err);
+        const json_t *rows = json_object_get(page, listing->member);
+        for (size_t i = 0; i < json_array_size(rows) && code == ERR_OK; i++) {
+            if (listing->fn != NULL) {
+                code = listing->fn(job, json_array_get(rows, i), err);
+            } else {
+                json_push(listing->rows, json_incref(json_array_get(rows, i)));
+            }
         }
+        const char *token = json_text(page, "next_page_token");
+        if (code != ERR_OK || json_array_size(rows) == 0 || token[0] == '\0') {
+            return code;
+        }
+        json_put_str(args, "page_token", token);
     }
-    return code;
+}
+
+/* Arguments of the search for `of` and all runs below it; NULL: for all runs. */
+static json_t *search_args(const struct job *job, const char *of)
+{
+    json_t *args = json_object();
+    json_put_str(args, "view", "all");
+    if (job->config->filter != NULL) {
+        json_put_str(args, "filter", job->config->filter);
+    }
+    if (of != NULL) {
+        json_put_str(args, "below", of);
+    }
+    return args;
 }
 
 static enum err_code write_found(struct job *job, json_t *run, struct err *err)
@@ -305,34 +325,14 @@ static enum err_code write_found(struct job *job, json_t *run, struct err *err)
 
 static enum err_code write_runs(struct job *job, const char *of, struct err *err)
 {
-    AUTO_PAGES struct pages pages = { .look = NULL };
-    enum err_code code = begin_pages(job, of, &pages, err);
-    return code == ERR_OK ? each_row(job, &pages, write_found, err) : code;
+    const struct listing runs = { .query = "search",
+                                  .member = "runs",
+                                  .args = search_args(job, of),
+                                  .fn = write_found };
+    return each(job, &runs, err);
 }
 
 /* ---- what belongs to no run ---- */
-
-/* All objects that an endpoint gives. */
-struct listing {
-    enum endpoint_id endpoint;
-    const char *member;
-    json_t *args; /* owned */
-    object_fn fn;
-};
-
-static enum err_code
-each(struct job *job, const struct listing *listing, struct err *err)
-{
-    static const struct opts none;
-    AUTO_PAGES struct pages pages = { .look = job->look,
-                                      .endpoint = listing->endpoint,
-                                      .member = listing->member };
-    enum err_code code = pages_init(&pages, &none, NULL, err);
-    IGNORE_ERR(json_object_update(pages.args, listing->args),
-               "fails only without memory");
-    json_decref(listing->args);
-    return code == ERR_OK ? each_row(job, &pages, listing->fn, err) : code;
-}
 
 /* With the models logged in it, if all are exported. */
 static enum err_code
@@ -370,20 +370,20 @@ static enum err_code put_place(struct job *job, json_t *version, struct err *err
 static enum err_code
 find_versions(struct job *job, const json_t *model, json_t *versions, struct err *err)
 {
-    static const struct opts none;
-    AUTO_PAGES struct pages pages = { .look = job->look,
-                                      .endpoint = EP_VERSION_SEARCH,
-                                      .member = "model_versions" };
-    AUTO_JSON json_t *found = NULL;
+    AUTO_JSON json_t *found = json_array();
+    const struct listing all = { .endpoint = EP_VERSION_SEARCH,
+                                 .member = "model_versions",
+                                 .args = json_object(),
+                                 .rows = found };
     const char *name = json_text(model, "name");
     /* A name with both quotes cannot be said: then all versions are looked at. */
     char quote = strchr(name, '\'') != NULL ? '"' : '\'';
     bool can_be_said = strchr(name, quote) == NULL;
     AUTO_FREE char *filter = mem_printf("name = %c%s%c", quote, name, quote);
-    enum err_code code = pages_init(&pages, &none, can_be_said ? filter : NULL, err);
-    if (code == ERR_OK) {
-        code = pages_all(&pages, &found, err);
+    if (can_be_said) {
+        json_put_str(all.args, "filter", filter);
     }
+    enum err_code code = each(job, &all, err);
     for (size_t i = 0; i < json_array_size(found) && code == ERR_OK; i++) {
         json_t *version = json_array_get(found, i);
         if (strcmp(json_text(version, "name"), name) == 0) {
@@ -419,10 +419,10 @@ typedef enum err_code (*chosen_fn)(struct job *job, const char *of, struct err *
 
 static enum err_code each_chosen(struct job *job, chosen_fn fn, struct err *err)
 {
-    const struct opts *opts = job->opts;
-    enum err_code code = opts->args_len == 0 ? fn(job, NULL, err) : ERR_OK;
-    for (size_t i = 0; i < opts->args_len && code == ERR_OK; i++) {
-        code = fn(job, opts->args[i], err);
+    const struct mlflow_export_config *config = job->config;
+    enum err_code code = config->names_len == 0 ? fn(job, NULL, err) : ERR_OK;
+    for (size_t i = 0; i < config->names_len && code == ERR_OK; i++) {
+        code = fn(job, config->names[i], err);
     }
     return code;
 }
@@ -430,11 +430,10 @@ static enum err_code each_chosen(struct job *job, chosen_fn fn, struct err *err)
 /* Whether the name and the filter mean something, before anything is made. */
 static enum err_code check_runs(struct job *job, const char *of, struct err *err)
 {
-    AUTO_PAGES struct pages pages = { .look = NULL };
+    AUTO_JSON json_t *args = search_args(job, of);
     AUTO_JSON json_t *first = NULL;
-    enum err_code code = begin_pages(job, of, &pages, err);
-    pages.left = 1;
-    return code == ERR_OK ? pages_next(&pages, &first, err) : code;
+    json_put_i64(args, "max_results", 1);
+    return look_query(job->look, "search", args, &first, err);
 }
 
 static enum err_code write_all(struct job *job, struct err *err)
@@ -458,41 +457,42 @@ static void tell(const struct job *job, const char *dir)
 {
     uint64_t changed = job->counts[TARGET_CHANGED];
     if (job->left_out > REPORTS_MAX) {
-        output_say("… and without %" PRIu64 " more", job->left_out - REPORTS_MAX);
+        job->config->warn("… and without %" PRIu64 " more",
+                          job->left_out - REPORTS_MAX);
     }
     if (changed > 0) {
-        output_say("%" PRIu64 " run%s changed in '%s' and stay%s as there", changed,
-                   changed == 1 ? " was" : "s were", dir, changed == 1 ? "s" : "");
+        job->config->warn("%" PRIu64 " run%s changed in '%s' and stay%s as there",
+                          changed, changed == 1 ? " was" : "s were", dir,
+                          changed == 1 ? "s" : "");
     }
-    output_say("'%s' has %" PRIu64 " new or renewed runs, %" PRIu64 " were there", dir,
-               job->counts[TARGET_OPEN], job->counts[TARGET_SAME]);
+    job->config->warn("'%s' has %" PRIu64 " new or renewed runs, %" PRIu64
+                      " were there",
+                      dir, job->counts[TARGET_OPEN], job->counts[TARGET_SAME]);
 }
 
-enum err_code export_mlflow(struct look *look,
-                            const struct opts *opts,
+enum err_code mlflow_export(struct look *look,
+                            const struct mlflow_export_config *config,
                             bool *complete_out,
                             struct err *err)
 {
     struct job job = { .look = look,
-                       .opts = opts,
+                       .config = config,
                        .say_next = mono_add_ms(clock_mono(), PROGRESS_MS) };
-    struct mlruns_config config = { .dir = opts->values[OPT_MLFLOW],
-                                    .report = report,
-                                    .ctx = &job };
+    struct mlruns_config target = { .dir = config->dir, .report = report, .ctx = &job };
     AUTO_FREE char *origin = NULL;
     enum err_code code = look_home_id(look, &origin, err);
-    config.origin = origin;
+    target.origin = origin;
     if (code == ERR_OK) {
         code = each_chosen(&job, check_runs, err);
     }
     if (code == ERR_OK) {
-        code = mlruns_open(&config, &job.mlruns, err);
+        code = mlruns_open(&target, &job.mlruns, err);
     }
     if (code == ERR_OK) {
         code = write_all(&job, err);
     }
     if (code == ERR_OK) {
-        tell(&job, config.dir);
+        tell(&job, config->dir);
     } else if (job.counts[TARGET_OPEN] > 0) {
         err_set(err, code, "%s; the same command goes on from here", err->msg);
     }

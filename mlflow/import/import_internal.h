@@ -14,6 +14,7 @@
 #include "base/map.h"
 #include "base/times.h"
 #include "base/vec.h"
+#include "mlflow/import/import_mlflow.h"
 #include "mlflow/import/tracker.h"
 #include "mlflow/source.h"
 #include "project/package/blob.h"
@@ -50,11 +51,11 @@ struct import_counts {
 };
 
 struct import {
+    const struct mlflow_import_config *config;
     struct tracker *tracker;
     struct mlflow_source *source;
     const char *home;
     bool dry_run;
-    bool quiet;
     struct import_counts counts;
     struct map_str failed; /* ids of runs, names of entries: told of already */
     struct map_str seen;   /* ids of runs that were read */

@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* import_mlflow.c – `winnow import --mlflow`: everything that a store of MLflow holds
- * comes into a home.
- *
- * Owns the order (experiments, their runs and logged models, then the registry, which
- * names runs), the counts and what is said. Does not know where MLflow keeps things,
- * nor who writes here. */
+/* import_mlflow.c – imports an MLflow store into a home: first the experiments with
+ * their runs and logged models, then the registry, which refers to runs. */
 #include "mlflow/import/import_mlflow.h"
 
 #include <stdlib.h>
@@ -13,8 +9,6 @@
 #include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "mlflow/import/import_internal.h"
 
 /* Lines about single things that are left out; the rest is counted. */
@@ -71,7 +65,7 @@ json_t *import_pairs_new(const json_t *theirs, const json_t *ours)
 void import_left_out(struct import *import, const char *what, const char *why)
 {
     if (++import->counts.left_out <= LEFT_OUT_SAID) {
-        output_say("%s is left out: %s", what, why);
+        import->config->warn("%s is left out: %s", what, why);
     }
 }
 
@@ -84,11 +78,11 @@ void import_progress(struct import *import)
 {
     const struct import_counts *counts = &import->counts;
     struct mono now = clock_mono();
-    if (import->quiet || mono_before(now, import->say_next)) {
+    if (import->config->quiet || mono_before(now, import->say_next)) {
         return;
     }
     import->say_next = mono_add_ms(now, PROGRESS_MS);
-    output_say(
+    import->config->warn(
         "%llu runs, %llu points, %llu files so far",
         (unsigned long long)(counts->runs_new + counts->runs_more + counts->runs_same),
         (unsigned long long)counts->points, (unsigned long long)counts->files);
@@ -138,13 +132,12 @@ on_done(void *ctx, const struct tracker_note *note, enum err_code code, const ch
 
 /* ---- experiments ---- */
 
-/* Repeated --experiment; without it all. */
-static bool is_chosen(const struct opts *opts, const char *name)
+static bool is_chosen(const struct mlflow_import_config *config, const char *name)
 {
     bool any = false;
-    for (size_t i = 0; i < opts->repeats_len; i++) {
+    for (size_t i = 0; i < config->experiments_len; i++) {
         any = true;
-        if (strcmp(opts->repeats[i].value, name) == 0) {
+        if (strcmp(config->experiments[i], name) == 0) {
             return true;
         }
     }
@@ -152,7 +145,7 @@ static bool is_chosen(const struct opts *opts, const char *name)
 }
 
 struct experiments {
-    const struct opts *opts;
+    const struct mlflow_import_config *config;
     json_t *chosen;
 };
 
@@ -166,7 +159,7 @@ static enum err_code choose(void *ctx, json_t *page, struct err *err)
     {
         const char *name = import_text(experiment, "name");
         if (name != NULL && import_text(experiment, "experiment_id") != NULL
-            && is_chosen(experiments->opts, name)) {
+            && is_chosen(experiments->config, name)) {
             json_push(experiments->chosen, json_incref(experiment));
         }
     }
@@ -174,22 +167,23 @@ static enum err_code choose(void *ctx, json_t *page, struct err *err)
 }
 
 /* Each name that was given must be one. */
-static enum err_code
-check_chosen(const struct opts *opts, const json_t *chosen, struct err *err)
+static enum err_code check_chosen(const struct mlflow_import_config *config,
+                                  const json_t *chosen,
+                                  struct err *err)
 {
-    for (size_t i = 0; i < opts->repeats_len; i++) {
+    for (size_t i = 0; i < config->experiments_len; i++) {
         size_t k = 0;
         size_t len = json_array_size(chosen);
         while (k < len
                && strcmp(import_text(json_array_get(chosen, k), "name"),
-                         opts->repeats[i].value)
+                         config->experiments[i])
                       != 0) {
             k++;
         }
         if (k == len) {
             return err_set(err, ERR_NOTFOUND,
                            "there is no experiment '%s' in that store",
-                           opts->repeats[i].value);
+                           config->experiments[i]);
         }
     }
     return ERR_OK;
@@ -250,15 +244,15 @@ import_one(struct import *import, const json_t *experiment, struct err *err)
 
 /* ---- all of it ---- */
 
-static enum err_code
-import_all(struct import *import, const struct opts *opts, struct err *err)
+static enum err_code import_all(struct import *import, struct err *err)
 {
+    const struct mlflow_import_config *config = import->config;
     AUTO_JSON json_t *chosen = json_array();
-    struct experiments experiments = { .opts = opts, .chosen = chosen };
+    struct experiments experiments = { .config = config, .chosen = chosen };
     enum err_code code = import->source->ops->list(import->source, MLFLOW_EXPERIMENTS,
                                                    NULL, choose, &experiments, err);
     if (code == ERR_OK) {
-        code = check_chosen(opts, chosen, err);
+        code = check_chosen(config, chosen, err);
     }
     for (size_t i = 0; i < json_array_size(chosen) && code == ERR_OK; i++) {
         code = import_one(import, json_array_get(chosen, i), err);
@@ -269,7 +263,7 @@ import_all(struct import *import, const struct opts *opts, struct err *err)
     if (code == ERR_OK) { /* the registry asks where files of runs are */
         code = tracker_flush(import->tracker, err);
     }
-    if (code == ERR_OK && opts->repeats_len == 0) {
+    if (code == ERR_OK && config->experiments_len == 0) {
         code = import_registry(import, err);
     }
     if (code == ERR_OK) {
@@ -307,22 +301,18 @@ static json_t *summary_of(const struct import_counts *counts)
     return summary;
 }
 
-static int print_summary(const struct import *import, enum output_format format)
+static void warn_of_omissions(const struct import *import)
 {
-    AUTO_JSON json_t *summary = summary_of(&import->counts);
-    AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
-    output_object(summary, format, &out);
     if (import->counts.left_out > LEFT_OUT_SAID) {
-        output_say("%llu more are left out",
-                   (unsigned long long)(import->counts.left_out - LEFT_OUT_SAID));
+        import->config->warn(
+            "%llu more are left out",
+            (unsigned long long)(import->counts.left_out - LEFT_OUT_SAID));
     }
     if (import->counts.files_lost > 0) {
-        output_say(
+        import->config->warn(
             "where the files of %llu runs may be is not known: give --artifacts DIR",
             (unsigned long long)import->counts.files_lost);
     }
-    int status = output_flush_as(&out, format);
-    return status == 0 && import->counts.left_out > 0 ? 1 : status;
 }
 
 static void import_fini(struct import *import)
@@ -335,11 +325,10 @@ static void import_fini(struct import *import)
     vec_fini(&import->late);
 }
 
-static enum err_code
-open_both(struct import *import, const struct opts *opts, struct err *err)
+static enum err_code open_both(struct import *import, struct err *err)
 {
-    const struct mlflow_config source = { .place = opts->values[OPT_MLFLOW],
-                                          .artifacts = opts->values[OPT_ARTIFACTS],
+    const struct mlflow_config source = { .place = import->config->source,
+                                          .artifacts = import->config->artifacts,
                                           .report = report,
                                           .report_ctx = import };
     const struct tracker_config tracker = { .home = import->home,
@@ -356,32 +345,26 @@ open_both(struct import *import, const struct opts *opts, struct err *err)
     return code == ERR_OK ? tracker_open(&tracker, &import->tracker, err) : code;
 }
 
-int import_mlflow(const struct opts *opts)
+enum err_code mlflow_import(const struct mlflow_import_config *config,
+                            json_t **summary_out,
+                            struct err *err)
 {
-    struct err err = { 0 };
-    struct where where;
-    enum output_format format = OUTPUT_TABLE;
-    where_resolve_home(opts, &where);
-    struct import import = { .home = where.home,
-                             .dry_run = opt_given(opts, OPT_DRY_RUN),
-                             .quiet = opt_given(opts, OPT_QUIET),
+    struct import import = { .config = config,
+                             .home = config->home,
+                             .dry_run = config->dry_run,
                              .say_next = mono_add_ms(clock_mono(), PROGRESS_MS) };
     map_str_init(&import.failed);
     map_str_init(&import.seen);
-    enum err_code code = output_format_get(opts, &format, &err);
-    if (code == ERR_OK && opt_given(opts, OPT_CONNECT)) {
-        code = err_set(&err, ERR_USAGE, "--mlflow needs the home itself: give --home");
+    enum err_code code = open_both(&import, err);
+    if (code == ERR_OK) {
+        code = import_all(&import, err);
     }
     if (code == ERR_OK) {
-        code = open_both(&import, opts, &err);
+        warn_of_omissions(&import);
+        *summary_out = summary_of(&import.counts);
+    } else if (import.counts.runs_new + import.counts.runs_more > 0) {
+        err_set(err, code, "%s; the same command goes on from here", err->msg);
     }
-    if (code == ERR_OK) {
-        code = import_all(&import, opts, &err);
-    }
-    if (code != ERR_OK && import.counts.runs_new + import.counts.runs_more > 0) {
-        err_set(&err, code, "%s; the same command goes on from here", err.msg);
-    }
-    int status = code == ERR_OK ? print_summary(&import, format) : output_fail(&err);
     import_fini(&import);
-    return status;
+    return code;
 }

@@ -1,11 +1,29 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* import_mlflow.h – `winnow import --mlflow PLACE`. */
+/* import_mlflow.h – imports an MLflow directory, database or server into a home. */
 #ifndef MLFLOW_IMPORT_IMPORT_MLFLOW_H
 #define MLFLOW_IMPORT_IMPORT_MLFLOW_H
 
-#include "cli/io/opt.h"
+#include <stdbool.h>
 
-/* Carries it out; gives the exit status: 1 when something was left out. */
-int import_mlflow(const struct opts *opts);
+#include "base/err.h"
+#include "base/json.h"
+#include "base/warn.h"
+
+struct mlflow_import_config {
+    const char *home;
+    const char *source,
+        *artifacts; /* `place` and `artifacts` of struct mlflow_config */
+    const char *const *experiments; /* names; none: all, and the registry too */
+    size_t experiments_len;
+    bool dry_run;
+    bool quiet;    /* no progress lines */
+    warn_fn *warn; /* gets progress lines and skipped items */
+};
+
+/* *summary_out is a new object of counts; "left_out" counts the skipped items. A
+ * repeated import adds only what is missing. `err` must not be NULL. */
+enum err_code mlflow_import(const struct mlflow_import_config *config,
+                            json_t **summary_out,
+                            struct err *err) MUST_USE;
 
 #endif

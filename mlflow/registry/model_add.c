@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* model_add.c – `winnow models add`: what a run left, or a folder of this machine,
- * becomes a version of a model.
- * Owns what the words mean. Knows that MLflow marks a model's folder with a file. Does
- * not know what is in them. */
-#include "cli/mlflow/models.h"
+/* model_add.c – registers an artifact of a run, a local directory or an address as a
+ * new version of a model. */
+#include "mlflow/registry/model_add.h"
 
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/sys/fsx.h"
 #include "mlflow/registry/model_files.h"
+#include "mlflow/registry/model_ref.h"
 
 /* The one folder among the files that MLflow would load a model from; ERR_USAGE when
  * there is none or several. */
@@ -40,11 +40,11 @@ find_folder(const json_t *files, const char *run, char **out, struct err *err)
 
 /* A run, as `resolve` tells of it; ERR_USAGE: it is a sweep. */
 static enum err_code
-find_run(struct models *models, const char *run, json_t **out, struct err *err)
+find_run(const struct model_add *add, const char *run, json_t **out, struct err *err)
 {
     AUTO_JSON json_t *found = NULL;
     bool is_here = fsx_exists(run);
-    enum err_code code = look_ask(models->look, "resolve", "ref", run, &found, err);
+    enum err_code code = look_ask(add->look, "resolve", "ref", run, &found, err);
     if (code != ERR_OK) {
         return code;
     }
@@ -59,7 +59,7 @@ find_run(struct models *models, const char *run, json_t **out, struct err *err)
 }
 
 /* Where the artifact of a run is; puts `run_id` and `source`. */
-static enum err_code put_artifact(struct models *models,
+static enum err_code put_artifact(const struct model_add *add,
                                   const char *run,
                                   const json_t *found,
                                   const char *path,
@@ -74,7 +74,7 @@ static enum err_code put_artifact(struct models *models,
     if (path != NULL) {
         json_put_str(args, "path", path);
     }
-    enum err_code code = look_query(models->look, "artifacts", args, &files, err);
+    enum err_code code = look_query(add->look, "artifacts", args, &files, err);
     if (code == ERR_OK && path == NULL) {
         code = find_folder(files, run, &folder, err);
     } else if (code == ERR_OK && json_array_size(files) == 0) {
@@ -83,7 +83,7 @@ static enum err_code put_artifact(struct models *models,
     }
     json_put_str(request, "run_id", json_text(found, "run_id"));
     if (code == ERR_OK) {
-        code = look_track(models->look, EP_RUN_GET, request, &shown, err);
+        code = look_track(add->look, EP_RUN_GET, request, &shown, err);
     }
     const json_t *info = json_object_get(json_object_get(shown, "run"), "info");
     AUTO_FREE char *source = mem_printf("%s/%s", json_text(info, "artifact_uri"),
@@ -93,8 +93,10 @@ static enum err_code put_artifact(struct models *models,
 }
 
 /* runs:/RUN/PATH, or the address of a model that is elsewhere. */
-static enum err_code
-put_address(struct models *models, const char *from, json_t *request, struct err *err)
+static enum err_code put_address(const struct model_add *add,
+                                 const char *from,
+                                 json_t *request,
+                                 struct err *err)
 {
     static const char runs[] = "runs:/";
     AUTO_JSON json_t *found = NULL;
@@ -105,15 +107,15 @@ put_address(struct models *models, const char *from, json_t *request, struct err
     const char *run = from + strlen(runs);
     size_t slash = str_chr(str_from(run), '/');
     AUTO_FREE char *name = mem_strndup(run, slash);
-    enum err_code code = find_run(models, name, &found, err);
+    enum err_code code = find_run(add, name, &found, err);
     return code == ERR_OK
-               ? put_artifact(models, name, found,
+               ? put_artifact(add, name, found,
                               run[slash] == '/' ? run + slash + 1 : NULL, request, err)
                : code;
 }
 
 /* A word that may name a run or a folder: the run, as long as there is one. */
-static enum err_code put_named(struct models *models,
+static enum err_code put_named(const struct model_add *add,
                                const char *from,
                                const char *path,
                                json_t *request,
@@ -122,41 +124,40 @@ static enum err_code put_named(struct models *models,
 {
     AUTO_JSON json_t *found = NULL;
     bool may_be_here = path == NULL && fsx_exists(from);
-    enum err_code code = find_run(models, from, &found, err);
+    enum err_code code = find_run(add, from, &found, err);
     bool is_no_run = code == ERR_NOTFOUND || code == ERR_INVALID;
     if (is_no_run && may_be_here) {
-        return model_files_find(from, output_say, files, err);
+        return model_files_find(from, add->where->warn, files, err);
     }
     if (code == ERR_OK && may_be_here) {
-        output_say("taken from the run '%s'; the folder of that name is ./%s", from,
-                   from);
+        add->where->warn("taken from the run '%s'; the folder of that name is ./%s",
+                         from, from);
     }
-    return code == ERR_OK ? put_artifact(models, from, found, path, request, err)
-                          : code;
+    return code == ERR_OK ? put_artifact(add, from, found, path, request, err) : code;
 }
 
 /* What the version is made of: `source` of the request, or files that are to be kept.
  */
-static enum err_code put_source(struct models *models,
+static enum err_code put_source(const struct model_add *add,
                                 json_t *request,
                                 struct model_files *files,
                                 struct err *err)
 {
-    const char *from = models->args[1];
-    const char *path = models->args_len > 2 ? models->args[2] : NULL;
+    const char *from = add->from;
+    const char *path = add->path;
     const char *here = model_path(from);
     bool is_address = strstr(from, ":/") != NULL;
     if (path != NULL && (here != NULL || is_address)) {
         return err_set(err, ERR_USAGE, "'%.100s' is a whole address: without '%.60s'",
                        from, path);
     }
-    return here != NULL ? model_files_find(here, output_say, files, err)
-           : is_address ? put_address(models, from, request, err)
-                        : put_named(models, from, path, request, files, err);
+    return here != NULL ? model_files_find(here, add->where->warn, files, err)
+           : is_address ? put_address(add, from, request, err)
+                        : put_named(add, from, path, request, files, err);
 }
 
 /* Keeps the files, if there are some, and names them as the source. */
-static enum err_code keep_files(struct models *models,
+static enum err_code keep_files(const struct model_add *add,
                                 const struct model_files *files,
                                 json_t *request,
                                 struct err *err)
@@ -165,8 +166,7 @@ static enum err_code keep_files(struct models *models,
     if (files->all.len == 0) {
         return ERR_OK;
     }
-    enum err_code code =
-        model_files_keep(&models->where, files, models->args[0], &id, err);
+    enum err_code code = model_files_keep(add->where, files, add->name, &id, err);
     if (code == ERR_OK) {
         AUTO_FREE char *source = mem_printf("models:/%s", id);
         json_put_str(request, "source", source);
@@ -177,47 +177,46 @@ static enum err_code keep_files(struct models *models,
 
 /* The model to add to, made if there is none of that name. */
 static enum err_code
-ensure_model(struct models *models, const char *name, struct err *err)
+ensure_model(const struct model_add *add, const char *name, struct err *err)
 {
     AUTO_JSON json_t *request = json_object();
     AUTO_JSON json_t *answer = NULL;
     json_put_str(request, "name", name);
-    enum err_code code = look_track(models->look, EP_MODEL_GET, request, &answer, err);
+    enum err_code code = look_track(add->look, EP_MODEL_GET, request, &answer, err);
     if (code != ERR_NOTFOUND) {
         return code;
     }
-    code = models_change(models, EP_MODEL_CREATE, request, err);
+    code = where_track(add->where, EP_MODEL_CREATE, request, &answer, err);
     if (code == ERR_OK) {
-        output_say("'%s' is a new model", name);
+        add->where->warn("'%s' is a new model", name);
     }
     return code == ERR_EXISTS ? ERR_OK : code; /* somebody was faster */
 }
 
-enum err_code models_add(struct models *models, struct err *err)
+enum err_code
+model_add_version(const struct model_add *add, int64_t *version_out, struct err *err)
 {
     AUTO_JSON json_t *request = json_object();
     AUTO_JSON json_t *answer = NULL;
     AUTO_MODEL_FILES struct model_files files = { .all = { 0 } };
-    const char *message = models->opts->values[OPT_MESSAGE];
     /* All that can be wrong is found before anything is made. */
-    enum err_code code = put_source(models, request, &files, err);
-    json_put_str(request, "name", models->args[0]);
-    if (message != NULL) {
-        json_put_str(request, "description", message);
+    enum err_code code = put_source(add, request, &files, err);
+    json_put_str(request, "name", add->name);
+    if (add->description != NULL) {
+        json_put_str(request, "description", add->description);
     }
     if (code == ERR_OK) {
-        code = ensure_model(models, models->args[0], err);
+        code = ensure_model(add, add->name, err);
     }
     if (code == ERR_OK) {
-        code = keep_files(models, &files, request, err);
+        code = keep_files(add, &files, request, err);
     }
     if (code == ERR_OK) {
-        code = where_track(&models->where, EP_VERSION_CREATE, request, &answer, err);
+        code = where_track(add->where, EP_VERSION_CREATE, request, &answer, err);
     }
-    struct model_ref ref = { .name = models->args[0] };
     if (code == ERR_OK) {
         code = json_get_i64(json_object_get(answer, "model_version"), "version", "",
-                            &ref.version, err);
+                            version_out, err);
     }
-    return code == ERR_OK ? models_tell(models, &ref, "added", err) : code;
+    return code;
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/str.h"
@@ -188,4 +189,39 @@ json_t *model_ref_args(const struct model_ref *ref)
         json_put_i64(args, "version", ref->version);
     }
     return args;
+}
+
+/* Somebody may load it by a name that does not say which version it is. */
+static bool is_served(const json_t *object)
+{
+    const char *stage = json_text(object, "current_stage");
+    return json_array_size(json_object_get(object, "aliases")) > 0
+           || strcmp(stage, "Staging") == 0 || strcmp(stage, "Production") == 0;
+}
+
+enum err_code model_check_unused(struct look *look,
+                                 const struct model_ref *ref,
+                                 const char *text,
+                                 struct err *err)
+{
+    AUTO_JSON json_t *request = model_ref_args(ref);
+    AUTO_JSON json_t *answer = NULL;
+    const json_t *latest = json_object_get(ref->model, "latest_versions");
+    enum err_code code = ERR_OK;
+    bool served = false;
+    if (ref->version != 0) {
+        code = look_track(look, EP_VERSION_GET, request, &answer, err);
+        served = is_served(json_object_get(answer, "model_version"));
+    } else {
+        served = is_served(ref->model);
+        for (size_t i = 0; i < json_array_size(latest); i++) {
+            served = served || is_served(json_array_get(latest, i));
+        }
+    }
+    return code == ERR_OK && served
+               ? err_set(err, ERR_USAGE,
+                         "'%.100s' is in use: it has an alias, or is in Staging or "
+                         "Production; take that away first",
+                         text)
+               : code;
 }

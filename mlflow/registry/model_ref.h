@@ -34,6 +34,12 @@ enum err_code model_find_version(struct look *look,
                                  const char *text,
                                  struct model_ref *out,
                                  struct err *err) MUST_USE;
+/* ERR_USAGE if it has an alias or is in Staging or Production. `text` names it in the
+ * message. */
+enum err_code model_check_unused(struct look *look,
+                                 const struct model_ref *ref,
+                                 const char *text,
+                                 struct err *err) MUST_USE;
 /* A request's fields `name`, and `version` if there is one; a new object. */
 json_t *model_ref_args(const struct model_ref *ref);
 

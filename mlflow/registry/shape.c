@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* shape.c – the registry's answers, which are MLflow's, as winnow prints its
  * own: names that say units, numbers as numbers, tags as an object, nothing empty.
- * Pure. */
-#include "cli/mlflow/models.h"
+ * Also looks up what belongs to a version. */
+#include "mlflow/registry/shape.h"
 
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
+#include "core/ids.h"
 #include "mlflow/registry/check_tags.h"
 
 void models_take(json_t *to, const char *as, const json_t *from, const char *name)
@@ -106,32 +108,6 @@ json_t *version_shape(const json_t *version)
     return row;
 }
 
-void models_join(json_t *row, const char *name)
-{
-    const json_t *list = json_object_get(row, name);
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        strbuf_addf(&text, "%s%s", i > 0 ? ", " : "",
-                    json_string_value(json_array_get(list, i)));
-    }
-    json_put_str(row, name, strbuf_cstr(&text));
-}
-
-void models_join_check(json_t *row)
-{
-    json_t *tags = json_object_get(row, "tags");
-    models_take(json_object_get(row, "check"), "metrics", tags, CHECK_TAG_METRICS);
-    void *next = NULL;
-    const char *key = NULL;
-    json_t *value = NULL;
-    json_object_foreach_safe(tags, next, key, value)
-    {
-        if (strncmp(key, CHECK_TAG, strlen(CHECK_TAG)) == 0) {
-            json_object_del(tags, key);
-        }
-    }
-}
-
 json_t *request_shape(const json_t *request)
 {
     json_t *row = json_object();
@@ -158,22 +134,75 @@ json_t *event_shape(const json_t *event)
     return row;
 }
 
-void event_shorten(json_t *row)
+/* ---- what belongs to a version ---- */
+
+enum err_code version_find_run(struct look *look,
+                               const json_t *version,
+                               json_t **out,
+                               struct err *err)
 {
-    const char *whole = json_text(row, "action");
-    bool asks = strcmp(whole, "transition-requests/create") == 0;
-    const char *slash = asks ? "/request" : strchr(whole, '/');
-    const char *key = NULL;
-    json_t *value = NULL;
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
-    json_object_foreach(json_object_get(row, "request"), key, value)
-    {
-        strbuf_addf(&text, "%s%s=", text.len > 0 ? " " : "", key);
-        output_cell(value, &text);
+    const char *run_id = json_text(version, "run_id");
+    AUTO_JSON json_t *args = json_object();
+    AUTO_JSON json_t *answer = NULL;
+    *out = NULL;
+    if (!run_id_is_valid(run_id)) {
+        return ERR_OK;
     }
-    json_put_str(row, "request", strbuf_cstr(&text));
-    if (slash != NULL) {
-        AUTO_FREE char *action = mem_strdup(slash + 1);
-        json_put_str(row, "action", action);
+    AUTO_FREE char *filter = mem_printf("run_id = '%s'", run_id);
+    json_put_str(args, "filter", filter);
+    json_put_str(args, "view", "all");
+    enum err_code code = look_query(look, "search", args, &answer, err);
+    if (code == ERR_OK) {
+        *out = json_incref(json_array_get(json_object_get(answer, "runs"), 0));
     }
+    return code;
+}
+
+enum err_code version_find_requests(struct look *look,
+                                    const json_t *row,
+                                    json_t **out,
+                                    struct err *err)
+{
+    AUTO_JSON json_t *request = json_object();
+    AUTO_JSON json_t *answer = NULL;
+    models_take(request, "name", row, "name");
+    models_take(request, "version", row, "version");
+    enum err_code code = look_track(look, EP_REQUEST_LIST, request, &answer, err);
+    const json_t *list = json_object_get(answer, "requests");
+    *out = json_array();
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        json_push(*out, request_shape(json_array_get(list, i)));
+    }
+    return code;
+}
+
+enum err_code version_add_context(struct look *look, json_t *row, struct err *err)
+{
+    AUTO_JSON json_t *run = NULL;
+    AUTO_JSON json_t *requests = NULL;
+    enum err_code code = version_find_run(look, row, &run, err);
+    if (code == ERR_OK) {
+        code = version_find_requests(look, row, &requests, err);
+    }
+    models_take(row, "run", run, "name");
+    json_t *asked = json_array();
+    for (size_t i = 0; i < json_array_size(requests); i++) {
+        json_push(asked, json_string(json_text(json_array_get(requests, i), "stage")));
+    }
+    json_put(row, "requested", asked);
+    return code;
+}
+
+enum err_code version_get(struct look *look,
+                          const struct model_ref *ref,
+                          json_t **out,
+                          struct err *err)
+{
+    AUTO_JSON json_t *request = model_ref_args(ref);
+    AUTO_JSON json_t *answer = NULL;
+    if (look_track(look, EP_VERSION_GET, request, &answer, err) != ERR_OK) {
+        return err->code;
+    }
+    *out = version_shape(json_object_get(answer, "model_version"));
+    return ERR_OK;
 }

@@ -1,12 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* convert.c – tells other tools' files from sweep files. Owns nothing. */
+/* convert.c – recognises the files of W&B and NNI, and converts them to sweep files. */
 #include "project/convert/convert.h"
 
 #include <string.h>
 
+#include "base/limits.h"
 #include "base/mem.h"
+#include "base/sys/fsx.h"
 #include "project/infer/distribution.h"
 #include "project/infer/find.h"
+
+enum foreign {
+    FOREIGN_NONE,
+    FOREIGN_WANDB,     /* `sweep.yaml` of W&B */
+    FOREIGN_NNI_SPACE, /* `search_space.json` of NNI */
+    FOREIGN_NNI        /* its `config.yml` */
+};
 
 static bool is_space(const struct yaml_node *map)
 {
@@ -17,7 +26,7 @@ static bool is_space(const struct yaml_node *map)
     return space;
 }
 
-enum foreign foreign_of(const struct yaml_node *root)
+static enum foreign foreign_of(const struct yaml_node *root)
 {
     if (node_get(root, "sweep") != NULL) {
         return FOREIGN_NONE;
@@ -36,10 +45,11 @@ enum foreign foreign_of(const struct yaml_node *root)
     return config ? FOREIGN_NNI : FOREIGN_NONE;
 }
 
-enum err_code foreign_parse(struct str text,
-                            const char *source,
-                            struct yaml_node **out,
-                            struct err *err)
+/* Parses YAML with aliases, or JSON. */
+static enum err_code foreign_parse(struct str text,
+                                   const char *source,
+                                   struct yaml_node **out,
+                                   struct err *err)
 {
     /* JSON may be indented with tabs, which YAML refuses; no string of it holds one. */
     char *AUTO_FREE copy = mem_strndup(text.ptr, text.len);
@@ -66,4 +76,98 @@ const char *foreign_name(struct str text)
         return NULL;
     }
     UNREACHABLE();
+}
+
+static enum err_code
+read_tree(const char *path, struct yaml_node **out, struct err *err)
+{
+    struct strbuf AUTO_STRBUF text = STRBUF_INIT(YAML_BYTES_MAX);
+    enum err_code code =
+        fsx_read_text(strcmp(path, "-") == 0 ? "/dev/stdin" : path, &text, err);
+    return code == ERR_OK ? foreign_parse(strbuf_str(&text), path, out, err) : code;
+}
+
+/* An experiment has its space inside, or names the file beside it. */
+static enum err_code convert_experiment(const char *path,
+                                        const struct yaml_node *config,
+                                        struct draft *draft,
+                                        struct losses *losses,
+                                        struct err *err)
+{
+    struct yaml_node *AUTO_YAML other = NULL;
+    const struct yaml_node *space = node_get(config, "searchSpace");
+    const char *name = node_text(node_get(config, "searchSpaceFile"),
+                                 node_text(node_get(config, "searchSpacePath"), ""));
+    if (space == NULL) {
+        const char *slash = strrchr(path, '/');
+        char *AUTO_FREE folder =
+            mem_strndup(path, slash != NULL ? (size_t)(slash - path) : 0);
+        char *AUTO_FREE file =
+            slash != NULL ? fsx_path_join(folder, name) : mem_strdup(name);
+        if (read_tree(file, &other, err) != ERR_OK) {
+            return err->code;
+        }
+        space = other;
+    }
+    if (space->kind != YAML_MAP) {
+        return err_set(err, ERR_INVALID, "%s: its search space is no map of parameters",
+                       path);
+    }
+    convert_nni(space, config, draft, losses);
+    return ERR_OK;
+}
+
+static enum err_code
+convert(const char *path, struct draft *draft, struct losses *losses, struct err *err)
+{
+    struct yaml_node *AUTO_YAML root = NULL;
+    enum err_code code = read_tree(path, &root, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    switch (foreign_of(root)) {
+    case FOREIGN_WANDB:
+        convert_wandb(root, draft, losses);
+        return ERR_OK;
+    case FOREIGN_NNI_SPACE:
+        convert_nni(root, NULL, draft, losses);
+        return ERR_OK;
+    case FOREIGN_NNI:
+        return convert_experiment(path, root, draft, losses, err);
+    case FOREIGN_NONE:
+        return err_set(
+            err, ERR_INVALID,
+            "%s is neither a sweep of W&B nor a search space or experiment of NNI%s",
+            path,
+            node_get(root, "sweep") != NULL ? ": it is a sweep file already" : "");
+    }
+    UNREACHABLE();
+}
+
+/* Losses are also written as comments, for those who read the file later. */
+static void report_losses(const char *path,
+                          const struct losses *losses,
+                          warn_fn *warn,
+                          struct draft *draft)
+{
+    vec_push(&draft->title, draft_keep(draft, "Made by `winnow convert %s`.", path));
+    for (size_t i = 0; i < losses->list.len; i++) {
+        warn("%s: %s", path, losses->list.ptr[i]);
+        vec_push(&draft->title, draft_keep(draft, "- %s", losses->list.ptr[i]));
+    }
+}
+
+enum err_code
+convert_file(const char *path, warn_fn *warn, struct strbuf *out, struct err *err)
+{
+    struct draft AUTO_DRAFT draft;
+    struct losses losses = { .list = { 0 } };
+    draft_init(&draft);
+    enum err_code code = convert(path, &draft, &losses, err);
+    if (code == ERR_OK) {
+        report_losses(path, &losses, warn, &draft);
+        draft_print(&draft, out);
+    }
+    vec_fini(&losses.list);
+    return code;
 }

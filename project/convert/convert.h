@@ -5,27 +5,24 @@
 
 #include "base/strbuf.h"
 #include "base/vec.h"
+#include "base/warn.h"
 #include "base/yaml.h"
 #include "project/infer/draft.h"
 
-enum foreign {
-    FOREIGN_NONE,
-    FOREIGN_WANDB,     /* `sweep.yaml` of W&B */
-    FOREIGN_NNI_SPACE, /* `search_space.json` of NNI */
-    FOREIGN_NNI        /* its `config.yml` */
-};
-
-/* Parses one: YAML with aliases, or JSON. */
-enum err_code foreign_parse(struct str text,
-                            const char *source,
-                            struct yaml_node **out,
-                            struct err *err) MUST_USE;
-/* Whose file this is. */
-enum foreign foreign_of(const struct yaml_node *root);
-/* The same of a text, in words: "a sweep of W&B"; NULL: of none that is known. */
+/* Describes a file of another tool, as "a W&B sweep configuration"; NULL if the text is
+ * in no such format. */
 const char *foreign_name(struct str text);
 
-/* What is lost on the way. */
+/* Appends the sweep file for the file at `path` ("-": standard input). `warn` gets each
+ * setting that has no equivalent. The result may need edits; see sweep_check. */
+enum err_code convert_file(const char *path,
+                           warn_fn *warn,
+                           struct strbuf *out,
+                           struct err *err) MUST_USE;
+
+/* ---- the converters ---- */
+
+/* Descriptions of the settings that have no equivalent. */
 struct losses {
     VEC(const char *) list; /* owned by the draft */
 };

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* follow_up.c – `winnow init --from SWEEP`: the sweep file that continues from what
- * a sweep found. Owns the new name, and that the new file is valid: every change is
- * parsed before it is kept. Does not know how a parameter changes (changes.c). */
-#include "cli/io/cmd.h"
+/* follow_up.c – drafts the sweep file that continues from the results of an earlier
+ * sweep. Each change (changes.h) is kept only if the file still parses. */
+#include "project/follow_up/follow_up.h"
 
 #include <math.h>
 #include <string.h>
@@ -12,9 +11,8 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/printable.h"
 #include "base/sys/fsx.h"
-#include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "core/spec/results.h"
 #include "core/spec/spec_set.h"
 #include "project/follow_up/changes.h"
@@ -26,8 +24,7 @@
 #define DEFAULT_FILE "sweep.yaml"
 
 struct follow_up {
-    struct opts opts;
-    bool force;
+    const struct follow_up_config *config;
     /* Responses about the earlier sweep. */
     json_t *sweep, *findings, *importance, *best;
     struct spec_file file; /* its newest revision */
@@ -53,39 +50,6 @@ static void follow_up_fini(struct follow_up *next)
     mem_free(next->path);
     mem_free(next->text);
     mem_free(next->changes);
-}
-
-/* ---- the command line ---- */
-
-bool init_has_from(char *const *words)
-{
-    for (; *words != NULL && (*words)[0] == '-' && strcmp(*words, "--") != 0; words++) {
-        if (strcmp(*words, "--from") == 0 || strncmp(*words, "--from=", 7) == 0) {
-            return true;
-        }
-        bool has_value = strcmp(*words, "--force") != 0 && strchr(*words, '=') == NULL;
-        words += has_value && words[1] != NULL;
-    }
-    return false;
-}
-
-static enum err_code
-read_options(const struct opts *raw, struct follow_up *next, struct err *err)
-{
-    const struct verb verb = {
-        .name = "init",
-        .options = OPTS(OPT_FROM, OPT_OUTPUT, OPT_NAME, OPT_HOME, OPT_CONNECT, OPT_KEY),
-    };
-    char **AUTO_FREE words = mem_alloc_array((size_t)raw->raw_argc + 2, sizeof *words);
-    int len = 0;
-    for (int i = -1; i < raw->raw_argc; i++) { /* from the command's name on */
-        if (strcmp(raw->raw_argv[i], "--force") == 0) {
-            next->force = true;
-        } else {
-            words[len++] = raw->raw_argv[i];
-        }
-    }
-    return opt_parse(&verb, len, words, &next->opts, err);
 }
 
 /* ---- the earlier sweep ---- */
@@ -146,7 +110,7 @@ static enum err_code read_spec(struct follow_up *next, struct err *err)
 static enum err_code
 read_sweep(struct look *look, struct follow_up *next, struct err *err)
 {
-    const char *ref = next->opts.values[OPT_FROM];
+    const char *ref = next->config->sweep;
     AUTO_JSON json_t *args = json_object();
     json_put_str(args, "sweep", ref);
     json_put_bool(args, "ranges", true);
@@ -201,11 +165,12 @@ static char *next_name(struct look *look, const char *name)
 
 static enum err_code choose_path(struct follow_up *next, struct err *err)
 {
-    const char *given = next->opts.values[OPT_OUTPUT];
+    const char *given = next->config->path;
     next->path = given != NULL              ? mem_strdup(given)
                  : fsx_exists(DEFAULT_FILE) ? mem_printf("%s.yaml", next->name)
                                             : mem_strdup(DEFAULT_FILE);
-    if (strcmp(next->path, "-") != 0 && fsx_exists(next->path) && !next->force) {
+    if (strcmp(next->path, "-") != 0 && fsx_exists(next->path)
+        && !next->config->force) {
         return err_set(err, ERR_EXISTS,
                        "'%s' exists: -o FILE writes another one, --force replaces it",
                        next->path);
@@ -333,15 +298,16 @@ static void change_param(struct follow_up *next, size_t p)
     if (next->guesses && isnan(change->guess)
         && json_object_get(json_object_get(next->best, "params"), param->name)
                != NULL) {
-        output_say("%s has no guess: an edit has excluded its value in the best trial",
-                   param->name);
+        next->config->where->warn(
+            "%s has no guess: an edit has excluded its value in the best trial",
+            param->name);
         strbuf_adds(&note,
                     "no guess: an edit has excluded its value in the best trial\n");
     }
     if (change_alters_range(change) && try_space(next, p + 1, &refusal) != ERR_OK) {
         strbuf_adds(&note,
                     "unchanged, because another range would not fit this file: ");
-        output_clean(reason_of(&refusal), &note);
+        printable_add(str_from(reason_of(&refusal)), "", &note);
         *change = change_dropped(change);
     } else {
         change_explain(param, change, json_text(next->sweep, "name"), &note);
@@ -369,7 +335,7 @@ static void note_space(struct follow_up *next, const struct err *refusal)
     } else {
         strbuf_adds(&note,
                     "no guesses, because the best trial does not fit this file: ");
-        output_clean(reason_of(refusal), &note);
+        printable_add(str_from(reason_of(refusal)), "", &note);
         strbuf_addc(&note, '\n');
     }
     if (results < (long long)RANGES_TRIALS_MIN) {
@@ -396,7 +362,7 @@ static void warn_of_best(struct follow_up *next)
         const char *kind = json_text(note, "kind");
         if (strcmp(kind, "runs") == 0 || strcmp(kind, "erratic") == 0
             || strcmp(kind, "edit") == 0 || strcmp(kind, "imported") == 0) {
-            output_say("%s", json_text(note, "text"));
+            next->config->where->warn("%s", json_text(note, "text"));
             AUTO_FREE char *text =
                 mem_printf("about the best trial: %s", json_text(note, "text"));
             add_note(next, "space", text);
@@ -483,7 +449,7 @@ static void import_results(struct follow_up *next)
 
 /* ---- the file ---- */
 
-static void say_changes(const struct follow_up *next)
+static char *list_changes(const struct follow_up *next)
 {
     const struct space *space = next->spec->space;
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
@@ -500,10 +466,7 @@ static void say_changes(const struct follow_up *next)
                                       : "narrowed");
         }
     }
-    output_say(
-        "wrote %s for sweep %s: %s. Next: winnow plan %s", next->path, next->name,
-        text.len > 0 ? strbuf_cstr(&text) : "the results justify no other ranges",
-        next->path);
+    return mem_strdup(strbuf_cstr(&text));
 }
 
 /* A seed that the file gives would repeat the earlier points and the seeds of their
@@ -545,10 +508,8 @@ print_file(struct follow_up *next, struct strbuf *out, struct err *err)
 static enum err_code draft(struct follow_up *next, struct strbuf *out, struct err *err)
 {
     AUTO_LOOK struct look *look = NULL;
-    const char *name = next->opts.values[OPT_NAME];
-    struct where where;
-    where_resolve(&next->opts, &where);
-    if (look_open(&where, &look, err) != ERR_OK
+    const char *name = next->config->name;
+    if (look_open(next->config->where, &look, err) != ERR_OK
         || read_sweep(look, next, err) != ERR_OK) {
         return err->code;
     }
@@ -557,21 +518,27 @@ static enum err_code draft(struct follow_up *next, struct strbuf *out, struct er
     return choose_path(next, err) == ERR_OK ? print_file(next, out, err) : err->code;
 }
 
-int cmd_init_from(const struct opts *opts)
+enum err_code follow_up_draft(const struct follow_up_config *config,
+                              struct follow_up_file *out,
+                              struct err *err)
 {
-    struct follow_up CLEANUP(follow_up_fini) next = { .notes = json_object() };
+    struct follow_up CLEANUP(follow_up_fini)
+        next = { .config = config, .notes = json_object() };
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
-    struct err err = { 0 };
-    if (read_options(opts, &next, &err) != ERR_OK
-        || draft(&next, &text, &err) != ERR_OK) {
-        return output_fail(&err);
+    enum err_code code = draft(&next, &text, err);
+    if (code == ERR_OK) {
+        out->changes = list_changes(&next);
+        out->name = mem_take(&next.name);
+        out->path = mem_take(&next.path);
+        out->text = strbuf_take(&text);
     }
-    if (strcmp(next.path, "-") == 0) {
-        return output_flush(&text);
-    }
-    if (fsx_write_output(next.path, text.ptr, text.len, &err) != ERR_OK) {
-        return output_fail(&err);
-    }
-    say_changes(&next);
-    return 0;
+    return code;
+}
+
+void follow_up_file_fini(struct follow_up_file *file)
+{
+    mem_free(file->name);
+    mem_free(file->path);
+    mem_free(file->text);
+    mem_free(file->changes);
 }

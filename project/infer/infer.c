@@ -1,24 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* infer.c – `winnow init`: a sweep file for a program that never heard of winnow.
- * Owns the draft while it is put together. Knows whom to ask: the program, its source,
- * its MLproject. Does not know how any of them is read. */
-#include "cli/io/cmd.h"
+/* infer.c – drafts a sweep file for an unmodified program, from its --help output, its
+ * source, or its MLproject file. */
+#include "project/infer/infer.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
 #include "base/json.h"
 #include "base/limits.h"
 #include "base/sys/fsx.h"
-#include "cli/io/output.h"
 #include "project/infer/command_draft.h"
 #include "project/infer/entry_point.h"
 #include "project/infer/sweep_check.h"
 
 struct init {
     const char *file; /* "-": standard output */
-    bool force;
+    warn_fn *warn;
     struct program program;
     struct settings settings;
     struct usage usage;
@@ -36,49 +33,6 @@ static void init_fini(struct init *init)
     strbuf_fini(&init->help);
     strbuf_fini(&init->source);
     strbuf_fini(&init->mlproject);
-}
-
-/* ---- the command line ---- */
-
-/* Takes -o FILE and --force; the first other word begins the command. */
-static enum err_code read_words(struct init *init, char **words, struct err *err)
-{
-    for (; *words != NULL && (*words)[0] == '-'; words++) {
-        if (strcmp(*words, "--") == 0) {
-            words++;
-            break;
-        }
-        if (strcmp(*words, "--force") == 0) {
-            init->force = true;
-        } else if ((strcmp(*words, "-o") == 0 || strcmp(*words, "--output") == 0)
-                   && words[1] != NULL) {
-            init->file = *++words;
-        } else {
-            return err_set(err, ERR_USAGE,
-                           "init: unknown option '%s', see winnow init --help", *words);
-        }
-    }
-    if (*words == NULL) {
-        return err_set(
-            err, ERR_USAGE,
-            "init: expected the command that starts your program, as: winnow init "
-            "python train.py");
-    }
-    size_t last = 0;
-    while (words[last + 1] != NULL) {
-        last++;
-    }
-    if (last > 0 && strcmp(words[last], "--help") == 0) {
-        words[last] = NULL; /* typed as one would ask by hand */
-    }
-    init->program = (struct program){ .words = words, .len = program_len(words) };
-    if (strcmp(init->file, "-") != 0 && fsx_exists(init->file) && !init->force) {
-        return err_set(
-            err, ERR_EXISTS,
-            "'%s' is there already: -o FILE writes another one, --force replaces it",
-            init->file);
-    }
-    return ERR_OK;
 }
 
 /* The command as it was typed, for comments. */
@@ -125,14 +79,14 @@ static void say_no_help(struct init *init, enum err_code code)
                               : "";
     struct str line = str_head(last_line(strbuf_str(&init->help)), 200);
     if (code == ERR_TIMEOUT) {
-        output_say(
+        init->warn(
             "'%s --help' printed no help and was ended after 30 s: it seems to train%s",
             command, instead);
     } else if (code != ERR_OK) {
-        output_say("'%s --help' failed%s%.*s%s", command, line.len > 0 ? ": " : "",
+        init->warn("'%s --help' failed%s%.*s%s", command, line.len > 0 ? ": " : "",
                    STR_ARG(line), instead);
     } else {
-        output_say("'%s --help' printed no options%s", command, instead);
+        init->warn("'%s --help' printed no options%s", command, instead);
     }
 }
 
@@ -171,7 +125,7 @@ static enum err_code ask_program(struct init *init, struct err *err)
     struct str source = strbuf_str(&init->source);
     init->objective = source_objective(source);
     if (program_is_script(&init->program) && !source_takes_options(source)) {
-        output_say(
+        init->warn(
             "'%s' does not read its command line, so it was not started: let it take "
             "its hyperparameters as options, or from the variables WINNOW_PARAM_…",
             typed(init));
@@ -381,31 +335,8 @@ static enum err_code draft_folder(struct init *init, struct err *err)
     return ERR_OK;
 }
 
-static enum err_code write_file(struct init *init, struct str text, struct err *err)
+static enum err_code draft_file(struct init *init, struct strbuf *text, struct err *err)
 {
-    struct draft *draft = &init->draft;
-    if (strcmp(init->file, "-") == 0) {
-        (void)fwrite(text.ptr, 1, text.len, stdout);
-        return fflush(stdout) == 0 ? ERR_OK
-                                   : err_set(err, ERR_IO, "cannot write the file");
-    }
-    if (fsx_write_output(init->file, text.ptr, text.len, err) != ERR_OK) {
-        return err->code;
-    }
-    struct strbuf AUTO_STRBUF names = STRBUF_INIT(YAML_BYTES_MAX);
-    for (size_t i = 0; i < draft->space.len; i++) {
-        strbuf_addf(&names, "%s%s", i > 0 ? ", " : "", draft->space.ptr[i].name);
-    }
-    bool marked = str_find(text, STR_LIT(DRAFT_CHECK)) < text.len;
-    output_say("wrote %s, which searches %s. Next: %swinnow plan %s", init->file,
-               strbuf_cstr(&names), marked ? "look where it says CHECK, then " : "",
-               init->file);
-    return ERR_OK;
-}
-
-static enum err_code make(struct init *init, struct err *err)
-{
-    struct strbuf AUTO_STRBUF text = STRBUF_INIT(YAML_BYTES_MAX);
     char *AUTO_FREE mlproject = find_mlproject(init->program.words[0]);
     enum err_code code = mlproject != NULL ? draft_mlproject(init, mlproject, err)
                                            : draft_program(init, err);
@@ -416,27 +347,29 @@ static enum err_code make(struct init *init, struct err *err)
         return code;
     }
     draft_rest(init);
-    draft_print(&init->draft, &text);
-    code = sweep_check(strbuf_str(&text), strbuf_str(&init->mlproject), err);
-    return code == ERR_OK ? write_file(init, strbuf_str(&text), err) : code;
+    draft_print(&init->draft, text);
+    return sweep_check(strbuf_str(text), strbuf_str(&init->mlproject), err);
 }
 
-int cmd_init(const struct opts *opts)
+enum err_code infer_sweep_file(char *const *command,
+                               const char *file,
+                               warn_fn *warn,
+                               struct strbuf *text,
+                               struct strbuf *names,
+                               struct err *err)
 {
-    if (init_has_from(opts->raw_argv)) {
-        return cmd_init_from(opts);
-    }
-    struct err err = { 0 };
-    struct init init = { .file = "sweep.yaml",
+    struct init init = { .file = file,
+                         .warn = warn,
+                         .program = { .words = command, .len = program_len(command) },
                          .help = STRBUF_INIT(2 * HELP_BYTES_MAX),
                          .source = STRBUF_INIT(SOURCE_BYTES_MAX),
                          .mlproject = STRBUF_INIT(YAML_BYTES_MAX) };
     settings_init(&init.settings);
     draft_init(&init.draft);
-    enum err_code code = read_words(&init, opts->raw_argv, &err);
-    if (code == ERR_OK) {
-        code = make(&init, &err);
+    enum err_code code = draft_file(&init, text, err);
+    for (size_t i = 0; i < init.draft.space.len; i++) {
+        strbuf_addf(names, "%s%s", i > 0 ? ", " : "", init.draft.space.ptr[i].name);
     }
     init_fini(&init);
-    return code == ERR_OK ? 0 : output_fail(&err);
+    return code;
 }

@@ -1,18 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* offload.c – see offload.h. Owns a thread for each share of the files. Does not know
- * how they move. */
+/* offload.c – uploads the pending files of a home now, with one thread for each shard.
+ */
 #include "store/s3/offload.h"
 
+#include <pthread.h>
 #include <stdatomic.h>
 #include <string.h>
-
-#include <uv.h>
 
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/sys/clock.h"
-#include "cli/io/output.h"
 #include "store/offloaded.h"
 #include "store/s3/uploader.h"
 #include "store/store.h"
@@ -21,13 +19,14 @@
 #define SAY_MS  5000
 
 struct offload {
+    warn_fn *warn;
     atomic_ullong files, bytes;
     atomic_uint running;
     atomic_bool stall_reported;
 };
 
 struct share {
-    uv_thread_t thread;
+    pthread_t thread;
     struct offload *owner;
     struct mover mover;
     enum err_code code;
@@ -45,16 +44,17 @@ static void on_stalled(void *ctx, const char *message)
 {
     struct offload *offload = ctx;
     if (!atomic_exchange(&offload->stall_reported, true)) {
-        output_say("warning: %s", message);
+        offload->warn("warning: %s", message);
     }
 }
 
-static void move_share(void *arg)
+static void *move_share(void *arg)
 {
     struct share *share = arg;
     share->code = mover_pass(&share->mover, &share->err);
     mover_fini(&share->mover);
     atomic_fetch_sub(&share->owner->running, 1);
+    return NULL;
 }
 
 static void say(const struct offload *offload, struct mover_waiting all)
@@ -63,17 +63,18 @@ static void say(const struct offload *offload, struct mover_waiting all)
     char size[NUM_TEXT_SIZE];
     (void)num_format_size_about(atomic_load(&offload->bytes), done);
     (void)num_format_size_about(all.bytes, size);
-    output_say("%llu of %llu files moved, %s of %s", atomic_load(&offload->files),
-               (unsigned long long)all.files, done, size);
+    offload->warn("%llu of %llu files moved, %s of %s", atomic_load(&offload->files),
+                  (unsigned long long)all.files, done, size);
 }
 
 enum err_code offload_files(const char *home,
                             const char *home_id,
                             bool quiet,
+                            warn_fn *warn,
                             struct offload_sums *out,
                             struct err *err)
 {
-    struct offload offload;
+    struct offload offload = { .warn = warn };
     struct share shares[MOVER_SHARES];
     struct mover_waiting all = mover_waiting(home, MOVER_SHARES);
     struct mono next = mono_add_ms(clock_mono(), SAY_MS);
@@ -90,18 +91,18 @@ enum err_code offload_files(const char *home,
                                                .moved = on_moved,
                                                .stalled = on_stalled,
                                                .ctx = &offload } };
-        int rc = uv_thread_create(&shares[i].thread, move_share, &shares[i]);
+        int rc = pthread_create(&shares[i].thread, NULL, move_share, &shares[i]);
         ASSERT(rc == 0);
     }
     while (atomic_load(&offload.running) > 0) {
-        uv_sleep(LOOK_MS);
+        clock_sleep_ms(LOOK_MS);
         if (!quiet && mono_before(next, clock_mono())) {
             next = mono_add_ms(next, SAY_MS);
             say(&offload, all);
         }
     }
     for (unsigned i = 0; i < MOVER_SHARES; i++) {
-        int rc = uv_thread_join(&shares[i].thread);
+        int rc = pthread_join(shares[i].thread, NULL);
         ASSERT(rc == 0);
         if (code == ERR_OK && shares[i].code != ERR_OK) {
             code = err_set(err, shares[i].code, "%s", shares[i].err.msg);
@@ -112,7 +113,7 @@ enum err_code offload_files(const char *home,
     return code;
 }
 
-void offload_rest(const char *home, bool quiet)
+void offload_rest(const char *home, bool quiet, warn_fn *warn)
 {
     AUTO_FREE char *address = away_address(home);
     struct mover_waiting all = { .files = 0 };
@@ -128,16 +129,16 @@ void offload_rest(const char *home, bool quiet)
     }
     (void)num_format_size_about(all.bytes, size);
     if (!quiet) {
-        output_say("moving %llu files (%s) to %s; Ctrl-C leaves the rest for later",
-                   (unsigned long long)all.files, size, address);
+        warn("moving %llu files (%s) to %s; Ctrl-C leaves the rest for later",
+             (unsigned long long)all.files, size, address);
     }
-    if (offload_files(home, store_home_id(store), quiet, &sums, &err) != ERR_OK) {
+    if (offload_files(home, store_home_id(store), quiet, warn, &sums, &err) != ERR_OK) {
         uint64_t waiting = mover_waiting(home, MOVER_SHARES).files;
         if (waiting == 0) {
-            output_say("warning: %s", err.msg);
+            warn("warning: %s", err.msg);
         } else {
-            output_say("%llu files wait for the bucket: %s; winnow offload moves them",
-                       (unsigned long long)waiting, err.msg);
+            warn("%llu files wait for the bucket: %s; winnow offload moves them",
+                 (unsigned long long)waiting, err.msg);
         }
     }
     store_close(store);

@@ -40,8 +40,6 @@
 /* What a server says of an error. */
 #define REFUSAL_BYTES_MAX ((size_t)16 * 1024)
 #define REGION_SIZE       64
-/* CURLOPT_PROTOCOLS_STR, which older headers do not name. */
-#define OPT_SCHEMES ((CURLoption)(CURLOPTTYPE_STRINGPOINT + 318))
 
 struct bucket_link {
     struct libcurl lib;
@@ -263,7 +261,7 @@ static void set_access(const struct bucket_link *link,
     if (authorities != NULL) {
         link->lib.set(link->curl, CURLOPT_CAINFO, authorities);
     }
-    link->lib.set(link->curl, OPT_SCHEMES, "http,https");
+    (void)libcurl_allow_only_http(&link->lib, link->curl);
     link->lib.set(link->curl, CURLOPT_USERAGENT, "winnow");
     link->lib.set(link->curl, CURLOPT_NOSIGNAL, 1L);
 }

@@ -334,7 +334,7 @@ def server(lab):
         equal(any(path.endswith("get-history") for path in served.asked), not bulk)
         served.http.shutdown()
         served.http.server_close()
-    lab.fails("import", "--mlflow", served.url, status=1, says="no answer from the server")
+    lab.fails("import", "--mlflow", served.url, status=1, says="no response from the MLflow server")
 
 
 def hostile_servers(lab):

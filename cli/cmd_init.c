@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* cmd_init.c – `winnow init`, `winnow init --from` and `winnow convert`, which draft
+ * sweep files. */
+#include "cli/io/cmd.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/limits.h"
+#include "base/sys/fsx.h"
+#include "cli/io/output.h"
+#include "cli/io/where_options.h"
+#include "project/convert/convert.h"
+#include "project/follow_up/follow_up.h"
+#include "project/infer/infer.h"
+#include "project/infer/sweep_check.h"
+
+static enum err_code print_file(const struct strbuf *text, struct err *err)
+{
+    (void)fwrite(strbuf_cstr(text), 1, text->len, stdout);
+    return fflush(stdout) == 0
+               ? ERR_OK
+               : err_set(err, ERR_IO, "cannot write the sweep file to standard output");
+}
+
+/* ---- init --from ---- */
+
+static bool init_has_from(char *const *words)
+{
+    for (; *words != NULL && (*words)[0] == '-' && strcmp(*words, "--") != 0; words++) {
+        if (strcmp(*words, "--from") == 0 || strncmp(*words, "--from=", 7) == 0) {
+            return true;
+        }
+        bool has_value = strcmp(*words, "--force") != 0 && strchr(*words, '=') == NULL;
+        words += has_value && words[1] != NULL;
+    }
+    return false;
+}
+
+static enum err_code read_from_options(const struct opts *raw,
+                                       struct opts *opts,
+                                       bool *force,
+                                       struct err *err)
+{
+    const struct verb verb = {
+        .name = "init",
+        .options = OPTS(OPT_FROM, OPT_OUTPUT, OPT_NAME, OPT_HOME, OPT_CONNECT, OPT_KEY),
+    };
+    char **AUTO_FREE words = mem_alloc_array((size_t)raw->raw_argc + 2, sizeof *words);
+    int len = 0;
+    for (int i = -1; i < raw->raw_argc; i++) { /* from the command's name on */
+        if (strcmp(raw->raw_argv[i], "--force") == 0) {
+            *force = true;
+        } else {
+            words[len++] = raw->raw_argv[i];
+        }
+    }
+    return opt_parse(&verb, len, words, opts, err);
+}
+
+static int init_from(const struct opts *raw)
+{
+    struct follow_up_file CLEANUP(follow_up_file_fini) file = { .text = NULL };
+    struct opts opts = { .args_len = 0 };
+    struct where where;
+    struct follow_up_config config = { .where = &where };
+    struct err err = { 0 };
+    if (read_from_options(raw, &opts, &config.force, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    where_resolve(&opts, &where);
+    config.sweep = opts.values[OPT_FROM];
+    config.name = opts.values[OPT_NAME];
+    config.path = opts.values[OPT_OUTPUT];
+    if (follow_up_draft(&config, &file, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    if (strcmp(file.path, "-") == 0) {
+        AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
+        strbuf_adds(&text, file.text);
+        return output_flush(&text);
+    }
+    if (fsx_write_output(file.path, file.text, strlen(file.text), &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    output_say("wrote %s for sweep %s: %s. Next: winnow plan %s", file.path, file.name,
+               file.changes[0] != '\0' ? file.changes
+                                       : "the results justify no other ranges",
+               file.path);
+    return 0;
+}
+
+/* ---- init COMMAND ---- */
+
+struct init {
+    const char *file; /* "-": standard output */
+    bool force;
+    char **command;
+};
+
+/* Reads -o FILE and --force; the first other argument begins the command. */
+static enum err_code read_words(struct init *init, char **words, struct err *err)
+{
+    for (; *words != NULL && (*words)[0] == '-'; words++) {
+        if (strcmp(*words, "--") == 0) {
+            words++;
+            break;
+        }
+        if (strcmp(*words, "--force") == 0) {
+            init->force = true;
+        } else if ((strcmp(*words, "-o") == 0 || strcmp(*words, "--output") == 0)
+                   && words[1] != NULL) {
+            init->file = *++words;
+        } else {
+            return err_set(err, ERR_USAGE,
+                           "init: unknown option '%s', see winnow init --help", *words);
+        }
+    }
+    if (*words == NULL) {
+        return err_set(
+            err, ERR_USAGE,
+            "init: expected the command that starts your program, as: winnow init "
+            "python train.py");
+    }
+    size_t last = 0;
+    while (words[last + 1] != NULL) {
+        last++;
+    }
+    if (last > 0 && strcmp(words[last], "--help") == 0) {
+        words[last] = NULL; /* it is appended anyway */
+    }
+    init->command = words;
+    if (strcmp(init->file, "-") != 0 && fsx_exists(init->file) && !init->force) {
+        return err_set(
+            err, ERR_EXISTS,
+            "'%s' is there already: -o FILE writes another one, --force replaces it",
+            init->file);
+    }
+    return ERR_OK;
+}
+
+static enum err_code init_command(char **words, struct err *err)
+{
+    struct init init = { .file = "sweep.yaml" };
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
+    AUTO_STRBUF struct strbuf names = STRBUF_INIT(YAML_BYTES_MAX);
+    if (read_words(&init, words, err) != ERR_OK
+        || infer_sweep_file(init.command, init.file, output_say, &text, &names, err)
+               != ERR_OK) {
+        return err->code;
+    }
+    if (strcmp(init.file, "-") == 0) {
+        return print_file(&text, err);
+    }
+    if (fsx_write_output(init.file, text.ptr, text.len, err) != ERR_OK) {
+        return err->code;
+    }
+    bool marked = strstr(strbuf_cstr(&text), DRAFT_CHECK) != NULL;
+    output_say("wrote %s, which searches %s. Next: %swinnow plan %s", init.file,
+               strbuf_cstr(&names), marked ? "look where it says CHECK, then " : "",
+               init.file);
+    return ERR_OK;
+}
+
+int cmd_init(const struct opts *opts)
+{
+    struct err err = { 0 };
+    if (init_has_from(opts->raw_argv)) {
+        return init_from(opts);
+    }
+    return init_command(opts->raw_argv, &err) == ERR_OK ? 0 : output_fail(&err);
+}
+
+/* ---- convert ---- */
+
+int cmd_convert(const struct opts *opts)
+{
+    struct err err = { 0 };
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
+    /* An invalid result is printed too, so that it can be fixed by hand. */
+    if (convert_file(opts->args[0], output_say, &text, &err) != ERR_OK
+        || print_file(&text, &err) != ERR_OK
+        || sweep_check(strbuf_str(&text), (struct str){ 0 }, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    return 0;
+}
