@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* shell_word.c – see the header. Owns when a word needs quotes. Does not know commands.
- */
+/* shell_word.c – POSIX shell quoting. */
 #include "base/shell_word.h"
 
 #include <string.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* shell_word.h – words of a command as a person may paste them into a shell. */
+/* shell_word.h – quotes the words of a command, so that it can be pasted into a
+ * shell. */
 #ifndef BASE_SHELL_WORD_H
 #define BASE_SHELL_WORD_H
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_points.c – enqueue and import: points to try next, results to learn from.
  * Owns the arguments, the requests and the output. Does not know what rows and columns
- * mean (cli/points/); the engine has the last word on what fits. */
+ * mean (project/points/); the engine has the last word on what fits. */
 #include "cli/io/cmd.h"
 
 #include <string.h>
@@ -42,7 +42,8 @@ point_of_args(const struct opts *opts, json_t *points, struct err *err)
         if (value == NULL || json_object_get(point, name) != NULL) {
             json_decref(value);
             return err_set(err, ERR_USAGE, "'%s': %s", arg,
-                           value == NULL ? "not UTF-8" : "given twice");
+                           value == NULL ? "the value is not valid UTF-8"
+                                         : "given twice");
         }
         json_put(point, name, value);
     }
@@ -106,7 +107,8 @@ static enum err_code points_to_enqueue(const struct where *where,
 {
     bool has_file = opt_given(opts, OPT_FILE);
     if (has_file == (opts->args_len > 1)) {
-        return err_set(err, ERR_USAGE, "give a point as NAME=VALUE …, or --file");
+        return err_set(err, ERR_USAGE,
+                       "specify either a point as NAME=VALUE … or --file");
     }
     if (has_file) {
         return points_of_file(where, opts, points_out, err);
@@ -151,7 +153,8 @@ static int print_enqueued(const struct opts *opts,
         }
     }
     if (!held) {
-        output_say("no process holds this home: `winnow resume %s` runs them",
+        output_say("no coordinator is running in this home; run the queued trials with "
+                   "`winnow resume %s`",
                    opts->args[0]);
     }
     return output_flush_as(&out, format);
@@ -235,7 +238,7 @@ static enum err_code check_import_args(const struct opts *opts, struct err *err)
                "import: expected SWEEP [FILE] or --mlflow, see winnow import --help")
            : of_mlflow ? err_set(
                  err, ERR_USAGE,
-                 "import: --experiment, --artifacts and --dry-run go with --mlflow")
+                 "import: --experiment, --artifacts and --dry-run require --mlflow")
                        : ERR_OK;
 }
 
@@ -251,7 +254,7 @@ read_source(const struct opts *opts, struct import_source *source, struct err *e
 {
     const char *goal = opts->values[OPT_GOAL];
     if (opt_given(opts, OPT_FROM) == (opts->args_len > 1)) {
-        return err_set(err, ERR_USAGE, "give a file, or --from another sweep");
+        return err_set(err, ERR_USAGE, "specify either a file or --from SWEEP");
     }
     if (goal != NULL && strcmp(goal, "min") != 0 && strcmp(goal, "max") != 0) {
         return err_set(err, ERR_USAGE, "--goal is '%s', expected min or max", goal);
@@ -323,7 +326,8 @@ static int import_points(const struct opts *opts)
                 && import_rows(&where, opts->args[0], items, total, &err) == ERR_OK
                 && import_report_check(total, &err) == ERR_OK;
     if (!done && import_report_count(total, "imported") > 0) {
-        output_say("imported so far: %lld", import_report_count(total, "imported"));
+        output_say("results imported before the error: %lld",
+                   import_report_count(total, "imported"));
     }
     return done ? print_imported(total, format) : output_fail(&err);
 }

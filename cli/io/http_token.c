@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* http_token.c – reads a token that others must not have. */
+/* http_token.c – reads an authentication token from a private file. */
 #include "cli/io/http_token.h"
 
 #include "base/mem.h"
@@ -35,7 +35,9 @@ enum err_code http_token_read(const struct opts *opts, char **out, struct err *e
     }
     struct str line = first_line(strbuf_str(&text));
     if (line.len == 0) {
-        return err_set(err, ERR_INVALID, "'%s' holds no token", path);
+        return err_set(err, ERR_INVALID,
+                       "token file '%s' contains no token; put it on a line of its own",
+                       path);
     }
     *out = mem_strndup(line.ptr, line.len);
     return ERR_OK;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* http_token.h – the file of --http-token-file. */
+/* http_token.h – reads the token in --http-token-file. */
 #ifndef CLI_IO_HTTP_TOKEN_H
 #define CLI_IO_HTTP_TOKEN_H
 

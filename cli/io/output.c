@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* output.c – prints JSON values as tables, JSON, CSV or TSV.
- * Owns the look of tables. Knows terminals. Does not know what the values mean. */
+/* output.c – prints JSON rows and objects as tables (cli/term/table.h), JSON, CSV or
+ * TSV. */
 #include "cli/io/output.h"
 
 #include <string.h>

@@ -94,9 +94,11 @@ static void say_more(const struct pages *pages)
         return;
     }
     if (pages->for_people) {
-        output_say("more follow: a greater -n shows them, -o json pages through them");
+        output_say(
+            "more rows are available: increase -n, or page through them with -o json");
     } else {
-        output_say("more follow, with the same options and --page %s", pages->token);
+        output_say("more rows are available: repeat the command with --page %s",
+                   pages->token);
     }
 }
 

@@ -88,9 +88,10 @@ enum err_code where_ask_running(const struct opts *opts,
     if (code == ERR_OK) {
         code = where_request(&where, verb, args, out, err);
     }
-    return code == ERR_CLOSED && where.connect == NULL ? err_set(
-               err, code, "no process holds the home '%s', so %s", where.home, without)
-                                                       : code;
+    return code == ERR_CLOSED && where.connect == NULL
+               ? err_set(err, code, "no coordinator is running in the home '%s', so %s",
+                         where.home, without)
+               : code;
 }
 
 enum err_code where_cache(const struct opts *opts,

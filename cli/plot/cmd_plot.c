@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cmd_plot.c – `winnow plot`: finds the kind, the place and what the terminal can show.
- * Does not know what kinds draw. */
+/* cmd_plot.c – `winnow plot`: selects the kind of plot and detects the terminal's
+ * capabilities. */
 #include "cli/io/cmd.h"
 
 #include <stdarg.h>
@@ -64,12 +64,12 @@ find_kind(const char *name, const struct kind **out, struct err *err)
             return ERR_OK;
         }
     }
-    const char *near = str_nearest(str_from(name), names, ARRAY_LEN(names));
+    const char *nearest = str_nearest(str_from(name), names, ARRAY_LEN(names));
     return err_set(err, ERR_USAGE,
-                   "unknown plot '%s'%s%s%s (there are history, importance, slice, "
+                   "unknown plot '%s'%s%s%s (available: history, importance, slice, "
                    "contour, front, curves, rungs and timeline)",
-                   name, near != NULL ? ", did you mean '" : "",
-                   near != NULL ? near : "", near != NULL ? "'?" : "");
+                   name, nearest != NULL ? ", did you mean '" : "",
+                   nearest != NULL ? nearest : "", nearest != NULL ? "'?" : "");
 }
 
 /* NULL when it is not set, or empty. */
@@ -98,10 +98,10 @@ static bool locale_is_utf8(void)
 static struct chart_style find_style(void)
 {
     const char *term = variable("TERM");
-    bool clever = output_stdout_is_tty() && term != NULL && strcmp(term, "dumb") != 0;
+    bool capable = output_stdout_is_tty() && term != NULL && strcmp(term, "dumb") != 0;
     return (struct chart_style){
-        .unicode = clever && locale_is_utf8(),
-        .colour = clever && variable("NO_COLOR") == NULL,
+        .unicode = capable && locale_is_utf8(),
+        .colour = capable && variable("NO_COLOR") == NULL,
     };
 }
 
@@ -117,7 +117,7 @@ const char *plot_sweep(const struct plot *plot, size_t i)
     return i < plot->args_len ? plot->args[i] : "last";
 }
 
-void plot_say(const struct plot *plot, enum ink ink, const char *fmt, ...)
+void plot_caption(const struct plot *plot, enum ink ink, const char *fmt, ...)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     AUTO_STRBUF struct strbuf clean = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
@@ -175,13 +175,13 @@ int cmd_plot(const struct opts *opts)
     }
     if (kind->takes == PLOT_SWEEP && opts->args_len > 2) {
         IGNORE_ERR(err_set(&err, ERR_USAGE, "plot %s takes one sweep", kind->name),
-                   "told below");
+                   "printed below");
         return output_fail(&err);
     }
     if (!kind->has_metric && opt_given(opts, OPT_METRIC)) {
-        IGNORE_ERR(err_set(&err, ERR_USAGE,
-                           "plot %s draws no metric: leave out --metric", kind->name),
-                   "printed below");
+        IGNORE_ERR(
+            err_set(&err, ERR_USAGE, "plot %s does not take --metric", kind->name),
+            "printed below");
         return output_fail(&err);
     }
     if (look_open(&where, &look, &err) != ERR_OK) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* kinds.h – what `winnow plot` can draw. */
+/* kinds.h – the kinds of plots and their arguments. */
 #ifndef CLI_PLOT_KINDS_H
 #define CLI_PLOT_KINDS_H
 

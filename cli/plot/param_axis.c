@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* param_axis.c – see param_axis.h. Knows the members `params`, `about` and `x` of the
- * query `columns`. */
+/* param_axis.c – builds parameter axes from the keys `params`, `about` and `x` of
+ * the `columns` query. */
 #include "cli/plot/param_axis.h"
 
 #include <math.h>
@@ -42,7 +42,7 @@ static void read_numbers(struct param_axis *axis, const json_t *about)
         high = x > high ? x : high;
     }
     axis->scale = scale_numbers(low, high, json_is_true(json_object_get(about, "log")));
-    axis->scale.whole = strcmp(json_text(about, "kind"), "int") == 0;
+    axis->scale.integer = strcmp(json_text(about, "kind"), "int") == 0;
 }
 
 struct param_axis param_axis(const struct trials *trials, size_t param)
@@ -99,27 +99,27 @@ param_find(const struct trials *trials, const char *name, size_t *out, struct er
             return ERR_OK;
         }
     }
-    const char *near = str_nearest(str_from(name), names, len);
+    const char *nearest = str_nearest(str_from(name), names, len);
     return err_set(
         err, ERR_USAGE, "'%s' is neither a sweep nor a parameter of '%s'%s%s%s", name,
-        json_text(trials->json, "sweep"), near != NULL ? ", did you mean '" : "",
-        near != NULL ? near : "", near != NULL ? "'?" : "");
+        json_text(trials->json, "sweep"), nearest != NULL ? ", did you mean '" : "",
+        nearest != NULL ? nearest : "", nearest != NULL ? "'?" : "");
 }
 
-enum err_code params_ask(const struct plot *plot,
-                         struct trials *trials,
-                         size_t *first_param_out,
-                         struct err *err)
+enum err_code params_fetch(const struct plot *plot,
+                           struct trials *trials,
+                           size_t *first_param_out,
+                           struct err *err)
 {
     *first_param_out = 0;
     if (plot->args_len > 0) {
-        enum err_code code = trials_ask(plot, plot->args[0], true, trials, err);
+        enum err_code code = trials_fetch(plot, plot->args[0], true, trials, err);
         if (code != ERR_NOTFOUND) {
             *first_param_out = 1;
             return code;
         }
     }
-    return trials_ask(plot, "last", true, trials, err);
+    return trials_fetch(plot, "last", true, trials, err);
 }
 
 size_t params_important(const struct trials *trials, size_t *out)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* param_axis.h – a parameter as an axis: its range in the newest file, wider where
- * older trials lie outside, logarithmic where it is searched so; choices by their
- * names. */
+/* param_axis.h – an axis for a parameter.
+ *
+ * It covers the range in the current sweep file, extended to include older trials.
+ * It is logarithmic if the parameter is, and choices are labelled by name. */
 #ifndef CLI_PLOT_PARAM_AXIS_H
 #define CLI_PLOT_PARAM_AXIS_H
 
@@ -29,10 +30,10 @@ enum err_code param_find(const struct trials *trials,
                          struct err *err) MUST_USE;
 
 /* Which of the arguments are parameters: all, unless the first names a sweep. */
-enum err_code params_ask(const struct plot *plot,
-                         struct trials *trials,
-                         size_t *first_param_out,
-                         struct err *err) MUST_USE;
+enum err_code params_fetch(const struct plot *plot,
+                           struct trials *trials,
+                           size_t *first_param_out,
+                           struct err *err) MUST_USE;
 
 /* The parameters that matter most, as trials->important asked for; gives how many.
  * `out` has room for so many. */

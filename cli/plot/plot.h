@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* plot.h – what the kinds of plots share. Not for other folders. */
+/* plot.h – types and helpers shared by the kinds of plots. Internal to cli/plot. */
 #ifndef CLI_PLOT_PLOT_H
 #define CLI_PLOT_PLOT_H
 
@@ -54,11 +54,11 @@ struct trials {
     bool
         pruned_ranked; /* a result is a trial's best report, so pruned trials compete */
 };
-enum err_code trials_ask(const struct plot *plot,
-                         const char *sweep,
-                         bool points,
-                         struct trials *out,
-                         struct err *err) MUST_USE;
+enum err_code trials_fetch(const struct plot *plot,
+                           const char *sweep,
+                           bool points,
+                           struct trials *out,
+                           struct err *err) MUST_USE;
 void trials_fini(struct trials *trials);
 #define AUTO_TRIALS CLEANUP(trials_fini)
 /* Of a stopped trial the forecast of its final value, if the plot is by parameters and
@@ -79,13 +79,13 @@ struct value_range {
 };
 struct scale value_scale(const struct value_range *range);
 /* Whether so many trials would cover each other as marks. */
-bool is_crowd(const struct chart *chart, size_t trials);
+bool is_dense(const struct chart *chart, size_t trials);
 /* Draws a trial, also one that failed or lies beyond the bad end. */
 void draw_trial(
     struct chart *chart, const struct trials *trials, size_t i, double x, bool dense);
 
 /* A line of text above or below a picture, cleaned and cut to the width. */
-void plot_say(const struct plot *plot, enum ink ink, const char *fmt, ...)
+void plot_caption(const struct plot *plot, enum ink ink, const char *fmt, ...)
     PRINTF_LIKE(3, 4);
 /* What the marks of draw_trial mean, as far as they occur. */
 void plot_legend(const struct plot *plot,

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* plot_bars.c – what is drawn as bars: importance of parameters, rungs, the timeline.
- */
+/* plot_bars.c – bar charts: parameter importance, rungs and the timeline. */
 #include "cli/plot/plot.h"
 
 #include <math.h>
@@ -69,8 +68,8 @@ static void draw_shares(const struct plot *plot, const json_t *result)
 {
     const json_t *rows = json_object_get(result, "parameters");
     size_t width = names_width(rows, "parameter");
-    plot_say(plot, INK_STRONG, "importance of each parameter for %s",
-             json_text(result, "metric"));
+    plot_caption(plot, INK_STRONG, "importance of each parameter for %s",
+                 json_text(result, "metric"));
     for (size_t i = 0; i < json_array_size(rows); i++) {
         draw_share(plot, json_array_get(rows, i), width);
     }
@@ -79,24 +78,24 @@ static void draw_shares(const struct plot *plot, const json_t *result)
 enum err_code plot_importance(struct plot *plot, struct err *err)
 {
     AUTO_JSON json_t *args = json_object();
-    AUTO_JSON json_t *answer = NULL;
+    AUTO_JSON json_t *response = NULL;
     json_put_str(args, "sweep", plot_sweep(plot, 0));
     if (plot->metric != NULL) {
         json_put_str(args, "metric", plot->metric);
     }
-    enum err_code code = look_query(plot->look, "importance", args, &answer, err);
+    enum err_code code = look_query(plot->look, "importance", args, &response, err);
     if (code != ERR_OK) {
         return code;
     }
-    const json_t *results = json_object_get(answer, "objectives");
+    const json_t *results = json_object_get(response, "objectives");
     if (results == NULL) {
-        draw_shares(plot, answer);
+        draw_shares(plot, response);
     }
     for (size_t i = 0; i < json_array_size(results); i++) {
         draw_shares(plot, json_array_get(results, i));
     }
-    plot_say(plot, INK_FAINT, "? uncertain: may have no effect");
-    const json_t *rows = json_object_get(answer, "parameters");
+    plot_caption(plot, INK_FAINT, "? uncertain: may have no effect");
+    const json_t *rows = json_object_get(response, "parameters");
     for (size_t i = 0; i < json_array_size(rows); i++) {
         json_push(plot->rows, json_deep_copy(json_array_get(rows, i)));
     }
@@ -124,13 +123,13 @@ static void draw_rung(const struct plot *plot, const json_t *rung, double most)
 
 enum err_code plot_rungs(struct plot *plot, struct err *err)
 {
-    AUTO_JSON json_t *answer = NULL;
+    AUTO_JSON json_t *response = NULL;
     enum err_code code =
-        look_ask(plot->look, "show", "ref", plot_sweep(plot, 0), &answer, err);
+        look_ask(plot->look, "show", "ref", plot_sweep(plot, 0), &response, err);
     if (code != ERR_OK) {
         return code;
     }
-    const json_t *rungs = json_object_get(answer, "rungs");
+    const json_t *rungs = json_object_get(response, "rungs");
     double most = 1;
     for (size_t i = 0; i < json_array_size(rungs); i++) {
         const json_t *rung = json_array_get(rungs, i);
@@ -138,11 +137,11 @@ enum err_code plot_rungs(struct plot *plot, struct err *err)
         most = reached > most ? reached : most;
         json_push(plot->rows, json_deep_copy(rung));
     }
-    plot_say(plot, INK_STRONG,
-             json_array_size(rungs) > 0
-                 ? "%s: trials that went on, of those that reached a rung"
-                 : "%s: early stopping has stopped no trial",
-             json_text(answer, "name"));
+    plot_caption(plot, INK_STRONG,
+                 json_array_size(rungs) > 0
+                     ? "%s: trials promoted at each rung, of those that reached it"
+                     : "%s: no trial has been pruned",
+                 json_text(response, "name"));
     for (size_t i = 0; i < json_array_size(rungs); i++) {
         draw_rung(plot, json_array_get(rungs, i), most);
     }
@@ -213,16 +212,16 @@ static void draw_agent(const struct plot *plot, const json_t *agent, struct span
 }
 
 static void
-draw_timeline(const struct plot *plot, const json_t *answer, struct span all)
+draw_timeline(const struct plot *plot, const json_t *response, struct span all)
 {
     char text[NUM_TEXT_SIZE];
-    const json_t *attempts = json_object_get(answer, "attempts");
-    const json_t *agents = json_object_get(answer, "agents");
+    const json_t *attempts = json_object_get(response, "attempts");
+    const json_t *agents = json_object_get(response, "agents");
     size_t len = json_array_size(attempts);
     int64_t ms = all.to - all.from;
     num_format_duration_ms(ms > 3000 ? ms / 1000 * 1000 : ms, text);
-    plot_say(plot, INK_STRONG, "%s: %s from the first start to the last end",
-             json_text(answer, "sweep"), text);
+    plot_caption(plot, INK_STRONG, "%s: %s from first start to last finish",
+                 json_text(response, "sweep"), text);
     for (size_t i = 0; len <= ATTEMPTS_DRAWN && i < len; i++) {
         draw_attempt(plot, json_array_get(attempts, i), all);
     }
@@ -231,36 +230,36 @@ draw_timeline(const struct plot *plot, const json_t *answer, struct span all)
         draw_agent(plot, json_array_get(agents, i), all);
     }
     if (by_agent) {
-        plot_say(plot, INK_FAINT,
-                 "the fuller, the more attempts at once  x most failed");
+        plot_caption(plot, INK_FAINT,
+                     "denser: more concurrent attempts  x most failed");
     }
 }
 
 enum err_code plot_timeline(struct plot *plot, struct err *err)
 {
-    AUTO_JSON json_t *answer = NULL;
+    AUTO_JSON json_t *response = NULL;
     AUTO_JSON json_t *args = json_object();
     struct span all = { .name_cells = plot->width < 60 ? 10 : 18 };
     all.width = plot->width - all.name_cells - 2 - (plot->width < 60 ? 8 : 10);
     json_put_str(args, "sweep", plot_sweep(plot, 0));
     json_put_i64(args, "buckets", (int64_t)all.width);
-    enum err_code code = look_query(plot->look, "timeline", args, &answer, err);
+    enum err_code code = look_query(plot->look, "timeline", args, &response, err);
     if (code != ERR_OK) {
         return code;
     }
-    all.from = json_integer_value(json_object_get(answer, "from_time"));
-    all.to = json_integer_value(json_object_get(answer, "to_time"));
-    const json_t *agents = json_object_get(answer, "agents");
-    const json_t *attempts = json_object_get(answer, "attempts");
+    all.from = json_integer_value(json_object_get(response, "from_time"));
+    all.to = json_integer_value(json_object_get(response, "to_time"));
+    const json_t *agents = json_object_get(response, "agents");
+    const json_t *attempts = json_object_get(response, "attempts");
     const json_t *rows = attempts != NULL ? attempts : agents;
     for (size_t i = 0; i < json_array_size(rows); i++) {
         json_push(plot->rows, json_deep_copy(json_array_get(rows, i)));
     }
     if (json_array_size(agents) == 0) {
-        plot_say(plot, INK_PLAIN, "%s: no agent has worked on it",
-                 json_text(answer, "sweep"));
+        plot_caption(plot, INK_PLAIN, "%s: no agent has run a trial yet",
+                     json_text(response, "sweep"));
     } else {
-        draw_timeline(plot, answer, all);
+        draw_timeline(plot, response, all);
     }
     return ERR_OK;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* plot_contour.c – the objective over two parameters: the darker, the better the trials
- * around. What is far from every trial stays blank instead of being guessed. */
+/* plot_contour.c – the objective over two parameters. Darker cells are near better
+ * trials; regions far from all trials stay empty. */
 #include "cli/plot/plot.h"
 
 #include <math.h>
@@ -189,23 +189,25 @@ static void draw(const struct plot *plot, struct contour *c)
     size_t best = collect(c);
     shade(c);
     draw_points(plot, c, best);
-    plot_say(plot, INK_STRONG, "%s: %s by %s (across%s) and %s (up%s)",
-             json_text(c->trials->json, "sweep"), json_text(c->trials->json, "metric"),
-             c->x.name, c->x.scale.log ? ", log" : "", c->y.name,
-             c->y.scale.log ? ", log" : "");
+    plot_caption(plot, INK_STRONG, "%s: %s by %s (across%s) and %s (up%s)",
+                 json_text(c->trials->json, "sweep"),
+                 json_text(c->trials->json, "metric"), c->x.name,
+                 c->x.scale.log ? ", log" : "", c->y.name,
+                 c->y.scale.log ? ", log" : "");
     chart_print(&c->chart, plot->out);
     if (best == SIZE_MAX) {
-        plot_say(plot, INK_FAINT, "no finished trial has both%s",
-                 c->trials->missed != NULL ? " and meets all constraints" : "");
+        plot_caption(plot, INK_FAINT, "no finished trial has both parameters%s",
+                     c->trials->missed != NULL ? " and meets all constraints" : "");
     } else {
-        plot_say(plot, INK_FAINT, "worse %s%s%s%s better  * best, %.6g at trial %lld",
-                 shade_text(plot->style, 1), shade_text(plot->style, 2),
-                 shade_text(plot->style, 3), shade_text(plot->style, 4),
-                 trials_value(c->trials, best),
-                 (long long)number_at(c->trials->number, best));
+        plot_caption(plot, INK_FAINT,
+                     "worse %s%s%s%s better  * best, %.6g at trial %lld",
+                     shade_text(plot->style, 1), shade_text(plot->style, 2),
+                     shade_text(plot->style, 3), shade_text(plot->style, 4),
+                     trials_value(c->trials, best),
+                     (long long)number_at(c->trials->number, best));
     }
     if (c->missed) {
-        plot_say(plot, INK_FAINT, "! misses a constraint, and counts as the worst");
+        plot_caption(plot, INK_FAINT, "! violates a constraint; shaded as worst");
     }
     mem_free(c->weights);
     mem_free(c->sums);
@@ -216,7 +218,7 @@ enum err_code plot_contour(struct plot *plot, struct err *err)
     AUTO_TRIALS struct trials trials = { .important = 2 };
     size_t first = 0;
     size_t two[2] = { 0, 1 };
-    enum err_code code = params_ask(plot, &trials, &first, err);
+    enum err_code code = params_fetch(plot, &trials, &first, err);
     size_t all = json_array_size(json_object_get(trials.json, "params"));
     size_t named = plot->args_len - first;
     for (size_t i = 0; code == ERR_OK && i < named && i < 2; i++) {

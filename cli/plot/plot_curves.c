@@ -29,18 +29,18 @@ static int64_t place_of(const json_t *curve)
     return rank <= NUMBERED ? rank : 0;
 }
 
-static struct chart chart_of(const struct plot *plot, const json_t *answer)
+static struct chart chart_of(const struct plot *plot, const json_t *response)
 {
-    const json_t *curves = json_object_get(answer, "curves");
+    const json_t *curves = json_object_get(response, "curves");
     struct value_range range = { .maximize =
-                                     strcmp(json_text(answer, "goal"), "max") == 0 };
-    size_t room = 1;
+                                     strcmp(json_text(response, "goal"), "max") == 0 };
+    size_t capacity = 1;
     double low = (double)INFINITY;
     double high = -(double)INFINITY;
     for (size_t c = 0; c < json_array_size(curves); c++) {
-        room += json_array_size(json_object_get(json_array_get(curves, c), "step"));
+        capacity += json_array_size(json_object_get(json_array_get(curves, c), "step"));
     }
-    range.values = mem_alloc_array(room, sizeof *range.values);
+    range.values = mem_alloc_array(capacity, sizeof *range.values);
     for (size_t c = 0; c < json_array_size(curves); c++) {
         const json_t *steps = json_object_get(json_array_get(curves, c), "step");
         const json_t *values = json_object_get(json_array_get(curves, c), "value");
@@ -53,7 +53,7 @@ static struct chart chart_of(const struct plot *plot, const json_t *answer)
     }
     struct scale y = value_scale(&range);
     struct scale x = scale_numbers(low, high, false);
-    x.whole = true;
+    x.integer = true;
     mem_free(range.values);
     return chart_new(plot->style, x, y, plot->width, plot->width < 60 ? 14 : 20);
 }
@@ -103,31 +103,31 @@ static void say_curve(const struct plot *plot, const json_t *curve)
 {
     const json_t *values = json_object_get(curve, "value");
     int64_t rank = place_of(curve);
-    plot_say(plot, (enum ink)(INK_FIRST + rank - 1), "%lld trial %lld, ends at %.6g",
-             (long long)rank,
-             (long long)json_integer_value(json_object_get(curve, "number")),
-             number_at(values, json_array_size(values) - 1));
+    plot_caption(plot, (enum ink)(INK_FIRST + rank - 1),
+                 "%lld trial %lld, ends at %.6g", (long long)rank,
+                 (long long)json_integer_value(json_object_get(curve, "number")),
+                 number_at(values, json_array_size(values) - 1));
 }
 
 enum err_code plot_curves(struct plot *plot, struct err *err)
 {
-    AUTO_JSON json_t *answer = NULL;
-    enum err_code code = ask(plot, &answer, err);
+    AUTO_JSON json_t *response = NULL;
+    enum err_code code = ask(plot, &response, err);
     if (code != ERR_OK) {
         return code;
     }
-    const json_t *curves = json_object_get(answer, "curves");
+    const json_t *curves = json_object_get(response, "curves");
     size_t len = json_array_size(curves);
-    const char *metric = json_text(answer, "metric");
-    long long trials = json_integer_value(json_object_get(answer, "trials"));
+    const char *metric = json_text(response, "metric");
+    long long trials = json_integer_value(json_object_get(response, "trials"));
     if (len == 0) {
-        plot_say(plot, INK_PLAIN, "%s: no trial has reported '%s' yet",
-                 json_text(answer, "sweep"), metric);
+        plot_caption(plot, INK_PLAIN, "%s: no trial has reported '%s' yet",
+                     json_text(response, "sweep"), metric);
         return ERR_OK;
     }
-    AUTO_CHART struct chart chart = chart_of(plot, answer);
-    plot_say(plot, INK_STRONG, "%s: %s by step, %zu of %lld trials",
-             json_text(answer, "sweep"), metric, len, trials);
+    AUTO_CHART struct chart chart = chart_of(plot, response);
+    plot_caption(plot, INK_STRONG, "%s: %s by step, %zu of %lld trials",
+                 json_text(response, "sweep"), metric, len, trials);
     for (size_t i = len; i > 0; i--) { /* the best last, above the others */
         draw_curve(&chart, json_array_get(curves, i - 1), len > LINES_MAX);
         add_rows(plot, json_array_get(curves, len - i));

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* plot_front.c – two objectives of a sweep against each other, with the trials that no
- * other beats. */
+/* plot_front.c – a scatter plot of two objectives, with the Pareto front marked. */
 #include "cli/plot/plot.h"
 
 #include <math.h>
@@ -37,8 +36,10 @@ static enum err_code find_sides(const struct plot *plot,
     x->metric = json_text(json_array_get(objectives, second), "metric");
     x->values = json_array_get(values, second);
     if (plot->metric != NULL && strcmp(x->metric, plot->metric) != 0) {
-        return err_set(err, ERR_INVALID, "'%s' is not one of the further objectives",
-                       plot->metric);
+        return err_set(
+            err, ERR_INVALID,
+            "cannot plot '%s': --metric must name an objective other than the first",
+            plot->metric);
     }
     return ERR_OK;
 }
@@ -107,10 +108,9 @@ enum err_code plot_front(struct plot *plot, struct err *err)
         chart_mark(&chart, at_x, at_y, i < front ? '*' : '.',
                    i < front ? INK_FIRST : INK_FAINT);
     }
-    plot_say(plot, INK_STRONG, "%s by %s", y.metric, x.metric);
+    plot_caption(plot, INK_STRONG, "%s by %s", y.metric, x.metric);
     chart_print(&chart, plot->out);
-    plot_say(plot, INK_FAINT,
-             "* %zu trials that no other beats in all objectives  . others", front);
+    plot_caption(plot, INK_FAINT, "* Pareto front (%zu trials)  . others", front);
     add_rows(plot, found, &x, &y);
     return ERR_OK;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* plot_history.c – the objective in the order of trials, with the best so far that
- * keeps all constraints; of several sweeps only the latter, each with its own mark. */
+/* plot_history.c – optimization history: the objective by trial, and the best
+ * feasible value so far. With several sweeps, only the latter is drawn for each. */
 #include "cli/plot/plot.h"
 
 #include <math.h>
@@ -82,8 +82,8 @@ draw_best(struct chart *chart, const struct history *h, enum ink ink, char mark)
 static struct scale scale_of(const struct history *all, size_t len)
 {
     struct value_range range = { .maximize = all[0].trials.maximize };
-    size_t room = len > 1 ? len * SAMPLES_PER_SWEEP : all[0].trials.len;
-    range.values = mem_alloc_array(room + 1, sizeof *range.values);
+    size_t capacity = len > 1 ? len * SAMPLES_PER_SWEEP : all[0].trials.len;
+    range.values = mem_alloc_array(capacity + 1, sizeof *range.values);
     for (size_t s = 0; s < len; s++) {
         const struct trials *t = &all[s].trials;
         size_t samples = len > 1 ? SAMPLES_PER_SWEEP : t->len;
@@ -115,17 +115,17 @@ say_best(const struct plot *plot, const struct history *h, char mark, enum ink i
     char lead[] = { mark, ' ', '\0' };
     int64_t trials = json_integer_value(json_object_get(h->trials.json, "trials"));
     if (isnan(h->last_best)) {
-        plot_say(plot, ink, "%s%s: no finished trial among %lld%s",
-                 mark != 0 ? lead : "", name, (long long)trials,
-                 h->missed ? " meets all constraints" : "");
+        plot_caption(plot, ink, "%s%s: no finished trial among %lld%s",
+                     mark != 0 ? lead : "", name, (long long)trials,
+                     h->missed ? " meets all constraints" : "");
         return;
     }
     AUTO_FREE char *what =
         plot->width < 60 ? mem_strdup("")
                          : mem_printf("best %s ", json_text(h->trials.json, "metric"));
-    plot_say(plot, ink, "%s%s: %s%.6g at trial %lld of %lld", mark != 0 ? lead : "",
-             name, what, h->last_best,
-             (long long)number_at(h->trials.number, h->last_at), (long long)trials);
+    plot_caption(plot, ink, "%s%s: %s%.6g at trial %lld of %lld", mark != 0 ? lead : "",
+                 name, what, h->last_best,
+                 (long long)number_at(h->trials.number, h->last_at), (long long)trials);
 }
 
 static void draw(const struct plot *plot, const struct history *all, size_t len)
@@ -133,11 +133,11 @@ static void draw(const struct plot *plot, const struct history *all, size_t len)
     double last = last_number(all, len);
     struct scale y = scale_of(all, len);
     struct scale x = scale_numbers(0, last > 0 ? last : 1, false);
-    x.whole = true;
+    x.integer = true;
     AUTO_CHART struct chart chart =
         chart_new(plot->style, x, y, plot->width, plot->width < 60 ? 14 : 20);
     const struct trials *only = &all[0].trials;
-    bool dense = is_crowd(&chart, only->len);
+    bool dense = is_dense(&chart, only->len);
     for (size_t i = 0; len == 1 && i < only->len; i++) {
         draw_trial(&chart, only, i, number_at(only->number, i), dense);
     }
@@ -163,7 +163,7 @@ enum err_code plot_history(struct plot *plot, struct err *err)
     struct history *all = mem_alloc_array(len, sizeof *all);
     enum err_code code = ERR_OK;
     for (size_t i = 0; code == ERR_OK && i < len; i++) {
-        code = trials_ask(plot, plot_sweep(plot, i), false, &all[i].trials, err);
+        code = trials_fetch(plot, plot_sweep(plot, i), false, &all[i].trials, err);
         if (code == ERR_OK) {
             read_best(&all[i]);
             add_rows(plot, &all[i]);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* plot_slice.c – the objective by one parameter at a time: small pictures, side by side
- * where two fit. */
+/* plot_slice.c – the objective against each parameter, in small panels that are
+ * placed side by side if two fit. */
 #include "cli/plot/plot.h"
 
 #include <math.h>
@@ -45,7 +45,7 @@ static void add_rows(const struct plot *plot,
 static double spread(const struct param_axis *axis, size_t trial)
 {
     double place = fmod((double)trial * 0.618034, 1) - 0.5;
-    bool few = axis->scale.whole && !axis->scale.log
+    bool few = axis->scale.integer && !axis->scale.log
                && axis->scale.high - axis->scale.low < WHOLE_MAX;
     double x = param_axis_at(axis, trial);
     double moved = x + place * 0.7;
@@ -68,7 +68,7 @@ static void draw_panel(const struct plot *plot,
             ? mem_printf("%s%s (%zu of %zu trials)", axis.name,
                          axis.scale.log ? ", log" : "", axis.active, trials->len)
             : mem_printf("%s%s", axis.name, axis.scale.log ? ", log" : "");
-    bool dense = is_crowd(&chart, axis.active);
+    bool dense = is_dense(&chart, axis.active);
     for (size_t i = 0; i < trials->len; i++) {
         double x = param_axis_at(&axis, i);
         if (!isnan(x)) {
@@ -128,7 +128,7 @@ enum err_code plot_slice(struct plot *plot, struct err *err)
 {
     AUTO_TRIALS struct trials trials = { .important = PANELS_DEFAULT };
     size_t first = 0;
-    enum err_code code = params_ask(plot, &trials, &first, err);
+    enum err_code code = params_fetch(plot, &trials, &first, err);
     if (code != ERR_OK) {
         return code;
     }
@@ -142,11 +142,12 @@ enum err_code plot_slice(struct plot *plot, struct err *err)
         return code;
     }
     size_t len = named > 0 ? named : params_important(&trials, params);
-    plot_say(plot, INK_STRONG, "%s: %s by parameter", json_text(trials.json, "sweep"),
-             json_text(trials.json, "metric"));
+    plot_caption(plot, INK_STRONG, "%s: %s by parameter",
+                 json_text(trials.json, "sweep"), json_text(trials.json, "metric"));
     draw(plot, &trials, params, len);
     if (named == 0 && len < all) {
-        plot_say(plot, INK_FAINT, "%zu more parameters: name those to see", all - len);
+        plot_caption(plot, INK_FAINT, "%zu more parameters: name them to plot them",
+                     all - len);
     }
     return ERR_OK;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* trials.c – the trials of a sweep, and how one looks in every plot of the objective.
- * Knows the answer of the query `columns`. */
+/* trials.c – fetches a sweep's trials with the `columns` query, and draws them the
+ * same way in all plots of the objective. */
 #include "cli/plot/plot.h"
 
 #include <math.h>
@@ -20,15 +20,15 @@ check_metric(const struct plot *plot, const json_t *response, struct err *err)
     }
     return err_set(err, ERR_USAGE,
                    "this plot draws only '%s', the first objective of '%s', not '%s': "
-                   "leave out --metric, or use plot curves, front or importance",
+                   "omit --metric, or use plot curves, front or importance",
                    objective, json_text(response, "sweep"), plot->metric);
 }
 
-enum err_code trials_ask(const struct plot *plot,
-                         const char *sweep,
-                         bool points,
-                         struct trials *out,
-                         struct err *err)
+enum err_code trials_fetch(const struct plot *plot,
+                           const char *sweep,
+                           bool points,
+                           struct trials *out,
+                           struct err *err)
 {
     AUTO_JSON json_t *args = json_object();
     json_put_str(args, "sweep", sweep);
@@ -135,7 +135,7 @@ struct scale value_scale(const struct value_range *range)
                     : scale_numbers(-worst, -best, log);
 }
 
-bool is_crowd(const struct chart *chart, size_t trials)
+bool is_dense(const struct chart *chart, size_t trials)
 {
     return 2 * trials > chart->width * chart->height;
 }
@@ -156,7 +156,7 @@ void draw_trial(
     } else if (trials_misses(trials, i)) {
         chart_mark(chart, x, value, '!', INK_FAINT);
     } else if (dense) {
-        chart_crowd(chart, x, value, INK_PLAIN);
+        chart_dense_dot(chart, x, value, INK_PLAIN);
     } else {
         chart_mark(chart, x, value, 'o', INK_PLAIN);
     }
@@ -185,8 +185,8 @@ void plot_legend(const struct plot *plot,
     strbuf_adds(&text, "o finished");
     strbuf_adds(&text, open > 0 ? "  . stopped or running" : "");
     strbuf_adds(&text, forecasts ? " (forecast)" : "");
-    strbuf_adds(&text, missed ? "  ! misses a constraint" : "");
+    strbuf_adds(&text, missed ? "  ! violates a constraint" : "");
     strbuf_adds(&text, failed > 0 ? "  x failed" : "");
     strbuf_adds(&text, beyond ? trials->maximize ? "  v worse" : "  ^ worse" : "");
-    plot_say(plot, INK_FAINT, "%s%s", strbuf_cstr(&text), more);
+    plot_caption(plot, INK_FAINT, "%s%s", strbuf_cstr(&text), more);
 }

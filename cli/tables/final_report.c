@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* final_report.c – see ending.h.
- * Owns which commands are proposed. Nothing here may hold up the end of a run: what
- * takes long is left out. */
+/* final_report.c – builds the final report. It must not delay the end of a run, so
+ * expensive queries are skipped. */
 #include "cli/tables/final_report.h"
 
 #include <string.h>
@@ -16,7 +15,7 @@
 #include "cli/term/table.h"
 
 #define LINE_BYTES ((size_t)64 * 1024)
-/* Beyond so many values of parameters the summary does not wait for importance. */
+/* Importance is skipped above this many parameter values. */
 #define VALUES_MAX 20000
 /* Digits of a sweep's id that name it. */
 #define ID_DIGITS 8
@@ -116,7 +115,8 @@ static void add_headline(const json_t *result, bool named, struct strbuf *out)
     if (headline_row(result, 1) == NULL) {
         return;
     }
-    strbuf_adds(out, named ? "what matters most for " : "what matters most");
+    strbuf_adds(out,
+                named ? "most important parameters for " : "most important parameters");
     output_clean(named ? json_text(result, "metric") : "", out);
     const json_t *row = NULL;
     for (int64_t place = 1; (row = headline_row(result, place)) != NULL; place++) {
@@ -132,7 +132,7 @@ static void add_headline(const json_t *result, bool named, struct strbuf *out)
     strbuf_addc(out, '\n');
 }
 
-/* "what matters most: lr (61 %), depth (20 %)", if that is known and quickly found. */
+/* "most important parameters: lr (61 %), depth (20 %)", if that is cheap to compute. */
 static void add_importance(const struct final_report *report,
                            const json_t *best,
                            struct strbuf *out)
@@ -157,10 +157,10 @@ static void add_importance(const struct final_report *report,
     }
 }
 
-/* Trials of the front that are shown. */
+/* Trials of the Pareto front that are shown; the heading has this number too. */
 #define FRONT_SHOWN 10
 
-/* Of several objectives: "front of 7 trials: err, size", and the first of them. */
+/* The Pareto front of a multi-objective sweep. */
 static enum err_code
 add_front(const struct final_report *report, struct strbuf *out, struct err *err)
 {
@@ -183,8 +183,8 @@ add_front(const struct final_report *report, struct strbuf *out, struct err *err
     if (code != ERR_OK) {
         return code;
     }
-    strbuf_addf(out, "%zu trial%s that no other beats in all objectives%s:\n", len,
-                len == 1 ? "" : "s", len > FRONT_SHOWN ? ", of them the first" : "");
+    strbuf_addf(out, "Pareto front of %zu trial%s%s:\n", len, len == 1 ? "" : "s",
+                len > FRONT_SHOWN ? " (first 10 shown)" : "");
     while (json_array_size(front) > FRONT_SHOWN) {
         IGNORE_ERR(json_array_remove(front, FRONT_SHOWN), "it is there");
     }
@@ -207,7 +207,7 @@ enum err_code final_report_best(const struct final_report *report,
         return code == ERR_NOTFOUND ? ERR_OK : code;
     }
     if (json_object_get(first, "missed") != NULL) {
-        strbuf_adds(out, "no trial holds all constraints; ");
+        strbuf_adds(out, "no trial meets all constraints; ");
     } else if (json_object_get(report->sweep, "objectives") != NULL) {
         code = add_front(report, out, err);
         add_importance(report, first, out);
@@ -266,7 +266,7 @@ void final_report_warn(const struct final_report *report)
     if (look_ask(report->look, "best", "sweep", id, &found, NULL) == ERR_OK) {
         const json_t *best = json_is_array(found) ? json_array_get(found, 0) : found;
         if (cause_has(best, "files ")) {
-            output_say("trial %lld, the best: %s",
+            output_say("best trial %lld: %s",
                        (long long)json_integer_value(json_object_get(best, "number")),
                        json_text(best, "cause"));
         }
@@ -286,7 +286,7 @@ void final_report_warn(const struct final_report *report)
     }
 }
 
-/* ---- and now? -------------------------------------------------------------------- */
+/* ---- suggested commands ---- */
 
 struct proposal {
     const char *verb; /* NULL: none */
@@ -346,36 +346,36 @@ static void propose(const struct final_report *report, struct proposal out[PROPO
     int64_t failed =
         best < 0 || strcmp(state, "paused") == 0 ? a_trial(report, "failed") : -1;
     bool open = strcmp(state, "running") == 0 || strcmp(state, "paused") == 0;
-    struct proposal again =
-        open ? (struct proposal){ "resume", -1, "go on" }
-             : (struct proposal){ "retry", -1, "try what failed again" };
-    struct proposal why = { "explain", -1, "why it ended, and what would go on" };
+    struct proposal rerun =
+        open ? (struct proposal){ "resume", -1, "continue the sweep" }
+             : (struct proposal){ "retry", -1, "rerun the failed trials" };
+    struct proposal why = { "explain", -1, "why it ended and how to continue" };
     if (failed >= 0) {
-        out[0] = (struct proposal){ "logs", failed, "what a failed trial printed" };
+        out[0] = (struct proposal){ "logs", failed, "output of a failed trial" };
         out[1] = (struct proposal){ "explain", failed, "why it failed" };
-        out[2] = again;
+        out[2] = rerun;
     } else if (open) {
-        out[0] = again;
-        out[1] = (struct proposal){ "explain", -1, "why it rests" };
-        out[2] = (struct proposal){ "trials", -1, "what there is so far" };
+        out[0] = rerun;
+        out[1] = (struct proposal){ "explain", -1, "why it is not running" };
+        out[2] = (struct proposal){ "trials", -1, "results so far" };
     } else if (best >= 0) {
         out[0] = report->has_plot
-                     ? (struct proposal){ "plot history", -1, "how the best was found" }
-                     : (struct proposal){ "best -k 10", -1, "what came close" };
+                     ? (struct proposal){ "plot history", -1, "optimization history" }
+                     : (struct proposal){ "best -k 10", -1, "the ten best trials" };
         if (needs_wider_range(report)) {
             out[0] = (struct proposal){ "init --from", -1,
                                         "write a sweep with wider ranges" };
         }
         out[1] = why;
         out[2] = may_be_lucky(report)
-                     ? (struct proposal){ "confirm", -1, "was the best one lucky?" }
+                     ? (struct proposal){ "confirm", -1, "was the best trial lucky?" }
                  : report->where->connect == NULL
-                     ? (struct proposal){ "reproduce", best, "run the best once more" }
-                     : (struct proposal){ "show", best, "all about the best" };
+                     ? (struct proposal){ "reproduce", best, "rerun the best trial" }
+                     : (struct proposal){ "show", best, "details of the best trial" };
     } else {
         out[0] = why;
-        out[1] = (struct proposal){ "trials", -1, "what became of each" };
-        out[2] = (struct proposal){ "logs", -1, "what they printed" };
+        out[1] = (struct proposal){ "trials", -1, "the state of each trial" };
+        out[2] = (struct proposal){ "logs", -1, "output of the trials" };
     }
 }
 

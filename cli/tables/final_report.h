@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* final_report.h – what is said when a sweep has come to rest: its best trial beside
- * the second, what mattered, and what to do now. */
+/* final_report.h – the report printed when a sweep ends or pauses: the two best
+ * trials, the most important parameters, and suggested commands. */
 #ifndef CLI_TABLES_FINAL_REPORT_H
 #define CLI_TABLES_FINAL_REPORT_H
 
@@ -21,16 +21,16 @@ struct final_report {
     bool has_plot;          /* this program draws plots */
 };
 
-/* Appends the best trials and the parameters that matter; nothing when no trial has a
- * value, which *found_out tells. */
+/* Appends the best trials and the most important parameters. If no trial has a value,
+ * appends nothing and sets *found_out to false. */
 enum err_code final_report_best(const struct final_report *report,
                                 bool *found_out,
                                 struct strbuf *out,
                                 struct err *err) MUST_USE;
 /* Appends the notes of a response to `findings`, wrapped to that width (0: none). */
 void final_report_notes(const json_t *findings, size_t width, struct strbuf *out);
-/* Says on standard error if files of the best trial are missing, or if the sweep's
- * `model` was not registered. */
+/* Warns on stderr if files of the best trial are missing, or if the sweep's `model` was
+ * not registered. */
 void final_report_warn(const struct final_report *report);
 /* Appends the three commands that fit how the sweep ended. */
 void final_report_next(const struct final_report *report, struct strbuf *out);

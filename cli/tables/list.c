@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* list.c – see list.h. Joins the pages of an answer, a table and the pager: what nobody
- * looks at is not asked for. */
+/* list.c – connects a paginated query, a table and the pager. Pages are requested
+ * only as the user scrolls to them. */
 #include "cli/tables/list.h"
 
 #include <string.h>
@@ -23,7 +23,8 @@ enum err_code list_open(const struct opts *opts,
         return err->code;
     }
     if (opt_given(opts, OPT_COLUMNS) && *format_out != OUTPUT_TABLE) {
-        return err_set(err, ERR_USAGE, "--columns is for tables: -o %s has all of them",
+        return err_set(err, ERR_USAGE,
+                       "--columns applies only to tables: -o %s always has all columns",
                        opts->values[OPT_OUTPUT]);
     }
     return look_open(&where, look_out, err);
@@ -38,8 +39,8 @@ list_next_page(void *ctx, json_t **rows_out, bool *more_out, struct err *err)
     return code;
 }
 
-/* Parameters of trials stand in the versions of the sweep's file, which is a short way
- * to them however many trials there are. */
+/* The revisions of the sweep file name all parameters, which is faster than scanning
+ * the trials. */
 static enum err_code
 expect_params(const struct list *list, struct table *table, struct err *err)
 {
@@ -61,8 +62,7 @@ expect_params(const struct list *list, struct table *table, struct err *err)
     return code;
 }
 
-/* The names among those that are wanted which runs have, though none of the first page.
- */
+/* Looks up wanted columns that exist in some run, but not on the first page. */
 static enum err_code
 expect_names(const struct list *list, struct table *table, struct err *err)
 {
@@ -83,8 +83,7 @@ expect_names(const struct list *list, struct table *table, struct err *err)
     return code;
 }
 
-/* What no row of the first page has is looked up where that is quick, and then among
- * all runs. */
+/* Resolves --columns from the first page, then the sweep file, then all runs. */
 static enum err_code
 choose(const struct list *list, struct table *table, struct err *err)
 {
@@ -100,15 +99,15 @@ choose(const struct list *list, struct table *table, struct err *err)
     return code;
 }
 
-/* Prints until all is told or nobody wants more. */
+/* Prints until the list ends or the user quits the pager. */
 static enum err_code print_pages(const struct list *list,
                                  struct table *table,
                                  struct pager *pager,
                                  struct err *err)
 {
-    bool goes_on = true;
+    bool continues = true;
     table->more = true;
-    for (bool first = true; goes_on && table->more; first = false) {
+    for (bool first = true; continues && table->more; first = false) {
         AUTO_STRBUF struct strbuf out = STRBUF_INIT(SIZE_MAX / 2);
         AUTO_JSON json_t *rows = NULL;
         enum err_code code = list->next(list->ctx, &rows, &table->more, err);
@@ -125,7 +124,7 @@ static enum err_code print_pages(const struct list *list,
         if (!table->more) {
             table_end(table, &out);
         }
-        goes_on = pager_add(pager, &out);
+        continues = pager_add(pager, &out);
     }
     return ERR_OK;
 }

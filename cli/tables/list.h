@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* list.h – prints rows that come page by page, of any number. */
+/* list.h – prints a paginated list of any length as a table. */
 #ifndef CLI_TABLES_LIST_H
 #define CLI_TABLES_LIST_H
 
@@ -10,10 +10,10 @@
 #include "cli/io/where_options.h"
 #include "cli/term/table.h"
 
-/* The options of verbs that print such lists. */
+/* The options of commands that print lists. */
 #define LIST_OPTIONS OPT_COLUMNS, OPT_QUIET
 /* What -q does for them. */
-#define LIST_QUIET "print all at once, not a page at a time"
+#define LIST_QUIET "do not use a pager"
 
 struct list {
     /* The next rows, a new array, empty at the end; *more_out: others follow. */
@@ -24,7 +24,7 @@ struct list {
     void *ctx;
     const struct table_column *columns; /* borrowed */
     size_t columns_len;
-    struct look *look; /* asked which names there are that no row had yet; NULL: none */
+    struct look *look; /* to look up columns that no row has had yet; may be NULL */
     bool trials;       /* rows are trials of `of` */
     const char *of;    /* … in this sweep; NULL: everywhere */
 };
@@ -33,17 +33,16 @@ struct list {
 enum err_code
 list_next_page(void *ctx, json_t **rows_out, bool *more_out, struct err *err) MUST_USE;
 
-/* For people: a table. Gives the exit status; errors have been told. */
+/* Prints a table and any error, and returns the exit status. */
 int list_print(const struct list *list, const struct opts *opts);
 
-/* Format and place of a verb that lists. --columns chooses what people see; programs
- * get everything. */
+/* Reads the output format and opens the home. --columns is valid only for tables. */
 enum err_code list_open(const struct opts *opts,
                         enum output_format *format_out,
                         struct look **look_out,
                         struct err *err) MUST_USE;
 
-/* As list_print, for rows that are there. */
+/* As list_print, for rows that are already in memory. */
 int list_print_rows(const struct opts *opts,
                     json_t *rows,
                     const struct table_column *columns,

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* run_tree.c – see run_tree.h.
- * Owns the way through the tree, depth first. Knows `runs` with `folded`. */
+/* run_tree.c – walks the tree of runs depth first, with the `runs` query. */
 #include "cli/tables/run_tree.h"
 
 #include "base/json_reader.h"

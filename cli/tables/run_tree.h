@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* run_tree.h – runs below their parents, as far as they are opened: what is folded is
- * never asked for. */
+/* run_tree.h – lists nested runs below their parents. Collapsed levels are never
+ * queried. */
 #ifndef CLI_TABLES_RUN_TREE_H
 #define CLI_TABLES_RUN_TREE_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* canvas.c – see canvas.h. Owns the places. Does not know what is shown. */
+/* canvas.c – places text in the cells of a canvas. */
 #include "cli/term/canvas.h"
 
 #include <stdarg.h>

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* canvas.h – one page of a terminal before anybody draws it: a sign and a style for
- * each place. What is put on it may come from anywhere; nothing that steers a terminal
- * gets on it. Texts that do not fit are cut, and end with "…". */
+/* canvas.h – an off-screen buffer with a character and a style for each terminal
+ * cell.
+ *
+ * Control characters are removed, so the text may be untrusted. Text that does not
+ * fit is truncated with "…". */
 #ifndef CLI_TERM_CANVAS_H
 #define CLI_TERM_CANVAS_H
 
@@ -14,13 +16,13 @@
 
 enum style {
     STYLE_PLAIN,
-    STYLE_BAR,    /* the first and the last line */
+    STYLE_BAR,    /* header and footer */
     STYLE_TITLE,  /* of a table */
     STYLE_FAINT,  /* less important */
     STYLE_GOOD,   /* runs, or is best */
     STYLE_BAD,    /* failed */
-    STYLE_ODD,    /* stands still */
-    STYLE_CHOSEN, /* what keys act on */
+    STYLE_ODD,    /* paused or interrupted */
+    STYLE_CHOSEN, /* the selection */
     STYLE_CURVE,
     STYLE_NR
 };
@@ -30,7 +32,7 @@ enum style {
 
 struct canvas_cell {
     char text[GLYPH_BYTES_MAX];
-    uint8_t len; /* 0: covered by the wide sign before it */
+    uint8_t len; /* 0: the second half of a wide character */
     uint8_t style;
 };
 
@@ -49,12 +51,12 @@ struct strip {
     int row, col, width;
 };
 
-/* Puts the text at the strip's beginning; gives the columns that it took. */
+/* Puts the text at the strip's start, and returns the columns used. */
 int canvas_put(struct canvas *canvas,
                struct strip at,
                enum style style,
                const char *text);
-/* The same at its end. */
+/* The same, aligned right. */
 void canvas_put_right(struct canvas *canvas,
                       struct strip at,
                       enum style style,
@@ -64,13 +66,13 @@ int canvas_putf(struct canvas *canvas,
                 enum style style,
                 const char *fmt,
                 ...) PRINTF_LIKE(4, 5);
-/* Another style for what is there. */
+/* Changes the style and keeps the text. */
 void canvas_paint(struct canvas *canvas, struct strip at, enum style style);
 
-/* Appends what places `from` to `to` - 1 of a row show. */
+/* Appends the text of cells `from` to `to` - 1 of a row. */
 void canvas_text(
     const struct canvas *canvas, int row, int from, int to, struct strbuf *out);
-/* Appends the page as lines without blanks at their ends. */
+/* Appends all rows as lines without trailing spaces. */
 void canvas_lines(const struct canvas *canvas, struct strbuf *out);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* canvas_plot.c – see plot.h. Knows the braille signs of Unicode. */
+/* canvas_plot.c – a compact line plot, labelled only at the ends of its axes. */
 #include "cli/term/canvas_plot.h"
 
 #include <math.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* canvas_plot.h – one curve in a part of a page, eight dots to a place. */
+/* canvas_plot.h – draws one curve in braille dots on a part of a canvas. */
 #ifndef CLI_TERM_CANVAS_PLOT_H
 #define CLI_TERM_CANVAS_PLOT_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* chart.c – see chart.h. Owns cells and axes. Does not know what is drawn. */
+/* chart.c – rasterises points and lines, and prints them with axes and tick labels. */
 #include "cli/term/chart.h"
 
 #include <math.h>
@@ -103,7 +103,7 @@ void chart_dot(struct chart *chart, double x, double y, char mark, enum ink ink)
     }
 }
 
-void chart_crowd(struct chart *chart, double x, double y, enum ink ink)
+void chart_dense_dot(struct chart *chart, double x, double y, enum ink ink)
 {
     static const char marks[] = "::ooo@";
     size_t column = 0;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* chart.h – one picture of two axes, made of characters.
+/* chart.h – a chart with two axes, drawn in characters.
  *
- * Points are marks, which tell series apart without colour, or dots of braille, of
- * which a cell has eight. What is drawn later covers what is there. In ASCII dots and
- * lines are drawn with a mark instead. */
+ * A point is either a mark, which distinguishes series without colour, or one of the
+ * eight braille dots of a cell. Later drawing covers earlier drawing. In ASCII, dots
+ * and lines are drawn with marks. */
 #ifndef CLI_TERM_CHART_H
 #define CLI_TERM_CHART_H
 
@@ -62,7 +62,7 @@ void chart_mark(struct chart *chart, double x, double y, char mark, enum ink ink
 void chart_dot(struct chart *chart, double x, double y, char mark, enum ink ink);
 /* One of very many points: a dot, in ASCII `:`, `o` or `@` for few to many in a cell.
  */
-void chart_crowd(struct chart *chart, double x, double y, enum ink ink);
+void chart_dense_dot(struct chart *chart, double x, double y, enum ink ink);
 struct chart_line {
     double x0, y0, x1, y1;
     char mark; /* for ASCII */

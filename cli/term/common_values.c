@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* common_values.c – see note.h. Does not know what the values are of. */
+/* common_values.c – lists constant values until the line is full, and counts the
+ * rest. */
 #include "cli/term/common_values.h"
 
 #include <string.h>
@@ -38,7 +39,7 @@ void common_values_end(struct common_values *common, struct strbuf *out)
     strbuf_add_str(out, strbuf_str(&common->line));
     if (common->left > 0) {
         strbuf_addf(out,
-                    common->line.len > 0 ? " and %zu more" : "%zu columns are the same",
+                    common->line.len > 0 ? " and %zu more" : "%zu columns are constant",
                     common->left);
     }
     if (common->line.len + common->left > 0) {

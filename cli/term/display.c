@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* display.c – see display.h.
- * Owns the tables of characters that are not one column wide, as in Unicode 14. The
- * libc's wcwidth would need a locale, which a container or a static program lacks. */
+/* display.c – text width from the tables of Unicode 14. wcwidth would need a UTF-8
+ * locale, which containers and static programs often lack. */
 #include "cli/term/display.h"
 
 #include <stdint.h>

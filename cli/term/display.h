@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* display.h – how many columns of a terminal text takes, in any script. The text has no
- * characters that steer a terminal (printable.h). */
+/* display.h – the width of text in terminal columns. The text must not contain
+ * control characters (base/printable.h). */
 #ifndef CLI_TERM_DISPLAY_H
 #define CLI_TERM_DISPLAY_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pager.c – see pager.h.
- * Owns the pager's process. Knows terminals by their height. Does not know tables. */
+/* pager.c – buffers the first screen of output, then starts and feeds the pager
+ * process. */
 #include "cli/term/pager.h"
 
 #include <errno.h>
@@ -35,7 +35,7 @@ void pager_init(struct pager *pager, bool quiet)
 {
     struct winsize size;
     const char *terminal = variable("TERM", "");
-    *pager = (struct pager){ .held = STRBUF_INIT(SIZE_MAX / 2), .fd = -1 };
+    *pager = (struct pager){ .buffered = STRBUF_INIT(SIZE_MAX / 2), .fd = -1 };
     bool can = !quiet && output_stdout_is_tty() && terminal[0] != '\0'
                && strcmp(terminal, "dumb") != 0;
     if (can && ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0) {
@@ -126,9 +126,9 @@ static bool show(struct pager *pager, const struct strbuf *text)
     }
     AUTO_STRBUF struct strbuf shown = STRBUF_INIT(SIZE_MAX / 2);
     printable_add(strbuf_str(text), "\n\t", &shown);
-    pager->gone =
+    pager->has_quit =
         fsx_write_all(pager->fd, strbuf_cstr(&shown), shown.len, NULL) != ERR_OK;
-    return !pager->gone;
+    return !pager->has_quit;
 }
 
 bool pager_add(struct pager *pager, const struct strbuf *text)
@@ -139,22 +139,22 @@ bool pager_add(struct pager *pager, const struct strbuf *text)
     for (size_t i = 0; i < text->len; i++) {
         pager->lines += text->ptr[i] == '\n' ? 1 : 0;
     }
-    strbuf_add_str(&pager->held, strbuf_str(text));
+    strbuf_add_str(&pager->buffered, strbuf_str(text));
     if (pager->lines < pager->height) {
         return true;
     }
     start(pager);
-    bool goes_on = show(pager, &pager->held);
-    strbuf_reset(&pager->held);
+    bool goes_on = show(pager, &pager->buffered);
+    strbuf_reset(&pager->buffered);
     return goes_on;
 }
 
 int pager_end(struct pager *pager)
 {
-    if (pager->held.len > 0 && !show(pager, &pager->held)) {
+    if (pager->buffered.len > 0 && !show(pager, &pager->buffered)) {
         pager->status = 1;
     }
-    strbuf_fini(&pager->held);
+    strbuf_fini(&pager->buffered);
     if (pager->fd >= 0) {
         IGNORE_ERR(close(pager->fd), "its end is all that matters");
         while (waitpid(pager->pid, NULL, 0) < 0 && errno == EINTR) {

@@ -118,7 +118,7 @@ bool output_stderr_is_tty(void)
 static int write_out(const struct strbuf *text)
 {
     if (text->toobig) {
-        output_say("the answer is too long to print, ask for less with --limit");
+        output_say("the output is too long to print; request fewer rows with --limit");
         return 1;
     }
     if (text->len > 0 && fwrite(text->ptr, 1, text->len, stdout) != text->len) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* scale.c – see scale.h. Does not know how wide texts or pictures are. */
+/* scale.c – linear, logarithmic and categorical axes. */
 #include "cli/term/scale.h"
 
 #include <math.h>
@@ -13,9 +13,9 @@ struct scale scale_numbers(double low, double high, bool log)
         return (struct scale){ .low = 0, .high = 1 };
     }
     if (!(low < high)) {
-        double room = low == 0 ? 1 : fabs(low) * 0.1;
-        scale.low = scale.log ? low / 2 : low - room;
-        scale.high = scale.log ? low * 2 : low + room;
+        double margin = low == 0 ? 1 : fabs(low) * 0.1;
+        scale.low = scale.log ? low / 2 : low - margin;
+        scale.high = scale.log ? low * 2 : low + margin;
     }
     return scale;
 }
@@ -57,7 +57,7 @@ static size_t even_ticks(const struct scale *scale, size_t want, double *out)
             break;
         }
     }
-    step = scale->whole && step < 1 ? 1 : step;
+    step = scale->integer && step < 1 ? 1 : step;
     size_t n = 0;
     double first = ceil(scale->low / step - 1e-9);
     while (n < want && (first + (double)n) * step <= scale->high + step * 1e-9) {

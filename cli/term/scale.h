@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* scale.h – where a value lies on an axis, and the round values to write beside it. */
+/* scale.h – maps values to positions on an axis, and chooses round tick values. */
 #ifndef CLI_TERM_SCALE_H
 #define CLI_TERM_SCALE_H
 
@@ -13,7 +13,7 @@
 struct scale {
     double low, high;         /* low < high */
     bool log;                 /* low > 0 */
-    bool whole;               /* no ticks between whole numbers */
+    bool integer;             /* no ticks between whole numbers */
     const char *const *items; /* names of 0, 1, …, borrowed; NULL: numbers */
     size_t items_len;
 };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* table.c – see table.h.
- * Owns what is said above and below the rows. Does not know where rows come from. */
+/* table.c – finds and measures the columns of JSON rows, resolves --columns, and
+ * prints the table. */
 #include "cli/term/table.h"
 
 #include <string.h>
@@ -27,8 +27,7 @@ static bool has_field(const struct table *table, size_t column, const char *path
     return false;
 }
 
-/* Takes the path, so it is not const. Stands behind what came from the same column or
- * from one before. */
+/* Takes ownership of the path. Fields stay in the order of their declarations. */
 /* NOLINTNEXTLINE(readability-non-const-parameter) */
 static void add_field(struct table *table, size_t column, char *path, const char *name)
 {
@@ -157,11 +156,11 @@ no_column(const struct table *table, struct str name, struct err *err)
     return nearest != NULL
                ? err_set(err, ERR_USAGE, "no column '%.*s', did you mean '%s'?",
                          STR_ARG(name), nearest)
-               : err_set(err, ERR_USAGE, "no column '%.*s', there are %s",
+               : err_set(err, ERR_USAGE, "no column '%.*s'; available columns: %s",
                          STR_ARG(name), strbuf_cstr(&all));
 }
 
-/* A name may hold commas, so the longest that fits is taken. */
+/* A name may contain commas, so the longest match is taken. */
 static struct table_field *take_name(const struct table *table, struct str *rest)
 {
     size_t end = rest->len;
@@ -195,7 +194,8 @@ enum err_code table_choose(struct table *table, struct err *err)
         vec_push(&table->chosen, field);
     }
     return table->wanted != NULL && table->chosen.len == 0
-               ? err_set(err, ERR_USAGE, "--columns names none")
+               ? err_set(err, ERR_USAGE,
+                         "--columns is empty; list column names, separated by commas")
                : ERR_OK;
 }
 

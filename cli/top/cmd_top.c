@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cmd_top.c – `winnow top`: a loop between the terminal, the model, and a thread that
- * asks. Owns how often that asks. Does not know what is shown. */
+/* cmd_top.c – `winnow top`: the event loop that connects the terminal, the model and
+ * a worker thread that polls for data. */
 #include "cli/io/cmd.h"
 
 #include <signal.h>
@@ -17,18 +17,18 @@
 #include "cli/top/screen.h"
 #include "cli/top/view.h"
 
-/* It waits so many times as long as asking took, and never less or more than this. */
+/* The pause between polls is a multiple of the last poll's duration, within limits. */
 #define PAUSE_FACTOR ((uint64_t)200)
 #define PAUSE_MS_MIN ((uint64_t)1000)
 #define PAUSE_MS_MAX ((uint64_t)20000)
 
-/* The page of a pipe. */
+/* Size of the snapshot when stdout is not a terminal. */
 #define PLAIN_ROWS 40
 #define PLAIN_COLS 120
 
 #define EXIT_INTERRUPTED 130
 
-/* The first ends it, up to SIGHUP; the others only have it drawn. */
+/* The first three exit; the others redraw. */
 static const int signals[] = { SIGINT, SIGTERM, SIGHUP, SIGWINCH, SIGCONT };
 
 struct top {
@@ -39,7 +39,7 @@ struct top {
     uv_timer_t timer;
     uv_signal_t signals[ARRAY_LEN(signals)];
     uv_work_t work;
-    bool busy; /* the thread has wish and news */
+    bool busy; /* the worker thread owns request and update */
     struct top_request request;
     struct top_update update;
     int64_t took_ms;
@@ -54,7 +54,7 @@ static void draw(struct top *top, bool force)
     screen_draw(&canvas, force);
 }
 
-/* ---- asking ---- */
+/* ---- polling ---- */
 
 static void start_fetch(struct top *top);
 
@@ -91,7 +91,7 @@ static void on_work(uv_work_t *work, int status)
     IGNORE_ERR(uv_timer_start(&top->timer, on_time, pause_ms, 0), "it is open");
 }
 
-/* Unless it is being done: then it is done again behind it, if need be. */
+/* If a fetch is in progress, on_work starts the next one. */
 static void start_fetch(struct top *top)
 {
     if (!top->busy) {
@@ -164,7 +164,7 @@ static void loop_close(struct top *top)
     IGNORE_ERR(uv_loop_close(&top->loop), "nothing is open");
 }
 
-/* Shows it until a key or a signal ends that. */
+/* Runs the view until a key or a signal ends it. */
 static void show(struct top *top)
 {
     int rows = 0;
@@ -179,12 +179,12 @@ static void show(struct top *top)
     uv_close((uv_handle_t *)&top->keys, NULL);
     screen_close();
     if (top->busy && !top->request.action.wanted) {
-        /* Perhaps it waits for a coordinator that does not answer; people do not. */
+        /* Do not make the user wait for a fetch from an unresponsive coordinator. */
         _exit(top->status);
     }
 }
 
-/* One page of text. */
+/* Prints a snapshot as plain text. */
 static int print(struct top *top)
 {
     AUTO_CANVAS struct canvas canvas = { .rows = 0 };
@@ -199,7 +199,7 @@ static int print(struct top *top)
     top_model_take(&top->model, &top->update);
     canvas_init(&canvas, PLAIN_ROWS, cols);
     top_view(&top->model, clock_wall().ms, &canvas);
-    canvas.rows--; /* the last line tells of keys */
+    canvas.rows--; /* omit the footer with the key hints */
     canvas_lines(&canvas, &text);
     while (text.len > 1 && text.ptr[text.len - 2] == '\n') {
         strbuf_truncate(&text, text.len - 1);
@@ -248,7 +248,8 @@ int cmd_top(const struct opts *opts)
     loop_close(&top);
     if (!shown) {
         if (output_stdout_is_tty()) {
-            output_say("this terminal cannot be drawn on, so here is one page");
+            output_say("this terminal does not support the full-screen view; printing "
+                       "a snapshot");
         }
         top.status = print(&top);
     }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* failures.c – see failures.h. Knows logs and last words. */
+/* failures.c – finds the last error line in the logs of recently failed trials. */
 #include "cli/top/failures.h"
 
 #include "base/json_reader.h"
@@ -9,7 +9,7 @@
 #define FAILURES_SHOWN 8
 #define TAIL_BYTES     16384
 
-/* Appends the last words of a trial's newest attempt. */
+/* Appends the last error line of a trial's newest attempt. */
 static void read_last_error(struct look *look, const char *run, struct strbuf *out)
 {
     AUTO_JSON json_t *args = json_object();

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* fetch.c – see fetch.h.
+/* fetch.c – polls a home or a coordinator for changes.
  *
- * Owns the connection, and what is needed to see that nothing has changed: the number
- * of the home's last event, and how many trials had ended when the whole sweep was read
- * last. That is read again when a multiple of the time has passed that it took. */
+ * The number of the last event shows whether anything has changed. The full trial
+ * history is read only after more trials have ended, and after a pause proportional
+ * to the duration of the previous read. */
 #include "cli/top/fetch.h"
 
 #include <string.h>
@@ -16,7 +16,7 @@
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 
-/* The share of the time that goes into reading whole sweeps is one part of so many. */
+/* After reading a trend, wait this many times as long as the read took. */
 #define TREND_PAUSE 300
 
 /* How much of a log is shown at first. */
@@ -25,8 +25,8 @@
 
 struct top_fetch {
     const struct where *where;
-    struct look *look;     /* NULL: lost */
-    struct client *client; /* to whoever holds a home that is read; NULL: nobody */
+    struct look *look;     /* NULL: disconnected */
+    struct client *client; /* to the coordinator of a local home; NULL: none */
     int64_t last_event;
     bool has_coordinator;
     /* the sweep that is shown, as `ls` had it last */
@@ -37,7 +37,7 @@ struct top_fetch {
     bool has_total;
     int64_t ended_read, failed_read;
     struct objective objective;
-    struct mono trend_at; /* not before */
+    struct mono trend_at; /* earliest time of the next read */
 };
 
 enum err_code
@@ -74,7 +74,7 @@ void top_fetch_close(struct top_fetch *fetch)
     }
 }
 
-/* ---- steering ---- */
+/* ---- actions ---- */
 
 static void run_action(struct top_fetch *fetch,
                        const struct top_action *request,
@@ -99,14 +99,13 @@ static void run_action(struct top_fetch *fetch,
     }
     out->message_is_error =
         where_steer(fetch->where, &event, NULL, &response, &err) != ERR_OK;
-    out->message =
-        out->message_is_error ? mem_strdup(err.msg)
-        : request->verb == STEER_RETRY
-            ? mem_printf(
-                "%s: %lld queued again", json_text(response, "name"),
-                (long long)json_integer_value(json_object_get(response, "retried")))
-            : mem_printf("%s is %s now", json_text(response, "name"),
-                         json_text(response, "state"));
+    out->message = out->message_is_error ? mem_strdup(err.msg)
+                   : request->verb == STEER_RETRY
+                       ? mem_printf("%s: %lld requeued", json_text(response, "name"),
+                                    (long long)json_integer_value(
+                                        json_object_get(response, "retried")))
+                       : mem_printf("%s is now %s", json_text(response, "name"),
+                                    json_text(response, "state"));
 }
 
 /* ---- the sweep ---- */
@@ -129,7 +128,7 @@ static int64_t count_of(const json_t *sweep, const char *state)
     return json_integer_value(json_object_get(json_object_get(sweep, "trials"), state));
 }
 
-/* How many trials it will try, and how values compare: both stand in its file. */
+/* Reads the trial budget and the objective from the sweep file. */
 static void read_file(struct top_fetch *fetch, struct top_update *out)
 {
     AUTO_JSON json_t *revisions = NULL;
@@ -174,7 +173,7 @@ static void read_trend(struct top_fetch *fetch, struct top_update *out)
     fetch->trend_at = mono_add_ms(end, mono_until_ms(end, start) * TREND_PAUSE);
 }
 
-/* What is asked for only when trials have ended. */
+/* Fetches the data that changes only when trials end. */
 static void fetch_sweep(struct top_fetch *fetch, struct top_update *out)
 {
     if (!fetch->has_total) {
@@ -190,7 +189,7 @@ static void fetch_sweep(struct top_fetch *fetch, struct top_update *out)
     }
 }
 
-/* This one is shown; another than before begins anew. */
+/* Selects the sweep, and resets the cached state if it is a different one. */
 static void choose(struct top_fetch *fetch, const json_t *sweep)
 {
     const char *id = json_text(sweep, "id");
@@ -278,9 +277,9 @@ static void open_trial(struct top_fetch *fetch,
     read_log(fetch, &from, log_args, &out->log);
 }
 
-/* ---- all of it ---- */
+/* ---- polling ---- */
 
-/* Whoever holds a home that is read knows its agents. */
+/* Only a running coordinator has the list of agents. */
 static void fetch_agents(struct top_fetch *fetch, struct top_update *out)
 {
     enum err_code code = ERR_OK;
@@ -303,7 +302,8 @@ static void fetch_agents(struct top_fetch *fetch, struct top_update *out)
     }
 }
 
-/* Whether anything was written, or came or went, since the last call. */
+/* Whether an event was written, or a coordinator started or exited, since the last
+ * call. */
 static enum err_code
 find_change(struct top_fetch *fetch, bool *changed, struct err *err)
 {
@@ -317,7 +317,7 @@ find_change(struct top_fetch *fetch, bool *changed, struct err *err)
     return code;
 }
 
-/* All sweeps, and which of them is meant. */
+/* Lists all sweeps and selects the requested one. */
 static enum err_code fetch_sweeps(struct top_fetch *fetch,
                                   const struct top_request *request,
                                   struct top_update *out)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* fetch.h – finds out what the view wants to know, and steers. May wait for a
- * coordinator; one call at a time, from any thread. */
+/* fetch.h – fetches the data for `winnow top` and carries out the user's actions.
+ * Calls may block on a coordinator; make one at a time, from any thread. */
 #ifndef CLI_TOP_FETCH_H
 #define CLI_TOP_FETCH_H
 
@@ -18,7 +18,7 @@ enum err_code top_fetch_open(const struct where *where,
 /* NULL is fine. */
 void top_fetch_close(struct top_fetch *fetch);
 
-/* Asks for what may have changed since the last call. */
+/* Fetches whatever may have changed since the last call. */
 void top_fetch(struct top_fetch *fetch,
                const struct top_request *request,
                struct top_update *out);

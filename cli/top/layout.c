@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* layout.c – see layout.h. */
+/* layout.c – sizes the parts of the view, and hides some on small terminals. */
 #include "cli/top/layout.h"
 
 /* Below them a curve or a list of sweeps would leave no room for trials. */

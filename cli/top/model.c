@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* model.c – see model.h: what is chosen, and what comes of keys. Does not know how
- * anything looks. */
+/* model.c – handles keys, selection and prompts, and applies updates. */
 #include "cli/top/model.h"
 
 #include <string.h>
@@ -15,7 +14,7 @@
 /* Of an open trial's log; half of it goes when it is full. */
 #define OPEN_LOG_BYTES_MAX ((size_t)512 * 1024)
 
-/* More than anybody would wait for. */
+/* Maximum page size. */
 #define TRIALS_SHOWN_MAX 1000
 
 static const struct sort {
@@ -55,7 +54,7 @@ static void replace_json(json_t **value, json_t **with)
     }
 }
 
-/* The first page again, and no row of it in particular. */
+/* Returns to the first page and clears the selection. */
 static void first_page(struct top_model *model)
 {
     while (model->tokens.len > 0) {
@@ -122,7 +121,7 @@ static void set_message(struct top_model *model, bool is_error, const char *text
     model->message_is_error = is_error;
 }
 
-/* ---- what is chosen ---- */
+/* ---- selection ---- */
 
 const json_t *top_model_sweep(const struct top_model *model, size_t *at)
 {
@@ -250,7 +249,7 @@ static enum top_effect move(struct top_model *model, uint32_t key)
     }
 }
 
-/* ---- questions ---- */
+/* ---- prompts ---- */
 
 static void
 prompt_text(struct top_model *model, enum top_prompt prompt, const char *text)
@@ -264,10 +263,11 @@ static void confirm_action(struct top_model *model, enum steer_verb verb, int64_
 {
     size_t at = 0;
     if (top_model_sweep(model, &at) == NULL) {
-        set_message(model, true, "there is no sweep");
+        set_message(model, true, "no sweep is selected");
     } else if (verb == STEER_RESUME && !model->has_coordinator) {
-        set_message(model, true,
-                    "no process runs this home: `winnow resume` goes on with it");
+        set_message(
+            model, true,
+            "no coordinator is running; continue the sweep with `winnow resume`");
     } else {
         replace(&model->action.sweep, mem_strdup(model->sweep));
         model->action.verb = verb;
@@ -289,7 +289,7 @@ static void confirm_retry(struct top_model *model)
     const json_t *trial = chosen_trial(model);
     const char *state = json_text(trial, "state");
     if (strcmp(state, "failed") != 0 && strcmp(state, "cancelled") != 0) {
-        set_message(model, true, "only failed and cancelled trials can run again");
+        set_message(model, true, "only failed and cancelled trials can be retried");
         return;
     }
     confirm_action(model, STEER_RETRY,
@@ -313,21 +313,21 @@ char *top_model_confirmation(const struct top_model *model)
     const char *name = json_text(sweep, "name");
     long long running = top_sweep_count(sweep, "running");
     if (model->action.verb == STEER_PAUSE) {
-        return mem_printf("Pause %s? What runs (%lld) goes on to its end.", name,
+        return mem_printf("Pause %s? Running trials (%lld) will finish.", name,
                           running);
     }
     if (model->action.verb == STEER_RESUME) {
-        return mem_printf("Go on with %s?", name);
+        return mem_printf("Resume %s?", name);
     }
     if (model->action.verb == STEER_STOP) {
-        return mem_printf("End %s for good, with the %lld trials that run?", name,
+        return mem_printf("Stop %s and cancel its running trials (%lld)?", name,
                           running);
     }
     if (model->action.trial != NO_TRIAL) {
-        return mem_printf("Run trial %lld of %s again?", (long long)model->action.trial,
+        return mem_printf("Retry trial %lld of %s?", (long long)model->action.trial,
                           name);
     }
-    return mem_printf("Run all %lld failed trials of %s again?",
+    return mem_printf("Retry all %lld failed trials of %s?",
                       (long long)top_sweep_count(sweep, "failed"), name);
 }
 
@@ -471,7 +471,7 @@ static enum top_effect trial_key(struct top_model *model, uint32_t key)
     }
 }
 
-/* Keys that mean the same wherever one is. */
+/* Keys that work in every mode. */
 static bool common_key(struct top_model *model, uint32_t key)
 {
     switch (key) {
@@ -515,7 +515,7 @@ enum top_effect top_model_key(struct top_model *model, uint32_t key)
     return model->mode == TOP_TRIAL ? trial_key(model, key) : sweep_key(model, key);
 }
 
-/* ---- what is wished for, and what comes ---- */
+/* ---- requests and updates ---- */
 
 void top_model_request(struct top_model *model, struct top_request *out)
 {
@@ -546,7 +546,7 @@ void top_model_request(struct top_model *model, struct top_request *out)
     model->force = model->reload = false;
 }
 
-/* The chosen trial stays so where it went; at the top new ones may come before it. */
+/* The selection follows its trial, except on the first row, where it stays on top. */
 static void take_page(struct top_model *model, json_t *page)
 {
     const char *next = json_string_value(json_object_get(page, "next_page_token"));
@@ -592,7 +592,7 @@ static void take_log(struct top_open *open, const json_t *log)
     strbuf_add(&open->log, data, len);
     open->log_read = json_integer_value(json_object_get(log, "next"));
     if (open->above > 0) {
-        /* What is read stays where it is. */
+        /* Keep the visible lines in place. */
         for (size_t i = 0; i < len; i++) {
             open->above += data[i] == '\n' ? 1 : 0;
         }
@@ -618,7 +618,7 @@ static void take_trial(struct top_model *model, struct top_update *update)
     take_log(open, update->log);
 }
 
-/* The filter or the order cannot be read: as before. */
+/* Restores the previous filter and order after a syntax error. */
 static void take_rejection(struct top_model *model, const char *why)
 {
     set_message(model, true, why);
@@ -643,7 +643,7 @@ void top_model_take(struct top_model *model, struct top_update *update)
     bool same = model->sweep == NULL || update->sweep == NULL
                 || strcmp(model->sweep, update->sweep) == 0;
     if (!same && model->force) {
-        return; /* another one was chosen meanwhile, and is asked about next */
+        return; /* the selection has changed meanwhile; the next request covers it */
     }
     if (update->sweep != NULL) {
         replace(&model->sweep, mem_take(&update->sweep));

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* model.h – what the view shows, and what a key does to it. Knows neither a terminal
- * nor a home: it says what it wishes to know, and takes the news. */
+/* model.h – the state of `winnow top` and its key bindings. The model does no I/O:
+ * it produces requests and consumes updates. */
 #ifndef CLI_TOP_MODEL_H
 #define CLI_TOP_MODEL_H
 
@@ -11,7 +11,7 @@
 #include "cli/top/layout.h"
 #include "cli/top/update.h"
 
-/* A key is the code point that it writes, or one of these. */
+/* A key is a Unicode code point or one of these. */
 enum top_key {
     TOP_KEY_UP = 0x110000,
     TOP_KEY_DOWN,
@@ -28,8 +28,8 @@ enum top_key {
 };
 
 enum top_effect {
-    TOP_REDRAW, /* draw it again, nothing else */
-    TOP_FETCH,  /* something else is wished for: ask now */
+    TOP_REDRAW, /* redraw only */
+    TOP_FETCH,  /* the request has changed: fetch now */
     TOP_QUIT
 };
 
@@ -39,12 +39,12 @@ enum top_mode {
     TOP_HELP
 };
 
-/* What the last line asks for. */
+/* The prompt in the footer. */
 enum top_prompt {
     TOP_PROMPT_NONE,
     TOP_PROMPT_FILTER,
     TOP_PROMPT_ORDER,
-    TOP_PROMPT_CONFIRM /* y or no */
+    TOP_PROMPT_CONFIRM /* y or n */
 };
 
 /* The trial that is open. */
@@ -54,7 +54,7 @@ struct top_open {
     json_t *trial; /* as `show` has it; NULL: not read yet */
     struct points points;
     int64_t points_read;
-    struct strbuf log; /* its end, as it was written */
+    struct strbuf log; /* the unprocessed tail of the log */
     int64_t log_read;  /* -1: nothing yet */
     size_t above;      /* lines of the log below the screen; 0: it is followed */
 };
@@ -62,9 +62,9 @@ struct top_open {
 struct top_model {
     const char *place; /* the home or the coordinator; borrowed */
     int rows, cols;
-    bool disconnected; /* nobody answers; what is shown is from before */
+    bool disconnected; /* no response; the data shown is stale */
     bool has_coordinator;
-    char *error; /* why it is lost */
+    char *error; /* why it is disconnected */
     json_t *sweeps, *agents, *trials, *failures;
     char *sweep; /* the chosen one's id; NULL: there is none */
     struct trend trend;
@@ -76,21 +76,21 @@ struct top_model {
     struct top_tokens {
         char **ptr;
         size_t len, cap;
-    } tokens;       /* where each page begins, from the second to this one */
-    char *next;     /* where the next one does; NULL: there is none */
+    } tokens;       /* page tokens, from the second page to the current one */
+    char *next;     /* token of the next page; NULL: there is none */
     int64_t chosen; /* number of the trial that keys act on, or NO_TRIAL */
     size_t row;     /* its place on the page */
 
     enum top_mode mode;
-    enum top_mode previous_mode; /* the help */
+    enum top_mode previous_mode; /* restored when the help closes */
     struct top_open open;
     enum top_prompt prompt;
     struct strbuf typed;
-    struct top_action action; /* asked about; goes out once it is `wanted` */
-    char *message;            /* shown in the last line until a key comes */
+    struct top_action action; /* being confirmed; sent once it is `wanted` */
+    char *message;            /* shown in the footer until the next key */
     bool message_is_error;
-    bool force;  /* the wish is another one than the last */
-    bool reload; /* nothing is known of the chosen sweep */
+    bool force;  /* the request has changed */
+    bool reload; /* the selected sweep has not been read yet */
 };
 
 /* `sweep`: the id of the one to begin with, or NULL. */
@@ -100,9 +100,9 @@ void top_model_fini(struct top_model *model);
 void top_model_resize(struct top_model *model, int rows, int cols);
 enum top_effect top_model_key(struct top_model *model, uint32_t key);
 
-/* What to ask for; top_request_fini. */
+/* Builds the next request; release it with top_request_fini. */
 void top_model_request(struct top_model *model, struct top_request *out);
-/* Takes what was found out of the news, which answer that wish. */
+/* Moves the data of an update into the model. */
 void top_model_take(struct top_model *model, struct top_update *update);
 
 /* ---- for drawing ---- */
@@ -112,7 +112,7 @@ const json_t *top_model_sweep(const struct top_model *model, size_t *at);
 int64_t top_sweep_count(const json_t *sweep, const char *state);
 /* How the table is sorted, in words. */
 const char *top_model_sorted(const struct top_model *model);
-/* The question of TOP_PROMPT_CONFIRM; mem_free. */
+/* The text of TOP_PROMPT_CONFIRM; the caller frees it. */
 char *top_model_confirmation(const struct top_model *model) MUST_USE;
 
 #endif

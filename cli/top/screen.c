@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* screen.c – see screen.h. The only file that knows ncurses. Owns the colours. */
+/* screen.c – the ncurses back end: colours, locale and key codes. */
 #include "cli/top/screen.h"
 
 #define NCURSES_WIDECHAR 1
@@ -44,12 +44,12 @@ static void locale_end(void)
     }
 }
 
-/* Signals of a program that is broken, or is told to leave a core. */
+/* Signals that dump core; the terminal is restored first. */
 static const int fatal[] = { SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGQUIT };
 
 static void on_fatal(int number)
 {
-    /* Not meant for handlers, but what could break here is broken already. */
+    /* Not async-signal-safe, but the process is about to die anyway. */
     (void)endwin(); /* NOLINT(bugprone-signal-handler) */
     (void)raise(number);
 }
@@ -84,8 +84,8 @@ static void begin_colours(void)
     }
 }
 
-/* The portable archive brings descriptions of terminals: its ncurses cannot read those
- * of most systems. */
+/* The portable archive ships terminfo files, because its ncurses cannot read those of
+ * most systems. */
 static void find_descriptions(void)
 {
     AUTO_FREE char *exe = NULL;
@@ -154,8 +154,7 @@ void screen_size(int *rows, int *cols)
     *cols = COLS;
 }
 
-/* ncurses takes bytes apart unless the whole process has a locale; wide signs it shows.
- */
+/* ncurses decodes UTF-8 only with a process-wide locale, so pass wide characters. */
 static void add_wide(struct str text)
 {
     wchar_t wide[256];

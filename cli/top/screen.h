@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* screen.h – the terminal, by ncurses: shows pages and reads keys. One at a time. */
+/* screen.h – draws a canvas on the terminal and reads keys. Only one screen can be
+ * open. */
 #ifndef CLI_TOP_SCREEN_H
 #define CLI_TOP_SCREEN_H
 
@@ -8,16 +9,14 @@
 #include "cli/term/canvas.h"
 #include "cli/top/model.h"
 
-/* False when standard input and output are no terminal, or one that cannot place a
- * cursor; nothing has happened then. However this process ends, but for SIGKILL, the
- * terminal is then as it was. */
+/* Returns false, with nothing changed, unless stdin and stdout are a terminal with
+ * cursor addressing. The terminal is restored on any exit except SIGKILL. */
 bool screen_open(void);
 void screen_close(void);
 
-/* As the terminal is now. */
+/* The current size of the terminal. */
 void screen_size(int *rows, int *cols);
-/* Sends what differs from the page before; `anew`: all of it, as other programs may
- * have written there. */
+/* Sends the changes since the last call, or with `force` the entire canvas. */
 void screen_draw(const struct canvas *canvas, bool force);
 /* A code point or an enum top_key; 0: no key waits. */
 uint32_t screen_key(void);

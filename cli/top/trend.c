@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* trend.c – see course.h. Knows the answer of `columns`. */
+/* trend.c – computes the trend from the response to the `columns` query. */
 #include "cli/top/trend.h"
 
 #include <math.h>
@@ -12,8 +12,7 @@
 
 #define MINUTE_MS 60000.0
 
-/* When nothing has ended for so long, and for twice what a trial takes, it stood still.
- */
+/* A gap longer than this plus twice the median duration counts as idle. */
 #define IDLE_MS 10000
 
 /* A trial that ended; value NaN: none that counts. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* trend.h – how a sweep went so far, from all its trials: the best value after each
- * trial, and how fast trials end. */
+/* trend.h – the best value after each trial of a sweep, and the rate at which trials
+ * end. */
 #ifndef CLI_TOP_TREND_H
 #define CLI_TOP_TREND_H
 
@@ -10,24 +10,23 @@
 #include "cli/term/canvas_plot.h"
 #include "core/spec/sweep_spec.h"
 
-/* The rate is that of so many trials that ended last. */
+/* The rate is computed from this many recent trials. */
 #define TREND_RECENT 128u
 
 struct trend {
-    struct points best; /* x: trials that had ended; where it got better, and the end */
+    struct points best; /* each improvement and the last trial; x counts ended trials */
     int64_t recent[TREND_RECENT]; /* ms, ascending */
     size_t recent_len;
-    int64_t median_ms; /* that these took, in the median */
+    int64_t median_ms; /* median duration of the recent trials */
 };
 
-/* From the answer to `columns`; of the objective goal and read are looked at. */
+/* Reads the response to `columns`. Uses only the objective's `goal` and `read`. */
 void trend_read(const json_t *columns,
                 const struct objective *objective,
                 struct trend *out);
 void trend_fini(struct trend *trend);
 
-/* Trials that end in a minute; 0: not known. Time in which the sweep stood still counts
- * little. */
+/* Trials per minute; 0: unknown. Idle periods are mostly excluded. */
 double trend_rate(const struct trend *trend, int64_t now_ms);
 
 #endif

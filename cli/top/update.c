@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* update.c – see news.h. */
+/* update.c – releases requests and updates. */
 #include "cli/top/update.h"
 
 #include "base/mem.h"

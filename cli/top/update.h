@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* update.h – what the view wants to know of a home, and what was found. Both own what
- * they hold, so that they can go from one thread to another. */
+/* update.h – the model's request for data, and the update that it gets back. Both
+ * own their contents, so that they can move between threads. */
 #ifndef CLI_TOP_UPDATE_H
 #define CLI_TOP_UPDATE_H
 
@@ -15,24 +15,24 @@
 
 #define NO_TRIAL ((int64_t)-1)
 
-/* Something to do before looking; no verb: nothing. */
+/* An action to carry out before fetching, if `wanted`. */
 struct top_action {
     bool wanted;
     enum steer_verb verb;
     char *sweep;
-    int64_t trial; /* for a retry; NO_TRIAL: all that failed */
+    int64_t trial; /* for a retry; NO_TRIAL: all failed trials */
 };
 
 struct top_request {
     struct top_action action;
     char *sweep; /* its id; NULL: the newest */
-    bool force;  /* also if nothing has changed there: something else is wanted */
-    bool reload; /* course, failures and total are not known there */
+    bool force;  /* fetch even if the home has not changed */
+    bool reload; /* fetch the trend, failures and total again */
     /* the trials on the screen */
     char *filter, *order;
     char *token; /* NULL: the first page */
     int rows;
-    /* the trial that is open, or NO_TRIAL; how much of it is known */
+    /* the open trial or NO_TRIAL, and how much of it has been read */
     int64_t trial;
     int64_t attempt; /* 0: none */
     int64_t points;
@@ -40,14 +40,14 @@ struct top_request {
 };
 void top_request_fini(struct top_request *request);
 
-/* NULL stands for what is as it was. */
+/* A NULL field is unchanged. */
 struct top_update {
-    bool disconnected; /* nobody answers; `error` says why, and nothing else is there */
-    bool has_coordinator; /* a process runs the home */
-    bool rejected;        /* the filter or the order, as `error` says */
+    bool disconnected;    /* no response; only `error` is set */
+    bool has_coordinator; /* a coordinator is running */
+    bool rejected;        /* the filter or the order is invalid; see `error` */
     struct err error;
     json_t *sweeps; /* of `ls` */
-    char *sweep;    /* the id of the one that was meant; NULL: there is none */
+    char *sweep;    /* the selected sweep's id; NULL: there is none */
     json_t *agents;
     json_t *page;     /* of `search_trials` */
     json_t *failures; /* newest first: {"number", "reason"} */
@@ -56,9 +56,9 @@ struct top_update {
     bool has_total;
     uint64_t total; /* trials that the sweep will try; 0: not known */
     json_t *trial;  /* the open one */
-    json_t *points; /* further ones */
-    json_t *log;    /* a further piece */
-    char *message;  /* what came of steering */
+    json_t *points; /* new points of its curve */
+    json_t *log;    /* a new chunk of its log */
+    char *message;  /* the result of the action */
     bool message_is_error;
 };
 void top_update_fini(struct top_update *update);

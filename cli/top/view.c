@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* view.c – see view.h: the first and the last line, sweeps, agents, failures, help.
- * Decides how things look, and nothing else. */
+/* view.c – renders the header, the footer, sweeps, agents, failures and help. */
 #include "cli/top/view.h"
 
 #include <string.h>
@@ -12,7 +11,7 @@
 
 #define TEXT_BYTES_MAX ((size_t)16 * 1024)
 
-/* Below it the first and the last line say only what is needed most. */
+/* Narrower terminals get a shorter header and footer. */
 #define COLS_FOR_WORDS 72
 
 static int64_t int_field(const json_t *object, const char *key)
@@ -20,7 +19,7 @@ static int64_t int_field(const json_t *object, const char *key)
     return json_integer_value(json_object_get(object, key));
 }
 
-/* Its slots that work; an agent has more attempts than these, so that none waits. */
+/* An agent prefetches attempts, so it may have more of them than slots. */
 static int64_t busy_slots(const json_t *agent)
 {
     int64_t slots = int_field(agent, "slots");
@@ -28,7 +27,7 @@ static int64_t busy_slots(const json_t *agent)
     return attempts < slots ? attempts : slots;
 }
 
-/* ---- the first and the last line ---- */
+/* ---- header and footer ---- */
 
 static void draw_header(const struct top_model *model, struct canvas *out)
 {
@@ -42,10 +41,10 @@ static void draw_header(const struct top_model *model, struct canvas *out)
         busy += busy_slots(agent);
     }
     AUTO_FREE char *text =
-        model->disconnected ? mem_printf(" no answer, asking again: %s ", model->error)
+        model->disconnected ? mem_printf(" no response, retrying: %s ", model->error)
         : model->has_coordinator
             ? mem_printf(" %lld of %lld slots busy ", (long long)busy, (long long)slots)
-            : mem_strdup(" no process runs it ");
+            : mem_strdup(" no coordinator ");
     canvas_paint(out, at, STYLE_BAR);
     canvas_put_right(out, at, model->disconnected ? STYLE_BAD : STYLE_BAR, text);
     at.width -= (int)display_width(str_from(text));
@@ -63,7 +62,7 @@ static const char *hints(const struct top_model *model, int cols)
         return "any key goes back  q quit";
     }
     if (model->mode == TOP_TRIAL) {
-        return "Esc back  ↑↓ log  r run again  ? keys  q quit";
+        return "Esc back  ↑↓ log  r retry  ? keys  q quit";
     }
     return "↑↓ trial  Tab sweep  Enter open  / filter  s sort  ? all keys  q quit";
 }
@@ -76,10 +75,9 @@ static void draw_footer(const struct top_model *model, struct canvas *out)
         AUTO_FREE char *question = top_model_confirmation(model);
         canvas_putf(out, at, STYLE_ODD, " y/n  %s", question);
     } else if (model->prompt != TOP_PROMPT_NONE) {
-        const char *what =
-            model->prompt == TOP_PROMPT_FILTER ? "only trials with" : "order by";
+        const char *what = model->prompt == TOP_PROMPT_FILTER ? "filter" : "order by";
         int used = canvas_putf(out, at, STYLE_BAR, " %s: ", what);
-        /* Of a long text its end is seen. */
+        /* Show the end of a long input. */
         struct str typed = strbuf_str(&model->typed);
         while (typed.len > 0 && (int)display_width(typed) > out->cols - used - 2) {
             size_t len = str_utf8_len(typed);
@@ -174,7 +172,7 @@ draw_sweeps(const struct top_model *model, int row, int rows, struct canvas *out
     }
 }
 
-/* How fast it goes and when it will be done, as far as that is known. */
+/* Appends the throughput and the remaining time, if known. */
 static void add_pace(const struct top_model *model,
                      const json_t *sweep,
                      int64_t now_ms,
@@ -219,17 +217,17 @@ static void draw_headline(const struct top_model *model,
     add_pace(model, sweep, now_ms, &text);
     const char *cause = json_text(sweep, "cause");
     if (strcmp(state_of(sweep), "interrupted") == 0) {
-        cause = "no process runs it, `winnow resume` goes on with it";
+        cause = "no coordinator is running; continue with `winnow resume`";
     } else if (strcmp(state_of(sweep), "running") == 0
                && strcmp(cause, STORE_NOTE_FULL) != 0) {
-        cause = ""; /* who resumed it, perhaps long ago */
+        cause = ""; /* the cause of the last resume is no longer relevant */
     }
     strbuf_addf(&text, "%s%s", cause[0] != '\0' ? ": " : "", cause);
     canvas_put(out, (struct strip){ row, 1, out->cols - 2 }, STYLE_PLAIN,
                strbuf_cstr(&text));
 }
 
-/* ---- beside the curve ---- */
+/* ---- sidebar ---- */
 
 static void draw_agent(const json_t *agent, struct strip at, struct canvas *out)
 {
@@ -237,7 +235,7 @@ static void draw_agent(const json_t *agent, struct strip at, struct canvas *out)
     bool here = json_is_true(json_object_get(agent, "connected"));
     if (aside[0] != '\0' || !here) {
         canvas_putf(out, at, STYLE_ODD, "%s: %s%s", json_text(agent, "id"),
-                    here ? "set aside: " : "away", here ? aside : "");
+                    here ? "quarantined: " : "disconnected", here ? aside : "");
         return;
     }
     canvas_putf(out, at, STYLE_PLAIN, "%s: %lld of %lld slots, %lld of %lld CPUs",
@@ -305,7 +303,7 @@ static void draw_sidebar(const struct top_model *model,
     draw_failures(model->failures, at, end, out);
 }
 
-/* ---- all of it ---- */
+/* ---- the screen ---- */
 
 static void draw_caption(const struct top_model *model, int row, struct canvas *out)
 {
@@ -315,7 +313,7 @@ static void draw_caption(const struct top_model *model, int row, struct canvas *
         strbuf_addf(&text, ", page %zu", model->tokens.len + 1);
     }
     if (model->filter != NULL) {
-        strbuf_addf(&text, ", only %s", model->filter);
+        strbuf_addf(&text, ", filter: %s", model->filter);
     }
     canvas_put(out, (struct strip){ row, 1, out->cols - 2 }, STYLE_FAINT,
                strbuf_cstr(&text));
@@ -357,20 +355,20 @@ draw_sweep_view(const struct top_model *model, int64_t now_ms, struct canvas *ou
 static void draw_help(struct canvas *out)
 {
     static const char *const lines[][2] = {
-        { "↑ ↓ k j", "the trial before, the next one" },
-        { "PgUp PgDn", "a page of trials back or on; Home the first" },
-        { "Tab ← →", "another sweep" },
+        { "↑ ↓ k j", "previous or next trial" },
+        { "PgUp PgDn", "previous or next page; Home: first page" },
+        { "Tab ← →", "switch to another sweep" },
         { "Enter", "the trial's learning curve and log; Esc goes back" },
-        { "/", "show only some trials, as: state = 'failed'" },
+        { "/", "filter trials, for example: state = 'failed'" },
         { "", "or: value < 0.1 and params.lr > 0.01; Ctrl-U clears" },
         { "s", "sort by newest, best, oldest, state" },
-        { "o", "sort by anything, as: params.lr desc" },
-        { "p", "pause the sweep, or go on with it" },
-        { "x", "end the sweep" },
-        { "r", "run the failed trial again; R: all that failed" },
-        { "q", "quit; sweeps go on" },
+        { "o", "custom order, for example: params.lr desc" },
+        { "p", "pause or resume the sweep" },
+        { "x", "stop the sweep" },
+        { "r", "retry the selected trial; R: all failed trials" },
+        { "q", "quit; sweeps keep running" },
         { "", "" },
-        { "", "winnow trials --help tells of filters." },
+        { "", "For the filter syntax, see winnow trials --help." },
     };
     for (size_t i = 0; i < ARRAY_LEN(lines); i++) {
         int row = (int)i + 2;

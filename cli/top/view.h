@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* view.h – puts a model on a page. */
+/* view.h – renders the model on a canvas. */
 #ifndef CLI_TOP_VIEW_H
 #define CLI_TOP_VIEW_H
 

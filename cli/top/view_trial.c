@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* view_trial.c – one trial: what it is, its learning curve, and the end of its log. */
+/* view_trial.c – renders one trial: its parameters, learning curve and log. */
 #include "cli/top/view.h"
 
 #include <string.h>
@@ -102,7 +102,7 @@ draw_log(const struct top_open *open, struct strip at, int rows, struct canvas *
         at.row++;
     }
     if (open->log.len == 0) {
-        canvas_put(out, at, STYLE_FAINT, "nothing was written yet");
+        canvas_put(out, at, STYLE_FAINT, "no output yet");
     }
 }
 
@@ -124,10 +124,10 @@ void top_view_trial(const struct top_model *model, int64_t now_ms, struct canvas
     at.row += plot.rows;
     canvas_paint(out, (struct strip){ at.row, 0, out->cols }, STYLE_TITLE);
     if (open->above > 0) {
-        canvas_putf(out, at, STYLE_TITLE,
-                    "log, %zu lines before its end (End follows it)", open->above);
+        canvas_putf(out, at, STYLE_TITLE, "log, scrolled up %zu lines (End: follow)",
+                    open->above);
     } else {
-        canvas_put(out, at, STYLE_TITLE, "log, followed");
+        canvas_put(out, at, STYLE_TITLE, "log, following");
     }
     at.row++;
     draw_log(open, at, end - at.row, out);

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* view_trials.c – the table of trials: as many columns as there is room for, the most
- * telling first. */
+/* view_trials.c – renders the table of trials, with the most useful columns first. */
 #include "cli/top/view.h"
 
 #include <string.h>
@@ -133,7 +132,7 @@ void top_view_trials(const struct top_model *model,
     }
     if (json_array_size(model->trials) == 0) {
         canvas_put(out, (struct strip){ at.row + 1, 1, end - 1 }, STYLE_FAINT,
-                   model->filter != NULL ? "no trial fits the filter"
+                   model->filter != NULL ? "no trial matches the filter"
                                          : "no trials yet");
     } else if ((int)model->row < rows) {
         canvas_paint(out, (struct strip){ at.row + 1 + (int)model->row, 0, end },

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cell_reader.c – a table's text, cell by cell.
- * Owns the rules for quotes, separators and ends of lines. Does not know what a column
- * or a cell means. */
+/* cell_reader.c – splits delimited text into cells, handling quotes and line
+ * endings. */
 #include "core/table/cell_reader.h"
 
 #include <string.h>
@@ -55,7 +54,7 @@ static enum err_code quoted_cell(struct cell_reader *cells, struct err *err)
         cells->line += ends ? 1u : 0u;
         strbuf_addc(&cells->cell, c);
     }
-    return err_set(err, ERR_INVALID, "line %zu: a quote without its end", began);
+    return err_set(err, ERR_INVALID, "line %zu: missing closing quote", began);
 }
 
 /* Whether the quote at `at` has an end, and its cell ends there. */
@@ -121,7 +120,7 @@ static void end_gap(struct cell_reader *cells)
 
 /* Behind the bracket that closes the one at `at`, on the same line; `at`: there is
  * none, or it is no call. Commas in tensor(0.5, device='cuda:0') separate nothing. */
-static size_t behind_call(const struct cell_reader *cells, size_t at)
+static size_t call_end(const struct cell_reader *cells, size_t at)
 {
     char before = char_at(cells, at > cells->at ? at - 1 : cells->text.len);
     bool call = (before >= 'a' && before <= 'z') || (before >= '0' && before <= '9');
@@ -149,8 +148,8 @@ static void add_run(struct cell_reader *cells)
             || (c == '\t' && cells->sep == SEP_BLANKS)) {
             break;
         }
-        size_t behind = c == '(' && cells->sep == ',' ? behind_call(cells, at) : at;
-        at = behind > at ? behind : at + 1;
+        size_t after = c == '(' && cells->sep == ',' ? call_end(cells, at) : at;
+        at = after > at ? after : at + 1;
     }
     strbuf_add(&cells->cell, cells->text.ptr + cells->at, at - cells->at);
     cells->at = at;

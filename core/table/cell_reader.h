@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cell_reader.h – the cells of a table as people and programs save it: between commas,
- * semicolons, tabs, bars or blanks, with quotes or without (RFC 4180), in lines that
- * end in LF, CR LF or CR. Pure. */
+/* cell_reader.h – the CSV tokenizer.
+ *
+ * Cells are separated by commas, semicolons, tabs, vertical bars or whitespace, and
+ * may be quoted (RFC 4180). Lines end in LF, CR LF or CR. */
 #ifndef CORE_TABLE_CELL_READER_H
 #define CORE_TABLE_CELL_READER_H
 

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cell_text.c – which text a spreadsheet would take for a formula.
- * Owns the rule, for both ways. Does not know how cells are separated or quoted.
+/* cell_text.c – recognises text that a spreadsheet would run as a formula.
  *
- * Spaces, control characters and quotes in front do not help: some programs drop them.
- * The wide forms of the signs count where those are typed. */
+ * Leading spaces, control characters and quotes are no protection, because some
+ * programs drop them. The full-width forms of the operators count too. */
 #include "core/table/cell_text.h"
 
 #include <string.h>

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cell_text.h – text in the cells of CSV and TSV files that a spreadsheet would take
- * for a formula, and run.
+/* cell_text.h – protects CSV and TSV cells against formula injection.
  *
- * Such text gets an apostrophe in front, with which spreadsheets mark text: `=A1` is
- * written as `'=A1`. So does text that begins like marked text, so that taking one
- * apostrophe away always gives back what was written. Numbers are never marked. */
+ * Text that a spreadsheet would run as a formula gets a leading apostrophe: `=A1` is
+ * written as `'=A1`. So does text that already looks escaped, so that removing one
+ * apostrophe always restores the original. Numbers are never escaped. */
 #ifndef CORE_TABLE_CELL_TEXT_H
 #define CORE_TABLE_CELL_TEXT_H
 

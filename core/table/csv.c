@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* csv.c – tables with a header as rows of texts.
- * Owns nothing. Knows cells (core/table/cell_reader.h) and the mark of text
- * (cell_text.h). Does not know what a column or a cell means.
+/* csv.c – finds the header and the separator of a table, and reads its rows.
  *
- * What separates the cells is not said in the file. Under the right separator the
- * header has the names that the reader knows; under a wrong one they stick together. */
+ * Each separator is tried, and the one that splits the header into the most known
+ * column names wins. */
 #include "core/table/csv.h"
 
 #include <string.h>
@@ -55,7 +53,7 @@ static struct str cell_name(const struct cell_reader *csv, const struct map_str 
 
 /* Whether the row has a cell that is not empty; adds its known names. */
 static bool
-look_at_row(struct cell_reader *csv, const struct map_str *known, size_t *known_out)
+scan_row(struct cell_reader *csv, const struct map_str *known, size_t *known_out)
 {
     bool any = false;
     do {
@@ -70,14 +68,13 @@ look_at_row(struct cell_reader *csv, const struct map_str *known, size_t *known_
 }
 
 /* The best header with this separator; the first row where none is known. */
-static struct header look_for_header(struct cell_reader *csv,
-                                     const struct map_str *known)
+static struct header best_header(struct cell_reader *csv, const struct map_str *known)
 {
     struct header best = { .at = csv->text.len, .line = csv->line, .sep = csv->sep };
     for (size_t rows = 0; rows < HEADER_ROWS && csv->at < csv->text.len;) {
         cell_reader_skip_rules(csv);
         struct header here = { csv->at, csv->line, csv->sep, 0 };
-        if (look_at_row(csv, known, &here.known)) {
+        if (scan_row(csv, known, &here.known)) {
             best = rows == 0 || here.known > best.known ? here : best;
             rows++;
         }
@@ -96,7 +93,7 @@ static size_t count_in_line(struct str text, char c)
 }
 
 /* `sep=;` is how a file tells Excel its separator. */
-static char told_separator(struct cell_reader *csv)
+static char declared_separator(struct cell_reader *csv)
 {
     size_t end = csv->text.len > 0 ? strcspn(csv->text.ptr, "\r\n") : 0;
     struct str line = str_sub(csv->text, 0, end);
@@ -114,17 +111,17 @@ static struct header find_header(struct cell_reader *csv, const struct map_str *
 {
     struct header best = { .at = csv->text.len };
     size_t most = 0;
-    char told = told_separator(csv);
+    char declared = declared_separator(csv);
     size_t begin = csv->at;
     size_t line = csv->line;
-    for (size_t i = 0; i < (told != SEP_NONE ? 1 : SEPARATORS_LEN); i++) {
+    for (size_t i = 0; i < (declared != SEP_NONE ? 1 : SEPARATORS_LEN); i++) {
         csv->at = begin;
         csv->line = line;
         csv->sep = table_separators[i];
-        if (told != SEP_NONE) {
-            csv->sep = told;
+        if (declared != SEP_NONE) {
+            csv->sep = declared;
         }
-        struct header header = look_for_header(csv, known);
+        struct header header = best_header(csv, known);
         size_t count =
             count_in_line(str_sub(csv->text, header.at, csv->text.len), csv->sep);
         /* Names and titles have blanks in them too. */
@@ -165,7 +162,7 @@ static enum err_code read_header(struct cell_reader *csv,
         struct str name = cell_name(csv, known);
         bool twice = code == ERR_OK && name.len > 0 && map_str_has(&seen, name);
         if (twice && (known == NULL || is_known(known, name))) {
-            code = err_set(err, ERR_INVALID, "line %zu: two columns '%.*s'", line,
+            code = err_set(err, ERR_INVALID, "line %zu: duplicate column '%.*s'", line,
                            STR_ARG(name));
         }
         if (code == ERR_OK) {
@@ -193,8 +190,8 @@ read_row(struct cell_reader *csv, const json_t *names, json_t *row, struct err *
         }
         if (name == NULL) {
             return err_set(err, ERR_INVALID,
-                           "line %zu: more cells than columns, from '%.40s' on (a cell "
-                           "with a '%c' in it needs quotes)",
+                           "line %zu: more cells than columns, starting at '%.40s' "
+                           "(quote cells that contain '%c')",
                            line, strbuf_cstr(&csv->cell), csv->sep);
         }
         if (name[0] != '\0') {
@@ -241,12 +238,13 @@ enum err_code csv_read_names(struct cell_reader *csv,
 
 /* Whether the row has names where others have values: tables that were put below each
  * other have a header each. */
-static bool
-is_header_again(struct cell_reader csv, const struct map_str *known, size_t known_len)
+static bool is_repeated_header(struct cell_reader csv,
+                               const struct map_str *known,
+                               size_t known_len)
 {
     size_t found = 0;
     strbuf_init(&csv.cell, JSON_BYTES_MAX);
-    look_at_row(&csv, known, &found);
+    scan_row(&csv, known, &found);
     strbuf_fini(&csv.cell);
     return found > 1 && found >= known_len;
 }
@@ -258,12 +256,13 @@ static enum err_code read_table(struct cell_reader *csv,
 {
     size_t found = csv_find_header(csv, known);
     if (csv->at >= csv->text.len) {
-        return err_set(err, ERR_INVALID, "line 1: there is no line with names");
+        return err_set(err, ERR_INVALID,
+                       "line 1: missing header row with column names");
     }
     enum err_code code = csv_read_names(csv, known, &table->names, err);
     while (code == ERR_OK && csv->at < csv->text.len) {
         cell_reader_skip_rules(csv);
-        if (is_header_again(*csv, known, found)) {
+        if (is_repeated_header(*csv, known, found)) {
             code = csv_read_names(csv, known, &table->names, err);
             continue;
         }

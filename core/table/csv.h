@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* csv.h – tables with a header, as people and programs save them
- * (core/table/cell_reader.h).
- */
+/* csv.h – reads a delimited table with a header row into JSON objects. */
 #ifndef CORE_TABLE_CSV_H
 #define CORE_TABLE_CSV_H
 
@@ -17,20 +15,20 @@ struct csv_table {
     VEC(size_t) lines; /* where each row begins, from 1 */
 };
 
-/* Reads UTF-8 text. The header is the line that has the most of the `known` names, so
- * there may be a title above it, or `sep=;`; with NULL or none of them it is the first.
- * Another line of such names further down is the header of the rows beneath it.
- * Empty cells and rows are left out, and so are columns without a name. ERR_INVALID
- * with the line: a quote without its end, too many cells, a known name twice. */
+/* Reads UTF-8 text. The header is the line with the most `known` names, so a title or
+ * `sep=;` may precede it; without known names it is the first line. A later line of
+ * known names is a new header. Empty cells, empty rows and unnamed columns are omitted.
+ * ERR_INVALID with the line number: an unclosed quote, too many cells, or a duplicate
+ * known name. */
 enum err_code csv_parse(struct str text,
                         const struct map_str *known,
                         struct csv_table *out,
                         struct err *err) MUST_USE;
-/* Moves to the header that csv_parse would find, and sets what separates the cells.
- * Gives how many known names it has. The text ends in a zero. */
+/* Moves to the header that csv_parse would find, sets the separator, and returns the
+ * number of known names. The text must be NUL-terminated. */
 size_t csv_find_header(struct cell_reader *csv, const struct map_str *known);
-/* Reads the header there: a name for each column, "" where it has none, or that of a
- * column before it. *names_out is replaced. */
+/* Reads the header at the current position into *names_out, which is replaced. Unnamed
+ * and duplicate columns get "". */
 enum err_code csv_read_names(struct cell_reader *csv,
                              const struct map_str *known,
                              json_t **names_out,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* csv_cell.c – quotes around cells. Knows RFC 4180. Does not know what a cell means. */
+/* csv_cell.c – quotes and escapes cells as RFC 4180 specifies. */
 #include "core/table/csv_cell.h"
 
 #include <stdbool.h>

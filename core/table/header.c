@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* header.c – finds what separates the cells of a table, and that it has names.
- * Owns nothing. Knows that under the right separator a row has as many cells as its
- * header, and numbers under names. Does not know which names are wanted. */
+/* header.c – detects a header and its separator from two lines.
+ *
+ * With the right separator, a row has as many cells as its header, and has numbers
+ * below names. */
 #include "core/table/header.h"
 
 #include "base/compiler.h"
@@ -15,17 +16,17 @@ enum {
     SCORE_INDEX = 3000,
     SCORE_COMMAS = 2000,
     SCORE_ONE = 1000,
-    SCORE_SIGN = 500, /* columns beyond are not counted */
+    SCORE_SEPARATOR = 500, /* columns beyond are not counted */
 };
 
 /* What two lines have in common under one separator. */
 struct sides {
-    size_t names;  /* without empty ones at the end */
-    size_t cells;  /* likewise … */
-    size_t all;    /* … and with them */
-    size_t named;  /* numbers under a text */
-    size_t behind; /* the same if the row's first cell has no name */
-    bool quoted;   /* the row's first cell stands in quotes */
+    size_t names; /* without empty ones at the end */
+    size_t cells; /* likewise … */
+    size_t all;   /* … and with them */
+    size_t named; /* numbers under a text */
+    size_t after; /* the same if the row's first cell has no name */
+    bool quoted;  /* the row's first cell stands in quotes */
 };
 
 /* The next cell of a row; *count is how many there are up to it, *full up to the last
@@ -62,7 +63,7 @@ static struct sides compare(struct str names, struct str row, char sep)
         enum cell_is cell = next_kind(&below, &sides.all, &sides.cells);
         sides.quoted = sides.all == 1 ? below.quoted : sides.quoted;
         sides.named += name == CELL_TEXT && is_number(cell);
-        sides.behind += before == CELL_TEXT && is_number(cell);
+        sides.after += before == CELL_TEXT && is_number(cell);
         before = name;
     }
     strbuf_fini(&above.cell);
@@ -83,7 +84,7 @@ static unsigned score_of(const struct sides *sides, char sep, enum table_shape *
     }
     if (names + 1 == sides->cells && (sides->quoted || sep == SEP_BLANKS)) {
         *shape = SHAPE_INDEX;
-        return sides->behind > 0 ? SCORE_INDEX : 0;
+        return sides->after > 0 ? SCORE_INDEX : 0;
     }
     *shape = SHAPE_COMMAS;
     return names > 1 && sides->cells > names && sep == ',' && sides->named > 0
@@ -95,14 +96,14 @@ static struct table_fit fit_of(const struct sides *sides, char sep)
 {
     struct table_fit fit = { .sep = sep };
     fit.score = score_of(sides, sep, &fit.shape);
-    if (sep == SEP_BLANKS && 2 * (sides->named + sides->behind) < sides->cells) {
+    if (sep == SEP_BLANKS && 2 * (sides->named + sides->after) < sides->cells) {
         fit.score = 0; /* two sentences */
     }
     if (fit.score > 0) {
-        fit.score +=
-            sides->names < SCORE_SIGN ? (unsigned)sides->names : SCORE_SIGN - 1;
+        fit.score += sides->names < SCORE_SEPARATOR ? (unsigned)sides->names
+                                                    : SCORE_SEPARATOR - 1;
         /* Blanks may stand beside the sign that separates. */
-        fit.score += sep != SEP_BLANKS ? SCORE_SIGN : 0;
+        fit.score += sep != SEP_BLANKS ? SCORE_SEPARATOR : 0;
     }
     return fit;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* header.h – whether a line names the columns of the row beneath it. Pure. */
+/* header.h – detects whether a line is the header of the row below it, when no
+ * column names are known in advance. */
 #ifndef CORE_TABLE_HEADER_H
 #define CORE_TABLE_HEADER_H
 
@@ -7,7 +8,7 @@
 
 #include "base/str.h"
 
-/* How the cells of both go together. */
+/* How the cells of a header and a row correspond. */
 enum table_shape {
     SHAPE_EVEN,   /* a name for each cell */
     SHAPE_INDEX,  /* the first cell has no name: it numbers the row, as R writes it */
@@ -21,8 +22,8 @@ struct table_fit {
     enum table_shape shape;
 };
 
-/* The best way to read both lines as names and a row with a number. Without `blanks`
- * only a sign separates cells: sentences have blanks too. */
+/* The best interpretation of two lines as a header and a row with a number. Whitespace
+ * is tried as the separator only with `blanks`, because prose has spaces too. */
 struct table_fit table_fit(struct str names, struct str row, bool blanks);
 
 #endif

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* json_rows.c – rows of JSON, whatever its shape.
- * Owns the values while they are taken apart. Knows how programs save tables. Does not
- * know what members mean.
+/* json_rows.c – converts the common JSON layouts of tables to rows.
  *
- * An object that stands alone may be a row or hold them all. It holds them if a member
- * is a list of objects: a row has numbers and texts, or lists of these. */
+ * A single object is either one row or a container of all rows. It is a container if
+ * one of its values is a list of objects, because a row has only scalars and lists
+ * of scalars. */
 #include "core/table/json_rows.h"
 
 #include <string.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* json_rows.h – the rows of a table that is saved as JSON, whatever its shape. */
+/* json_rows.h – reads a table from JSON Lines, a JSON array, or one of pandas' JSON
+ * formats. */
 #ifndef CORE_TABLE_JSON_ROWS_H
 #define CORE_TABLE_JSON_ROWS_H
 

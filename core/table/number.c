@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* number.c – numbers in cells, in whole or not at all.
- * Owns what commas, dots and apostrophes between digits mean. Does not know columns.
- *
- * Nearly all numbers are plain; they take the short way. */
+/* number.c – parses numbers with decimal commas, thousands separators and wrappers
+ * such as tensor(0.5). The entire cell must be the number. Plain numbers take a fast
+ * path. */
 #include "core/table/number.h"
 
 #include <math.h>

@@ -1,22 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* number.h – what a cell of a table says: a number as any country and program writes
- * it, nothing, or text. Pure. */
+/* number.h – classifies a table cell as a number, a missing value or text. Numbers
+ * may use the format of any locale. */
 #ifndef CORE_TABLE_NUMBER_H
 #define CORE_TABLE_NUMBER_H
 
 #include "base/str.h"
 
 enum cell_is {
-    CELL_EMPTY,   /* or a word for it: NA, null, None */
+    CELL_EMPTY,   /* or a marker such as NA, null, None */
     CELL_NUMBER,  /* NaN and infinity too */
-    CELL_UNCLEAR, /* 1,234 may be more than a thousand or less than two */
+    CELL_UNCLEAR, /* ambiguous: 1,234 is either 1234 or 1.234 */
     CELL_TEXT,
     CELL_IS_NR
 };
 
-/* What the whole cell says. `decimal` is the mark before fractions that earlier cells
- * of the table have told, '\0' at first: it decides what 1,234 is. *value_out is set
- * for a number only. */
+/* Parses an entire cell. *decimal is the decimal separator learnt from earlier cells,
+ * '\0' at first; it resolves ambiguous numbers. *value_out is set only for a number. */
 enum cell_is cell_says(struct str text, char *decimal, double *value_out);
 
 /* Whether the text equals the word, ignoring case and surrounding spaces. */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* curves_file.c – recorded learning curves of a file or of an earlier sweep.
- * Owns them while they are put together. Knows the names of the columns, and makes rows
- * with the same names of what a sweep kept. Does not know rules. */
+/* curves_file.c – assembles learning curves from rows. The metrics of a stored sweep
+ * are first converted to rows with the same column names as a file has. */
 #include "project/points/curves_file.h"
 
 #include <math.h>
@@ -115,14 +114,14 @@ static enum err_code add_point(const struct reader *reader,
     double elapsed = 0;
     int64_t at = 0;
     bool maximize = reader->spec->stop_goal == GOAL_MAX;
-    if (!cell_whole(step, &at)) {
-        return err_set(err, ERR_INVALID, "'step' must be a whole number");
+    if (!cell_integer(step, &at)) {
+        return err_set(err, ERR_INVALID, "'step' must be an integer");
     }
     if (value == NULL || json_f64_value(value, &number) != ERR_OK) {
         return err_set(err, ERR_INVALID, "'value' must be a number");
     }
     if (!curve_add(&draft->losses, at, maximize ? -number : number)) {
-        return err_set(err, ERR_INVALID, "step %lld is negative or there twice",
+        return err_set(err, ERR_INVALID, "step %lld is negative or duplicated",
                        (long long)at);
     }
     if (seconds == NULL) {
@@ -147,8 +146,9 @@ static enum err_code add_curve(const struct reader *reader,
     enum err_code code = ERR_OK;
     if (len == 0 || json_array_size(values) != len
         || (seconds != NULL && json_array_size(seconds) != len)) {
-        return err_set(err, ERR_INVALID,
-                       "'steps', 'values' and 'seconds' must be lists of one length");
+        return err_set(
+            err, ERR_INVALID,
+            "'steps', 'values' and 'seconds' must be non-empty lists of equal length");
     }
     for (size_t i = 0; i < len && code == ERR_OK; i++) {
         code = add_point(reader, draft, json_array_get(steps, i),
@@ -172,8 +172,8 @@ static enum err_code add_row(struct reader *reader, const json_t *row, struct er
 {
     struct draft *draft = NULL;
     const json_t *value = either(row, "value", reader->spec->stop_metric);
-    bool whole = json_object_get(row, "steps") != NULL;
-    if (!whole && is_gap(value)) {
+    bool is_integer = json_object_get(row, "steps") != NULL;
+    if (!is_integer && is_gap(value)) {
         reader->gaps++;
         return ERR_OK;
     }
@@ -181,20 +181,22 @@ static enum err_code add_row(struct reader *reader, const json_t *row, struct er
     if (code != ERR_OK) {
         return code;
     }
-    return whole ? add_curve(reader, draft, row, err)
-                 : add_point(reader, draft, json_object_get(row, reader->own.step),
-                             value, json_object_get(row, "seconds"), err);
+    return is_integer ? add_curve(reader, draft, row, err)
+                      : add_point(reader, draft, json_object_get(row, reader->own.step),
+                                  value, json_object_get(row, "seconds"), err);
 }
 
 static enum err_code seconds_of(struct draft *draft, double **out, struct err *err)
 {
     const struct curve *seconds = &draft->seconds;
     if (seconds->len != 0 && seconds->len != draft->losses.len) {
-        return err_set(err, ERR_INVALID, "'seconds' for some of the points only");
+        return err_set(err, ERR_INVALID,
+                       "'seconds' must be given for all points of a curve or for none");
     }
     for (size_t i = 0; i < seconds->len; i++) {
         if (seconds->losses[i] < (i > 0 ? seconds->losses[i - 1] : 0)) {
-            return err_set(err, ERR_INVALID, "'seconds' must grow with the steps");
+            return err_set(err, ERR_INVALID,
+                           "'seconds' must not decrease from step to step");
         }
     }
     *out = mem_take(&draft->seconds.losses);
@@ -225,7 +227,8 @@ take_curves(struct reader *reader, struct curves_file *file, struct err *err)
     }
     return file->curves.len > 0
                ? ERR_OK
-               : err_set(err, ERR_INVALID, "there is no curve in it: no value of '%s'",
+               : err_set(err, ERR_INVALID,
+                         "no learning curves found: no row has a value for '%s'",
                          reader->spec->stop_metric);
 }
 
@@ -279,8 +282,8 @@ static enum err_code find_own(const struct points_file *file,
         return ERR_OK;
     }
     return err_set(err, ERR_INVALID,
-                   "there is no column 'step': expected learning curves, a row with "
-                   "'config', 'step' and '%s' for each step of each training",
+                   "missing column 'step': expected learning curves, one row with "
+                   "'config', 'step' and '%s' for each step of each training run",
                    spec->stop_metric);
 }
 
@@ -475,10 +478,9 @@ static enum err_code check_lengths(const struct curves_file *file, struct err *e
             return ERR_OK;
         }
     }
-    return err_set(
-        err, ERR_INVALID,
-        "each training has one step only: expected learning curves, a row for "
-        "each step");
+    return err_set(err, ERR_INVALID,
+                   "every training run has only one step: expected learning curves, "
+                   "with one row per step");
 }
 
 enum err_code curves_file_read(const char *path,
@@ -530,12 +532,12 @@ add_points(const json_t *trial, const json_t *points, const char *metric, json_t
     }
 }
 
-static enum err_code ask_points(struct look *look,
-                                const char *sweep,
-                                const json_t *trial,
-                                const char *metric,
-                                json_t *rows,
-                                struct err *err)
+static enum err_code fetch_points(struct look *look,
+                                  const char *sweep,
+                                  const json_t *trial,
+                                  const char *metric,
+                                  json_t *rows,
+                                  struct err *err)
 {
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *points = NULL;
@@ -570,8 +572,8 @@ enum err_code curves_file_ask(const struct where *where,
         code = look_query(look, "trials", args, &trials, err);
     }
     for (size_t i = 0; i < json_array_size(trials) && code == ERR_OK; i++) {
-        code = ask_points(look, sweep, json_array_get(trials, i), spec->stop_metric,
-                          rows, err);
+        code = fetch_points(look, sweep, json_array_get(trials, i), spec->stop_metric,
+                            rows, err);
     }
     if (code != ERR_OK) {
         return code;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* curves_file.h – recorded learning curves, of a file or of an earlier sweep. */
+/* curves_file.h – reads learning curves from a file or from an earlier sweep. */
 #ifndef PROJECT_POINTS_CURVES_FILE_H
 #define PROJECT_POINTS_CURVES_FILE_H
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* import.c – a sweep or a file becomes results to learn from, or points to try.
- * Owns the choice of the objectives by which a source is read. Does not know what
- * columns mean (point_columns.h); the engine has the last word on what fits. */
+/* import.c – converts a sweep or a file to results for the sampler, or to points to
+ * enqueue. The engine makes the final check against the search space. */
 #include "project/points/import.h"
 
 #include <string.h>
@@ -42,13 +41,13 @@ static void add_result(const struct points_for *points,
     int64_t step = 0;
     struct err why = { 0 };
     if (missing != NULL && !result->pruned) {
-        AUTO_FREE char *reason = mem_printf("it has no value of '%s'", missing);
-        import_row_leave_out(points, at, "no_value", reason, report);
+        AUTO_FREE char *reason = mem_printf("it has no value for '%s'", missing);
+        import_row_skip(points, at, "no_value", reason, report);
         return;
     }
     if (points_for_check_names(points, row, &why) != ERR_OK
         || point_columns_point(columns, row, &params, &why) != ERR_OK) {
-        import_row_leave_out(points, at, "outside", why.msg, report);
+        import_row_skip(points, at, "outside", why.msg, report);
         return;
     }
     json_t *item = json_object();
@@ -110,9 +109,9 @@ static void warn_of_foreign_params(const struct point_columns *columns,
             json_put(seen, name, json_null());
             import_report_note(
                 report,
-                "warning: '%s' varies but is no parameter of this sweep, "
-                "so the sampler takes its effect for noise: add it to the "
-                "space, or import with --related ('related: true')",
+                "warning: '%s' varies but is not a parameter of this sweep, so the "
+                "sampler treats its effect as noise: add it to the space, or import "
+                "with --related ('related: true')",
                 name);
         }
     }
@@ -167,7 +166,7 @@ static enum err_code add_results(const struct points_for *points,
     }
     warn_of_equal_points(points, items, first, report);
     if (pruned > 0) {
-        import_report_note(report, "%zu row%s pruned, and not taken as finished",
+        import_report_note(report, "%zu row%s imported as pruned, not as finished",
                            pruned, pruned == 1 ? " is" : "s are");
     }
     return ERR_OK;
@@ -211,12 +210,12 @@ static enum err_code read_sweep(const struct import_target *target,
         view->constraints = other->constraints;
         view->constraints_len = other->constraints_len;
     } else if (strcmp(view->objective.metric, other->objective.metric) != 0) {
-        return err_set(
-            err, ERR_INVALID,
-            "the results of '%s' are its '%s', and '%s' seeks '%s': import it "
-            "as related, or if they are the same, import a table of its trials "
-            "without the column run_id",
-            source->sweep, other->objective.metric, view->name, view->objective.metric);
+        return err_set(err, ERR_INVALID,
+                       "sweep '%s' optimizes '%s', but '%s' optimizes '%s': import it "
+                       "with --related or, if the metrics are equivalent, import a "
+                       "table of its trials without the column run_id",
+                       source->sweep, other->objective.metric, view->name,
+                       view->objective.metric);
     }
     return points_for_read_sweep(view, target->where, source->sweep, &reading->points,
                                  err);
@@ -247,7 +246,7 @@ static enum err_code read_file(const struct import_target *target,
     points->path = source->file;
     points->columns.metric_named = source->metric != NULL;
     if (json_array_size(points->file.table.rows) == 0) {
-        return err_set(err, ERR_INVALID, "%s: there is no row in it", source->file);
+        return err_set(err, ERR_INVALID, "%s: the file has no rows", source->file);
     }
     code = point_columns_check_values(&points->columns, err);
     return code == ERR_OK ? ERR_OK : err_wrap(err, "%s", source->file);
@@ -256,7 +255,7 @@ static enum err_code read_file(const struct import_target *target,
 static void note_numbered_values(const struct point_columns *columns, json_t *report)
 {
     for (size_t i = 0; i < columns->numbered_len; i++) {
-        import_report_note(report, "values_%zu is taken as '%s'", i,
+        import_report_note(report, "values_%zu is read as '%s'", i,
                            results_at(columns->spec, i)->metric);
     }
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* import_related.c – rows of a related task become points to try.
- * Owns the ranking of rows and how a point of another space is fitted into this one.
- * Does not know which of the ranked points are worth trying (analysis/related.h). */
+/* import_related.c – ranks the rows of a related task and fits them into this
+ * sweep's search space. analysis/related.h chooses which of them to try. */
 #include "project/points/import_related.h"
 
 #include <math.h>
@@ -92,7 +91,8 @@ static enum err_code read_point(const struct candidates *candidates,
         }
         enum cell_fit fit = point_columns_fit(&points->columns, cells, i, &x[i]);
         if (fit == FIT_NONE) {
-            return err_set(err, ERR_INVALID, "'%s' has no such value in this sweep",
+            return err_set(err, ERR_INVALID,
+                           "the value of '%s' is outside this sweep's space",
                            space->params[i].name);
         }
         candidate->moved = candidate->moved || fit == FIT_NEAREST;
@@ -149,7 +149,7 @@ read_candidates(struct candidates *candidates, json_t *report, struct err *err)
         if (read_point(candidates, &candidate, candidates->x.ptr + candidates->x.len,
                        &why)
             != ERR_OK) {
-            import_row_leave_out(points, row, "outside", why.msg, report);
+            import_row_skip(points, row, "outside", why.msg, report);
             continue;
         }
         candidates->x.len += dims;
@@ -320,7 +320,7 @@ static void note_ranking(const struct sweep_spec *spec, json_t *report)
                     objective->metric);
     }
     import_report_note(report,
-                       "ranked by the %s; the sampler does not get these values",
+                       "ranked by the %s; the sampler does not learn from these values",
                        strbuf_cstr(&text));
 }
 
@@ -354,18 +354,19 @@ static void add_chosen(const struct candidates *candidates,
         const struct candidate *candidate = &candidates->list.ptr[chosen[k]];
         if (!complete_point(points->spec, candidates->x.ptr + chosen[k] * space->len,
                             candidate->row, x)) {
-            import_row_leave_out(points, candidate->row, "outside",
-                                 "no allowed point of this sweep has its values",
-                                 report);
+            import_row_skip(points, candidate->row, "outside",
+                            "this sweep's space has no allowed point with these values",
+                            report);
             continue;
         }
         moved += candidate->moved ? 1 : 0;
         json_push(items, item_of(space, x, task));
     }
     if (len > 0 && candidates->list.ptr[chosen[0]].class != CLASS_GOOD) {
-        import_report_note(report, candidates->list.ptr[chosen[0]].class == CLASS_PRUNED
-                                       ? "no trial finished, so pruned ones were ranked"
-                                       : "no trial is known to meet the constraints");
+        import_report_note(report,
+                           candidates->list.ptr[chosen[0]].class == CLASS_PRUNED
+                               ? "no trial finished, so pruned trials were ranked"
+                               : "no trial is known to meet the constraints");
     }
     if (moved > 0) {
         import_report_note(report,

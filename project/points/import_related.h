@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* import_related.h – the best points of a related task, as points of this sweep. */
+/* import_related.h – maps the best points of a related task into this sweep's search
+ * space. */
 #ifndef PROJECT_POINTS_IMPORT_RELATED_H
 #define PROJECT_POINTS_IMPORT_RELATED_H
 

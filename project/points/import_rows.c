@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* import_rows.c – rows that have a result, and counts of the others.
- * Owns the keys and the wording of the report. Does not know points or coordinators. */
+/* import_rows.c – reads the result of a row, and builds and prints the import
+ * report. */
 #include "project/points/import_rows.h"
 
 #include <math.h>
@@ -13,9 +13,9 @@
 
 /* Why rows were left out, in the order in which it is printed. */
 static const char *const reasons[][2] = {
-    { "first_outside", "the first outside" },
-    { "first_no_value", "the first without a value" },
-    { "first_repeated", "the first repeated" },
+    { "first_outside", "first row outside the space" },
+    { "first_no_value", "first row without a value" },
+    { "first_repeated", "first repeated row" },
 };
 
 /* Keys of the report for rows that are left out by their state: {column: count}. */
@@ -83,7 +83,7 @@ void import_report_merge(json_t *report, const json_t *response)
     }
 }
 
-static void print_left_out(const json_t *report, struct strbuf *out)
+static void print_skipped(const json_t *report, struct strbuf *out)
 {
     long long repeated = import_report_count(report, "repeated");
     long long over_budget = import_report_count(report, "over_budget");
@@ -107,7 +107,7 @@ void import_report_print(const json_t *report, struct strbuf *out)
     } else {
         strbuf_addf(out, "%lld imported, ", imported);
     }
-    print_left_out(report, out);
+    print_skipped(report, out);
 }
 
 void import_report_details(const json_t *report, json_t *lines)
@@ -123,7 +123,7 @@ void import_report_details(const json_t *report, json_t *lines)
         {
             long long rows = json_integer_value(count);
             AUTO_FREE char *line =
-                mem_printf("left out %lld row%s %s '%s'", rows, rows == 1 ? "" : "s",
+                mem_printf("skipped %lld row%s %s '%s'", rows, rows == 1 ? "" : "s",
                            marks[end].text, column);
             json_push(lines, json_utf8(line));
         }
@@ -148,7 +148,7 @@ enum err_code import_report_check(const json_t *report, struct err *err)
     for (size_t i = 0; i < ARRAY_LEN(reasons) && first == NULL; i++) {
         first = text_in(report, reasons[i][0]);
     }
-    print_left_out(report, &counts);
+    print_skipped(report, &counts);
     return err_set(err, ERR_INVALID, "nothing was imported: %s%s%s",
                    strbuf_cstr(&counts), first != NULL ? "; " : "",
                    first != NULL ? first : "");
@@ -156,11 +156,11 @@ enum err_code import_report_check(const json_t *report, struct err *err)
 
 /* ---- rows ---- */
 
-void import_row_leave_out(const struct points_for *points,
-                          size_t row,
-                          const char *key,
-                          const char *reason,
-                          json_t *report)
+void import_row_skip(const struct points_for *points,
+                     size_t row,
+                     const char *key,
+                     const char *reason,
+                     json_t *report)
 {
     AUTO_FREE char *first = mem_printf("first_%s", key);
     AUTO_FREE char *text = mem_printf("%s %zu: %s", points->file.unit,
@@ -171,10 +171,10 @@ void import_row_leave_out(const struct points_for *points,
     }
 }
 
-static void leave_out_by_state(const struct points_for *points,
-                               size_t row,
-                               struct row_state state,
-                               json_t *report)
+static void skip_by_state(const struct points_for *points,
+                          size_t row,
+                          struct row_state state,
+                          json_t *report)
 {
     const char *key = marks[state.end].key;
     AUTO_FREE char *cell = json_is_string(state.cell)
@@ -187,20 +187,20 @@ static void leave_out_by_state(const struct points_for *points,
         json_put(report, key, json_object());
     }
     import_report_add(json_object_get(report, key), state.column, 1);
-    import_row_leave_out(points, row, "no_value", reason, report);
+    import_row_skip(points, row, "no_value", reason, report);
 }
 
 static void
-leave_out_without_value(const struct points_for *points, size_t row, json_t *report)
+skip_without_value(const struct points_for *points, size_t row, json_t *report)
 {
     const json_t *cells = json_array_get(points->file.table.rows, row);
-    const char *sought = points->spec->objective.metric;
+    const char *target = points->spec->objective.metric;
     const char *objective = point_columns_objective(&points->columns, cells);
-    bool other = objective != NULL && strcmp(objective, sought) != 0;
+    bool other = objective != NULL && strcmp(objective, target) != 0;
     AUTO_FREE char *text =
-        other ? mem_printf("its value is of '%s', not of '%s'", objective, sought)
+        other ? mem_printf("its objective is '%s', not '%s'", objective, target)
               : mem_strdup("it has no value");
-    import_row_leave_out(points, row, "no_value", text, report);
+    import_row_skip(points, row, "no_value", text, report);
 }
 
 enum err_code import_row_read(const struct points_for *points,
@@ -213,11 +213,11 @@ enum err_code import_row_read(const struct points_for *points,
     struct row_state state = row_states_read(&points->columns.states, cells);
     *out = (struct row_result){ .pruned = state.end == ROW_PRUNED };
     if (points->repeats[row] != NULL) {
-        import_row_leave_out(points, row, "repeated", points->repeats[row], report);
+        import_row_skip(points, row, "repeated", points->repeats[row], report);
         return ERR_OK;
     }
     if (state.end > ROW_PRUNED) {
-        leave_out_by_state(points, row, state, report);
+        skip_by_state(points, row, state, report);
         return ERR_OK;
     }
     if (point_columns_value(&points->columns, cells, &out->value, err) != ERR_OK) {
@@ -225,13 +225,13 @@ enum err_code import_row_read(const struct points_for *points,
                         points->file.table.lines.ptr[row], row + 1);
     }
     if (objective_diverged(&points->spec->objective, out->value)) {
-        import_row_leave_out(points, row, "no_value", "its value diverged to infinity",
-                             report);
+        import_row_skip(points, row, "no_value", "its value diverged to infinity",
+                        report);
         return ERR_OK;
     }
     out->usable = !isnan(out->value);
     if (!out->usable) {
-        leave_out_without_value(points, row, report);
+        skip_without_value(points, row, report);
     }
     return ERR_OK;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* import_rows.h – which rows have a result, and the report of those that are left out.
+/* import_rows.h – decides which rows have a usable result, and reports the skipped
+ * ones.
  *
- * A report is the JSON object that `winnow import -o json` prints
- * (docs/reference/json.md). */
+ * A report is the JSON object that `winnow import -o json` prints. */
 #ifndef PROJECT_POINTS_IMPORT_ROWS_H
 #define PROJECT_POINTS_IMPORT_ROWS_H
 
@@ -24,11 +24,11 @@ enum err_code import_row_read(const struct points_for *points,
                               struct err *err);
 
 /* Counts the row under `key`, and keeps the first reason. */
-void import_row_leave_out(const struct points_for *points,
-                          size_t row,
-                          const char *key,
-                          const char *reason,
-                          json_t *report);
+void import_row_skip(const struct points_for *points,
+                     size_t row,
+                     const char *key,
+                     const char *reason,
+                     json_t *report);
 
 long long import_report_count(const json_t *report, const char *key);
 void import_report_add(json_t *report, const char *key, long long count);

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* param_cell.c – texts of tables as values of parameters.
- * Owns nothing. Knows how programs write numbers and truth. Does not know columns.
+/* param_cell.c – converts cells to parameter values.
  *
- * A table does not tell 7 from "007" or from 7.0; the parameter does. So a text is
- * first looked for among the choices as it stands, and is a number or a truth value
- * only where the parameter has such. */
+ * A table does not distinguish 7 from "007" or 7.0, but a parameter does. A cell is
+ * therefore first compared literally with the choices, and is read as a number or a
+ * boolean only if the parameter has such values. */
 #include "project/points/param_cell.h"
 
 #include <math.h>
@@ -20,7 +19,7 @@
  * the number that was meant. */
 #define ROUNDING 1e-7
 /* Up to here a double is one whole number only. */
-#define WHOLE_MAX 9007199254740992.0
+#define EXACT_INTEGER_MAX 9007199254740992.0
 
 /* ---- numbers ---- */
 
@@ -53,22 +52,22 @@ bool cell_number(struct str text, enum decimal decimal, double *out)
     return !has(text, '%') && cell_says(text, &mark, out) == CELL_NUMBER;
 }
 
-bool cell_whole(const json_t *cell, int64_t *out)
+bool cell_integer(const json_t *cell, int64_t *out)
 {
     double real = json_number_value(cell);
-    bool whole =
-        json_is_integer(cell)
-        || (json_is_real(cell) && fabs(real) <= WHOLE_MAX && real == trunc(real));
-    if (whole) {
+    bool is_integer = json_is_integer(cell)
+                      || (json_is_real(cell) && fabs(real) <= EXACT_INTEGER_MAX
+                          && real == trunc(real));
+    if (is_integer) {
         *out = json_is_integer(cell) ? json_integer_value(cell) : (int64_t)real;
     }
-    return whole;
+    return is_integer;
 }
 
 /* ---- words ---- */
 
 /* Truth as programs write it, and spreadsheets in the language of their user. */
-bool cell_truth(struct str text, bool *out)
+bool cell_bool(struct str text, bool *out)
 {
     static const char *const words[][2] = {
         { "true", "false" },          { "wahr", "falsch" },
@@ -100,10 +99,10 @@ static double without_rounding(const struct space *space, size_t i, double numbe
 {
     const struct param *param = &space->params[i];
     double snapped = isfinite(number) ? space_snap(space, i, number) : number;
-    bool near =
+    bool is_close =
         is_near(snapped, number)
         || (param->step > 0 && fabs(snapped - number) <= ROUNDING * param->step);
-    return near ? snapped : number;
+    return is_close ? snapped : number;
 }
 
 /* Exactly as winnow writes it: null is an empty cell. */
@@ -125,7 +124,7 @@ static bool is_meant(struct value item, struct str text, enum decimal decimal)
         return cell_is_missing(text);
     }
     if (item.kind == VALUE_BOOL) {
-        return cell_truth(text, &truth) && truth == item.as.boolean;
+        return cell_bool(text, &truth) && truth == item.as.boolean;
     }
     return value_number(item, &wanted)
                ? cell_number(text, decimal, &number) && is_near(number, wanted)
@@ -168,7 +167,8 @@ static enum err_code find_choice(const struct param *param,
     }
     return found == 1  ? ERR_OK
            : found > 1 ? err_set(err, ERR_INVALID,
-                                 "'%s' has two choices that are written '%.*s'",
+                                 "'%s' has more than one choice that matches '%.*s'; "
+                                 "use JSON to tell them apart",
                                  param->name, STR_ARG(text))
                        : ERR_NOTFOUND;
 }
@@ -191,8 +191,8 @@ no_choice(const struct param *param, const char *text, struct err *err)
     }
     value_print(param->items[place], &item);
     return err_set(err, ERR_INVALID,
-                   "'%s' has no choice '%s': if that is a place in a list, as hyperopt "
-                   "saves it, write the choice itself, as '%s'",
+                   "'%s' has no choice '%s': if that is a list index, as hyperopt "
+                   "saves it, replace it with the choice itself, such as '%s'",
                    param->name, text, strbuf_cstr(&item));
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* param_cell.h – a parameter's value as tables of other programs have it. */
+/* param_cell.h – parses a table cell as the value of a parameter. */
 #ifndef PROJECT_POINTS_PARAM_CELL_H
 #define PROJECT_POINTS_PARAM_CELL_H
 
@@ -20,22 +20,21 @@ enum decimal {
     DECIMAL_EITHER /* a text like 1,234: a comma between thousands, or a decimal one */
 };
 
-/* Which of them a text speaks for; false: none. */
+/* The decimal separator that a cell implies; false if it implies none. */
 bool decimal_of(struct str text, enum decimal *out);
 
-/* The number in a text; false: it is none, or written the other way. */
+/* Parses a number; false if it is none or uses the other separator. */
 bool cell_number(struct str text, enum decimal decimal, double *out);
 
-/* The whole number that a value of JSON is, also 2.0; false: it is none. */
-bool cell_whole(const json_t *cell, int64_t *out);
+/* The integer value of a JSON number, including 2.0; false if it has none. */
+bool cell_integer(const json_t *cell, int64_t *out);
 
 /* False: the text is neither true nor false, in English or as spreadsheets write it. */
-bool cell_truth(struct str text, bool *out);
+bool cell_bool(struct str text, bool *out);
 
-/* The internal value of parameter i, from the text of a cell or a value of JSON. A
- * choice is the one that is written so, or else the one that is meant; numbers may have
- * the rounding errors of float arithmetic.
- * ERR_INVALID: it is none of the parameter's, or two of its choices are written so. */
+/* Converts a cell to the internal value of parameter i. A choice matches literally or
+ * else by value, and numbers may have float rounding errors. ERR_INVALID: the value is
+ * outside the space, or matches several choices. */
 enum err_code param_cell_read(const struct space *space,
                               size_t i,
                               const json_t *cell,

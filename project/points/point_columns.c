@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* point_columns.c – what the columns of a user's table are for a sweep.
- * Owns the names it found. Knows how winnow, Optuna, MLflow, scikit-learn, Ray Tune and
- * W&B call their columns. Does not know files.
+/* point_columns.c – recognises the column names of winnow, Optuna, MLflow,
+ * scikit-learn, Ray Tune and W&B, and reads points and results from rows.
  *
- * A name of the sweep comes before a name of ours: where `agent` or `value` is a
- * parameter, the column of that name is this parameter. */
+ * The sweep's names take precedence over built-in ones: if a parameter is called
+ * `agent` or `value`, the column of that name is this parameter. */
 #include "project/points/point_columns.h"
 
 #include <math.h>
@@ -359,7 +358,7 @@ static bool is_text_choice(const struct param *param, const char *text)
     return !numbers;
 }
 
-static void look_at_cell(const json_t *cell, size_t line, struct commas *commas)
+static void scan_cell(const json_t *cell, size_t line, struct commas *commas)
 {
     enum decimal decimal = DECIMAL_POINT;
     const char *text = json_string_value(cell);
@@ -386,12 +385,12 @@ find_decimal(const struct points_file *file, struct point_columns *out, struct e
             const json_t *cell = cell_in(row, out->params[i]);
             if (cell != NULL
                 && !is_text_choice(&space->params[i], json_string_value(cell))) {
-                look_at_cell(cell, line, &commas);
+                scan_cell(cell, line, &commas);
             }
         }
-        look_at_cell(cell_in(row, out->value), line, &commas);
-        look_at_cell(cell_in(row, out->metric), line, &commas);
-        look_at_cell(numbered_cell(out, row, 0), line, &commas);
+        scan_cell(cell_in(row, out->value), line, &commas);
+        scan_cell(cell_in(row, out->metric), line, &commas);
+        scan_cell(numbered_cell(out, row, 0), line, &commas);
     }
     out->decimal = file->is_json || out->nested != NULL ? DECIMAL_TYPED
                    : commas.commas                      ? DECIMAL_COMMA
@@ -400,11 +399,12 @@ find_decimal(const struct points_file *file, struct point_columns *out, struct e
         return ERR_OK;
     }
     return err_set(err, ERR_INVALID,
-                   "line %zu: '%s' has a comma%s: write the numbers of this file with "
-                   "a decimal point and nothing between thousands",
+                   "line %zu: '%s' has a comma%s: write numbers with a decimal point "
+                   "and no thousands separator",
                    commas.line, commas.text,
-                   commas.points ? " where others have a decimal point"
-                                 : ", which may stand before decimals or thousands");
+                   commas.points
+                       ? " where others have a decimal point"
+                       : ", which could be a decimal or a thousands separator");
 }
 
 enum err_code point_columns_find(const struct sweep_spec *spec,
@@ -564,8 +564,7 @@ enum err_code point_columns_point(const struct point_columns *columns,
         if (!find_param_cell(columns, row, i, &cell)) {
             return err_set(
                 err, ERR_INVALID,
-                "the point needs a value for '%s', and nothing here has that "
-                "name",
+                "the point needs a value for '%s', but no column or key has that name",
                 param->name);
         }
         enum err_code code = read_param(columns, i, cell, &x[i], err);
@@ -699,11 +698,10 @@ enum err_code point_columns_check_values(const struct point_columns *columns,
                        "'values_%s': rename the columns to the sweep's metrics",
                        columns->other_values, metric);
     }
-    return err_set(
-        err, ERR_INVALID,
-        "no result has a 'value': expected the objective in a column or member "
-        "of that name, or '%s'; --metric, or 'metric' in a sweep file, names another",
-        metric);
+    return err_set(err, ERR_INVALID,
+                   "cannot find the objective: no column or key is named 'value' or "
+                   "'%s'; name another with --metric, or with 'metric' in a sweep file",
+                   metric);
 }
 
 const char *point_columns_objective(const struct point_columns *columns,
@@ -711,10 +709,10 @@ const char *point_columns_objective(const struct point_columns *columns,
 {
     const char *name = json_string_value(json_object_get(row, OBJECTIVE_COLUMN));
     double number = 0;
-    bool said = name != NULL && columns->value != NULL
-                && !is_param(columns, OBJECTIVE_COLUMN)
-                && !cell_number(str_from(name), columns->decimal, &number);
-    return said ? name : NULL;
+    bool is_named = name != NULL && columns->value != NULL
+                    && !is_param(columns, OBJECTIVE_COLUMN)
+                    && !cell_number(str_from(name), columns->decimal, &number);
+    return is_named ? name : NULL;
 }
 
 void point_columns_set_objective(const struct point_columns *columns,
@@ -732,7 +730,7 @@ bool point_columns_step(const struct point_columns *columns,
                         int64_t *out)
 {
     AUTO_JSON json_t *step = point_columns_plain(columns, cell_in(row, columns->step));
-    return cell_whole(step, out);
+    return cell_integer(step, out);
 }
 
 /* A sweep may seek the best value of a metric, so of the two `value` is the result
@@ -744,11 +742,11 @@ enum err_code point_columns_value(const struct point_columns *columns,
 {
     double value = (double)NAN;
     double metric = (double)NAN;
-    const char *sought = columns->spec->objective.metric;
+    const char *target = columns->spec->objective.metric;
     const char *objective = point_columns_objective(columns, row);
     enum err_code code = read_metric(columns, row, &metric, err);
     if (code == ERR_OK
-        && (objective != NULL ? strcmp(objective, sought) == 0
+        && (objective != NULL ? strcmp(objective, target) == 0
                               : !columns->metric_named)) {
         code = read_value("value", columns->decimal, cell_in(row, columns->value),
                           &value, err);
@@ -762,9 +760,9 @@ enum err_code point_columns_value(const struct point_columns *columns,
         return ERR_OK;
     }
     return err_set(err, ERR_INVALID,
-                   "'value' and '%s' differ, and both may be the objective: leave one "
-                   "out",
-                   columns->metric != NULL ? columns->metric : sought);
+                   "'value' and '%s' differ, and either could be the objective: remove "
+                   "one of them",
+                   columns->metric != NULL ? columns->metric : target);
 }
 
 json_t *point_columns_plain(const struct point_columns *columns, const json_t *cell)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* point_columns.h – what the columns of a user's table are for a sweep: its parameters,
- * its objective, the state of a trial. */
+/* point_columns.h – maps the columns of a table to a sweep's parameters, objectives
+ * and trial states. */
 #ifndef PROJECT_POINTS_POINT_COLUMNS_H
 #define PROJECT_POINTS_POINT_COLUMNS_H
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* points_file.c – rows of a user's file.
- * Owns the bytes while they are read. Knows the formats and tells them apart by what
- * the file holds, since a pipe has no name. Does not know what rows mean. */
+/* points_file.c – loads a file of rows. The format is detected from the content,
+ * because a pipe has no file name. */
 #include "project/points/points_file.h"
 
 #include <string.h>

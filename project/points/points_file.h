@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* points_file.h – points and results that the user has in a file. */
+/* points_file.h – reads a CSV or JSON file of points or results. */
 #ifndef PROJECT_POINTS_POINTS_FILE_H
 #define PROJECT_POINTS_POINTS_FILE_H
 

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* points_for.c – rows of a file or of another sweep, and which of them are repeats.
- * Owns the rows. Knows who may be asked (where.h). Does not know what columns mean
- * (point_columns.h). */
+/* points_for.c – loads rows from a file or a sweep, and marks the duplicates. */
 #include "project/points/points_for.h"
 
 #include <string.h>
@@ -38,7 +36,7 @@ static char *run_of(const struct points_for *points, size_t row)
 }
 
 /* Row b stands for the same training as a before it, later on. */
-static bool goes_on(const struct points_for *points, size_t a, size_t b)
+static bool continues_run(const struct points_for *points, size_t a, size_t b)
 {
     const json_t *rows = points->file.table.rows;
     int64_t before = 0;
@@ -63,9 +61,9 @@ static void find_repeats(struct points_for *points)
         bool same =
             before > 0
             && json_equal(json_array_get(rows, before - 1), json_array_get(rows, i));
-        if (same || (before > 0 && goes_on(points, before - 1, i))) {
+        if (same || (before > 0 && continues_run(points, before - 1, i))) {
             points->repeats[same ? i : before - 1] =
-                mem_printf("%s %zu has the same run", points->file.unit,
+                mem_printf("%s %zu has the same run id", points->file.unit,
                            points->file.table.lines.ptr[same ? before - 1 : i]);
         }
         if (run != NULL && !same) {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* points_for.h – the rows of a file or the trials of a sweep, read for a sweep. */
+/* points_for.h – loads the rows of a file, or the trials of another sweep, with
+ * their columns mapped to a target sweep. */
 #ifndef PROJECT_POINTS_POINTS_FOR_H
 #define PROJECT_POINTS_POINTS_FOR_H
 

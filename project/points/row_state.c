@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* row_state.c – how tables mark trials that failed, were pruned or are still running.
- * Owns the columns that it found. Knows the words of Optuna, Ax, Ray Tune, W&B, MLflow,
- * NNI, SMAC, Hyperopt, Keras Tuner and Slurm, and what people call such columns. Does
- * not know sweeps.
+/* row_state.c – recognises how Optuna, Ax, Ray Tune, W&B, MLflow, NNI, SMAC,
+ * Hyperopt, Keras Tuner, Slurm and hand-made tables mark failed, pruned and running
+ * trials.
  *
- * Leaving out a good row costs little and is reported; learning from a failed one
- * misleads the sampler silently. So in doubt a row is left out. */
+ * Skipping a good row costs little and is reported, while learning from a failed one
+ * misleads the sampler silently. Ambiguous rows are therefore skipped. */
 #include "project/points/row_state.h"
 
 #include <string.h>
@@ -183,8 +182,7 @@ static bool read_flag(const json_t *cell, bool *out)
         return json_is_boolean(cell);
     }
     *out = cell_is_word(str_from(text), "yes");
-    return *out || cell_is_word(str_from(text), "no")
-           || cell_truth(str_from(text), out);
+    return *out || cell_is_word(str_from(text), "no") || cell_bool(str_from(text), out);
 }
 
 /* A column `error` may as well hold a metric, or a list of them. */

@@ -61,7 +61,7 @@ def edited(lab):
               says=["'constraints' can only name what the file named before"])
     lab.winnow("edit", "front", "--set", "constraints=[kb < 0]")
     found = lab.winnow("best", "front")
-    assert "no trial holds all constraints" in found.err, found.err
+    assert "no trial meets all constraints" in found.err, found.err
     equal(lab.json("best", "front")[0]["missed"], ["kb < 0"])
 
 

@@ -222,7 +222,7 @@ def simulated_errors(lab):
                        ("step,value\n1,0.5\n", "row 1: 'config'"),
                        ("config,step,value,seconds\n1,1,2,3\n1,2,2,\n", "'seconds'"),
                        ("config,step,value,seconds\n1,1,2,3\n1,2,2,1\n", "'seconds'"),
-                       ("config,step,value\n", "no curve")):
+                       ("config,step,value\n", "no learning curves")):
         lab.fails("plan", path, "--simulate", lab.write("bad.csv", text), says=says)
     bad = lab.write("bad.jsonl", '{"id": 1, "steps": [1, 2], "values": [1]}\n')
     lab.fails("plan", path, "--simulate", bad, says="row 1: 'steps'")

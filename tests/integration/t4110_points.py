@@ -64,7 +64,7 @@ def imported(lab):
     lab.fails("import", "wide", says=["--from"])
     # A wrong value or none at all is no result: nothing of the file is taken.
     for text, says in (("n,k,value\n5,a,1\n6,a,abc\n", ["result 2", "'abc'"]),
-                       ("n,k,w\n5,a,1\n", ["no result has a 'value'"])):
+                       ("n,k,w\n5,a,1\n", ["no column or key is named 'value'"])):
         lab.fails("import", "wide", lab.write("wrong.csv", text), says=says)
     lab.fails("import", "s", lines, status=1, says=["finished"])
     coordinator.end()

@@ -74,7 +74,7 @@ def ambiguous(lab):
             ("lr;batch;value\n1,234;32;1\n", ["line 2", "'1,234'", "decimal point"]),
             ("lr;batch;value\n0.5;32;1\n0,5;32;1\n", ["line 3", "'0,5'", "decimal point"]),
             ("lr,batch,value\n0,01,32,0,5\n", ["line 2", "more cells than columns", "quotes"]),
-            ("lr,batch,lr\n1,2,3\n", ["line 1", "two columns 'lr'"]),
+            ("lr,batch,lr\n1,2,3\n", ["line 1", "duplicate column 'lr'"]),
             ("lr,batch,value,loss\n1,32,3,4\n", ["line 2", "'value'", "'loss'"]),
             ("lr,batch,value\n1,32,abc\n", ["bad.csv: line 2", "'abc'"])):
         lab.fails("import", "s", write(lab, "bad.csv", text), says=says)
@@ -293,7 +293,7 @@ def another_objective(lab):
     for args in (("trials", "losses", "-o", "csv"), ("trials", "losses", "-o", "json"),
                  ("export", "losses"), ("export", "losses", "--format", "jsonl")):
         lab.fails("import", "accuracies", write(lab, "old", lab.winnow(*args).out),
-                  says=["its value is of 'loss', not of 'accuracy'"])
+                  says=["its objective is 'loss', not 'accuracy'"])
     equal(learnt(lab, "accuracies"), [])
     # Who knows that both are the same leaves out whose they are.
     rows = [{"params": trial["params"], "value": trial["value"]}

@@ -59,8 +59,8 @@ def several_columns(lab):
 0.4,1,MYSTERY,0
 """))
     assert done.out.startswith("s: 2 imported"), done
-    for line in ("left out 1 row marked as failed by 'exit_code'", "1 row is pruned",
-                 "left out 1 row with an unknown state in 'state'"):
+    for line in ("skipped 1 row marked as failed by 'exit_code'", "1 row is imported as pruned",
+                 "skipped 1 row with an unknown state in 'state'"):
         assert line in done.err, done
     hyperopt = [{"x": x, "loss": 2, "state": 2, "result": {"status": status}}
                 for x, status in ((0.1, "ok"), (0.2, "fail"))]
@@ -72,7 +72,7 @@ def objectives_of_optuna(lab):
     """A result that is imported again is known only if all its values are the same."""
     ask_tell(lab, write_sweep(lab, "two", X, objective=TWO), [])
     done = lab.winnow("import", "two", lab.write("t.csv", "values_0,values_1,params_x\n1,9,0.5\n"))
-    assert "values_1 is taken as 'size'" in done.err, done
+    assert "values_1 is read as 'size'" in done.err, done
     for same in ("values_size,values_error,params_x\n9,1,0.5\n",
                  '[{"values": [1, 9], "params": {"x": 0.5}}]'):
         lab.fails("import", "two", lab.write("t", same), says="1 repeated")

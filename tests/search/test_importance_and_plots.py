@@ -65,8 +65,8 @@ space: {a: {float: [0, 1]}, b: {int: [1, 100]}}
 search: {sampler: random}
 budget: {trials: 16}
 """)).out
-    assert "what matters most for error: a (100 %)\n" in text, text
-    assert "what matters most for latency: b (100 %)\n" in text, text
+    assert "most important parameters for error: a (100 %)\n" in text, text
+    assert "most important parameters for latency: b (100 %)\n" in text, text
     equal([(row["parameter"], row["metric"], round(row["by_objective"]["latency"]))
            for row in lab.json("importance", "two")], [("a", "error", 0), ("b", "error", 1)])
     equal(lab.json("importance", "two", "--metric", "latency")[0]["parameter"], "b")
@@ -75,7 +75,7 @@ budget: {trials: 16}
         lab.fails("plot", kind, "two", "--metric", "latency", says="draws only 'error'")
     equal(lab.json("plot", "history", "two", "--metric", "error"),
           lab.json("plot", "history", "two"))
-    lab.fails("plot", "timeline", "two", "--metric", "latency", says="draws no metric")
+    lab.fails("plot", "timeline", "two", "--metric", "latency", says="does not take --metric")
     lab.winnow("plot", "front", "two", "--metric", "latency")
 
 

@@ -71,10 +71,10 @@ static void wrong_tables_say_where(void **state)
 {
     UNUSED(state);
     static const char *const cases[][2] = {
-        { "a,a\n1,2\n", "line 1: two columns 'a'" },
-        { "a,b\n1\n2,3,4\n", "line 3: more cells than columns, from '4' on" },
-        { "a,b\n\"x\ny\n", "line 2: a quote without its end" },
-        { "", "line 1: there is no line with names" },
+        { "a,a\n1,2\n", "line 1: duplicate column 'a'" },
+        { "a,b\n1\n2,3,4\n", "line 3: more cells than columns, starting at '4'" },
+        { "a,b\n\"x\ny\n", "line 2: missing closing quote" },
+        { "", "line 1: missing header row with column names" },
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct csv_table table = { .rows = NULL };

@@ -42,7 +42,7 @@ static void test_crowd(void **state)
     AUTO_CHART struct chart chart = chart_new(ascii, scale_numbers(0, 10, false),
                                               scale_numbers(0, 1, false), 20, 5);
     for (int i = 0; i < 300; i++) {
-        chart_crowd(&chart, i == 0 ? 0 : i < 4 ? 5 : 10, 0, INK_PLAIN);
+        chart_dense_dot(&chart, i == 0 ? 0 : i < 4 ? 5 : 10, 0, INK_PLAIN);
     }
     assert_picture(&chart, "1 +                 \n"
                            "  |                 \n"
@@ -94,7 +94,7 @@ static void test_ticks_are_round(void **state)
     scale = scale_numbers((double)INFINITY, -(double)INFINITY, false); /* nothing */
     assert_true(scale.low < scale.high);
     scale = scale_numbers(0, 2, false);
-    scale.whole = true;
+    scale.integer = true;
     assert_int_equal(scale_ticks(&scale, 20, ticks), 3);
 }
 

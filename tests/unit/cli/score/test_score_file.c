@@ -186,7 +186,7 @@ static void test_bad_files(void **state)
     } cases[] = {
         { "", "is empty" },
         { "a,b\n1,2\n1,2,3\n", "row 2, line 3: more cells than columns, from '3'" },
-        { "a,b\n1,\"2\n1,2\n", "row 1, line 2: line 2: a quote without its end" },
+        { "a,b\n1,\"2\n1,2\n", "row 1, line 2: line 2: missing closing quote" },
         { "a\tb\n1,234\t5\n", "row 1, line 2: '1,234' may be more than a thousand" },
         { "{\"a\":1}\n{\"a\":\n", "row 2, line 2: a JSON object without its end" },
         { "{\"a\":1}\n7\n", "row 2, line 2: expected a JSON object" },
