@@ -74,7 +74,8 @@ def over_http(lab):
 def nobody_there(lab):
     lab.winnow("run", lab.write("sweep.yaml", grid("s", 1, 1)))
     for args in (["agents"], ["drain", "a"]):
-        lab.fails(*args, status=1, says=["no coordinator is running in the home", "no agent is connected"])
+        lab.fails(*args, status=1,
+                  says=["no coordinator is running in the home", "no agent is connected"])
 
 
 main(drained, over_http, nobody_there)

@@ -43,7 +43,7 @@ def best(lab):
 
 def plots(lab):
     text = lab.winnow("plot", "front", "front").out
-    assert text.startswith("err by ms\n") and "* 5 trials" in text, text
+    assert text.startswith("err by ms\n") and "* Pareto front (5 trials)" in text, text
     rows = lab.json("plot", "front", "front")
     equal(sum(row["front"] for row in rows), 5)
     equal(len(rows), 24)
@@ -61,7 +61,7 @@ def edited(lab):
               says=["'constraints' can only name what the file named before"])
     lab.winnow("edit", "front", "--set", "constraints=[kb < 0]")
     found = lab.winnow("best", "front")
-    assert "no trial meets all constraints" in found.err, found.err
+    assert "no trial holds all constraints" in found.err, found.err
     equal(lab.json("best", "front")[0]["missed"], ["kb < 0"])
 
 

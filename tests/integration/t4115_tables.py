@@ -73,7 +73,7 @@ def ambiguous(lab):
     for text, says in (
             ("lr;batch;value\n1,234;32;1\n", ["line 2", "'1,234'", "decimal point"]),
             ("lr;batch;value\n0.5;32;1\n0,5;32;1\n", ["line 3", "'0,5'", "decimal point"]),
-            ("lr,batch,value\n0,01,32,0,5\n", ["line 2", "more cells than columns", "quotes"]),
+            ("lr,batch,value\n0,01,32,0,5\n", ["line 2", "more cells than columns", "quote cells"]),
             ("lr,batch,lr\n1,2,3\n", ["line 1", "duplicate column 'lr'"]),
             ("lr,batch,value,loss\n1,32,3,4\n", ["line 2", "'value'", "'loss'"]),
             ("lr,batch,value\n1,32,abc\n", ["bad.csv: line 2", "'abc'"])):
@@ -240,7 +240,7 @@ def repeated(lab):
     twice = lab.winnow("export", "s", "s/0").out
     answer = lab.json("import", "other", write(lab, "twice.csv", twice))
     equal((answer["imported"], answer["repeated"]), (1, 1))
-    equal(answer["first_repeated"], "line 3: line 2 has the same run")
+    equal(answer["first_repeated"], "line 3: line 2 has the same run id")
     table = ("trial_id,step,lr,batch,loss\na,1,0.1,32,0.9\na,2,0.1,32,0.8\nb,1,0.2,32,0.7\n"
              "a,3,0.1,32,0.6\nb,1,0.2,32,0.5\n")
     answer = lab.json("import", "other", write(lab, "history.csv", table))

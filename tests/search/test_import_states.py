@@ -78,7 +78,7 @@ def objectives_of_optuna(lab):
         lab.fails("import", "two", lab.write("t", same), says="1 repeated")
     for table, says in (("values_a,values_b,params_x\n1,9,0.5\n", "'values_a'"),
                         ("values_0,values_1,values_2,params_x\n1,2,3,0.5\n", "3 objectives"),
-                        ("error,x\n1,0.1\n", "no value of 'size'")):
+                        ("error,x\n1,0.1\n", "no value for 'size'")):
         lab.fails("import", "two", lab.write("t", table), says=says)
 
 
