@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* git_fetch.c – brings a revision and its submodules to this machine.
- * Owns nothing between calls. Knows: git's arguments, and what a repository may lead
- * to. Does not know: what a project is.
- *
- * Each word from outside stands behind `--` or `--end-of-options`, or was checked not
- * to begin with '-' (core/spec_project.c). What a foreign repository names is not
- * trusted: its submodules come over the network alone, or it could bring along a
- * private repository of this machine. Hooks do not run, and nothing may ask. */
+/* git_fetch.c – fetches a revision and its submodules with the git command. Every
+ * argument from outside follows `--` or `--end-of-options`, or was checked not to
+ * begin with '-' (core/spec/spec_project.c). A remote repository is not trusted: its
+ * submodules may only use network protocols, or it could include a private
+ * repository of this machine. Hooks and prompts are disabled. */
 #include "project/git.h"
 
 #include <stdlib.h>
@@ -23,11 +20,11 @@
 
 /* A clone over a slow line. */
 #define FETCH_MS ((int64_t)20 * 60 * 1000)
-/* Words of one command. */
+/* Arguments of one command. */
 #define WORDS_MAX 24
-/* Of a project, with those of submodules. */
+/* Submodules of a project, including nested ones. */
 #define MODULES_MAX 1000
-/* What .gitmodules says. */
+/* Size of the list of submodules. */
 #define MODULES_BYTES_MAX ((size_t)1024 * 1024)
 
 /* A repository on this machine. */
@@ -68,8 +65,8 @@ static bool lists(const char *list, const char *protocol)
     return false;
 }
 
-/* "GIT_ALLOW_PROTOCOL=…" for what a repository names: of what the user allows, only
- * protocols that run no program and, from elsewhere, read no folder here. */
+/* "GIT_ALLOW_PROTOCOL=…" for submodules: those of the user's protocols that run no
+ * program, and `file` only if the parent repository is local. */
 static char *protocols_of_modules(bool local)
 {
     static const char *const all[] = { "git", "http", "https", "ssh", "file" };
@@ -85,7 +82,7 @@ static char *protocols_of_modules(bool local)
     return strbuf_take(&out);
 }
 
-/* "GIT_SSH_COMMAND=…": the user's, and it may not ask. */
+/* "GIT_SSH_COMMAND=…": the user's command, with prompts disabled. */
 static char *ssh_command(void)
 {
     const char *own = variable("GIT_SSH_COMMAND");
@@ -99,8 +96,8 @@ static char *ssh_command(void)
                       is_ssh ? " -oBatchMode=yes" : "");
 }
 
-/* Git's words without passwords; when it wanted one, how to give it. */
-static void explain(struct err *err)
+/* Removes passwords from git's message, and adds a hint if authentication failed. */
+static void explain_git_error(struct err *err)
 {
     static const char *const wants[] = { "terminal prompts disabled",
                                          "Authentication failed" };
@@ -147,15 +144,17 @@ static enum err_code run(const char *into,
     struct err why = { 0 };
     enum err_code code = command_run(&command, out, &why);
     if (code != ERR_OK && err != NULL) {
-        explain(&why);
+        explain_git_error(&why);
         *err = why;
     }
     return code;
 }
 
-/* The same for what the user named. */
-static enum err_code
-work(const char *into, const char *const *words, struct strbuf *out, struct err *err)
+/* The same with the protocols that are allowed for the user's own URL. */
+static enum err_code run_for_user(const char *into,
+                                  const char *const *words,
+                                  struct strbuf *out,
+                                  struct err *err)
 {
     const char *own = variable("GIT_ALLOW_PROTOCOL");
     AUTO_FREE char *allowed = mem_printf("GIT_ALLOW_PROTOCOL=%s",
@@ -164,10 +163,10 @@ work(const char *into, const char *const *words, struct strbuf *out, struct err 
 }
 
 /* What git prints, without the newline at its end; NULL: it failed. */
-static char *ask(const char *into, const char *const *words)
+static char *git_output(const char *into, const char *const *words)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(PATH_BYTES_MAX);
-    if (work(into, words, &out, NULL) != ERR_OK) {
+    if (run_for_user(into, words, &out, NULL) != ERR_OK) {
         return NULL;
     }
     struct str text = str_trim(strbuf_str(&out));
@@ -176,12 +175,12 @@ static char *ask(const char *into, const char *const *words)
 
 /* ---- the revision ---- */
 
-/* Just the revision, which not every server gives for every name. */
+/* A shallow fetch of the revision, which not every server supports. */
 static bool fetch_one(const char *into, const char *rev)
 {
     const char *const words[] = { "fetch",  "-q", "--depth=1", "--no-tags",
                                   "origin", rev,  NULL };
-    return work(into, words, NULL, NULL) == ERR_OK;
+    return run_for_user(into, words, NULL, NULL) == ERR_OK;
 }
 
 /* The commit that a name means among what was fetched; NULL: none. */
@@ -190,14 +189,14 @@ static char *find_commit(const char *into, const char *name)
     AUTO_FREE char *commit = mem_printf("%s^{commit}", name);
     const char *const words[] = { "rev-parse",        "-q",   "--verify",
                                   "--end-of-options", commit, NULL };
-    return ask(into, words);
+    return git_output(into, words);
 }
 
-/* With its history: what the repository itself checks out. */
+/* Fetches the default branch with its history. */
 static enum err_code fetch_head(const char *into, char **found_out, struct err *err)
 {
     static const char *const head[] = { "fetch", "-q", "origin", "HEAD", NULL };
-    enum err_code code = work(into, head, NULL, err);
+    enum err_code code = run_for_user(into, head, NULL, err);
     *found_out = code == ERR_OK ? mem_strdup("FETCH_HEAD") : NULL;
     return code;
 }
@@ -207,7 +206,7 @@ static enum err_code
 fetch_all(const char *into, const char *rev, char **found_out, struct err *err)
 {
     static const char *const all[] = { "fetch", "-q", "--tags", "origin", NULL };
-    enum err_code code = work(into, all, NULL, err);
+    enum err_code code = run_for_user(into, all, NULL, err);
     if (code != ERR_OK) {
         return code;
     }
@@ -245,19 +244,21 @@ struct copies {
     VEC(struct copy) all;
 };
 
-/* Those of one repository, not theirs; without history if the server gives them so. */
+/* Updates the direct submodules of a repository, shallowly if the server supports
+ * it. */
 static enum err_code update_modules(const struct copy *copy, struct err *err)
 {
     static const char *const newest[] = { "submodule", "-q",        "update",
                                           "--init",    "--depth=1", NULL };
-    static const char *const whole[] = { "submodule", "-q", "update", "--init", NULL };
+    static const char *const with_history[] = { "submodule", "-q", "update", "--init",
+                                                NULL };
     AUTO_FREE char *allowed = protocols_of_modules(copy->local);
     return run(copy->folder, allowed, newest, NULL, NULL) == ERR_OK
                ? ERR_OK
-               : run(copy->folder, allowed, whole, NULL, err);
+               : run(copy->folder, allowed, with_history, NULL, err);
 }
 
-/* Adds the repository's submodules, as far as they were brought. */
+/* Adds the repository's submodules that were fetched. */
 static void add_modules(struct copies *copies, const struct copy *copy)
 {
     static const char *const paths[] = {
@@ -269,7 +270,7 @@ static void add_modules(struct copies *copies, const struct copy *copy)
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(MODULES_BYTES_MAX);
     AUTO_FREE char *folder = mem_strdup(copy->folder);
     bool from_here = copy->local;
-    IGNORE_ERR(work(folder, paths, &text, NULL), "it has none");
+    IGNORE_ERR(run_for_user(folder, paths, &text, NULL), "it has none");
     struct str rest = strbuf_str(&text);
     struct str entry; /* "submodule.NAME.path\nPATH" */
     while (str_split_next(&rest, '\0', &entry) && rest.ptr != NULL) {
@@ -278,7 +279,7 @@ static void add_modules(struct copies *copies, const struct copy *copy)
         AUTO_FREE char *module = fsx_path_join(folder, name);
         AUTO_FREE char *mark = fsx_path_join(module, ".git");
         if (str_is_inner_path(path) && fsx_exists(mark)) {
-            AUTO_FREE char *url = ask(module, origin);
+            AUTO_FREE char *url = git_output(module, origin);
             bool local = from_here && url != NULL && is_local(url);
             vec_push(&copies->all,
                      ((struct copy){ .folder = mem_take(&module), .local = local }));
@@ -286,7 +287,7 @@ static void add_modules(struct copies *copies, const struct copy *copy)
     }
 }
 
-/* Submodules and theirs, each by what its own repository may lead to. */
+/* Fetches submodules recursively, each with the protocols that its parent may use. */
 static enum err_code fetch_modules(const char *into, bool local, struct err *err)
 {
     struct copies copies = { 0 };
@@ -316,19 +317,19 @@ static enum err_code
 check_out(const char *into, const char *commit, bool local, struct err *err)
 {
     const char *const words[] = { "checkout", "-q", "--detach", commit, NULL };
-    enum err_code code = work(into, words, NULL, err);
+    enum err_code code = run_for_user(into, words, NULL, err);
     return code == ERR_OK ? fetch_modules(into, local, err) : code;
 }
 
-static enum err_code begin(const char *into, const char *url, struct err *err)
+static enum err_code init_repository(const char *into, const char *url, struct err *err)
 {
     static const char *const init[] = { "init", "-q", "--template=", NULL };
     const char *const origin[] = { "remote", "add", "--", "origin", url, NULL };
     enum err_code code = fsx_mkdirs(into, 0700, err);
     if (code == ERR_OK) {
-        code = work(into, init, NULL, err);
+        code = run_for_user(into, init, NULL, err);
     }
-    return code == ERR_OK ? work(into, origin, NULL, err) : code;
+    return code == ERR_OK ? run_for_user(into, origin, NULL, err) : code;
 }
 
 enum err_code git_fetch(const char *url,
@@ -343,7 +344,7 @@ enum err_code git_fetch(const char *url,
     AUTO_FREE char *found = NULL;
     const char *name = rev != NULL ? rev : "HEAD";
     struct git_state state = { .remote = url_without_secret(place) };
-    enum err_code code = begin(into, place, err);
+    enum err_code code = init_repository(into, place, err);
     if (code == ERR_OK && fetch_one(into, name)) {
         found = mem_strdup("FETCH_HEAD");
         state.branch = fetched_branch(into);
@@ -356,7 +357,7 @@ enum err_code git_fetch(const char *url,
     }
     if (code == ERR_OK) {
         static const char *const head[] = { "rev-parse", "HEAD", NULL };
-        state.commit = ask(into, head);
+        state.commit = git_output(into, head);
         *state_out = state;
         return ERR_OK;
     }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* git_internal.h – what both files that run git need. */
+/* git_internal.h – shared by the files that run git. */
 #ifndef PROJECT_GIT_INTERNAL_H
 #define PROJECT_GIT_INTERNAL_H
 

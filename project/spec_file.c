@@ -50,11 +50,11 @@ static enum err_code
 open_project(struct spec_file *file, bool elsewhere, struct err *err)
 {
     struct project project = { .path = NULL };
-    const char *foreign = foreign_name(str_from_n(file->text, file->text_len));
-    if (foreign != NULL) {
+    const char *format = config_format_name(str_from_n(file->text, file->text_len));
+    if (format != NULL) {
         return err_set(err, ERR_INVALID,
                        "%s is %s: `winnow convert %s` prints a sweep file made of it",
-                       file->source, foreign, file->source);
+                       file->source, format, file->source);
     }
     enum err_code code = sweep_spec_parse_project(file->text, file->text_len,
                                                   file->source, &project, err);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* check_tags.c – see check_tags.h. Pure. Does not know how versions are checked. */
+/* check_tags.c – reads the result of a model check from a version's tags. Pure. */
 #include "mlflow/registry/check_tags.h"
 
 #include <string.h>
@@ -21,7 +21,7 @@ const char *version_tag(const json_t *version, const char *key)
     return "";
 }
 
-/* What is no number, since anybody may change tags, is passed over. */
+/* Values that are not numbers are skipped, as anybody can edit tags. */
 static json_t *read_metrics(const char *text)
 {
     json_t *metrics = json_object();

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* check_tags.h – what `winnow models check` found of a version, as tags of it, which
- * MLflow's clients see too. */
+/* check_tags.h – the result of `winnow models check`, stored as tags of the version
+ * so that MLflow clients see it too. */
 #ifndef MLFLOW_REGISTRY_CHECK_TAGS_H
 #define MLFLOW_REGISTRY_CHECK_TAGS_H
 
@@ -12,7 +12,7 @@
 #define CHECK_TAG_METRICS CHECK_TAG "metrics" /* "accuracy=0.973 f1=0.97 …" */
 #define CHECK_TAG_RESULT  CHECK_TAG "result"  /* "passed: …" or "failed: …" */
 
-/* A tag of a version as MLflow's interface gives it; "": it has none. Borrowed. */
+/* A tag of a version in MLflow's format; "" if it is missing. Borrowed. */
 const char *version_tag(const json_t *version, const char *key);
 
 /* The tags as an object with run, data, result and metrics as numbers; new. NULL: the

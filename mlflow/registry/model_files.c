@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* model_files.c – see model_files.h.
- *
- *   logged model made ─▶ each file: entry written ─▶ bytes sent ─▶ model is ready
- *
- * The entry comes first: bytes that nobody names may be removed at any commit (see
- * store/artifacts.c). Owns the list. Does not know the registry. */
+/* model_files.c – finds the files of a local model and stores them in a home as a
+ * logged model. Each file's entry is written before its bytes are sent, because
+ * unreferenced bytes may be removed at any commit (store/artifacts.c). */
 #include "mlflow/registry/model_files.h"
 
 #include <errno.h>
@@ -24,7 +21,7 @@
 #include "serving/model/lone_file.h"
 #include "serving/model/mlmodel.h"
 
-/* A model is as large as it is; its files are not read all at once. */
+/* Effectively unlimited, as files are read in chunks. */
 #define MODEL_BYTES_MAX    ((uint64_t)1 << 50)
 #define MODEL_FILES_MAX    ((uint64_t)100000)
 #define DEFAULT_EXPERIMENT "0"
@@ -48,9 +45,8 @@ static void add_file(struct model_files *files, const char *path, const char *fr
 
 /* ---- which files ---- */
 
-/* The MLmodel that the file needs when it is alone (owned); NULL: it is of no library.
- */
-static char *describe(const struct model_file *file)
+/* The MLmodel for a bare model file (owned); NULL if its format is unknown. */
+static char *mlmodel_for(const struct model_file *file)
 {
     char head[LONE_FILE_HEAD_BYTES];
     AUTO_FD int fd = open(file->from, O_RDONLY | O_CLOEXEC);
@@ -58,7 +54,7 @@ static char *describe(const struct model_file *file)
     return n > 0 ? lone_file_mlmodel(file->path, str_from_n(head, (size_t)n)) : NULL;
 }
 
-/* The program that stands in the folder itself, for an example; "PROGRAM" without. */
+/* An executable at the top of the directory, for the example; else "PROGRAM". */
 static const char *find_program(const struct model_files *files)
 {
     for (size_t i = 0; i < files->all.len; i++) {
@@ -70,14 +66,14 @@ static const char *find_program(const struct model_files *files)
     return "PROGRAM";
 }
 
-/* Adds the MLmodel that is missing, if one file alone can be the model. */
+/* Generates the missing MLmodel if exactly one file is a model. */
 static enum err_code
 add_mlmodel(const char *path, warn_fn *warn, struct model_files *files, struct err *err)
 {
     AUTO_FREE char *text = NULL;
     for (size_t i = 0; i < files->all.len; i++) {
         const struct model_file *file = &files->all.ptr[i];
-        char *found = strchr(file->path, '/') == NULL ? describe(file) : NULL;
+        char *found = strchr(file->path, '/') == NULL ? mlmodel_for(file) : NULL;
         if (found != NULL && text != NULL) {
             mem_free(found);
             return err_set(err, ERR_USAGE,
@@ -103,20 +99,20 @@ add_mlmodel(const char *path, warn_fn *warn, struct model_files *files, struct e
     return ERR_OK;
 }
 
-/* Links are kept as the files that they lead to. */
+/* Symbolic links are stored as their targets. */
 static enum err_code
-add_entries(const char *folder, struct model_files *files, struct err *err)
+add_entries(const char *directory, struct model_files *files, struct err *err)
 {
     struct scan scan;
     const struct package_limits limits = { .bytes_max = MODEL_BYTES_MAX,
                                            .files_max = MODEL_FILES_MAX };
-    enum err_code code = scan_folder(folder, &limits, &scan, err);
+    enum err_code code = scan_folder(directory, &limits, &scan, err);
     if (code != ERR_OK) {
         return code;
     }
     for (size_t i = 0; i < scan.entries.len && code == ERR_OK; i++) {
         const struct scan_entry *entry = &scan.entries.ptr[i];
-        AUTO_FREE char *from = fsx_path_join(folder, entry->path);
+        AUTO_FREE char *from = fsx_path_join(directory, entry->path);
         if (entry->kind == PACKAGE_LINK && fsx_is_dir(from)) {
             code = err_set(err, ERR_UNSUPPORTED,
                            "'%.150s' is a link to a folder: put the files there", from);
@@ -138,7 +134,8 @@ static const struct model_file *find_mlmodel(const struct model_files *files)
     return NULL;
 }
 
-/* A registry may hold models that only others can use. */
+/* A flavor that winnow cannot serve is only a warning: other tools may use the
+ * model. */
 static enum err_code check_mlmodel(const char *path, warn_fn *warn, struct err *err)
 {
     AUTO_MLMODEL struct mlmodel model = { .run = NULL };
@@ -187,13 +184,13 @@ enum err_code model_files_find(const char *path,
 
 /* ---- into the home ---- */
 
-/* Writes the bytes where the home has its files, piece by piece as a coordinator does.
- */
+/* Writes the bytes to the home's artifact directory, in chunks as a coordinator
+ * does. */
 static enum err_code
-keep_here(const char *home, const struct upload_file *file, struct err *err)
+store_in_home(const char *home, const struct upload_file *file, struct err *err)
 {
     struct blob_part *part = NULL;
-    AUTO_FREE char *piece = mem_alloc(PACKAGE_PIECE_MAX);
+    AUTO_FREE char *chunk = mem_alloc(PACKAGE_PIECE_MAX);
     AUTO_FREE char *dir = artifact_files_dir(home);
     enum err_code code = artifact_files_fit(home, file->size, err);
     if (code != ERR_OK || artifact_files_have(home, &file->hash)) {
@@ -202,8 +199,8 @@ keep_here(const char *home, const struct upload_file *file, struct err *err)
     code = blob_part_open(dir, &file->hash, file->size, &part, err);
     while (code == ERR_OK && blob_part_have(part) < file->size) {
         uint64_t at = blob_part_have(part);
-        ssize_t n = pread(file->fd, piece, PACKAGE_PIECE_MAX, (off_t)at);
-        code = n > 0 ? blob_part_write(part, at, piece, (size_t)n, err)
+        ssize_t n = pread(file->fd, chunk, PACKAGE_PIECE_MAX, (off_t)at);
+        code = n > 0 ? blob_part_write(part, at, chunk, (size_t)n, err)
                      : err_set(err, ERR_IO, "it became shorter meanwhile");
     }
     if (code == ERR_OK) {
@@ -220,19 +217,19 @@ static int open_file(const struct model_file *file)
         return open(file->from, O_RDONLY | O_CLOEXEC);
     }
     AUTO_FD int fd = memory_file_open(MLMODEL_FILE);
-    bool whole = fd >= 0
-                 && fsx_write_all(fd, file->text, strlen(file->text), NULL) == ERR_OK
-                 && lseek(fd, 0, SEEK_SET) == 0;
-    return whole ? fsx_fd_take(&fd) : -1;
+    bool written = fd >= 0
+                   && fsx_write_all(fd, file->text, strlen(file->text), NULL) == ERR_OK
+                   && lseek(fd, 0, SEEK_SET) == 0;
+    return written ? fsx_fd_take(&fd) : -1;
 }
 
-static enum err_code keep_file(const struct where *where,
-                               const char *id,
-                               const struct model_file *file,
-                               struct err *err)
+static enum err_code store_file(const struct where *where,
+                                const char *id,
+                                const struct model_file *file,
+                                struct err *err)
 {
     AUTO_JSON json_t *request = json_object();
-    AUTO_JSON json_t *answer = NULL;
+    AUTO_JSON json_t *response = NULL;
     AUTO_FD int fd = open_file(file);
     struct upload_file bytes = { .fd = fd };
     if (fd < 0) {
@@ -246,12 +243,12 @@ static enum err_code keep_file(const struct where *where,
     json_put_str(request, "path", file->path);
     json_put_str(request, "hash", bytes.hash.hex);
     json_put_i64(request, "size", (int64_t)bytes.size);
-    code = where_track(where, EP_ARTIFACT_KEEP, request, &answer, err);
+    code = where_track(where, EP_ARTIFACT_KEEP, request, &response, err);
     if (code != ERR_OK) {
         return code;
     }
     return where->connect != NULL ? upload_file(where, ARTIFACT_PUT_VERB, &bytes, err)
-                                  : keep_here(where->home, &bytes, err);
+                                  : store_in_home(where->home, &bytes, err);
 }
 
 /* Names of logged models allow less than those of registered ones. */
@@ -270,32 +267,33 @@ static enum err_code
 make_model(const struct where *where, const char *name, char **id_out, struct err *err)
 {
     AUTO_JSON json_t *request = json_object();
-    AUTO_JSON json_t *answer = NULL;
+    AUTO_JSON json_t *response = NULL;
     AUTO_FREE char *logged = logged_name(name);
     json_put_str(request, "experiment_id", DEFAULT_EXPERIMENT);
     json_put_str(request, "name", logged);
     enum err_code code =
-        where_track(where, EP_LOGGED_MODEL_CREATE, request, &answer, err);
+        where_track(where, EP_LOGGED_MODEL_CREATE, request, &response, err);
     if (code == ERR_OK) {
-        const json_t *info = json_object_get(json_object_get(answer, "model"), "info");
+        const json_t *info =
+            json_object_get(json_object_get(response, "model"), "info");
         *id_out = mem_strdup(json_text(info, "model_id"));
     }
     return code;
 }
 
-/* Changes the model as a whole: it is ready, or it goes. */
-static enum err_code finish(const struct where *where,
-                            const char *id,
-                            enum endpoint_id endpoint,
-                            struct err *err)
+/* Marks the logged model as ready, or deletes it. */
+static enum err_code finish_model(const struct where *where,
+                                  const char *id,
+                                  enum endpoint_id endpoint,
+                                  struct err *err)
 {
     AUTO_JSON json_t *request = json_object();
-    AUTO_JSON json_t *answer = NULL;
+    AUTO_JSON json_t *response = NULL;
     json_put_str(request, "model_id", id);
     if (endpoint == EP_LOGGED_MODEL_FINALIZE) {
         json_put_str(request, "status", "LOGGED_MODEL_READY");
     }
-    return where_track(where, endpoint, request, &answer, err);
+    return where_track(where, endpoint, request, &response, err);
 }
 
 enum err_code model_files_keep(const struct where *where,
@@ -311,16 +309,16 @@ enum err_code model_files_keep(const struct where *where,
     }
     for (size_t i = 0; i < files->all.len && code == ERR_OK; i++) {
         struct err cause = { 0 };
-        code = keep_file(where, id, &files->all.ptr[i], &cause);
+        code = store_file(where, id, &files->all.ptr[i], &cause);
         if (code != ERR_OK) {
             err_set(err, code, "'%.100s': %s", files->all.ptr[i].path, cause.msg);
         }
     }
     if (code == ERR_OK) {
-        code = finish(where, id, EP_LOGGED_MODEL_FINALIZE, err);
+        code = finish_model(where, id, EP_LOGGED_MODEL_FINALIZE, err);
     }
     if (code != ERR_OK) {
-        IGNORE_ERR(finish(where, id, EP_LOGGED_MODEL_DELETE, NULL),
+        IGNORE_ERR(finish_model(where, id, EP_LOGGED_MODEL_DELETE, NULL),
                    "the first error is the one to tell");
         return code;
     }

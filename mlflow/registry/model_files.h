@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* model_files.h – a model that lies on this machine, on its way into a home: its files
- * are kept as those of a logged model of MLflow 3. Blocking. */
+/* model_files.h – stores a local model in a home as an MLflow 3 logged model.
+ * Blocking. */
 #ifndef MLFLOW_REGISTRY_MODEL_FILES_H
 #define MLFLOW_REGISTRY_MODEL_FILES_H
 
@@ -11,8 +11,8 @@
 
 /* One of its files. All owned. */
 struct model_file {
-    char *path; /* below the model's folder */
-    char *from; /* here; NULL: it has the text below */
+    char *path; /* relative to the model's directory */
+    char *from; /* local path; NULL: `text` is the content */
     char *text;
 };
 
@@ -20,9 +20,9 @@ struct model_files {
     VEC(struct model_file) all;
 };
 
-/* path: a folder with a file MLmodel, or a file of XGBoost, LightGBM or CatBoost, alone
- * or in a folder, which gets one. Otherwise ERR_NOTFOUND, and `warn` (may be
- * NULL) gets an example of an MLmodel. */
+/* `path` is a directory with an MLmodel file, or an XGBoost, LightGBM or CatBoost
+ * file (alone or in a directory), for which one is generated. Otherwise
+ * ERR_NOTFOUND, and `warn` (may be NULL) gets an example of an MLmodel. */
 enum err_code model_files_find(const char *path,
                                warn_fn *warn,
                                struct model_files *out,
@@ -30,8 +30,8 @@ enum err_code model_files_find(const char *path,
 void model_files_fini(struct model_files *files);
 #define AUTO_MODEL_FILES CLEANUP(model_files_fini)
 
-/* Keeps them as a logged model called like `name`; its id is owned. Nothing stays of
- * one that failed, unless the place is out of reach. */
+/* Stores the files as a logged model named after `name`; *id_out is owned. After a
+ * failure the model is deleted, unless the coordinator is unreachable. */
 enum err_code model_files_keep(const struct where *where,
                                const struct model_files *files,
                                const char *name,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* model_ref.h – from text to a registered model, or one of its versions. */
+/* model_ref.h – resolves a reference to a registered model or one of its versions. */
 #ifndef MLFLOW_REGISTRY_MODEL_REF_H
 #define MLFLOW_REGISTRY_MODEL_REF_H
 
@@ -19,8 +19,8 @@ struct model_ref {
 void model_ref_fini(struct model_ref *ref);
 #define AUTO_MODEL CLEANUP(model_ref_fini)
 
-/* The path that the text is, whatever else has that name: /model, ./model, .. or
- * file:…; else NULL. Borrows from it. */
+/* The path, if the text is explicitly one (/model, ./model, .. or file:…); else
+ * NULL. Borrowed from `text`. */
 const char *model_path(const char *text);
 
 /* NAME, NAME/3, NAME/latest, NAME/STAGE (its highest version there) or NAME@ALIAS, each

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* arguments.c – writes converted parameters into a command. Owns nothing. */
+/* arguments.c – appends converted parameters to a command as arguments. */
 #include "project/convert/arguments.h"
 
 #include <string.h>
@@ -7,12 +7,12 @@
 #include "base/json.h"
 #include "base/limits.h"
 
-static void write_json(const struct passed_list *passed, struct draft *draft)
+static void write_json(const struct argument_list *arguments, struct draft *draft)
 {
     struct strbuf AUTO_STRBUF text = STRBUF_INIT(YAML_BYTES_MAX);
     strbuf_adds(&text, "'{{");
-    for (size_t i = 0; i < passed->list.len; i++) {
-        const struct passed *one = &passed->list.ptr[i];
+    for (size_t i = 0; i < arguments->list.len; i++) {
+        const struct argument *one = &arguments->list.ptr[i];
         const char *mark = one->text ? "\"" : "";
         strbuf_adds(&text, i > 0 ? ", " : "");
         json_emit_str(str_from(one->flag), &text);
@@ -22,18 +22,18 @@ static void write_json(const struct passed_list *passed, struct draft *draft)
     draft_add_template(draft, strbuf_cstr(&text));
 }
 
-void passed_write(const struct passed_list *passed,
-                  enum passed_form form,
-                  struct draft *draft)
+void arguments_write(const struct argument_list *arguments,
+                     enum argument_form form,
+                     struct draft *draft)
 {
-    if (form == PASSED_JSON) {
-        write_json(passed, draft);
+    if (form == ARGUMENT_JSON) {
+        write_json(arguments, draft);
         return;
     }
-    const char *dashes = form == PASSED_PLAIN ? "" : "--";
-    for (size_t i = 0; i < passed->list.len; i++) {
-        const struct passed *one = &passed->list.ptr[i];
-        bool is_switch = form == PASSED_SWITCHES && one->truth;
+    const char *dashes = form == ARGUMENT_PLAIN ? "" : "--";
+    for (size_t i = 0; i < arguments->list.len; i++) {
+        const struct argument *one = &arguments->list.ptr[i];
+        bool is_switch = form == ARGUMENT_SWITCHES && one->boolean;
         const char *word =
             is_switch ? draft_keep(draft, "{--%s}", one->param)
                       : draft_keep(draft, "%s%s={%s}", dashes, one->flag, one->param);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* arguments.h – how converted parameters reach a program's command line. */
+/* arguments.h – appends converted parameters to a command as arguments. */
 #ifndef PROJECT_CONVERT_ARGUMENTS_H
 #define PROJECT_CONVERT_ARGUMENTS_H
 
@@ -8,29 +8,29 @@
 #include "base/vec.h"
 #include "project/infer/draft.h"
 
-/* One parameter of the space; texts are the draft's. */
-struct passed {
-    const char *flag;  /* as the program knows it */
-    const char *param; /* as the sweep file does */
-    bool truth;        /* its choices are true and false */
-    bool text;         /* … or words, which JSON quotes */
-    bool conditional;  /* not always there */
+/* One parameter of the space; the draft owns the strings. */
+struct argument {
+    const char *flag;  /* its name for the program */
+    const char *param; /* its name in the sweep file */
+    bool boolean;      /* its choices are true and false */
+    bool text;         /* its choices are strings, which JSON quotes */
+    bool conditional;  /* it has a `when` */
 };
 
-struct passed_list {
-    VEC(struct passed) list;
+struct argument_list {
+    VEC(struct argument) list;
 };
 
-enum passed_form {
-    PASSED_OPTIONS,  /* --lr=0.1 */
-    PASSED_SWITCHES, /* the same, but --nesterov for one that is true */
-    PASSED_PLAIN,    /* lr=0.1 */
-    PASSED_JSON      /* {"lr": 0.1}, one word */
+enum argument_form {
+    ARGUMENT_OPTIONS,  /* --lr=0.1 */
+    ARGUMENT_SWITCHES, /* the same, but --nesterov for one that is true */
+    ARGUMENT_PLAIN,    /* lr=0.1 */
+    ARGUMENT_JSON      /* {"lr": 0.1}, one word */
 };
 
 /* Appends all of them to the draft's command. */
-void passed_write(const struct passed_list *passed,
-                  enum passed_form form,
-                  struct draft *draft);
+void arguments_write(const struct argument_list *arguments,
+                     enum argument_form form,
+                     struct draft *draft);
 
 #endif

@@ -10,11 +10,11 @@
 #include "project/infer/distribution.h"
 #include "project/infer/find.h"
 
-enum foreign {
-    FOREIGN_NONE,
-    FOREIGN_WANDB,     /* `sweep.yaml` of W&B */
-    FOREIGN_NNI_SPACE, /* `search_space.json` of NNI */
-    FOREIGN_NNI        /* its `config.yml` */
+enum config_format {
+    CONFIG_NONE,
+    CONFIG_WANDB,     /* `sweep.yaml` of W&B */
+    CONFIG_NNI_SPACE, /* `search_space.json` of NNI */
+    CONFIG_NNI        /* its `config.yml` */
 };
 
 static bool is_space(const struct yaml_node *map)
@@ -26,32 +26,32 @@ static bool is_space(const struct yaml_node *map)
     return space;
 }
 
-static enum foreign foreign_of(const struct yaml_node *root)
+static enum config_format detect_format(const struct yaml_node *root)
 {
     if (node_get(root, "sweep") != NULL) {
-        return FOREIGN_NONE;
+        return CONFIG_NONE;
     }
     if (node_get(root, "parameters") != NULL
         && (node_get(root, "method") != NULL || node_get(root, "program") != NULL
             || node_get(root, "metric") != NULL)) {
-        return FOREIGN_WANDB;
+        return CONFIG_WANDB;
     }
     if (is_space(root)) {
-        return FOREIGN_NNI_SPACE;
+        return CONFIG_NNI_SPACE;
     }
     bool config = node_get(root, "searchSpace") != NULL
                   || node_get(root, "searchSpaceFile") != NULL
                   || node_get(root, "searchSpacePath") != NULL;
-    return config ? FOREIGN_NNI : FOREIGN_NONE;
+    return config ? CONFIG_NNI : CONFIG_NONE;
 }
 
 /* Parses YAML with aliases, or JSON. */
-static enum err_code foreign_parse(struct str text,
-                                   const char *source,
-                                   struct yaml_node **out,
-                                   struct err *err)
+static enum err_code parse_config(struct str text,
+                                  const char *source,
+                                  struct yaml_node **out,
+                                  struct err *err)
 {
-    /* JSON may be indented with tabs, which YAML refuses; no string of it holds one. */
+    /* JSON may be indented with tabs, which YAML rejects; its strings contain none. */
     char *AUTO_FREE copy = mem_strndup(text.ptr, text.len);
     if (char_at(str_trim(text), 0) == '{') {
         replace_char(copy, '\t', ' ');
@@ -59,20 +59,20 @@ static enum err_code foreign_parse(struct str text,
     return yaml_parse_aliases(copy, text.len, source, out, err);
 }
 
-const char *foreign_name(struct str text)
+const char *config_format_name(struct str text)
 {
     struct yaml_node *AUTO_YAML root = NULL;
-    if (foreign_parse(text, "", &root, NULL) != ERR_OK) {
+    if (parse_config(text, "", &root, NULL) != ERR_OK) {
         return NULL;
     }
-    switch (foreign_of(root)) {
-    case FOREIGN_WANDB:
+    switch (detect_format(root)) {
+    case CONFIG_WANDB:
         return "a sweep of W&B";
-    case FOREIGN_NNI_SPACE:
+    case CONFIG_NNI_SPACE:
         return "a search space of NNI";
-    case FOREIGN_NNI:
+    case CONFIG_NNI:
         return "an experiment of NNI";
-    case FOREIGN_NONE:
+    case CONFIG_NONE:
         return NULL;
     }
     UNREACHABLE();
@@ -84,14 +84,14 @@ read_tree(const char *path, struct yaml_node **out, struct err *err)
     struct strbuf AUTO_STRBUF text = STRBUF_INIT(YAML_BYTES_MAX);
     enum err_code code =
         fsx_read_text(strcmp(path, "-") == 0 ? "/dev/stdin" : path, &text, err);
-    return code == ERR_OK ? foreign_parse(strbuf_str(&text), path, out, err) : code;
+    return code == ERR_OK ? parse_config(strbuf_str(&text), path, out, err) : code;
 }
 
-/* An experiment has its space inside, or names the file beside it. */
+/* An experiment has its search space inline, or names a file relative to itself. */
 static enum err_code convert_experiment(const char *path,
                                         const struct yaml_node *config,
                                         struct draft *draft,
-                                        struct losses *losses,
+                                        struct convert_warnings *warnings,
                                         struct err *err)
 {
     struct yaml_node *AUTO_YAML other = NULL;
@@ -100,10 +100,10 @@ static enum err_code convert_experiment(const char *path,
                                  node_text(node_get(config, "searchSpacePath"), ""));
     if (space == NULL) {
         const char *slash = strrchr(path, '/');
-        char *AUTO_FREE folder =
+        char *AUTO_FREE directory =
             mem_strndup(path, slash != NULL ? (size_t)(slash - path) : 0);
         char *AUTO_FREE file =
-            slash != NULL ? fsx_path_join(folder, name) : mem_strdup(name);
+            slash != NULL ? fsx_path_join(directory, name) : mem_strdup(name);
         if (read_tree(file, &other, err) != ERR_OK) {
             return err->code;
         }
@@ -113,28 +113,30 @@ static enum err_code convert_experiment(const char *path,
         return err_set(err, ERR_INVALID, "%s: its search space is no map of parameters",
                        path);
     }
-    convert_nni(space, config, draft, losses);
+    convert_nni(space, config, draft, warnings);
     return ERR_OK;
 }
 
-static enum err_code
-convert(const char *path, struct draft *draft, struct losses *losses, struct err *err)
+static enum err_code convert(const char *path,
+                             struct draft *draft,
+                             struct convert_warnings *warnings,
+                             struct err *err)
 {
     struct yaml_node *AUTO_YAML root = NULL;
     enum err_code code = read_tree(path, &root, err);
     if (code != ERR_OK) {
         return code;
     }
-    switch (foreign_of(root)) {
-    case FOREIGN_WANDB:
-        convert_wandb(root, draft, losses);
+    switch (detect_format(root)) {
+    case CONFIG_WANDB:
+        convert_wandb(root, draft, warnings);
         return ERR_OK;
-    case FOREIGN_NNI_SPACE:
-        convert_nni(root, NULL, draft, losses);
+    case CONFIG_NNI_SPACE:
+        convert_nni(root, NULL, draft, warnings);
         return ERR_OK;
-    case FOREIGN_NNI:
-        return convert_experiment(path, root, draft, losses, err);
-    case FOREIGN_NONE:
+    case CONFIG_NNI:
+        return convert_experiment(path, root, draft, warnings, err);
+    case CONFIG_NONE:
         return err_set(
             err, ERR_INVALID,
             "%s is neither a sweep of W&B nor a search space or experiment of NNI%s",
@@ -144,16 +146,16 @@ convert(const char *path, struct draft *draft, struct losses *losses, struct err
     UNREACHABLE();
 }
 
-/* Losses are also written as comments, for those who read the file later. */
-static void report_losses(const char *path,
-                          const struct losses *losses,
-                          warn_fn *warn,
-                          struct draft *draft)
+/* Warnings are also written as comments, for those who read the file later. */
+static void report_warnings(const char *path,
+                            const struct convert_warnings *warnings,
+                            warn_fn *warn,
+                            struct draft *draft)
 {
     vec_push(&draft->title, draft_keep(draft, "Made by `winnow convert %s`.", path));
-    for (size_t i = 0; i < losses->list.len; i++) {
-        warn("%s: %s", path, losses->list.ptr[i]);
-        vec_push(&draft->title, draft_keep(draft, "- %s", losses->list.ptr[i]));
+    for (size_t i = 0; i < warnings->list.len; i++) {
+        warn("%s: %s", path, warnings->list.ptr[i]);
+        vec_push(&draft->title, draft_keep(draft, "- %s", warnings->list.ptr[i]));
     }
 }
 
@@ -161,13 +163,13 @@ enum err_code
 convert_file(const char *path, warn_fn *warn, struct strbuf *out, struct err *err)
 {
     struct draft AUTO_DRAFT draft;
-    struct losses losses = { .list = { 0 } };
+    struct convert_warnings warnings = { .list = { 0 } };
     draft_init(&draft);
-    enum err_code code = convert(path, &draft, &losses, err);
+    enum err_code code = convert(path, &draft, &warnings, err);
     if (code == ERR_OK) {
-        report_losses(path, &losses, warn, &draft);
+        report_warnings(path, &warnings, warn, &draft);
         draft_print(&draft, out);
     }
-    vec_fini(&losses.list);
+    vec_fini(&warnings.list);
     return code;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* convert.h – sweep files of other tools. */
+/* convert.h – converts the sweep configurations of W&B and NNI to sweep files. */
 #ifndef PROJECT_CONVERT_CONVERT_H
 #define PROJECT_CONVERT_CONVERT_H
 
@@ -11,7 +11,7 @@
 
 /* Describes a file of another tool, as "a W&B sweep configuration"; NULL if the text is
  * in no such format. */
-const char *foreign_name(struct str text);
+const char *config_format_name(struct str text);
 
 /* Appends the sweep file for the file at `path` ("-": standard input). `warn` gets each
  * setting that has no equivalent. The result may need edits; see sweep_check. */
@@ -23,17 +23,17 @@ enum err_code convert_file(const char *path,
 /* ---- the converters ---- */
 
 /* Descriptions of the settings that have no equivalent. */
-struct losses {
+struct convert_warnings {
     VEC(const char *) list; /* owned by the draft */
 };
 
 void convert_wandb(const struct yaml_node *root,
                    struct draft *draft,
-                   struct losses *losses);
+                   struct convert_warnings *warnings);
 /* space: the map of parameters; config: NULL for a search_space.json alone. */
 void convert_nni(const struct yaml_node *space,
                  const struct yaml_node *config,
                  struct draft *draft,
-                 struct losses *losses);
+                 struct convert_warnings *warnings);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* convert_nni.c – an NNI search space, with or without its experiment, as a sweep file.
- * Owns nothing. Knows the types of NNI's search spaces and the keys of both versions of
- * its config.yml (https://nni.readthedocs.io/en/stable/hpo/search_space.html). */
+/* convert_nni.c – converts an NNI search space, with or without its experiment
+ * configuration (version 1 or 2), to a sweep file. See
+ * https://nni.readthedocs.io/en/stable/hpo/search_space.html. */
 #include "project/convert/convert.h"
 
 #include <math.h>
@@ -17,27 +17,31 @@
 struct nni {
     const struct yaml_node *config; /* NULL: only a search space */
     struct draft *draft;
-    struct losses *losses;
-    struct passed_list passed;
+    struct convert_warnings *warnings;
+    struct argument_list arguments;
     bool grid;
 };
 
-static void lose(struct nni *n, const char *what, const char *why)
+static void warn_unsupported(struct nni *n, const char *what, const char *why)
 {
-    vec_push(&n->losses->list, draft_keep(n->draft, "%s: %s", what, why));
+    vec_push(&n->warnings->list, draft_keep(n->draft, "%s: %s", what, why));
 }
 
 /* ---- the space ---- */
 
 static const struct {
     const char *name;
-    enum spread_kind kind;
+    enum distribution_kind kind;
     size_t step_at; /* place of the step in _value; 0: none */
 } types[] = {
-    { "uniform", SPREAD_UNIFORM, 0 },      { "quniform", SPREAD_UNIFORM, 2 },
-    { "loguniform", SPREAD_LOG, 0 },       { "qloguniform", SPREAD_LOG, 2 },
-    { "normal", SPREAD_NORMAL, 0 },        { "qnormal", SPREAD_NORMAL, 2 },
-    { "lognormal", SPREAD_LOG_NORMAL, 0 }, { "qlognormal", SPREAD_LOG_NORMAL, 2 },
+    { "uniform", DISTRIBUTION_UNIFORM, 0 },
+    { "quniform", DISTRIBUTION_UNIFORM, 2 },
+    { "loguniform", DISTRIBUTION_LOG, 0 },
+    { "qloguniform", DISTRIBUTION_LOG, 2 },
+    { "normal", DISTRIBUTION_NORMAL, 0 },
+    { "qnormal", DISTRIBUTION_NORMAL, 2 },
+    { "lognormal", DISTRIBUTION_LOG_NORMAL, 0 },
+    { "qlognormal", DISTRIBUTION_LOG_NORMAL, 2 },
 };
 
 static double value_at(const struct yaml_node *values, size_t i, double otherwise)
@@ -46,36 +50,37 @@ static double value_at(const struct yaml_node *values, size_t i, double otherwis
     return there ? node_number(values->items[i], otherwise) : otherwise;
 }
 
-/* Gives what differs, or NULL. */
+/* Returns how the range differs from the distribution, or NULL. */
 static const char *put_range(struct nni *n,
                              const char *type,
                              const struct yaml_node *values,
                              struct strbuf *out)
 {
-    struct spread spread = { .grid = n->grid };
-    if (strcmp(type, "randint") == 0) { /* the upper bound is no value */
+    struct distribution distribution = { .grid = n->grid };
+    if (strcmp(type, "randint") == 0) { /* the upper bound is exclusive */
         bool one = values != NULL && values->len == 1;
-        spread.whole = true;
-        spread.a = one ? 0 : value_at(values, 0, 0);
-        spread.b = value_at(values, one ? 0 : 1, 2) - 1;
-        return spread_print(&spread, out);
+        distribution.integer = true;
+        distribution.a = one ? 0 : value_at(values, 0, 0);
+        distribution.b = value_at(values, one ? 0 : 1, 2) - 1;
+        return distribution_print(&distribution, out);
     }
     for (size_t i = 0; i < ARRAY_LEN(types); i++) {
         if (strcmp(types[i].name, type) == 0) {
-            spread.kind = types[i].kind;
-            spread.a = value_at(values, 0, 0);
-            spread.b = value_at(values, 1, 1);
-            spread.step =
+            distribution.kind = types[i].kind;
+            distribution.a = value_at(values, 0, 0);
+            distribution.b = value_at(values, 1, 1);
+            distribution.step =
                 types[i].step_at > 0 ? value_at(values, types[i].step_at, 1) : 0;
-            spread.clipped = spread.kind == SPREAD_UNIFORM || spread.kind == SPREAD_LOG;
-            return spread_print(&spread, out);
+            distribution.clipped = distribution.kind == DISTRIBUTION_UNIFORM
+                                   || distribution.kind == DISTRIBUTION_LOG;
+            return distribution_print(&distribution, out);
         }
     }
     strbuf_adds(out, "{float: [0, 1]}");
     return DRAFT_CHECK "its _type is not known, give its range";
 }
 
-/* A choice that is a space of its own goes by its name. */
+/* A choice that is a nested space is represented by its _name. */
 static const struct yaml_node *label_of(const struct yaml_node *option)
 {
     const struct yaml_node *name = node_get(option, "_name");
@@ -99,7 +104,7 @@ static void add_space(struct nni *n,
                       const char *when,
                       const struct yaml_node *space);
 
-/* What is searched only when that option is chosen. */
+/* Adds the conditional parameters of each nested space. */
 /* NOLINTNEXTLINE(misc-no-recursion) */
 static void add_inner(struct nni *n, const char *param, const struct yaml_node *values)
 {
@@ -145,16 +150,16 @@ static void add_parameter(struct nni *n,
     if (when != NULL) {
         add_condition(&range, when);
     }
-    struct passed passed = { .flag = draft_keep(n->draft, "%s", name),
-                             .conditional = when != NULL };
-    passed.param = draft_add_param(n->draft, str_from(name), strbuf_cstr(&range),
-                                   differs != NULL ? differs : "");
-    vec_push(&n->passed.list, passed);
+    struct argument argument = { .flag = draft_keep(n->draft, "%s", name),
+                                 .conditional = when != NULL };
+    argument.param = draft_add_param(n->draft, str_from(name), strbuf_cstr(&range),
+                                     differs != NULL ? differs : "");
+    vec_push(&n->arguments.list, argument);
     if (differs != NULL) {
-        lose(n, name, differs);
+        warn_unsupported(n, name, differs);
     }
     if (choice) {
-        add_inner(n, passed.param, values);
+        add_inner(n, argument.param, values);
     }
 }
 
@@ -198,7 +203,7 @@ static void add_command(struct nni *n)
     if (command == NULL) {
         draft_add_template(draft, "python");
         draft_add_template(draft, "FILL_IN");
-        vec_push(&draft->duties,
+        vec_push(&draft->command_notes,
                  DRAFT_CHECK "a search space names no program. Replace FILL_IN.");
     } else if (strpbrk(command, "|&;<>()$`\\\"'")
                != NULL) { /* NNI runs it by a shell */
@@ -215,18 +220,11 @@ static void add_command(struct nni *n)
             }
         }
     }
-    vec_push(&draft->duties,
+    vec_push(&draft->command_notes,
              "NNI's programs ask nni.get_next_parameter() for their parameters. Here "
              "they are "
              "options, and stand in the JSON file that $WINNOW_PARAMS names.");
-    passed_write(&n->passed, PASSED_OPTIONS, draft);
-}
-
-static void
-add_row(struct nni *n, const char *name, const char *value, const char *note)
-{
-    struct draft_row row = { .name = name, .value = value, .note = note };
-    vec_push(&n->draft->more, row);
+    arguments_write(&n->arguments, ARGUMENT_OPTIONS, draft);
 }
 
 static void add_tuner(struct nni *n)
@@ -239,9 +237,10 @@ static void add_tuner(struct nni *n)
     n->draft->goal = strcmp(mode, "minimize") == 0 ? "min" : "max";
     n->grid = strcasecmp(name, "GridSearch") == 0;
     if (n->grid || strcasecmp(name, "Random") == 0) {
-        add_row(n, "search", n->grid ? "{sampler: grid}" : "{sampler: random}", "");
+        draft_add_key(n->draft, "search",
+                      n->grid ? "{sampler: grid}" : "{sampler: random}", "");
     } else if (strcasecmp(name, "TPE") != 0) {
-        lose(n, "tuner", "`auto` searches instead");
+        warn_unsupported(n, "tuner", "`auto` searches instead");
     }
     const struct yaml_node *assessor = node_get(n->config, "assessor");
     const char *stops =
@@ -249,9 +248,10 @@ static void add_tuner(struct nni *n)
                   node_text(node_get(assessor, "builtinAssessorName"), NULL));
     if (stops != NULL) {
         bool median = strcasecmp(stops, "Medianstop") == 0;
-        add_row(n, "stop", median ? "{pruner: median}" : "{pruner: auto}", "");
+        draft_add_key(n->draft, "stop", median ? "{pruner: median}" : "{pruner: auto}",
+                      "");
         if (!median) {
-            lose(n, "assessor", "`auto` stops poor trials instead");
+            warn_unsupported(n, "assessor", "`auto` stops poor trials instead");
         }
     }
 }
@@ -267,14 +267,16 @@ static void add_limits(struct nni *n)
     const char *limit = node_text(node_get(n->config, "maxTrialDuration"), NULL);
     struct strbuf AUTO_STRBUF run = STRBUF_INIT(1000);
     if (trials == NULL && time == NULL) {
-        add_row(n, "budget", "{trials: 100}", "NNI goes on until it is stopped");
+        draft_add_key(n->draft, "budget", "{trials: 100}",
+                      "NNI goes on until it is stopped");
     } else {
-        add_row(n, "budget",
-                draft_keep(n->draft, "{%s%s%s%s%s}", trials != NULL ? "trials: " : "",
-                           trials != NULL ? trials : "",
-                           trials != NULL && time != NULL ? ", " : "",
-                           time != NULL ? "time: " : "", time != NULL ? time : ""),
-                "");
+        draft_add_key(
+            n->draft, "budget",
+            draft_keep(n->draft, "{%s%s%s%s%s}", trials != NULL ? "trials: " : "",
+                       trials != NULL ? trials : "",
+                       trials != NULL && time != NULL ? ", " : "",
+                       time != NULL ? "time: " : "", time != NULL ? time : ""),
+            "");
     }
     if (parallel != NULL) {
         strbuf_addf(&run, ", parallel: %s", parallel);
@@ -286,42 +288,44 @@ static void add_limits(struct nni *n)
         strbuf_addf(&run, ", time_limit: %s", limit);
     }
     if (run.len > 0) {
-        add_row(n, "run", draft_keep(n->draft, "{%s}", strbuf_cstr(&run) + 2), "");
+        draft_add_key(n->draft, "run",
+                      draft_keep(n->draft, "{%s}", strbuf_cstr(&run) + 2), "");
     }
 }
 
 static void add_project(struct nni *n)
 {
-    const char *folder =
+    const char *directory =
         node_text(setting(n, "trialCodeDirectory", "trial.codeDir"), ".");
-    if (strcmp(folder, ".") != 0 && strcmp(folder, "./") != 0) {
+    if (strcmp(directory, ".") != 0 && strcmp(directory, "./") != 0) {
         struct draft_row row = { .name = "project", .note = "" };
-        row.value = draft_keep(n->draft, "{path: %s}", draft_text(n->draft, folder));
-        vec_push(&n->draft->front, row);
+        row.value = draft_keep(n->draft, "{path: %s}", draft_text(n->draft, directory));
+        vec_push(&n->draft->before_command, row);
     }
     const char *service =
         node_text(node_get(node_get(n->config, "trainingService"), "platform"),
                   node_text(node_get(n->config, "trainingServicePlatform"), "local"));
     if (strcmp(service, "local") != 0) {
-        lose(n, "trainingService",
-             "start `winnow agent` on its machines, see docs/guides/cluster.md");
+        warn_unsupported(
+            n, "trainingService",
+            "start `winnow agent` on its machines, see docs/guides/cluster.md");
     }
 }
 
 void convert_nni(const struct yaml_node *space,
                  const struct yaml_node *config,
                  struct draft *draft,
-                 struct losses *losses)
+                 struct convert_warnings *warnings)
 {
-    struct nni n = { .config = config, .draft = draft, .losses = losses };
+    struct nni n = { .config = config, .draft = draft, .warnings = warnings };
     draft_set_name(draft, node_text(node_get(config, "experimentName"), "sweep"));
     add_tuner(&n);
     add_space(&n, "", NULL, space);
     add_project(&n);
     add_command(&n);
     add_limits(&n);
-    vec_push(&draft->wishes, DRAFT_CHECK
+    vec_push(&draft->objective_notes, DRAFT_CHECK
              "the metric that the program prints. nni.report_final_result has no name "
              "for it and is not seen.");
-    vec_fini(&n.passed.list);
+    vec_fini(&n.arguments.list);
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* convert_wandb.c – a W&B sweep configuration as a sweep file.
- * Owns nothing. Knows the keys, distributions and macros of W&B's sweeps
- * (https://docs.wandb.ai/models/sweeps/sweep-config-keys). Does not know files. */
+/* convert_wandb.c – converts a W&B sweep configuration to a sweep file. See
+ * https://docs.wandb.ai/models/sweeps/sweep-config-keys. */
 #include "project/convert/convert.h"
 
 #include <math.h>
@@ -17,15 +16,15 @@
 struct wandb {
     const struct yaml_node *root;
     struct draft *draft;
-    struct losses *losses;
-    struct passed_list passed;
+    struct convert_warnings *warnings;
+    struct argument_list arguments;
     bool grid;
-    bool shell; /* the command has words that only a shell knows */
+    bool shell; /* the command needs a shell */
 };
 
-static void lose(struct wandb *w, const char *what, const char *why)
+static void warn_unsupported(struct wandb *w, const char *what, const char *why)
 {
-    vec_push(&w->losses->list, draft_keep(w->draft, "%s: %s", what, why));
+    vec_push(&w->warnings->list, draft_keep(w->draft, "%s: %s", what, why));
 }
 
 /* ---- parameters ---- */
@@ -34,31 +33,31 @@ enum bounds {
     BOUNDS_VALUES,    /* min and max are values */
     BOUNDS_EXPONENTS, /* … their logarithms */
     BOUNDS_INVERSE,   /* … logarithms of 1 / value */
-    BOUNDS_BELL,      /* mu and sigma instead */
+    BOUNDS_NORMAL,    /* mu and sigma instead */
     BOUNDS_BETA       /* from 0 to 1 */
 };
 
 static const struct {
     const char *name;
-    enum spread_kind kind;
+    enum distribution_kind kind;
     enum bounds bounds;
     bool steps;
 } distributions[] = {
-    { "uniform", SPREAD_UNIFORM, BOUNDS_VALUES, false },
-    { "int_uniform", SPREAD_UNIFORM, BOUNDS_VALUES, false },
-    { "q_uniform", SPREAD_UNIFORM, BOUNDS_VALUES, true },
-    { "log_uniform", SPREAD_LOG, BOUNDS_EXPONENTS, false },
-    { "log_uniform_values", SPREAD_LOG, BOUNDS_VALUES, false },
-    { "q_log_uniform", SPREAD_LOG, BOUNDS_EXPONENTS, true },
-    { "q_log_uniform_values", SPREAD_LOG, BOUNDS_VALUES, true },
-    { "inv_log_uniform", SPREAD_LOG, BOUNDS_INVERSE, false },
-    { "inv_log_uniform_values", SPREAD_LOG, BOUNDS_VALUES, false },
-    { "normal", SPREAD_NORMAL, BOUNDS_BELL, false },
-    { "q_normal", SPREAD_NORMAL, BOUNDS_BELL, true },
-    { "log_normal", SPREAD_LOG_NORMAL, BOUNDS_BELL, false },
-    { "q_log_normal", SPREAD_LOG_NORMAL, BOUNDS_BELL, true },
-    { "beta", SPREAD_UNIFORM, BOUNDS_BETA, false },
-    { "q_beta", SPREAD_UNIFORM, BOUNDS_BETA, true },
+    { "uniform", DISTRIBUTION_UNIFORM, BOUNDS_VALUES, false },
+    { "int_uniform", DISTRIBUTION_UNIFORM, BOUNDS_VALUES, false },
+    { "q_uniform", DISTRIBUTION_UNIFORM, BOUNDS_VALUES, true },
+    { "log_uniform", DISTRIBUTION_LOG, BOUNDS_EXPONENTS, false },
+    { "log_uniform_values", DISTRIBUTION_LOG, BOUNDS_VALUES, false },
+    { "q_log_uniform", DISTRIBUTION_LOG, BOUNDS_EXPONENTS, true },
+    { "q_log_uniform_values", DISTRIBUTION_LOG, BOUNDS_VALUES, true },
+    { "inv_log_uniform", DISTRIBUTION_LOG, BOUNDS_INVERSE, false },
+    { "inv_log_uniform_values", DISTRIBUTION_LOG, BOUNDS_VALUES, false },
+    { "normal", DISTRIBUTION_NORMAL, BOUNDS_NORMAL, false },
+    { "q_normal", DISTRIBUTION_NORMAL, BOUNDS_NORMAL, true },
+    { "log_normal", DISTRIBUTION_LOG_NORMAL, BOUNDS_NORMAL, false },
+    { "q_log_normal", DISTRIBUTION_LOG_NORMAL, BOUNDS_NORMAL, true },
+    { "beta", DISTRIBUTION_UNIFORM, BOUNDS_BETA, false },
+    { "q_beta", DISTRIBUTION_UNIFORM, BOUNDS_BETA, true },
 };
 
 static bool is_int(const struct yaml_node *node)
@@ -67,51 +66,53 @@ static bool is_int(const struct yaml_node *node)
            && yaml_scalar_kind(node) == YAML_INT;
 }
 
-static void
-set_bounds(struct spread *spread, enum bounds bounds, const struct yaml_node *node)
+static void set_bounds(struct distribution *distribution,
+                       enum bounds bounds,
+                       const struct yaml_node *node)
 {
     double low = node_number(node_get(node, "min"), 0);
     double high = node_number(node_get(node, "max"), 1);
     switch (bounds) {
     case BOUNDS_VALUES:
-        spread->a = low;
-        spread->b = high;
+        distribution->a = low;
+        distribution->b = high;
         return;
     case BOUNDS_EXPONENTS:
-        spread->a = exp(low);
-        spread->b = exp(high);
+        distribution->a = exp(low);
+        distribution->b = exp(high);
         return;
     case BOUNDS_INVERSE:
-        spread->a = exp(-high);
-        spread->b = exp(-low);
+        distribution->a = exp(-high);
+        distribution->b = exp(-low);
         return;
-    case BOUNDS_BELL:
-        spread->a = node_number(node_get(node, "mu"), 0);
-        spread->b = node_number(node_get(node, "sigma"), 1);
+    case BOUNDS_NORMAL:
+        distribution->a = node_number(node_get(node, "mu"), 0);
+        distribution->b = node_number(node_get(node, "sigma"), 1);
         return;
     case BOUNDS_BETA:
-        spread->b = 1;
+        distribution->b = 1;
         return;
     }
     UNREACHABLE();
 }
 
-/* Gives what differs, or NULL. */
+/* Returns how the range differs from the distribution, or NULL. */
 static const char *
 put_distribution(struct wandb *w, const struct yaml_node *node, struct strbuf *out)
 {
-    bool whole = is_int(node_get(node, "min")) && is_int(node_get(node, "max"));
+    bool integer = is_int(node_get(node, "min")) && is_int(node_get(node, "max"));
     const char *name =
-        node_text(node_get(node, "distribution"), whole ? "int_uniform" : "uniform");
+        node_text(node_get(node, "distribution"), integer ? "int_uniform" : "uniform");
     for (size_t i = 0; i < ARRAY_LEN(distributions); i++) {
         if (strcmp(distributions[i].name, name) == 0) {
-            struct spread spread = { .kind = distributions[i].kind,
-                                     .whole = strcmp(name, "int_uniform") == 0,
-                                     .grid = w->grid };
-            spread.step =
+            struct distribution distribution = { .kind = distributions[i].kind,
+                                                 .integer =
+                                                     strcmp(name, "int_uniform") == 0,
+                                                 .grid = w->grid };
+            distribution.step =
                 distributions[i].steps ? node_number(node_get(node, "q"), 1) : 0;
-            set_bounds(&spread, distributions[i].bounds, node);
-            const char *differs = spread_print(&spread, out);
+            set_bounds(&distribution, distributions[i].bounds, node);
+            const char *differs = distribution_print(&distribution, out);
             return distributions[i].bounds == BOUNDS_BETA
                        ? "a beta distribution: searched evenly"
                        : differs;
@@ -121,14 +122,14 @@ put_distribution(struct wandb *w, const struct yaml_node *node, struct strbuf *o
     return DRAFT_CHECK "its distribution is not known, give its range";
 }
 
-static bool is_truth(const struct yaml_node *values)
+static bool is_boolean(const struct yaml_node *values)
 {
-    bool truth = values != NULL && values->kind == YAML_SEQ && values->len > 0;
-    for (size_t i = 0; truth && i < values->len; i++) {
-        truth = values->items[i]->kind == YAML_SCALAR
-                && yaml_scalar_kind(values->items[i]) == YAML_BOOL;
+    bool boolean = values != NULL && values->kind == YAML_SEQ && values->len > 0;
+    for (size_t i = 0; boolean && i < values->len; i++) {
+        boolean = values->items[i]->kind == YAML_SCALAR
+                  && yaml_scalar_kind(values->items[i]) == YAML_BOOL;
     }
-    return truth && values->len == 2;
+    return boolean && values->len == 2;
 }
 
 static bool has_text(const struct yaml_node *node)
@@ -148,30 +149,30 @@ add_parameter(struct wandb *w, const char *name, const struct yaml_node *node)
     struct strbuf AUTO_STRBUF range = STRBUF_INIT(YAML_BYTES_MAX);
     const struct yaml_node *value = node_get(node, "value");
     const struct yaml_node *values = node_get(node, "values");
-    struct passed passed = { .flag = draft_keep(w->draft, "%s", name) };
+    struct argument argument = { .flag = draft_keep(w->draft, "%s", name) };
     const char *differs = NULL;
     if (value != NULL) {
         strbuf_addc(&range, '[');
         node_print(value, &range);
         strbuf_addc(&range, ']');
-        passed.text = has_text(value);
+        argument.text = has_text(value);
     } else if (values != NULL && values->kind == YAML_SEQ) {
         differs = choices_print((const struct yaml_node *const *)values->items,
                                 values->len, &range);
-        passed.truth = is_truth(values);
-        passed.text = has_text(values);
+        argument.boolean = is_boolean(values);
+        argument.text = has_text(values);
     } else {
         differs = put_distribution(w, node, &range);
     }
     if (node_get(node, "probabilities") != NULL) {
         differs = "`probabilities`: all values are as likely at first";
     }
-    passed.param = draft_add_param(w->draft, str_from(name), strbuf_cstr(&range),
-                                   differs != NULL ? differs : "");
+    argument.param = draft_add_param(w->draft, str_from(name), strbuf_cstr(&range),
+                                     differs != NULL ? differs : "");
     if (differs != NULL) {
-        lose(w, name, differs);
+        warn_unsupported(w, name, differs);
     }
-    vec_push(&w->passed.list, passed);
+    vec_push(&w->arguments.list, argument);
 }
 
 /* Nested as deeply as YAML_DEPTH_MAX allows. */
@@ -186,7 +187,7 @@ static void add_all(struct wandb *w, const char *prefix, const struct yaml_node 
             continue;
         }
         char *AUTO_FREE below = mem_printf("%s.", name);
-        lose(
+        warn_unsupported(
             w, name,
             "W&B passes its parameters as one dict, here each is an option of its own");
         add_all(w, below, inner);
@@ -205,13 +206,13 @@ static void add_macro(struct wandb *w, struct str name, struct str program)
     } else if (str_eq_c(name, "program")) {
         draft_add_word(draft, program);
     } else if (str_eq_c(name, "args")) {
-        passed_write(&w->passed, PASSED_OPTIONS, draft);
+        arguments_write(&w->arguments, ARGUMENT_OPTIONS, draft);
     } else if (str_eq_c(name, "args_no_boolean_flags")) {
-        passed_write(&w->passed, PASSED_SWITCHES, draft);
+        arguments_write(&w->arguments, ARGUMENT_SWITCHES, draft);
     } else if (str_eq_c(name, "args_no_hyphens")) {
-        passed_write(&w->passed, PASSED_PLAIN, draft);
+        arguments_write(&w->arguments, ARGUMENT_PLAIN, draft);
     } else if (str_eq_c(name, "args_json")) {
-        passed_write(&w->passed, PASSED_JSON, draft);
+        arguments_write(&w->arguments, ARGUMENT_JSON, draft);
     } else if (str_eq_c(name, "args_json_file")) {
         draft_add_template(draft, "\"$WINNOW_PARAMS\"");
         w->shell = true;
@@ -221,7 +222,8 @@ static void add_macro(struct wandb *w, struct str name, struct str program)
         w->shell = true;
     } else {
         draft_add_word(draft, name);
-        lose(w, draft_keep(draft, "${%.*s}", STR_ARG(name)), "no such macro is known");
+        warn_unsupported(w, draft_keep(draft, "${%.*s}", STR_ARG(name)),
+                         "no such macro is known");
     }
 }
 
@@ -245,7 +247,7 @@ static void add_command(struct wandb *w)
         command = NULL;
     }
     if (node_get(w->root, "program") == NULL && command == NULL) {
-        vec_push(&w->draft->duties,
+        vec_push(&w->draft->command_notes,
                  DRAFT_CHECK "the file names no program. Replace FILL_IN.");
     }
     for (size_t i = 0; command == NULL && i < ARRAY_LEN(standard); i++) {
@@ -276,21 +278,15 @@ static void add_command(struct wandb *w)
 
 /* ---- the rest ---- */
 
-static void
-add_row(struct wandb *w, const char *name, const char *value, const char *note)
-{
-    struct draft_row row = { .name = name, .value = value, .note = note };
-    vec_push(&w->draft->more, row);
-}
-
 static void add_method(struct wandb *w)
 {
     const char *method = node_text(node_get(w->root, "method"), "bayes");
     w->grid = strcmp(method, "grid") == 0;
     if (w->grid || strcmp(method, "random") == 0) {
-        add_row(w, "search", w->grid ? "{sampler: grid}" : "{sampler: random}", "");
+        draft_add_key(w->draft, "search",
+                      w->grid ? "{sampler: grid}" : "{sampler: random}", "");
     } else if (strcmp(method, "bayes") != 0) {
-        lose(w, "method", "not known, `auto` searches instead");
+        warn_unsupported(w, "method", "not known, `auto` searches instead");
     }
 }
 
@@ -310,13 +306,14 @@ static void add_stop(struct wandb *w)
     num_format_f64(fmax(1, min), numbers[0]);
     num_format_f64(eta, numbers[1]);
     num_format_f64(max, numbers[2]);
-    add_row(w, "stop",
-            draft_keep(w->draft, "{pruner: asha, min: %s, eta: %s%s%s}", numbers[0],
-                       numbers[1], max > min ? ", max: " : "",
-                       max > min ? numbers[2] : ""),
-            "");
+    draft_add_key(w->draft, "stop",
+                  draft_keep(w->draft, "{pruner: asha, min: %s, eta: %s%s%s}",
+                             numbers[0], numbers[1], max > min ? ", max: " : "",
+                             max > min ? numbers[2] : ""),
+                  "");
     if (strcmp(node_text(node_get(stop, "type"), "hyperband"), "hyperband") != 0) {
-        lose(w, "early_terminate", "this type is not known, `asha` stops instead");
+        warn_unsupported(w, "early_terminate",
+                         "this type is not known, `asha` stops instead");
     }
 }
 
@@ -334,8 +331,9 @@ static void add_budget(struct wandb *w)
         strbuf_addf(&budget, "%starget: %s", budget.len > 0 ? ", " : "", target);
     }
     if (budget.len > 0) {
-        add_row(w, "budget", draft_keep(w->draft, "{%s}", strbuf_cstr(&budget)),
-                open ? "W&B goes on until it is stopped" : "");
+        draft_add_key(w->draft, "budget",
+                      draft_keep(w->draft, "{%s}", strbuf_cstr(&budget)),
+                      open ? "W&B goes on until it is stopped" : "");
     }
 }
 
@@ -346,20 +344,21 @@ static void add_metric(struct wandb *w)
     const char *goal = node_text(node_get(metric, "goal"), "minimize");
     w->draft->goal = strcmp(goal, "maximize") == 0 ? "max" : "min";
     if (name == NULL) {
-        vec_push(&w->draft->wishes, DRAFT_CHECK
+        vec_push(&w->draft->objective_notes, DRAFT_CHECK
                  "the file names no metric: which is to be optimised, min or max?");
         return;
     }
     w->draft->metric = draft_keep(w->draft, "%s", name);
-    vec_push(&w->draft->wishes, draft_keep(w->draft,
-                                           "The program has to print it, as %s=0.5: "
-                                           "what it only gives to wandb.log is "
-                                           "not seen.",
-                                           name));
+    vec_push(&w->draft->objective_notes,
+             draft_keep(w->draft,
+                        "The program has to print it, as %s=0.5: "
+                        "what it only gives to wandb.log is "
+                        "not seen.",
+                        name));
 }
 
-/* Keys that say nothing of the search itself. */
-static void tell_unused(struct wandb *w)
+/* Warns of keys that have no equivalent. */
+static void warn_of_unused_keys(struct wandb *w)
 {
     static const char *const used[] = { "program",    "method",          "metric",
                                         "parameters", "command",         "run_cap",
@@ -372,24 +371,24 @@ static void tell_unused(struct wandb *w)
             known = known || strcmp(used[k], key) == 0;
         }
         if (!known) {
-            lose(w, key, "has no counterpart");
+            warn_unsupported(w, key, "has no counterpart");
         }
     }
     const struct yaml_node *metric = node_get(w->root, "metric");
     if (node_get(metric, "impute") != NULL
         || node_get(metric, "impute_while_running") != NULL) {
-        lose(w, "metric.impute", "failed trials have no value");
+        warn_unsupported(w, "metric.impute", "failed trials have no value");
     }
     if (node_get(node_get(w->root, "early_terminate"), "strict") != NULL) {
-        lose(w, "early_terminate.strict", "has no counterpart");
+        warn_unsupported(w, "early_terminate.strict", "has no counterpart");
     }
 }
 
 void convert_wandb(const struct yaml_node *root,
                    struct draft *draft,
-                   struct losses *losses)
+                   struct convert_warnings *warnings)
 {
-    struct wandb w = { .root = root, .draft = draft, .losses = losses };
+    struct wandb w = { .root = root, .draft = draft, .warnings = warnings };
     draft_set_name(draft, node_text(node_get(root, "name"),
                                     node_text(node_get(root, "program"), "sweep")));
     add_method(&w);
@@ -398,6 +397,6 @@ void convert_wandb(const struct yaml_node *root,
     add_metric(&w);
     add_stop(&w);
     add_budget(&w);
-    tell_unused(&w);
-    vec_fini(&w.passed.list);
+    warn_of_unused_keys(&w);
+    vec_fini(&w.arguments.list);
 }

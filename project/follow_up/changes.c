@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* changes.c – see changes.h.
- * Owns when a parameter is fixed, and the wording. Does not know how bounds and ranges
- * are found (analysis/findings/), nor whether the new file is valid. */
+/* changes.c – decides which parameters a follow-up sweep fixes, narrows or widens,
+ * and words the reasons. The ranges come from analysis/findings/. */
 #include "project/follow_up/changes.h"
 
 #include <math.h>
@@ -186,7 +185,8 @@ static bool holds(const struct change *change, double number)
            && !(number > change->bounds[SIDE_UPPER]);
 }
 
-/* A new item stands next to the end that it extends, and has its type if it can. */
+/* A new item is placed next to the end that it extends, with the same type if
+ * possible. */
 static void print_item(const struct param *param,
                        const struct change *change,
                        size_t i,

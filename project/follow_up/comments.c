@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* comments.c – see comments.h.
- * Knows lines, and which key of a sweep file a comment belongs to. Does not know what
- * keys mean. */
+/* comments.c – finds the key that each comment of a sweep file belongs to, and
+ * restores the comments after sections have been rewritten. */
 #include "project/follow_up/comments.h"
 
 #include <string.h>
@@ -21,7 +20,7 @@ struct comment {
     struct str text; /* from the # on */
     uint32_t line;
     bool alone; /* on its line */
-    bool kept;
+    bool present;
 };
 
 struct outline {
@@ -100,13 +99,14 @@ outline_read(const char *text, struct outline *outline, struct err *err)
     return ERR_OK;
 }
 
-static void mark_kept(struct outline *before, const struct outline *after)
+static void mark_present(struct outline *before, const struct outline *after)
 {
     for (size_t i = 0; i < after->comments.len; i++) {
         for (size_t k = 0; k < before->comments.len; k++) {
             struct comment *comment = &before->comments.ptr[k];
-            if (!comment->kept && str_eq(comment->text, after->comments.ptr[i].text)) {
-                comment->kept = true;
+            if (!comment->present
+                && str_eq(comment->text, after->comments.ptr[i].text)) {
+                comment->present = true;
                 break;
             }
         }
@@ -138,7 +138,7 @@ static void print_comments(const struct outline *before,
                      : 0;
     for (size_t i = 0; i < before->comments.len; i++) {
         const struct comment *comment = &before->comments.ptr[i];
-        if (!comment->kept && strcmp(owner_of(before, comment), anchor->name) == 0) {
+        if (!comment->present && strcmp(owner_of(before, comment), anchor->name) == 0) {
             strbuf_addf(out, "%*s%.*s\n", indent, "", STR_ARG(comment->text));
         }
     }
@@ -163,7 +163,7 @@ enum err_code comments_add(const char *text,
         || outline_read(text, &after, err) != ERR_OK) {
         return err->code;
     }
-    mark_kept(&before, &after);
+    mark_present(&before, &after);
     struct str rest = str_from(text);
     struct str line;
     size_t at = 0;

@@ -73,8 +73,8 @@ static enum err_code parse(const struct follow_up *next,
     return sweep_spec_parse(&input, spec_out, err);
 }
 
-/* How the notes of an earlier `init --from` begin that do not hold for the next file.
- */
+/* Prefixes of the comments of an earlier `init --from` that do not apply to the next
+ * file. Stored sweeps contain them, so they must not change. */
 static const char *const outdated_notes[] = {
     "# made by `winnow init --from",
     "# the guesses are trial",
@@ -280,8 +280,7 @@ static enum err_code try_space(struct follow_up *next, size_t changed, struct er
     return try_key(next, "space", strbuf_cstr(&value), err);
 }
 
-/* A message of the parser without the position, which is of no file that the user sees.
- */
+/* A parser message without its position, which refers to no file that the user sees. */
 static const char *reason_of(const struct err *err)
 {
     const char *after = strstr(err->msg, ": ");
@@ -294,7 +293,7 @@ static void change_param(struct follow_up *next, size_t p)
     struct change *change = &next->changes[p];
     AUTO_STRBUF struct strbuf note = STRBUF_INIT(YAML_BYTES_MAX);
     AUTO_FREE char *key = mem_printf("space.%s", param->name);
-    struct err refusal = { 0 };
+    struct err parse_error = { 0 };
     if (next->guesses && isnan(change->guess)
         && json_object_get(json_object_get(next->best, "params"), param->name)
                != NULL) {
@@ -304,10 +303,10 @@ static void change_param(struct follow_up *next, size_t p)
         strbuf_adds(&note,
                     "no guess: an edit has excluded its value in the best trial\n");
     }
-    if (change_alters_range(change) && try_space(next, p + 1, &refusal) != ERR_OK) {
+    if (change_alters_range(change) && try_space(next, p + 1, &parse_error) != ERR_OK) {
         strbuf_adds(&note,
                     "unchanged, because another range would not fit this file: ");
-        printable_add(str_from(reason_of(&refusal)), "", &note);
+        printable_add(str_from(reason_of(&parse_error)), "", &note);
         *change = change_dropped(change);
     } else {
         change_explain(param, change, json_text(next->sweep, "name"), &note);
@@ -320,7 +319,7 @@ static bool mixes_programs(const struct follow_up *next)
     return json_object_get(next->findings, "edit") != NULL;
 }
 
-static void note_space(struct follow_up *next, const struct err *refusal)
+static void note_space(struct follow_up *next, const struct err *parse_error)
 {
     AUTO_STRBUF struct strbuf note = STRBUF_INIT(YAML_BYTES_MAX);
     const char *name = json_text(next->sweep, "name");
@@ -335,7 +334,7 @@ static void note_space(struct follow_up *next, const struct err *refusal)
     } else {
         strbuf_adds(&note,
                     "no guesses, because the best trial does not fit this file: ");
-        printable_add(str_from(reason_of(refusal)), "", &note);
+        printable_add(str_from(reason_of(parse_error)), "", &note);
         strbuf_addc(&note, '\n');
     }
     if (results < (long long)RANGES_TRIALS_MIN) {
@@ -353,7 +352,7 @@ static void note_space(struct follow_up *next, const struct err *refusal)
     add_note(next, "space", strbuf_cstr(&note));
 }
 
-/* What speaks against building on the best trial. */
+/* Warns of reasons to distrust the best trial. */
 static void warn_of_best(struct follow_up *next)
 {
     const json_t *notes = json_object_get(next->findings, "notes");
@@ -375,20 +374,20 @@ static enum err_code change_space(struct follow_up *next, struct err *err)
     const struct space *space = next->spec->space;
     const struct change_evidence evidence = { next->findings, next->importance,
                                               json_object_get(next->best, "params") };
-    struct err refusal = { 0 };
+    struct err parse_error = { 0 };
     next->changes = mem_alloc_array(space->len + 1, sizeof *next->changes);
     for (size_t p = 0; p < space->len; p++) {
         next->changes[p] = change_find(space, p, &evidence);
     }
     next->guesses = true;
-    if (try_space(next, 0, &refusal) != ERR_OK) {
+    if (try_space(next, 0, &parse_error) != ERR_OK) {
         next->guesses = false;
         if (try_space(next, 0, err) != ERR_OK) {
             return err->code;
         }
     }
     warn_of_best(next);
-    note_space(next, &refusal);
+    note_space(next, &parse_error);
     for (size_t p = 0; p < space->len; p++) {
         change_param(next, p);
     }
@@ -423,7 +422,7 @@ static void print_old_imports(const struct follow_up *next, struct strbuf *out)
 static void import_results(struct follow_up *next)
 {
     AUTO_STRBUF struct strbuf value = STRBUF_INIT(YAML_BYTES_MAX);
-    struct err refusal = { 0 };
+    struct err parse_error = { 0 };
     bool related = mixes_programs(next);
     for (size_t p = 0; p < next->spec->space->len; p++) {
         related = related || next->changes[p].fixed;
@@ -435,7 +434,7 @@ static void import_results(struct follow_up *next)
     }
     strbuf_addc(&value, ']');
     if (next->spec->sampler->learns
-        && try_key(next, "import", strbuf_cstr(&value), &refusal) == ERR_OK) {
+        && try_key(next, "import", strbuf_cstr(&value), &parse_error) == ERR_OK) {
         AUTO_FREE char *note =
             mem_printf(related ? "earlier results: the best points of %s run first; "
                                  "remove this to run in another home"

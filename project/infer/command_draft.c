@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* command_draft.c – puts parameters into a command.
- * Owns nothing. Knows where options may stand. Does not know ranges (guess.h). */
+/* command_draft.c – drafts the command and the search space: replaces the values of
+ * hyperparameters in the user's command with placeholders, and adds the options that
+ * it omits. search_range.h chooses the ranges. */
 #include "project/infer/command_draft.h"
 
 #include <string.h>
@@ -12,28 +13,31 @@
 
 enum {
     PARTS_MAX = 8,    /* of an option that takes several values */
-    SEARCHED_MAX = 12 /* more than that a sweep of usual length cannot tell apart */
+    SEARCHED_MAX = 12 /* a sweep of usual length cannot resolve more */
 };
 
 struct writer {
     struct settings *settings;
     struct draft *draft;
-    struct str asked[USAGE_WORDS_MAX]; /* positional arguments of the usage line */
-    size_t asked_len;
-    bool only_known;    /* there are too many for all */
+    struct str
+        positionals[USAGE_WORDS_MAX]; /* positional arguments of the usage line */
+    size_t positionals_len;
+    bool only_known;    /* search only well-known hyperparameters */
     size_t plain_words; /* positional arguments that the user gave, so far */
 };
 
 /* "0.1; initial learning rate", for the line of a parameter. */
 static const char *note_of(struct writer *w, const struct setting *setting)
 {
-    struct str about = str_from(setting->about);
-    const char *preset = setting->preset != NULL ? setting->preset : "";
-    const char *between = preset[0] != '\0' && about.len > 0 ? "; " : "";
-    return draft_keep(w->draft, "%s%s%.*s", preset, between, STR_ARG(about));
+    struct str description = str_from(setting->description);
+    const char *default_value =
+        setting->default_value != NULL ? setting->default_value : "";
+    const char *between = default_value[0] != '\0' && description.len > 0 ? "; " : "";
+    return draft_keep(w->draft, "%s%s%.*s", default_value, between,
+                      STR_ARG(description));
 }
 
-/* Of a parameter that is searched under its own name. */
+/* The name of the parameter for a setting. Owned. */
 static char *param_name(const struct setting *setting, const char *suffix)
 {
     char *name = mem_printf("%s%s", setting->flag + strspn(setting->flag, "-"), suffix);
@@ -41,24 +45,23 @@ static char *param_name(const struct setting *setting, const char *suffix)
     return name;
 }
 
-/* The parameter's value with which the program does what it does by default; empty: not
- * known. */
+/* The parameter value that gives the program's default behaviour; empty if unknown. */
 static struct str default_of(const struct setting *setting)
 {
-    struct str preset = str_from(setting->preset);
+    struct str default_value = str_from(setting->default_value);
     if (setting->form != FORM_SWITCH) {
-        return preset;
+        return default_value;
     }
     if (setting->off == NULL) {
         return STR_LIT("false"); /* the switch is not passed */
     }
     /* click prints the name of the switch that is the default. */
-    if (finds("^(?i:true)$", preset)
-        || str_eq_c(preset, setting->flag + strspn(setting->flag, "-"))) {
+    if (finds("^(?i:true)$", default_value)
+        || str_eq_c(default_value, setting->flag + strspn(setting->flag, "-"))) {
         return str_from(setting->flag);
     }
-    if (finds("^(?i:false)$", preset)
-        || str_eq_c(preset, setting->off + strspn(setting->off, "-"))) {
+    if (finds("^(?i:false)$", default_value)
+        || str_eq_c(default_value, setting->off + strspn(setting->off, "-"))) {
         return str_from(setting->off);
     }
     return STR_LIT("");
@@ -68,22 +71,24 @@ static const char *add_param(struct writer *w,
                              const struct setting *setting,
                              const char *suffix,
                              const char *range,
-                             struct str preset)
+                             struct str default_value)
 {
     char *AUTO_FREE name = param_name(setting, suffix);
     struct strbuf AUTO_STRBUF value = STRBUF_INIT(YAML_BYTES_MAX);
-    default_guess_add(range, preset, &value);
+    default_guess_add(range, default_value, &value);
     return draft_add_param(w->draft, str_from(name), strbuf_cstr(&value),
                            note_of(w, setting));
 }
 
-/* --hidden 64 32: a parameter for each. False: how many there are is not known. */
+/* Adds a parameter for each value of --hidden 64 32. Returns false if their number
+ * is unknown. */
 static bool write_many(struct writer *w, const struct setting *setting)
 {
     struct str parts[PARTS_MAX];
-    size_t len = setting->preset == NULL
-                     ? 0
-                     : setting_parts(str_from(setting->preset), parts, PARTS_MAX);
+    size_t len =
+        setting->default_value == NULL
+            ? 0
+            : setting_parts(str_from(setting->default_value), parts, PARTS_MAX);
     double number = 0;
     for (size_t i = 0; i < len; i++) {
         if (num_parse_f64(parts[i], &number) != ERR_OK) {
@@ -97,7 +102,7 @@ static bool write_many(struct writer *w, const struct setting *setting)
         struct strbuf AUTO_STRBUF value = STRBUF_INIT(YAML_BYTES_MAX);
         char suffix[NUM_TEXT_SIZE + 1] = "_";
         num_format_i64((int64_t)i + 1, suffix + 1);
-        guess_number(setting, parts[i], &value);
+        search_range_for_number(setting, parts[i], &value);
         draft_add_template(
             w->draft,
             draft_keep(w->draft, "{%s}",
@@ -131,7 +136,7 @@ write_one(struct writer *w, const struct setting *setting, const char *value)
     UNREACHABLE();
 }
 
-/* As it is, with a value that the user gave or has to give. */
+/* Writes a setting that is not searched, with a fixed value. */
 static void
 write_fixed(struct writer *w, const struct setting *setting, const char *value)
 {
@@ -157,61 +162,66 @@ write_fixed(struct writer *w, const struct setting *setting, const char *value)
     UNREACHABLE();
 }
 
-static void leave_out(struct writer *w, const struct setting *setting, const char *why)
+static void
+add_skipped(struct writer *w, const struct setting *setting, const char *why)
 {
     struct draft_row row = { .value = "" };
-    bool told = setting->preset != NULL && setting->form != FORM_SWITCH;
+    bool has_default = setting->default_value != NULL && setting->form != FORM_SWITCH;
     row.name = draft_keep(w->draft, "%s%s%s", setting->flag,
-                          !told                         ? ""
+                          !has_default                  ? ""
                           : setting->form == FORM_APART ? " "
                                                         : "=",
-                          told ? setting->preset : "");
+                          has_default ? setting->default_value : "");
     row.note = draft_keep(w->draft, "%s", why);
-    vec_push(&w->draft->left, row);
+    vec_push(&w->draft->skipped, row);
 }
 
-/* A place that only a person can fill. */
-static void demand(struct writer *w, const char *what, const char *about)
+/* Adds a CHECK comment for a value that the user must supply. */
+static void
+add_fill_in_note(struct writer *w, const char *what, const char *description)
 {
-    vec_push(&w->draft->duties,
+    vec_push(&w->draft->command_notes,
              draft_keep(w->draft,
                         DRAFT_CHECK "the program needs %s%s%s. Replace FILL_IN.", what,
-                        about[0] != '\0' ? ": " : "", about));
+                        description[0] != '\0' ? ": " : "", description));
 }
 
 static void write_setting(struct writer *w, const struct setting *setting)
 {
     struct strbuf AUTO_STRBUF value = STRBUF_INIT(YAML_BYTES_MAX);
-    struct guess guess = guess_range(setting, &value);
-    if (guess.kind == GUESS_SEARCH && w->only_known && !guess.known
+    struct range_choice choice = search_range_choose(setting, &value);
+    if (choice.kind == RANGE_SEARCH && w->only_known && !choice.known
         && !setting->given) {
         const char *range = value.len > 0 ? strbuf_cstr(&value) : "";
-        guess = (struct guess){ .kind = GUESS_LEAVE,
-                                .why = draft_keep(w->draft, "one of many options %s",
-                                                  range) };
+        choice =
+            (struct range_choice){ .kind = RANGE_SKIP,
+                                   .why = draft_keep(w->draft, "one of many options %s",
+                                                     range) };
     }
-    if (guess.kind == GUESS_SEARCH && setting->many) {
+    if (choice.kind == RANGE_SEARCH && setting->many) {
         if (write_many(w, setting)) {
             return;
         }
-        guess = (struct guess){ .kind = GUESS_LEAVE, .why = "takes several values" };
+        choice =
+            (struct range_choice){ .kind = RANGE_SKIP, .why = "takes several values" };
     }
     char *AUTO_FREE name = param_name(setting, "");
-    if (guess.kind == GUESS_SEARCH && setting->form == FORM_SWITCH
+    if (choice.kind == RANGE_SEARCH && setting->form == FORM_SWITCH
         && setting->off == NULL && draft_is_taken(w->draft, name)) {
         /* {--name} finds its parameter by name. */
-        guess = (struct guess){ .kind = GUESS_LEAVE,
-                                .why = "another parameter has its name" };
+        choice = (struct range_choice){ .kind = RANGE_SKIP,
+                                        .why = "another parameter has its name" };
     }
-    if (guess.kind == GUESS_SEARCH) {
+    if (choice.kind == RANGE_SEARCH) {
         write_one(w, setting, strbuf_cstr(&value));
     } else if (setting->given) {
-        write_fixed(w, setting, setting->preset != NULL ? setting->preset : "");
-    } else if (setting->required && guess.kind == GUESS_LEAVE) {
+        write_fixed(w, setting,
+                    setting->default_value != NULL ? setting->default_value : "");
+    } else if (setting->required && choice.kind == RANGE_SKIP) {
         write_fixed(w, setting, "FILL_IN");
-        demand(w, setting->flag, setting->about);
-    } else if (guess.kind == GUESS_LEAVE) {
-        leave_out(w, setting, guess.why);
+        add_fill_in_note(w, setting->flag, setting->description);
+    } else if (choice.kind == RANGE_SKIP) {
+        add_skipped(w, setting, choice.why);
     }
 }
 
@@ -228,7 +238,7 @@ static bool is_flag(const char *word)
     return word[0] == '-' && word[1] != '\0' && !is_number(word);
 }
 
-/* The setting that a word names, known before or not. */
+/* Finds the setting that an argument names, and adds it if it is unknown. */
 static struct setting *
 name_setting(struct writer *w, const char *word, const char *next)
 {
@@ -252,12 +262,14 @@ static bool names_setting(const char *word)
     return is_flag(word) || finds("^[A-Za-z_][\\w.]*=", str_from(word));
 }
 
-/* What the usage line calls the next argument: "lr" of "<lr>"; else "arg1". */
+/* The name of the next positional argument in the usage line ("lr" for "<lr>"), or
+ * else "arg1". */
 static char *plain_name(const struct writer *w)
 {
     size_t at = w->plain_words - 1;
     struct pattern_match match;
-    return at < w->asked_len && find("[A-Za-z][\\w-]*", w->asked[at], &match)
+    return at < w->positionals_len
+                   && find("[A-Za-z][\\w-]*", w->positionals[at], &match)
                ? mem_strndup(match.whole.ptr, match.whole.len)
                : mem_printf("arg%zu", w->plain_words);
 }
@@ -269,8 +281,8 @@ static void write_plain(struct writer *w, const char *word)
     w->plain_words++;
     char *AUTO_FREE name = plain_name(w);
     struct setting number = setting_named(w->settings, str_from(name));
-    number.preset = word;
-    if (is_number(word) && guess_range(&number, &range).kind == GUESS_SEARCH) {
+    number.default_value = word;
+    if (is_number(word) && search_range_choose(&number, &range).kind == RANGE_SEARCH) {
         const char *param =
             add_param(w, &number, "", strbuf_cstr(&range), str_from(word));
         draft_add_template(w->draft, draft_keep(w->draft, "{%s}", param));
@@ -279,8 +291,7 @@ static void write_plain(struct writer *w, const char *word)
     }
 }
 
-/* Words that belong to the first, a flag: "--hidden 64 32" has all up to the next flag.
- */
+/* Counts a flag and its values: "--hidden 64 32" extends to the next flag. */
 static size_t value_words(const struct setting *setting, char *const *words)
 {
     size_t len = 1;
@@ -293,7 +304,7 @@ static size_t value_words(const struct setting *setting, char *const *words)
     return len;
 }
 
-/* Writes what begins at words[0]; gives how many words it was. */
+/* Writes the argument at words[0] and its values; returns their number. */
 static size_t write_given(struct writer *w, char *const *words)
 {
     if (!names_setting(words[0])) {
@@ -309,7 +320,7 @@ static size_t write_given(struct writer *w, char *const *words)
         strbuf_addf(&value, "%s%s", i > 1 ? " " : "", words[i]);
     }
     if (given.form == FORM_SWITCH) {
-        draft_add_word(w->draft, str_from(words[0])); /* who gives it wants it */
+        draft_add_word(w->draft, str_from(words[0])); /* a given switch stays fixed */
         return 1;
     }
     if (given.last_given != words && !given.appends) {
@@ -319,12 +330,12 @@ static size_t write_given(struct writer *w, char *const *words)
         }
         return len;
     }
-    given.preset = settings_keep(w->settings, strbuf_str(&value));
+    given.default_value = settings_keep(w->settings, strbuf_str(&value));
     write_setting(w, &given);
     return len;
 }
 
-/* So that they are not written twice. */
+/* Marks the settings in the user's command, so that they are not written twice. */
 static void mark_given(struct writer *w, char *const *words)
 {
     while (*words != NULL) {
@@ -353,8 +364,9 @@ static bool is_command(const struct usage *usage, const char *word)
 }
 
 /* The usage line begins with the program and perhaps its command. */
-static void
-note_asked(struct writer *w, const struct program *program, const struct usage *usage)
+static void find_positionals(struct writer *w,
+                             const struct program *program,
+                             const struct usage *usage)
 {
     for (size_t i = 0; i < usage->words_len; i++) {
         bool ours = false;
@@ -362,7 +374,7 @@ note_asked(struct writer *w, const struct program *program, const struct usage *
             ours = ours || str_ends(str_from(*word), usage->words[i]);
         }
         if (!ours) {
-            w->asked[w->asked_len++] = usage->words[i];
+            w->positionals[w->positionals_len++] = usage->words[i];
         }
     }
 }
@@ -374,14 +386,15 @@ static bool are_many(const struct settings *settings)
     size_t searched = 0;
     for (size_t i = 0; i < settings->list.len; i++) {
         struct strbuf AUTO_STRBUF value = STRBUF_INIT(YAML_BYTES_MAX);
-        struct guess guess = guess_range(&settings->list.ptr[i], &value);
-        searched += guess.kind == GUESS_SEARCH ? 1 : 0;
+        struct range_choice choice =
+            search_range_choose(&settings->list.ptr[i], &value);
+        searched += choice.kind == RANGE_SEARCH ? 1 : 0;
     }
     return searched > SEARCHED_MAX;
 }
 
-/* Those that the user did not give. What takes several words comes last of all, since
- * it would take what follows it. */
+/* Writes the settings that the user did not give. Options with several values come
+ * last, as they would consume the arguments after them. */
 static void write_settings(struct writer *w, bool many)
 {
     for (size_t i = 0; i < w->settings->list.len; i++) {
@@ -403,16 +416,17 @@ void command_draft(const struct program *program,
     while (at < program->len || (words[at] != NULL && is_command(usage, words[at]))) {
         draft_add_word(draft, str_from(words[at++]));
     }
-    note_asked(&writer, program, usage);
+    find_positionals(&writer, program, usage);
     mark_given(&writer, words + at);
     writer.only_known = are_many(settings);
     write_settings(&writer, false);
     while (words[at] != NULL) {
         at += write_given(&writer, words + at);
     }
-    for (size_t i = writer.plain_words; i < writer.asked_len; i++) {
+    for (size_t i = writer.plain_words; i < writer.positionals_len; i++) {
         draft_add_word(draft, STR_LIT("FILL_IN"));
-        demand(&writer, draft_keep(draft, "%.*s", STR_ARG(writer.asked[i])), "");
+        add_fill_in_note(&writer,
+                         draft_keep(draft, "%.*s", STR_ARG(writer.positionals[i])), "");
     }
     write_settings(&writer, true);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* command_draft.h – the command of a sweep file and its space, from the command that a
- * user typed and what is known of the program's settings. */
+/* command_draft.h – drafts the command and the search space of a sweep file from the
+ * user's command and the program's settings. */
 #ifndef PROJECT_INFER_COMMAND_DRAFT_H
 #define PROJECT_INFER_COMMAND_DRAFT_H
 
@@ -9,8 +9,9 @@
 #include "project/infer/program.h"
 #include "project/infer/settings.h"
 
-/* Fills in command, space and what is left out. Settings that the user gave keep their
- * place; where they are hyperparameters they are searched around the value given. */
+/* Fills in the command, the space and the list of skipped settings. Settings that
+ * the user gave keep their position; hyperparameters among them are searched around
+ * the given value. */
 void command_draft(const struct program *program,
                    struct settings *settings,
                    const struct usage *usage,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* default_guess.c – finds a default among the values of a drafted parameter.
- * Owns nothing. Knows how programs spell numbers, booleans and lists. Does not know
- * where a default comes from. */
+/* default_guess.c – finds a program's default among the values of a drafted
+ * parameter, allowing for the ways in which programs print numbers, booleans and
+ * lists. */
 #include "project/infer/default_guess.h"
 
 #include <string.h>
@@ -40,43 +40,44 @@ static char *without_spaces(struct str text)
     return out;
 }
 
-static bool is_default(struct value item, struct str preset)
+static bool is_default(struct value item, struct str default_value)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT((size_t)PARAM_VALUE_BYTES_MAX);
     double number = 0;
     double wanted = 0;
     if (item.kind != VALUE_BOOL && value_number(item, &number)) {
-        return num_parse_f64(preset, &wanted) == ERR_OK && number == wanted;
+        return num_parse_f64(default_value, &wanted) == ERR_OK && number == wanted;
     }
     value_print(item, &text);
     if (item.kind == VALUE_STR) {
-        return str_eq(strbuf_str(&text), preset);
+        return str_eq(strbuf_str(&text), default_value);
     }
     AUTO_FREE char *a = without_spaces(strbuf_str(&text));
-    AUTO_FREE char *b = without_spaces(preset);
+    AUTO_FREE char *b = without_spaces(default_value);
     return strcasecmp(a, b) == 0;
 }
 
-static bool find_default(const struct space *space, struct str preset, double *out)
+static bool
+find_default(const struct space *space, struct str default_value, double *out)
 {
     const struct param *param = &space->params[0];
     struct value number = { .kind = VALUE_FLOAT };
     for (size_t k = 0; k < param->items_len; k++) {
-        if (is_default(param->items[k], preset)) {
+        if (is_default(param->items[k], default_value)) {
             *out = (double)k;
             return true;
         }
     }
     return param->kind != PARAM_CHOICE
-           && num_parse_f64(preset, &number.as.real) == ERR_OK
+           && num_parse_f64(default_value, &number.as.real) == ERR_OK
            && space_encode(space, 0, number, out, NULL) == ERR_OK;
 }
 
-void default_guess_add(const char *range, struct str preset, struct strbuf *out)
+void default_guess_add(const char *range, struct str default_value, struct strbuf *out)
 {
-    struct space *space = preset.len > 0 ? parse_range(range) : NULL;
+    struct space *space = default_value.len > 0 ? parse_range(range) : NULL;
     double guess = 0;
-    if (space == NULL || !find_default(space, preset, &guess)) {
+    if (space == NULL || !find_default(space, default_value, &guess)) {
         strbuf_adds(out, range);
         space_destroy(space);
         return;

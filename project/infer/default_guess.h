@@ -9,6 +9,6 @@
 /* Appends `range`, a parameter as YAML. It gets a `guess` if the default, spelled as
  * the program prints it, is one of its values; a value near it is never used instead.
  */
-void default_guess_add(const char *range, struct str preset, struct strbuf *out);
+void default_guess_add(const char *range, struct str default_value, struct strbuf *out);
 
 #endif

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* distribution.c – ranges that stand for distributions.
- * Owns nothing. Knows that a sweep file has bounds, a scale and steps, but no bell
- * curves.
- */
+/* distribution.c – converts the distributions of other tools to ranges. A sweep file
+ * has bounds, scales and steps, so a normal distribution becomes a uniform range. */
 #include "project/infer/distribution.h"
 
 #include <math.h>
@@ -16,26 +14,26 @@
 #include "core/spec/spec_sections.h"
 
 enum {
-    LISTED_MAX = 64
-}; /* values that are written one by one */
+    LISTED_MAX = 64, /* values that are written as a list */
+    DIGITS = 9       /* exp(log(0.1)) is not exactly 0.1 */
+};
 
-static void put(double value, struct strbuf *out)
+void number_print(double value, struct strbuf *out)
 {
     char text[NUM_TEXT_SIZE];
     strbuf_add(out, text, num_format_f64(value, text));
 }
 
-/* exp(log(0.1)) is not quite 0.1. */
-static double neat(double value)
+double number_round(double value, int digits)
 {
     char text[NUM_TEXT_SIZE];
     double out = value;
-    (void)snprintf(text, sizeof text, "%.9g", value);
+    (void)snprintf(text, sizeof text, "%.*g", digits, value);
     IGNORE_ERR(num_parse_f64(str_from(text), &out), "it was printed as a number");
     return out;
 }
 
-static bool is_whole(double value)
+static bool is_integer(double value)
 {
     return fabs(value) < 9e15 && value == nearbyint(value);
 }
@@ -44,40 +42,43 @@ static void put_range(
     const char *kind, double low, double high, const char *more, struct strbuf *out)
 {
     strbuf_addf(out, "{%s: [", kind);
-    put(neat(low), out);
+    number_print(number_round(low, DIGITS), out);
     strbuf_adds(out, ", ");
-    put(neat(high), out);
+    number_print(number_round(high, DIGITS), out);
     strbuf_addf(out, "]%s}", more);
 }
 
 /* The bounds and the multiples between them, one by one. */
-static void put_listed(const struct spread *spread, struct strbuf *out)
+static void put_listed(const struct distribution *distribution, struct strbuf *out)
 {
-    double value = spread->a;
+    double value = distribution->a;
     strbuf_adds(out, "{choice: [");
-    put(neat(value), out);
-    while (value < spread->b) {
+    number_print(number_round(value, DIGITS), out);
+    while (value < distribution->b) {
         value =
-            fmin((floor(value / spread->step + 1e-9) + 1) * spread->step, spread->b);
+            fmin((floor(value / distribution->step + 1e-9) + 1) * distribution->step,
+                 distribution->b);
         strbuf_adds(out, ", ");
-        put(neat(value), out);
+        number_print(number_round(value, DIGITS), out);
     }
     strbuf_adds(out, "]}");
 }
 
-static const char *put_steps(const struct spread *spread, struct strbuf *out)
+static const char *put_steps(const struct distribution *distribution,
+                             struct strbuf *out)
 {
-    double step = spread->step;
-    double low = nearbyint(spread->a / step) * step;
-    double high = nearbyint(spread->b / step) * step;
-    bool log = spread->kind == SPREAD_LOG;
-    bool aligned =
-        fabs(low - spread->a) < step * 1e-9 && fabs(high - spread->b) < step * 1e-9;
-    if (spread->clipped && !aligned && (spread->b - spread->a) / step < LISTED_MAX) {
-        put_listed(spread, out);
+    double step = distribution->step;
+    double low = nearbyint(distribution->a / step) * step;
+    double high = nearbyint(distribution->b / step) * step;
+    bool log = distribution->kind == DISTRIBUTION_LOG;
+    bool aligned = fabs(low - distribution->a) < step * 1e-9
+                   && fabs(high - distribution->b) < step * 1e-9;
+    if (distribution->clipped && !aligned
+        && (distribution->b - distribution->a) / step < LISTED_MAX) {
+        put_listed(distribution, out);
         return NULL;
     }
-    const char *kind = is_whole(step) && is_whole(low) ? "int" : "float";
+    const char *kind = is_integer(step) && is_integer(low) ? "int" : "float";
     if (step == 1 && log && low >= 1) {
         put_range(kind, low, high, ", scale: log", out);
         return NULL;
@@ -92,30 +93,36 @@ static const char *put_steps(const struct spread *spread, struct strbuf *out)
     return log ? "searched evenly in steps, not by orders of magnitude" : NULL;
 }
 
-static const char *put_plain(const struct spread *spread, struct strbuf *out)
+static const char *put_plain(const struct distribution *distribution,
+                             struct strbuf *out)
 {
-    bool log = spread->kind == SPREAD_LOG && spread->a > 0;
-    if (spread->whole) {
-        put_range("int", spread->a, spread->b, log ? ", scale: log" : "", out);
+    bool log = distribution->kind == DISTRIBUTION_LOG && distribution->a > 0;
+    if (distribution->integer) {
+        put_range("int", distribution->a, distribution->b, log ? ", scale: log" : "",
+                  out);
     } else {
-        put_range("float", spread->a, spread->b,
-                  log && spread->grid ? ", scale: log, grid: 10"
-                  : log               ? ", scale: log"
-                  : spread->grid      ? ", grid: 10"
-                                      : "",
+        put_range("float", distribution->a, distribution->b,
+                  log && distribution->grid ? ", scale: log, grid: 10"
+                  : log                     ? ", scale: log"
+                  : distribution->grid      ? ", grid: 10"
+                                            : "",
                   out);
     }
-    return spread->grid && !spread->whole ? "the grid has ten values of it" : NULL;
+    return distribution->grid && !distribution->integer
+               ? "the grid has ten values of it"
+               : NULL;
 }
 
-const char *spread_print(const struct spread *spread, struct strbuf *out)
+const char *distribution_print(const struct distribution *distribution,
+                               struct strbuf *out)
 {
-    struct spread bounds = *spread;
-    if (spread->kind == SPREAD_NORMAL || spread->kind == SPREAD_LOG_NORMAL) {
-        bool log = spread->kind == SPREAD_LOG_NORMAL;
-        bounds.kind = log ? SPREAD_LOG : SPREAD_UNIFORM;
-        bounds.a = spread->a - 3 * spread->b;
-        bounds.b = spread->a + 3 * spread->b;
+    struct distribution bounds = *distribution;
+    if (distribution->kind == DISTRIBUTION_NORMAL
+        || distribution->kind == DISTRIBUTION_LOG_NORMAL) {
+        bool log = distribution->kind == DISTRIBUTION_LOG_NORMAL;
+        bounds.kind = log ? DISTRIBUTION_LOG : DISTRIBUTION_UNIFORM;
+        bounds.a = distribution->a - 3 * distribution->b;
+        bounds.b = distribution->a + 3 * distribution->b;
         if (log) {
             bounds.a = exp(bounds.a);
             bounds.b = exp(bounds.b);
@@ -123,7 +130,7 @@ const char *spread_print(const struct spread *spread, struct strbuf *out)
     }
     const char *differs =
         bounds.step > 0 ? put_steps(&bounds, out) : put_plain(&bounds, out);
-    return bounds.kind != spread->kind
+    return bounds.kind != distribution->kind
                ? "a bell curve: searched evenly within three standard deviations"
                : differs;
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* draft.c – writes a sweep file for people to read on.
- * Owns the texts. Knows how a sweep file is laid out and what needs quotes. Does not
- * know where its parts come from. */
+/* draft.c – lays out a drafted sweep file: quotes values, wraps the command and
+ * aligns comments. */
 #include "project/infer/draft.h"
 
 #include <ctype.h>
@@ -19,26 +18,26 @@
 enum {
     LINE_MAX_CHARS = 100,
     NOTE_CHARS_MIN = 40,
-    NOTE_COLUMN_MAX = 56, /* notes stand below each other, but not far out */
+    NOTE_COLUMN_MAX = 56, /* comments are aligned up to this column */
 };
 
 void draft_init(struct draft *draft)
 {
     *draft = (struct draft){ .name = "sweep", .metric = "loss", .goal = "min" };
-    arena_init(&draft->texts, SIZE_MAX); /* what is read is limited before */
+    arena_init(&draft->texts, SIZE_MAX); /* the inputs are bounded */
 }
 
 void draft_fini(struct draft *draft)
 {
     arena_fini(&draft->texts);
     vec_fini(&draft->title);
-    vec_fini(&draft->duties);
+    vec_fini(&draft->command_notes);
     vec_fini(&draft->words);
-    vec_fini(&draft->wishes);
+    vec_fini(&draft->objective_notes);
     vec_fini(&draft->space);
-    vec_fini(&draft->left);
-    vec_fini(&draft->more);
-    vec_fini(&draft->front);
+    vec_fini(&draft->skipped);
+    vec_fini(&draft->after_space);
+    vec_fini(&draft->before_command);
 }
 
 static const char *keep(struct draft *draft, const char *text, size_t len)
@@ -67,7 +66,7 @@ const char *draft_text(struct draft *draft, const char *text)
 
 /* ---- names ---- */
 
-/* Copies what `allowed` has, and `_` for the rest. */
+/* Replaces each character that is not a letter, a digit or in `allowed` with `_`. */
 static char *clean_name(struct str text, const char *allowed)
 {
     char *name = mem_strndup(text.ptr, text.len);
@@ -98,7 +97,7 @@ static int variable_char(char c)
     return is_letter_or_digit(c) ? toupper((unsigned char)c) : '_';
 }
 
-/* Trials find both under the same variable. */
+/* Whether both names map to the same environment variable. */
 static bool share_variable(const char *a, const char *b)
 {
     while (*a != '\0' && *b != '\0' && variable_char(*a) == variable_char(*b)) {
@@ -130,17 +129,26 @@ const char *draft_add_param(struct draft *draft,
                             const char *note)
 {
     char *AUTO_FREE clean = clean_name(str_sub(name, 0, 100), "_./-");
-    const char *front =
+    const char *prefix =
         isdigit((unsigned char)clean[0]) || strchr("./-", clean[0]) ? "_" : "";
-    const char *chosen = draft_keep(draft, "%s%s", front, clean);
+    const char *chosen = draft_keep(draft, "%s%s", prefix, clean);
     for (int i = 2; draft_is_taken(draft, chosen); i++) {
-        chosen = draft_keep(draft, "%s%s_%d", front, clean, i);
+        chosen = draft_keep(draft, "%s%s_%d", prefix, clean, i);
     }
     struct draft_row row = { .name = chosen,
                              .value = draft_keep(draft, "%s", value),
                              .note = draft_keep(draft, "%s", note) };
     vec_push(&draft->space, row);
     return chosen;
+}
+
+void draft_add_key(struct draft *draft,
+                   const char *name,
+                   const char *value,
+                   const char *note)
+{
+    struct draft_row row = { .name = name, .value = value, .note = note };
+    vec_push(&draft->after_space, row);
 }
 
 /* ---- the command ---- */
@@ -165,7 +173,7 @@ void draft_add_word(struct draft *draft, struct str word)
             strbuf_addc(&quoted, c);
         }
         if (c == '{' || c == '}') {
-            strbuf_addc(&quoted, c); /* alone it would begin a parameter */
+            strbuf_addc(&quoted, c); /* a single brace begins a placeholder */
         }
     }
     const char *mark = bare ? "" : "'";
@@ -194,7 +202,7 @@ void draft_wrap_shell(struct draft *draft)
     draft_add_template(draft, strbuf_cstr(&line));
 }
 
-/* A folded text; one with line breaks of its own is quoted instead. */
+/* Prints a folded scalar, or a quoted one if the command has control characters. */
 static void print_command(const struct draft *draft, struct strbuf *out)
 {
     struct strbuf AUTO_STRBUF line = STRBUF_INIT(YAML_BYTES_MAX);
@@ -224,7 +232,7 @@ static void print_command(const struct draft *draft, struct strbuf *out)
 
 /* ---- comments ---- */
 
-/* Wrapped, each line behind "# ". */
+/* Prints a wrapped comment. */
 static void print_comment(struct str text, struct strbuf *out)
 {
     struct str word = { 0 };
@@ -247,7 +255,7 @@ static void print_comment(struct str text, struct strbuf *out)
     strbuf_addc(out, '\n');
 }
 
-/* One line behind a value, cut where it would be long. */
+/* Prints a trailing comment, truncated to `room`. */
 static void print_note(const char *note, size_t room, struct strbuf *out)
 {
     struct str text = str_from(note);
@@ -302,25 +310,25 @@ void draft_print(const struct draft *draft, struct strbuf *out)
     strbuf_addf(out, "sweep: 1\nname: ");
     spec_print_text(draft->name, out);
     strbuf_addc(out, '\n');
-    print_rows(draft->front.ptr, draft->front.len, "", out);
-    for (size_t i = 0; i < draft->duties.len; i++) {
-        print_comment(str_from(draft->duties.ptr[i]), out);
+    print_rows(draft->before_command.ptr, draft->before_command.len, "", out);
+    for (size_t i = 0; i < draft->command_notes.len; i++) {
+        print_comment(str_from(draft->command_notes.ptr[i]), out);
     }
     if (draft->words.len > 0) {
         print_command(draft, out);
     }
     strbuf_addc(out, '\n');
-    for (size_t i = 0; i < draft->wishes.len; i++) {
-        print_comment(str_from(draft->wishes.ptr[i]), out);
+    for (size_t i = 0; i < draft->objective_notes.len; i++) {
+        print_comment(str_from(draft->objective_notes.ptr[i]), out);
     }
     strbuf_adds(out, "objective: {metric: ");
     spec_print_text(draft->metric, out);
     strbuf_addf(out, ", goal: %s}\n\nspace:\n", draft->goal);
     print_rows(draft->space.ptr, draft->space.len, "  ", out);
-    if (draft->left.len > 0) {
+    if (draft->skipped.len > 0) {
         strbuf_adds(out, "\n# Not searched:\n");
-        print_rows(draft->left.ptr, draft->left.len, "#   ", out);
+        print_rows(draft->skipped.ptr, draft->skipped.len, "#   ", out);
     }
     strbuf_addc(out, '\n');
-    print_rows(draft->more.ptr, draft->more.len, "", out);
+    print_rows(draft->after_space.ptr, draft->after_space.len, "", out);
 }

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* draft.h – a sweep file with comments, put together piece by piece and written once.
- *
- * Texts of YAML are given as they stand in the file (draft_text quotes a string); all
- * others are quoted here. Everything is copied. */
+/* draft.h – builds a sweep file with comments. Values are passed as YAML (draft_text
+ * quotes a string); other strings are quoted here. Strings are copied unless a
+ * function notes otherwise. */
 #ifndef PROJECT_INFER_DRAFT_H
 #define PROJECT_INFER_DRAFT_H
 
@@ -14,7 +13,7 @@
 #include "base/strbuf.h"
 #include "base/vec.h"
 
-/* Stands in comments where a person has to look. */
+/* Marks comments that the user must review. */
 #define DRAFT_CHECK "CHECK: "
 
 struct draft_row {
@@ -25,17 +24,17 @@ struct draft_row {
 
 struct draft {
     struct arena texts;
-    const char *name;         /* of the sweep */
-    const char *metric;       /* the objective */
-    const char *goal;         /* min or max */
-    VEC(const char *) title;  /* paragraphs of the comment at the top */
-    VEC(const char *) duties; /* paragraphs above the command */
-    VEC(const char *) words;  /* of the command, quoted; none: it has no command */
-    VEC(const char *) wishes; /* paragraphs above the objective */
+    const char *name;                /* of the sweep */
+    const char *metric;              /* the objective */
+    const char *goal;                /* min or max */
+    VEC(const char *) title;         /* paragraphs of the comment at the top */
+    VEC(const char *) command_notes; /* paragraphs above the command */
+    VEC(const char *) words; /* of the command, quoted; none: it has no command */
+    VEC(const char *) objective_notes; /* paragraphs above the objective */
     VEC(struct draft_row) space;
-    VEC(struct draft_row) left;  /* what is not searched: its word, "", and why */
-    VEC(struct draft_row) more;  /* further keys of the file, after the space */
-    VEC(struct draft_row) front; /* … and before the command */
+    VEC(struct draft_row) skipped;        /* settings: flag, "", and the reason */
+    VEC(struct draft_row) after_space;    /* other top-level keys */
+    VEC(struct draft_row) before_command; /* likewise */
 };
 
 void draft_init(struct draft *draft);
@@ -45,29 +44,34 @@ void draft_fini(struct draft *draft);
 
 /* A copy that lives as long as the draft. */
 const char *draft_keep(struct draft *draft, const char *fmt, ...) PRINTF_LIKE(2, 3);
-/* The same of a string as YAML, quoted where it must be. */
+/* The same for a string as a YAML scalar, quoted if necessary. */
 const char *draft_text(struct draft *draft, const char *text);
 
-/* Any text as a sweep's name: from its last path, without its ending. */
+/* Derives the sweep's name from a path: its last component without the extension. */
 void draft_set_name(struct draft *draft, const char *text);
 
-/* Appends a word that every trial gets as it is. */
+/* Appends a literal argument to the command. */
 void draft_add_word(struct draft *draft, struct str word);
-/* … and one with parameters in braces, which needs no quotes. */
+/* Appends an argument with placeholders in braces; it is not quoted. */
 void draft_add_template(struct draft *draft, const char *word);
 
 /* Makes the command a line for `sh -c`, whose words may hold variables. */
 void draft_wrap_shell(struct draft *draft);
 
-/* Whether a parameter of that name would get another one. */
+/* Whether the name is reserved or collides with another parameter. */
 bool draft_is_taken(const struct draft *draft, const char *name);
-/* A parameter of the space. Gives its name in the file: what the name may not hold
- * becomes
- * `_`, and one whose variable is taken gets a number. */
+/* Adds a parameter and returns its name in the file: invalid characters become `_`,
+ * and a name that is taken gets a number. */
 const char *draft_add_param(struct draft *draft,
                             struct str name,
                             const char *value,
                             const char *note);
+
+/* Adds a top-level key after the space. The strings are not copied. */
+void draft_add_key(struct draft *draft,
+                   const char *name,
+                   const char *value,
+                   const char *note);
 
 /* Appends the file. */
 void draft_print(const struct draft *draft, struct strbuf *out);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* entry_point.c – parameters that stand in files.
- * Owns nothing. Knows MLflow's format as far as parameters go, and what xgboost's
- * parameters are called. Does not check either file: who runs it does. */
+/* entry_point.c – reads parameters from an MLproject file or an xgboost
+ * configuration. Neither file is validated here. */
 #include "project/infer/entry_point.h"
 
 #include <math.h>
@@ -35,18 +34,18 @@ static enum setting_type type_named(const struct yaml_node *node)
 static void
 add_parameter(const char *name, const struct yaml_node *node, struct settings *out)
 {
-    const struct yaml_node *preset = node_get(node, "default");
-    const struct yaml_node *about = node_get(node, "description");
+    const struct yaml_node *default_value = node_get(node, "default");
+    const struct yaml_node *description = node_get(node, "description");
     struct setting setting = setting_named(out, str_from(name));
     setting.form = FORM_ENTRY;
     setting.type = type_named(node->kind == YAML_MAP ? node_get(node, "type") : node);
-    if (preset != NULL && preset->kind == YAML_SCALAR) {
-        setting_set_preset(out, &setting, str_from(preset->text));
+    if (default_value != NULL && default_value->kind == YAML_SCALAR) {
+        setting_set_default(out, &setting, str_from(default_value->text));
     }
-    if (about != NULL && about->kind == YAML_SCALAR) {
-        setting.about = settings_keep(out, str_from(about->text));
+    if (description != NULL && description->kind == YAML_SCALAR) {
+        setting.description = settings_keep(out, str_from(description->text));
     }
-    setting.required = preset == NULL;
+    setting.required = default_value == NULL;
     settings_add(out, &setting);
 }
 
@@ -81,10 +80,10 @@ enum err_code mlproject_read(struct str text,
 
 /* ---- xgboost ---- */
 
-/* Its defaults, from its page of parameters, and how far from them people go. */
+/* Defaults from xgboost's documentation, with commonly searched bounds. */
 static const struct {
     const char *name;
-    const char *preset;
+    const char *default_value;
     double low, high;
     enum setting_type type;
 } xgboost_params[] = {
@@ -117,7 +116,7 @@ static void set_param(struct settings *out, struct str name, struct str value)
             setting.type = xgboost_params[i].type;
             setting.low = xgboost_params[i].low;
             setting.high = xgboost_params[i].high;
-            setting_set_preset(out, &setting, value);
+            setting_set_default(out, &setting, value);
             settings_add(out, &setting);
         }
     }
@@ -125,7 +124,7 @@ static void set_param(struct settings *out, struct str name, struct str value)
 
 void xgboost_read(struct str config,
                   struct settings *out,
-                  struct objective_guess *objective)
+                  struct inferred_objective *objective)
 {
     struct str line = { 0 };
     struct str metric = { 0 };
@@ -149,12 +148,12 @@ void xgboost_read(struct str config,
     }
     for (size_t i = 0; i < ARRAY_LEN(xgboost_params); i++) {
         set_param(out, str_from(xgboost_params[i].name),
-                  str_from(xgboost_params[i].preset));
+                  str_from(xgboost_params[i].default_value));
     }
     bool known = false;
     metric = metric.len > 0 ? metric : STR_LIT("rmse");
-    *objective = (struct objective_guess){ .max = metric_is_max(metric, &known),
-                                           .sure = !str_eq_c(data, "train") };
+    *objective = (struct inferred_objective){ .max = metric_is_max(metric, &known),
+                                              .sure = !str_eq_c(data, "train") };
     (void)snprintf(objective->metric, sizeof objective->metric, "%.*s-%.*s",
                    STR_ARG(data), STR_ARG(metric));
 }

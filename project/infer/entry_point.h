@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* entry_point.h – programs whose parameters stand in a file: MLproject, and the
- * configuration of the `xgboost` program. */
+/* entry_point.h – programs whose parameters are declared in a file: MLproject, and
+ * the configuration of the `xgboost` program. */
 #ifndef PROJECT_INFER_ENTRY_POINT_H
 #define PROJECT_INFER_ENTRY_POINT_H
 
@@ -19,10 +19,10 @@ enum err_code mlproject_read(struct str text,
                              struct strbuf *command,
                              struct err *err) MUST_USE;
 
-/* `xgboost FILE name=value …`: what can be searched, with the file's values, and the
- * metric that it reports of the data it evaluates. */
+/* For `xgboost FILE name=value …`: reads the searchable parameters with the file's
+ * values, and the evaluation metric. */
 void xgboost_read(struct str config,
                   struct settings *out,
-                  struct objective_guess *objective);
+                  struct inferred_objective *objective);
 
 #endif

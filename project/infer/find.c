@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* find.c – searches in short text. Owns nothing. Knows PCRE2 through base/pattern.h and
- * how brackets nest. */
+/* find.c – one-off regular expression searches and bracket matching in short
+ * strings. */
 #include "project/infer/find.h"
 
 #include <string.h>

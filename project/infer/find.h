@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* find.h – a regular expression that is used once, on short text. */
+/* find.h – one-off regular expression searches and bracket matching in short
+ * strings. */
 #ifndef PROJECT_INFER_FIND_H
 #define PROJECT_INFER_FIND_H
 
@@ -9,14 +10,14 @@
 #include "base/pattern.h"
 #include "base/str.h"
 
-/* Searches from byte `from`. The pattern is a literal of this program. False: no match,
- * and *out is as it was. */
+/* Searches from byte `from`. The pattern must be a valid literal. Without a match,
+ * returns false and leaves *out unchanged. */
 bool find_from(const char *pattern,
                struct str text,
                size_t from,
                struct pattern_match *out);
 bool find(const char *pattern, struct str text, struct pattern_match *out);
-/* Just whether it is there. */
+/* Whether the pattern matches. */
 bool finds(const char *pattern, struct str text);
 
 /* '\0' beyond the end. */
@@ -24,7 +25,7 @@ char char_at(struct str text, size_t at);
 /* ASCII only, whatever the locale. */
 bool is_letter_or_digit(char c);
 
-/* Puts another character for each of one kind. */
+/* Replaces each `from` with `to`. */
 void replace_char(char *text, char from, char to);
 
 /* The bracket that closes the one at `at` ([, (, { or <), or text.len. Brackets within

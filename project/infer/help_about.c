@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* help_about.c – what a help says of one option: default, type, choices, bounds.
- * Owns nothing. Knows the phrases of the usual libraries. Does not know how their lists
- * are laid out. */
+/* help_about.c – reads an option's default, type, choices and bounds from its
+ * description in --help, as the common argument parsers phrase them. */
 #include "project/infer/help_text.h"
 
 #include <string.h>
@@ -13,8 +12,8 @@
 
 /* ---- default ---- */
 
-/* The value that begins at the front of the text: a quoted one, a list, or what stands
- * before the next bracket or separator. */
+/* The value at the start of the text: a quoted string, a list, or everything before
+ * the next bracket or separator. */
 static struct str value_at(struct str text)
 {
     char first = char_at(text, 0);
@@ -31,7 +30,8 @@ static struct str value_at(struct str text)
                : (struct str){ 0 };
 }
 
-/* Of several the last: argparse puts the true one behind what people wrote. */
+/* The last default counts: argparse appends the real one to the author's
+ * description. */
 static void
 read_preset(struct settings *owner, struct setting *setting, struct str text)
 {
@@ -42,24 +42,24 @@ read_preset(struct settings *owner, struct setting *setting, struct str text)
     struct pattern_match match;
     for (size_t from = 0; find_from(phrase, text, from, &match); from = match.end) {
         size_t at = (size_t)(match.whole.ptr - text.ptr) + match.whole.len;
-        setting->preset = NULL;
-        setting_set_preset(owner, setting, value_at(str_sub(text, at, SIZE_MAX)));
+        setting->default_value = NULL;
+        setting_set_default(owner, setting, value_at(str_sub(text, at, SIZE_MAX)));
     }
     struct str metavar = str_from(setting->metavar);
     if (find("\\(=(?<value>[^)]*)\\)", metavar, &match) /* boost, CLI11 */
         || find("^(?:U?INT|FLOAT|TEXT|ENUM|BOOLEAN)\\b.* \\[(?<value>[^\\]]*)\\]$",
                 metavar, &match)) {
-        setting_set_preset(owner, setting, match.groups[0]);
+        setting_set_default(owner, setting, match.groups[0]);
     }
 }
 
 /* ---- type ---- */
 
-static enum setting_type find_type(struct str metavar, struct str about)
+static enum setting_type find_type(struct str metavar, struct str description)
 {
     static const struct {
         const char *metavar;
-        const char *about;
+        const char *description;
         enum setting_type type;
     } table[] = {
         { "^<?(?i:PATH|FILE|FILENAME|DIR|DIRECTORY|FOLDER)\\b",
@@ -74,14 +74,15 @@ static enum setting_type find_type(struct str metavar, struct str about)
           SETTING_TEXT },
     };
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
-        if (finds(table[i].metavar, metavar) || finds(table[i].about, about)) {
+        if (finds(table[i].metavar, metavar)
+            || finds(table[i].description, description)) {
             return table[i].type;
         }
     }
     return SETTING_ANY;
 }
 
-static bool is_truth(const char *text)
+static bool is_boolean(const char *text)
 {
     return text != NULL && finds("^(?i:true|false)$", str_from(text));
 }
@@ -105,7 +106,7 @@ static void read_choices(struct settings *owner, struct setting *setting)
     if (find("(?:^|:)\\{(?<list>[^{}]+)\\}|^[\\[<](?<list2>[^|\\]>]+(?:\\|[^|\\]>]+)+)["
              "\\]>]",
              str_from(setting->metavar), &match)
-        || find("^ *<(?<list>[^|>]+(?:\\|[^|>]+)+)>", str_from(setting->about),
+        || find("^ *<(?<list>[^|>]+(?:\\|[^|>]+)+)>", str_from(setting->description),
                 &match)) {
         bool second = match.groups[0].ptr == NULL;
         add_choices(owner, setting, match.groups[second ? 1 : 0]);
@@ -133,7 +134,7 @@ static void read_bounds(struct setting *setting, struct str text)
 
 /* ---- all of it ---- */
 
-/* typer sets the word for the value into a column of its own. */
+/* typer prints the metavar in a separate column. */
 static void split_column(struct settings *owner, struct setting *setting)
 {
     struct pattern_match match;
@@ -141,10 +142,11 @@ static void split_column(struct settings *owner, struct setting *setting)
         && find(
             "^ *(?<word>(?:INTEGER|FLOAT|TEXT|PATH|FILE|FILENAME|DIRECTORY|BOOLEAN)(?: "
             "RANGE)?)(?= |$)",
-            str_from(setting->about), &match)) {
+            str_from(setting->description), &match)) {
         setting->metavar = settings_keep(owner, match.groups[0]);
-        setting->about = settings_keep(
-            owner, str_trim(str_sub(str_from(setting->about), match.end, SIZE_MAX)));
+        setting->description = settings_keep(
+            owner,
+            str_trim(str_sub(str_from(setting->description), match.end, SIZE_MAX)));
     }
 }
 
@@ -152,54 +154,55 @@ static enum setting_form find_form(const struct setting *setting, bool takes_val
 {
     bool value = takes_value || setting->metavar[0] != '\0'
                  || setting->type != SETTING_ANY
-                 || finds("^\\(.*\\); default: ", str_from(setting->about));
+                 || finds("^\\(.*\\); default: ", str_from(setting->description));
     if (!value) {
         return FORM_SWITCH;
     }
-    if (finds("\\btype: \\w+ +default: ", str_from(setting->about))) {
-        return FORM_JOINED; /* gflags takes booleans only so: -nesterov=false */
+    if (finds("\\btype: \\w+ +default: ", str_from(setting->description))) {
+        return FORM_JOINED; /* gflags accepts booleans only as -nesterov=false */
     }
     return strncmp(setting->flag, "--", 2) == 0 ? FORM_JOINED : FORM_APART;
 }
 
-/* What is left to say for a person: without what was read of it. */
-static struct str plain_about(struct str about)
+/* The description without the parts that were parsed. */
+static struct str plain_description(struct str description)
 {
     struct pattern_match match;
-    if (find("^ *<[^>]*>: *|^REQUIRED *|^[*] *", about, &match)) {
-        about = str_sub(about, match.end, SIZE_MAX);
+    if (find("^ *<[^>]*>: *|^REQUIRED *|^[*] *", description, &match)) {
+        description = str_sub(description, match.end, SIZE_MAX);
     }
-    if (find("^\\((?<text>[^()]*)\\)(?:;| +type:)", about, &match)) {
+    if (find("^\\((?<text>[^()]*)\\)(?:;| +type:)", description, &match)) {
         return match.groups[0];
     }
     return find(" *(?:[(\\[;,] *)?(?i:\\b(?:by |the )?defaults?\\b|\\btype: "
                 "|\\brequired\\b)| "
                 "*\\[(?:" NUM "<=?)?x[<>]",
-                about, &match)
-               ? str_sub(about, 0, (size_t)(match.whole.ptr - about.ptr))
-               : about;
+                description, &match)
+               ? str_sub(description, 0, (size_t)(match.whole.ptr - description.ptr))
+               : description;
 }
 
 void help_describe(struct settings *owner, struct setting *setting, bool takes_value)
 {
     split_column(owner, setting);
     struct str metavar = str_from(setting->metavar);
-    struct str about = str_from(setting->about);
-    char *AUTO_FREE both = mem_printf("%s  %s", setting->metavar, setting->about);
+    struct str description = str_from(setting->description);
+    char *AUTO_FREE both = mem_printf("%s  %s", setting->metavar, setting->description);
     if (setting->type == SETTING_ANY) {
-        setting->type = find_type(metavar, about);
+        setting->type = find_type(metavar, description);
     }
     read_choices(owner, setting);
     read_bounds(setting, str_from(both));
-    read_preset(owner, setting, about);
+    read_preset(owner, setting, description);
     setting->form =
         setting->off != NULL ? FORM_SWITCH : find_form(setting, takes_value);
     if (setting->form != FORM_SWITCH && setting->type == SETTING_ANY
-        && is_truth(setting->preset)) {
+        && is_boolean(setting->default_value)) {
         setting->type = SETTING_BOOL;
     }
     setting->many = finds("\\.\\.\\.|^(\\w+) \\1(?: |$)", metavar);
     setting->required = finds(
         "\\[required\\]|(?:^|[;,\\[] ?)required\\]|\\bREQUIRED\\b", str_from(both));
-    setting->about = settings_keep(owner, str_trim(plain_about(about)));
+    setting->description =
+        settings_keep(owner, str_trim(plain_description(description)));
 }

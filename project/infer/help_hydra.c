@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* help_hydra.c – a Hydra program's configuration, whose keys are its parameters.
- * Owns nothing. Knows the frame that Hydra prints around it. */
+/* help_hydra.c – reads the configuration that a Hydra program prints; its keys are
+ * the parameters. */
 #include "project/infer/help_text.h"
 
 #include <string.h>
@@ -15,8 +15,8 @@ static struct str up_to(struct str text, const char *mark)
     return str_sub(text, 0, str_find(text, str_from(mark)));
 }
 
-/* Between "== Config ==", with a line that says how to override it, and the next part.
- */
+/* The configuration: after "== Config ==" and its line about overrides, up to the
+ * next section. */
 static struct str config_of(struct str text)
 {
     const struct str title = STR_LIT("== Config ==\n");
@@ -27,7 +27,8 @@ static struct str config_of(struct str text)
     return up_to(up_to(config, "\n== "), "\nPowered by");
 }
 
-/* "[64,32]", as Hydra takes lists; false: it holds more than scalars. */
+/* Prints a list in Hydra's syntax, "[64,32]". Returns false unless all items are
+ * scalars. */
 static bool print_list(const struct yaml_node *node, struct strbuf *out)
 {
     strbuf_addc(out, '[');
@@ -70,13 +71,13 @@ add_leaf(const char *name, const struct yaml_node *node, struct settings *out)
     setting.form = FORM_PLAIN;
     if (node->kind == YAML_SEQ) {
         if (node->len > 0 && print_list(node, &list)) {
-            setting_set_preset(out, &setting, strbuf_str(&list));
+            setting_set_default(out, &setting, strbuf_str(&list));
         }
     } else if (strcmp(node->text, "???") == 0) {
         setting.required = true;
     } else {
         setting.type = type_of(node);
-        setting_set_preset(out, &setting, str_from_n(node->text, node->text_len));
+        setting_set_default(out, &setting, str_from_n(node->text, node->text_len));
     }
     settings_add(out, &setting);
 }

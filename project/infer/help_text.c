@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* help_text.c – lists of options as programs print them.
- * Owns nothing. Knows how the usual libraries lay them out; tests/unit/cli/start/help
- * has what they print. Does not know which options are worth searching.
+/* help_text.c – splits --help output into options. tests/fixtures/help has samples
+ * from the common argument parsers.
  *
- * An entry is a line that begins with an option, and the deeper ones below it:
+ * An entry is a line that begins with an option, and the indented lines below it:
  *
  *     -l LR, --lr LR   initial learning rate (default: 0.1)
- *     ^^^^^^^^^^^^^^   its head: flags, and what stands for a value
- *                      ^^^^ what the help says of it */
+ *     ^^^^^^^^^^^^^^   its head: flags and metavar
+ *                      ^^^^ its description */
 #include "project/infer/help_text.h"
 
 #include <ctype.h>
@@ -17,7 +16,7 @@
 
 /* ---- cleaning ---- */
 
-/* Bytes of an escape sequence at the front, 0: none. */
+/* Length of the escape sequence at the start of the text, or 0. */
 static size_t escape_len(struct str text)
 {
     struct pattern_match match;
@@ -30,7 +29,7 @@ static size_t escape_len(struct str text)
                : 0;
 }
 
-/* Lines of a frame: U+2500 to U+257F. */
+/* Box-drawing characters: U+2500 to U+257F. */
 static bool is_box(struct str text)
 {
     return text.len > 2 && text.ptr[0] == '\xE2'
@@ -66,7 +65,7 @@ void help_clean(struct str text, struct strbuf *out)
 
 /* ---- heads ---- */
 
-static size_t blanks_at(struct str line, size_t at)
+static size_t spaces_at(struct str line, size_t at)
 {
     size_t n = 0;
     while (at + n < line.len && line.ptr[at + n] == ' ') {
@@ -75,9 +74,9 @@ static size_t blanks_at(struct str line, size_t at)
     return n;
 }
 
-/* Columns part a head from what is said of it, but also its own parts:
- * "-h,     --help", "--lr       <float>". */
-static bool goes_on(struct str line, size_t at)
+/* Wide gaps separate a head from its description, but also occur within a head: "-h,
+ * --help", "--lr       <float>". */
+static bool head_continues(struct str line, size_t at)
 {
     return char_at(line, at) == '<'
            || (char_at(line, at) == '-' && finds("^--?[A-Za-z]", str_sub(line, at, 8)));
@@ -89,14 +88,14 @@ static size_t head_len(struct str line)
     size_t i = 0;
     while (i < line.len) {
         char c = line.ptr[i];
-        size_t blanks = blanks_at(line, i);
+        size_t blanks = spaces_at(line, i);
         if (c == '(' && char_at(line, i + 1) != '=') {
             return i; /* gflags: "-lr (learning rate)" */
         }
         if (c == ':' && (i + 1 == line.len || line.ptr[i + 1] == ' ')) {
             return i;
         }
-        if (blanks > 1 && !goes_on(line, i + blanks)) {
+        if (blanks > 1 && !head_continues(line, i + blanks)) {
             return i;
         }
         if (strchr("[{<(", c) != NULL) {
@@ -112,21 +111,21 @@ static size_t head_len(struct str line)
 }
 
 /* "--[no]nesterov" is --nesterov=true or =false. */
-static const char *both_ways(struct str flag, struct settings *owner)
+static const char *expand_negatable(struct str flag, struct settings *owner)
 {
     char *AUTO_FREE text =
         mem_printf("--%.*s", STR_ARG(str_sub(flag, str_chr(flag, ']') + 1, SIZE_MAX)));
     return settings_keep(owner, str_from(text));
 }
 
-static bool undoes(struct str flag, const char *other)
+static bool negates(struct str flag, const char *other)
 {
     return str_starts(flag, STR_LIT("--no")) && strncmp(other, "--", 2) == 0
            && str_ends(flag, str_from(other + 2));
 }
 
-/* Takes the flags of a head: the first long one counts, else the first. Gives what
- * stands behind the last. */
+/* Reads the flags of a head and uses the first long one, or else the first. Returns
+ * the text after the last flag. */
 static struct str
 read_flags(struct str head, struct settings *owner, struct setting *out)
 {
@@ -138,9 +137,9 @@ read_flags(struct str head, struct settings *owner, struct setting *out)
         struct str flag = match.groups[0];
         rest = str_sub(head, (size_t)(flag.ptr - head.ptr) + flag.len, SIZE_MAX);
         if (str_starts(flag, STR_LIT("--["))) {
-            out->flag = both_ways(flag, owner);
+            out->flag = expand_negatable(flag, owner);
             out->type = SETTING_BOOL;
-        } else if (undoes(flag, out->flag)) {
+        } else if (negates(flag, out->flag)) {
             out->off = settings_keep(owner, flag);
         } else if (out->flag[0] == '\0'
                    || (out->flag[1] != '-' && str_starts(flag, STR_LIT("--")))) {
@@ -157,7 +156,7 @@ read_flags(struct str head, struct settings *owner, struct setting *out)
 
 /* Lines of one entry, joined. */
 struct entry {
-    struct strbuf about;
+    struct strbuf description;
     struct str head; /* view into the text */
     size_t indent;
     bool open;
@@ -166,20 +165,21 @@ struct entry {
 
 static void end_entry(struct entry *entry, struct settings *out)
 {
-    struct str about = str_trim(strbuf_str(&entry->about));
+    struct str description = str_trim(strbuf_str(&entry->description));
     if (entry->open && entry->head.len > 0) {
         struct setting setting = setting_named(out, STR_LIT(""));
         struct str metavar = read_flags(entry->head, out, &setting);
         setting.metavar = settings_keep(out, metavar);
-        setting.about = settings_keep(out, about);
+        setting.description = settings_keep(out, description);
         help_describe(out, &setting, entry->touching);
         settings_add(out, &setting);
     }
-    strbuf_reset(&entry->about);
+    strbuf_reset(&entry->description);
     entry->open = false;
 }
 
-/* Whether a line is an option of its own: "-s 0 and 2" below one is a text about it. */
+/* Whether the line begins a new option. An indented "-s 0 and 2" continues a
+ * description. */
 static bool is_option(struct str line, size_t indent, size_t least)
 {
     return finds("^--?[A-Za-z?\\[]", str_sub(line, indent, 8))
@@ -196,19 +196,19 @@ static void begin_entry(struct entry *entry, struct str line, size_t indent)
         colon && entry->head.len == len && str_chr(entry->head, ' ') == len;
     entry->indent = indent;
     entry->open = true;
-    strbuf_add_str(&entry->about,
+    strbuf_add_str(&entry->description,
                    str_trim(str_sub(text, colon ? len + 1 : len, SIZE_MAX)));
 }
 
 static void read_entries(struct str text, struct settings *out)
 {
-    struct entry entry = { .about = STRBUF_INIT(HELP_BYTES_MAX) };
-    size_t least = SIZE_MAX; /* how deep the first option with one dash stands */
+    struct entry entry = { .description = STRBUF_INIT(HELP_BYTES_MAX) };
+    size_t least = SIZE_MAX; /* indentation of the first option with one dash */
     struct str line = { 0 };
     while (str_split_next(&text, '\n', &line)) {
-        size_t indent = blanks_at(line, 0);
+        size_t indent = spaces_at(line, 0);
         if (str_starts(str_sub(line, indent, 2), STR_LIT("* "))) {
-            indent += 1 + blanks_at(line, indent + 1); /* typer: it is required */
+            indent += 1 + spaces_at(line, indent + 1); /* typer: it is required */
         }
         if (is_option(line, indent, least)) {
             end_entry(&entry, out);
@@ -217,12 +217,12 @@ static void read_entries(struct str text, struct settings *out)
         } else if (entry.open && (indent == line.len || indent <= entry.indent)) {
             end_entry(&entry, out);
         } else if (entry.open) {
-            strbuf_addc(&entry.about, ' ');
-            strbuf_add_str(&entry.about, str_trim(line));
+            strbuf_addc(&entry.description, ' ');
+            strbuf_add_str(&entry.description, str_trim(line));
         }
     }
     end_entry(&entry, out);
-    strbuf_fini(&entry.about);
+    strbuf_fini(&entry.description);
 }
 
 void help_read(struct str text, struct settings *out)

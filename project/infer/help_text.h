@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* help_text.h – reads what programs answer to --help. */
+/* help_text.h – parses the output of --help. */
 #ifndef PROJECT_INFER_HELP_TEXT_H
 #define PROJECT_INFER_HELP_TEXT_H
 
@@ -9,36 +9,35 @@
 #include "base/strbuf.h"
 #include "project/infer/settings.h"
 
-/* Longer help is not read to its end. */
+/* Longer output is truncated. */
 #define HELP_BYTES_MAX ((size_t)1024 * 1024)
 
-/* Appends the text without colours, boxes and tabs, every character as wide as before.
- */
+/* Appends the text without colours, box drawing and tabs, preserving the columns. */
 void help_clean(struct str text, struct strbuf *out);
 
 /* Adds the options that a cleaned text lists: argparse, click and typer, absl, gflags,
  * R's optparse, cxxopts, CLI11, boost, and what people write by hand in such a form. */
 void help_read(struct str text, struct settings *out);
 
-/* The part of it that reads what is said of one option: default, type, choices, bounds.
- * takes_value: it has one although nothing stands for it. */
+/* Reads default, type, choices and bounds from one option's description.
+ * takes_value: the option has a value even without a metavar. */
 void help_describe(struct settings *owner, struct setting *setting, bool takes_value);
 
-/* What Hydra prints of a configuration: `name: value` lines, nested. False: the text is
- * not Hydra's. */
+/* Reads Hydra's nested `name: value` lines. Returns false if the text is not from
+ * Hydra. */
 bool help_read_hydra(struct str text, struct settings *out);
 
-/* What stands behind "usage:", up to the next empty line or title; or nothing. */
+/* The text after "usage:" up to the next empty line or heading; may be empty. */
 struct str help_usage_line(struct str text);
 
-/* What its usage line asks for. */
+/* The arguments that the usage line requires. */
 #define USAGE_WORDS_MAX 8
 struct usage {
     struct str words[USAGE_WORDS_MAX]; /* positional arguments, as "data" */
     size_t words_len;
-    bool command; /* one of its commands must be named: `train.py fit` */
+    bool command; /* a subcommand is required: `train.py fit` */
 };
-/* Marks required options and gives the rest. Views into the text. */
+/* Marks required options and returns the other arguments, as views into the text. */
 struct usage help_usage(struct str text, const struct settings *settings);
 
 #endif

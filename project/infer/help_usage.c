@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* help_usage.c – the usage line: what a program cannot do without.
- * Owns nothing. Knows that brackets hold what may be left out. */
+/* help_usage.c – finds the required arguments in a usage line; optional ones are in
+ * brackets. */
 #include "project/infer/help_text.h"
 
 #include <string.h>

@@ -22,7 +22,7 @@ struct init {
     struct strbuf help; /* `usage` points into it */
     struct strbuf source;
     struct strbuf mlproject;
-    struct objective_guess objective;
+    struct inferred_objective objective;
     struct draft draft;
 };
 
@@ -52,7 +52,7 @@ static bool holds(struct str text, const char *words)
     return str_find(text, str_from(words)) < text.len;
 }
 
-/* A training prints no such words, but may print lines that begin with dashes. */
+/* Training output may also have lines that begin with dashes, but not these words. */
 static bool is_help(struct str text)
 {
     return holds(text, "sage:") || holds(text, "ptions") || holds(text, "--help")
@@ -68,8 +68,8 @@ static struct str last_line(struct str text)
     return str_trim(line);
 }
 
-/* Why the source has to tell what the help did not. */
-static void say_no_help(struct init *init, enum err_code code)
+/* Warns that --help listed no options, and names the fallback. */
+static void warn_no_help(struct init *init, enum err_code code)
 {
     const char *command = typed(init);
     const char *instead = init->settings.list.len > 0
@@ -90,7 +90,7 @@ static void say_no_help(struct init *init, enum err_code code)
     }
 }
 
-/* Its help has the configuration, unless the program has a help of its own. */
+/* Hydra's help includes the configuration, unless the program replaces the help. */
 static void read_hydra(struct init *init)
 {
     struct err ignored = { 0 };
@@ -120,7 +120,7 @@ static void read_help(struct init *init, enum err_code code)
     }
 }
 
-static enum err_code ask_program(struct init *init, struct err *err)
+static enum err_code inspect_program(struct init *init, struct err *err)
 {
     struct str source = strbuf_str(&init->source);
     init->objective = source_objective(source);
@@ -139,7 +139,7 @@ static enum err_code ask_program(struct init *init, struct err *err)
     read_help(init, code);
     if (init->settings.list.len == 0 && code != ERR_TIMEOUT
         && init->program.words[init->program.len] != NULL) {
-        /* Its arguments came first, and it did not like or obeyed them. */
+        /* The user's arguments may have kept it from printing its help. */
         strbuf_reset(&init->help);
         code = program_help(&init->program, true, "--help", &init->help, err);
         read_help(init, code);
@@ -152,7 +152,7 @@ static enum err_code ask_program(struct init *init, struct err *err)
     }
     if (init->settings.list.len == 0) {
         source_read(source, &init->settings);
-        say_no_help(init, code);
+        warn_no_help(init, code);
     } else {
         source_describe(source, &init->settings);
     }
@@ -174,10 +174,10 @@ static enum err_code draft_program(struct init *init, struct err *err)
         struct strbuf AUTO_STRBUF config = STRBUF_INIT(YAML_BYTES_MAX);
         code = fsx_read_text(words[1], &config, err);
         xgboost_read(strbuf_str(&config), &init->settings, &init->objective);
-        init->program.len = 2; /* the file comes before what it is given */
+        init->program.len = 2; /* the configuration file precedes the overrides */
     } else {
         program_source(&init->program, &init->source);
-        code = ask_program(init, err);
+        code = inspect_program(init, err);
     }
     if (code != ERR_OK) {
         return code;
@@ -191,23 +191,23 @@ static enum err_code draft_program(struct init *init, struct err *err)
     if (init->draft.space.len > 0) {
         return ERR_OK;
     }
-    struct strbuf AUTO_STRBUF asked = STRBUF_INIT(ERR_MSG_SIZE);
+    struct strbuf AUTO_STRBUF positionals = STRBUF_INIT(ERR_MSG_SIZE);
     for (size_t i = 0; i < init->usage.words_len; i++) {
-        strbuf_addf(&asked, "%s%.*s", i == 0 ? ", which takes " : " ",
+        strbuf_addf(&positionals, "%s%.*s", i == 0 ? ", which takes " : " ",
                     STR_ARG(init->usage.words[i]));
     }
     return err_set(
         err, ERR_INVALID,
         "found no hyperparameter of '%s'%s: give those to search with usual values, as "
         "in winnow init %s %s",
-        typed(init), strbuf_cstr(&asked), typed(init),
-        asked.len > 0 ? "0.1" : "--lr 0.1");
+        typed(init), strbuf_cstr(&positionals), typed(init),
+        positionals.len > 0 ? "0.1" : "--lr 0.1");
 }
 
 /* ---- MLproject ---- */
 
-/* The MLproject that the first word names, itself or by its folder. Owned; NULL: none.
- */
+/* The MLproject file that the argument names, directly or by its directory. Owned;
+ * NULL if there is none. */
 static char *find_mlproject(const char *word)
 {
     const char *slash = strrchr(word, '/');
@@ -219,14 +219,15 @@ static char *find_mlproject(const char *word)
     return fsx_is_dir(word) && fsx_exists(inside) ? mem_take(&inside) : NULL;
 }
 
-/* The script that an entry point's command runs tells what it prints. */
-static void read_entry_source(struct init *init, const char *folder, struct str command)
+/* Infers the objective from the script that the entry point runs. */
+static void
+read_entry_source(struct init *init, const char *directory, struct str command)
 {
     struct str word = { 0 };
     while (str_split_next(&command, ' ', &word)) {
         if (str_ends(word, STR_LIT(".py")) || str_ends(word, STR_LIT(".R"))) {
             char *AUTO_FREE name = mem_strndup(word.ptr, word.len);
-            char *AUTO_FREE path = fsx_path_join(folder, name);
+            char *AUTO_FREE path = fsx_path_join(directory, name);
             char *words[] = { path, NULL };
             const struct program program = { .words = words, .len = 1 };
             program_source(&program, &init->source);
@@ -242,7 +243,7 @@ draft_mlproject(struct init *init, const char *path, struct err *err)
     const char *entry =
         init->program.words[1] != NULL ? init->program.words[1] : "main";
     const char *slash = strrchr(path, '/');
-    char *AUTO_FREE folder =
+    char *AUTO_FREE directory =
         slash == NULL ? mem_strdup(".") : mem_strndup(path, (size_t)(slash - path));
     if (fsx_read_text(path, &init->mlproject, err) != ERR_OK
         || mlproject_read(strbuf_str(&init->mlproject), path, entry, &init->settings,
@@ -250,19 +251,19 @@ draft_mlproject(struct init *init, const char *path, struct err *err)
                != ERR_OK) {
         return err->code;
     }
-    read_entry_source(init, folder, strbuf_str(&command));
+    read_entry_source(init, directory, strbuf_str(&command));
     source_describe(strbuf_str(&init->source), &init->settings);
     entry_draft(&init->settings, &init->draft);
     char *AUTO_FREE real = NULL;
-    if (fsx_real_path(folder, &real, err) != ERR_OK) {
+    if (fsx_real_path(directory, &real, err) != ERR_OK) {
         return err->code;
     }
     draft_set_name(&init->draft, strcmp(entry, "main") == 0 ? real : entry);
     struct draft_row project = { .name = "project", .note = "" };
-    project.value =
-        draft_keep(&init->draft, "{path: %s, entry: %s}",
-                   draft_text(&init->draft, folder), draft_text(&init->draft, entry));
-    vec_push(&init->draft.front, project);
+    project.value = draft_keep(&init->draft, "{path: %s, entry: %s}",
+                               draft_text(&init->draft, directory),
+                               draft_text(&init->draft, entry));
+    vec_push(&init->draft.before_command, project);
     return init->draft.space.len > 0
                ? ERR_OK
                : err_set(err, ERR_INVALID, "%s: entry point '%s' has no hyperparameter",
@@ -273,24 +274,24 @@ draft_mlproject(struct init *init, const char *path, struct err *err)
 
 static void draft_objective(struct init *init)
 {
-    const struct objective_guess *guess = &init->objective;
+    const struct inferred_objective *objective = &init->objective;
     struct draft *draft = &init->draft;
-    const char *wish = NULL;
-    if (guess->metric[0] == '\0') {
-        wish = DRAFT_CHECK
+    const char *note = NULL;
+    if (objective->metric[0] == '\0') {
+        note = DRAFT_CHECK
             "the metric to optimise, and whether its goal is min or max. `winnow plan "
             "FILE --try` runs one trial and shows all metrics that it prints.";
     } else {
-        draft->metric = draft_keep(draft, "%s", guess->metric);
-        draft->goal = guess->max ? "max" : "min";
-        wish = draft_keep(draft, "%s%s%s%s",
-                          guess->sure ? ""
-                                      : DRAFT_CHECK "is this the metric to optimise? ",
-                          guess->others[0] != '\0' ? "The program also prints " : "",
-                          guess->others, guess->others[0] != '\0' ? "." : "");
+        draft->metric = draft_keep(draft, "%s", objective->metric);
+        draft->goal = objective->max ? "max" : "min";
+        note = draft_keep(
+            draft, "%s%s%s%s",
+            objective->sure ? "" : DRAFT_CHECK "is this the metric to optimise? ",
+            objective->others[0] != '\0' ? "The program also prints " : "",
+            objective->others, objective->others[0] != '\0' ? "." : "");
     }
-    if (wish[0] != '\0') {
-        vec_push(&draft->wishes, wish);
+    if (note[0] != '\0') {
+        vec_push(&draft->objective_notes, note);
     }
 }
 
@@ -314,15 +315,15 @@ static void draft_rest(struct init *init)
                         file, file));
     draft_objective(init);
     for (size_t i = 0; i < ARRAY_LEN(rest); i++) {
-        vec_push(&draft->more, rest[i]);
+        vec_push(&draft->after_space, rest[i]);
     }
 }
 
-/* Programs run in the folder where they were asked, wherever the file is written. */
-static enum err_code draft_folder(struct init *init, struct err *err)
+/* Trials run in the current directory, wherever the file is written. */
+static enum err_code draft_directory(struct init *init, struct err *err)
 {
     char *AUTO_FREE here = NULL;
-    if (strchr(init->file, '/') == NULL || init->draft.front.len > 0) {
+    if (strchr(init->file, '/') == NULL || init->draft.before_command.len > 0) {
         return ERR_OK;
     }
     if (fsx_real_path(".", &here, err) != ERR_OK) {
@@ -331,7 +332,7 @@ static enum err_code draft_folder(struct init *init, struct err *err)
     struct draft_row project = { .name = "project", .note = "" };
     project.value =
         draft_keep(&init->draft, "{path: %s}", draft_text(&init->draft, here));
-    vec_push(&init->draft.front, project);
+    vec_push(&init->draft.before_command, project);
     return ERR_OK;
 }
 
@@ -341,7 +342,7 @@ static enum err_code draft_file(struct init *init, struct strbuf *text, struct e
     enum err_code code = mlproject != NULL ? draft_mlproject(init, mlproject, err)
                                            : draft_program(init, err);
     if (code == ERR_OK) {
-        code = draft_folder(init, err);
+        code = draft_directory(init, err);
     }
     if (code != ERR_OK) {
         return code;

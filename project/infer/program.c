@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* program.c – runs a program for its help and reads its source.
- * Owns the child while it runs. Knows how interpreters are called and where Python
- * looks for modules. Does not know what help or source mean. */
+/* program.c – runs a program with --help, and reads its source and the Python
+ * modules that it imports. */
 #include "project/infer/program.h"
 
 #include <string.h>
@@ -17,7 +16,7 @@
 
 /* Frameworks take long to import; a training takes longer. */
 #define HELP_MS 30000
-/* One that trains instead of printing its help must not fill the disk. */
+/* A program that trains instead of printing its help must not fill the disk. */
 #define HELP_FILE_BYTES_MAX ((uint64_t)64 * 1024 * 1024)
 
 static bool is_script(const char *word)
@@ -52,7 +51,7 @@ enum err_code program_help(const struct program *program,
                            struct strbuf *out,
                            struct err *err)
 {
-    /* Wide, so that nothing is wrapped or cut, and plain. */
+    /* Requests wide output without colours, so that no line is wrapped or truncated. */
     static const char *const environment[] = { "COLUMNS=400",        "TERM=dumb",
                                                "NO_COLOR=1",         "FORCE_COLOR",
                                                "PYTHONUNBUFFERED=1", NULL };
@@ -80,7 +79,7 @@ enum err_code program_help(const struct program *program,
 
 /* ---- source ---- */
 
-/* False: no such file, or not a text. */
+/* Returns false if the file is missing or binary. */
 static bool add_file(const char *path, struct strbuf *out)
 {
     struct strbuf AUTO_STRBUF text = STRBUF_INIT(SOURCE_BYTES_MAX / 4);
@@ -95,12 +94,12 @@ static bool add_file(const char *path, struct strbuf *out)
     return true;
 }
 
-/* "pkg.train" below a folder. */
-static bool add_module(const char *folder, struct str name, struct strbuf *out)
+/* Adds a module such as "pkg.train" from a directory. */
+static bool add_module(const char *directory, struct str name, struct strbuf *out)
 {
     static const char *const ends[] = { ".py", "/__main__.py", "/__init__.py" };
-    char *AUTO_FREE base = mem_printf("%s/%.*s", folder, STR_ARG(name));
-    replace_char(base + strlen(folder), '.', '/');
+    char *AUTO_FREE base = mem_printf("%s/%.*s", directory, STR_ARG(name));
+    replace_char(base + strlen(directory), '.', '/');
     for (size_t i = 0; i < ARRAY_LEN(ends); i++) {
         char *AUTO_FREE path = mem_printf("%s%s", base, ends[i]);
         if (add_file(path, out)) {
@@ -110,8 +109,9 @@ static bool add_module(const char *folder, struct str name, struct strbuf *out)
     return false;
 }
 
-/* What its import lines name, if it lies beside it or here; not what these import. */
-static void add_imports(const char *folder, struct strbuf *out)
+/* Adds the directly imported modules that are in the script's directory or the
+ * current one. */
+static void add_imports(const char *directory, struct strbuf *out)
 {
     char *AUTO_FREE copy = mem_strndup(strbuf_cstr(out), out->len);
     struct str rest = str_from(copy);
@@ -120,13 +120,14 @@ static void add_imports(const char *folder, struct strbuf *out)
         struct pattern_match match;
         if ((str_starts(line, STR_LIT("from")) || str_starts(line, STR_LIT("import")))
             && find("^(?:from|import) +\\.?(?<name>[\\w.]+)", line, &match)
-            && !add_module(folder, match.groups[0], out) && strcmp(folder, ".") != 0) {
+            && !add_module(directory, match.groups[0], out)
+            && strcmp(directory, ".") != 0) {
             add_module(".", match.groups[0], out);
         }
     }
 }
 
-/* The source that a compiled program was most likely made of. */
+/* Adds the likely source file of a compiled program. */
 static void add_compiled(const char *path, struct strbuf *out)
 {
     static const char *const ends[] = { ".cpp", ".cc", ".cxx", ".c",
@@ -155,10 +156,10 @@ void program_source(const struct program *program, struct strbuf *out)
     const char *last = program->words[program->len - 1];
     bool module = is_module(program);
     const char *end = strrchr(last, module ? '.' : '/');
-    char *AUTO_FREE folder =
+    char *AUTO_FREE directory =
         end == NULL ? mem_strdup(".") : mem_strndup(last, (size_t)(end - last));
     if (module && end != NULL) {
-        replace_char(folder, '.', '/');
+        replace_char(directory, '.', '/');
     }
     if (module) {
         add_module(".", str_from(last), out);
@@ -168,6 +169,6 @@ void program_source(const struct program *program, struct strbuf *out)
         return;
     }
     if (module || str_ends(str_from(last), STR_LIT(".py"))) {
-        add_imports(folder, out);
+        add_imports(directory, out);
     }
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* program.h – asks a program for its help, and finds its source. Blocking. */
+/* program.h – runs a program with --help, and finds its source. Blocking. */
 #ifndef PROJECT_INFER_PROGRAM_H
 #define PROJECT_INFER_PROGRAM_H
 
@@ -10,8 +10,8 @@
 #include "base/err.h"
 #include "base/strbuf.h"
 
-/* A command as the user typed it; its first `len` words run the program, what follows
- * is for the program itself. */
+/* The user's command. The first `len` words start the program; the rest are its
+ * arguments. */
 struct program {
     char *const *words; /* ends in NULL */
     size_t len;
@@ -21,22 +21,20 @@ struct program {
  * `./train`. */
 size_t program_len(char *const *words);
 
-/* Runs the command, or with `bare` only its program, with a further word, --help as a
- * rule, without a terminal and for at most 30 seconds, and appends what it prints,
- * cleaned (help_text.h). ERR_TIMEOUT: it did something else; ERR_STATE: it failed,
- * which those that print their usage then do too; ERR_NOTFOUND: there is no such
- * program. */
+/* Runs the command (with `bare`, without its arguments) with `word` appended,
+ * usually --help, without a terminal and for at most 30 seconds. Appends its cleaned
+ * output (help_text.h). ERR_TIMEOUT: it did not exit; ERR_STATE: it failed, possibly
+ * after printing its usage; ERR_NOTFOUND: there is no such program. */
 enum err_code program_help(const struct program *program,
                            bool bare,
                            const char *word,
                            struct strbuf *out,
                            struct err *err) MUST_USE;
 
-/* Whether its source is what runs, and not just what it was made of. */
+/* Whether the program is interpreted rather than compiled. */
 bool program_is_script(const struct program *program);
 
-/* Appends the program's source and what it imports from beside it, if they are there.
- */
+/* Appends the program's source and its local imports, if they are found. */
 void program_source(const struct program *program, struct strbuf *out);
 
 #endif

@@ -1,23 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* search_range.c – likely ranges of hyperparameters.
- * Owns the tables of names. Knows what settings of learning programs are called and how
- * far from their defaults good values lie. Does not know where a setting comes from. */
+/* search_range.c – chooses a search range for a setting from its name and default,
+ * using tables of common hyperparameter names. */
 #include "project/infer/search_range.h"
 
 #include <ctype.h>
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/num.h"
 #include "core/spec/spec_sections.h"
+#include "project/infer/distribution.h"
 #include "project/infer/find.h"
 
 enum {
-    NAME_SIZE = 128
+    NAME_SIZE = 128,
+    DIGITS = 6 /* so that 0.1 / 100 is not 0.0010000000000000002 */
 };
 
-static char small(char c)
+static char to_lower(char c)
 {
     return (char)tolower((unsigned char)c);
 }
@@ -29,12 +29,12 @@ static void end_word(char *name, size_t *len)
     }
 }
 
-/* "--learning-rate", "learningRate" and "optim.learning_rate" end in "_learning_rate_":
- * each word of a name stands between two underscores. */
+/* Normalises a flag so that each word is between underscores: "--learning-rate",
+ * "learningRate" and "optim.learning_rate" all end in "_learning_rate_". */
 static void normal_name(const char *flag, char name[NAME_SIZE])
 {
     size_t len = 1;
-    bool low = false; /* the character before was a small letter */
+    bool low = false; /* the previous character was lower case */
     name[0] = '_';
     for (const char *at = flag; *at != '\0' && len + 3 < NAME_SIZE; at++) {
         bool capital = *at >= 'A' && *at <= 'Z';
@@ -42,7 +42,7 @@ static void normal_name(const char *flag, char name[NAME_SIZE])
             end_word(name, &len);
         }
         if (is_letter_or_digit(*at)) {
-            name[len++] = small(*at);
+            name[len++] = to_lower(*at);
         }
         low = *at >= 'a' && *at <= 'z';
     }
@@ -50,12 +50,12 @@ static void normal_name(const char *flag, char name[NAME_SIZE])
     name[len] = '\0';
 }
 
-/* ---- what is no hyperparameter ---- */
+/* ---- settings that are not hyperparameters ---- */
 
 static const struct {
     const char *names;
-    const char *why; /* NULL: not even told */
-} left[] = {
+    const char *why; /* NULL: not listed in the file */
+} skipped_names[] = {
     { "^_(?:h|help\\w*|version|usage|config|cfg|print_config|install_completion|"
       "show_completion|flagfile|fromenv|tryfromenv|undefok|tab_completion_\\w+|"
       "only_check_args|pdb|pdb_post_mortem|profile_file|run_with_\\w+|"
@@ -92,27 +92,31 @@ static const struct {
       "what it does beside, not what it learns" },
 };
 
-static bool is_left(const struct setting *setting, const char *name, struct guess *out)
+static bool
+is_skipped(const struct setting *setting, const char *name, struct range_choice *out)
 {
     bool path = setting->type == SETTING_PATH
-                || (setting->preset != NULL && strchr(setting->preset, '/') != NULL);
+                || (setting->default_value != NULL
+                    && strchr(setting->default_value, '/') != NULL);
     for (size_t i = 0;
-         i < ARRAY_LEN(left) && !finds("_train_batch_size_$", str_from(name)); i++) {
-        if (finds(left[i].names, str_from(name))) {
-            *out =
-                (struct guess){ .kind = left[i].why == NULL ? GUESS_HIDE : GUESS_LEAVE,
-                                .why = left[i].why };
+         i < ARRAY_LEN(skipped_names) && !finds("_train_batch_size_$", str_from(name));
+         i++) {
+        if (finds(skipped_names[i].names, str_from(name))) {
+            *out = (struct range_choice){ .kind = skipped_names[i].why == NULL
+                                                      ? RANGE_HIDE
+                                                      : RANGE_SKIP,
+                                          .why = skipped_names[i].why };
             return true;
         }
     }
-    *out = (struct guess){ .kind = GUESS_LEAVE, .why = "names files" };
+    *out = (struct range_choice){ .kind = RANGE_SKIP, .why = "names files" };
     return path;
 }
 
 /* ---- numbers ---- */
 
 enum shape {
-    SHAPE_RATE,    /* of learning: orders of magnitude, hardly above 1 */
+    SHAPE_RATE,    /* learning rate: log scale, rarely above 1 */
     SHAPE_PENALTY, /* orders of magnitude */
     SHAPE_DROP,    /* a share that is rarely above a half */
     SHAPE_SHARE,   /* from 0 to 1 */
@@ -123,10 +127,10 @@ enum shape {
     SHAPE_NR
 };
 
-/* The first that fits. `preset` is used where the default is not known. */
+/* The first match applies. `default_value` is used if the program's is unknown. */
 static const struct {
     const char *names;
-    double preset;
+    double default_value;
     enum shape shape;
     bool real; /* also when its default looks like an integer */
 } known[] = {
@@ -162,22 +166,6 @@ static bool is_known(const char *name)
     return false;
 }
 
-/* Few digits: 0.1 / 100 is 0.001 and not 0.0010000000000000002. */
-static double rounded(double value)
-{
-    char text[NUM_TEXT_SIZE];
-    double out = value;
-    (void)snprintf(text, sizeof text, "%.6g", value);
-    IGNORE_ERR(num_parse_f64(str_from(text), &out), "it was printed as a number");
-    return out;
-}
-
-static void put(double value, struct strbuf *out)
-{
-    char text[NUM_TEXT_SIZE];
-    strbuf_add(out, text, num_format_f64(value, text));
-}
-
 static void put_range(const struct setting *setting,
                       const char *kind,
                       double low,
@@ -185,22 +173,23 @@ static void put_range(const struct setting *setting,
                       bool log,
                       struct strbuf *out)
 {
-    low = setting->low > low ? setting->low : rounded(low);
-    high = fmax(low, setting->high < high ? setting->high : rounded(high));
+    low = setting->low > low ? setting->low : number_round(low, DIGITS);
+    high = fmax(low, setting->high < high ? setting->high : number_round(high, DIGITS));
     strbuf_addf(out, "{%s: [", kind);
-    put(low, out);
+    number_print(low, out);
     strbuf_adds(out, ", ");
-    put(high, out);
+    number_print(high, out);
     strbuf_addf(out, "]%s}", log && low > 0 ? ", scale: log" : "");
 }
 
-/* Half and double, twice each. */
-static void put_powers(const struct setting *setting, double preset, struct strbuf *out)
+/* Powers of two from a quarter of the default to four times the default. */
+static void
+put_powers(const struct setting *setting, double default_value, struct strbuf *out)
 {
-    double values[5] = { preset };
+    double values[5] = { default_value };
     size_t len = 0;
     for (int i = -2; i <= 2; i++) {
-        double value = floor(ldexp(preset, i));
+        double value = floor(ldexp(default_value, i));
         bool allowed =
             value >= 1 && !(value < setting->low) && !(value > setting->high);
         if (allowed && (len == 0 || value != values[len - 1])) {
@@ -210,62 +199,67 @@ static void put_powers(const struct setting *setting, double preset, struct strb
     strbuf_adds(out, len == 2 ? "{choice: [" : "["); /* two could be a range */
     for (size_t i = 0; i == 0 || i < len; i++) {
         strbuf_adds(out, i > 0 ? ", " : "");
-        put(values[i], out);
+        number_print(values[i], out);
     }
     strbuf_adds(out, len == 2 ? "]}" : "]");
 }
 
 static void
-put_near_one(const struct setting *setting, double preset, struct strbuf *out)
+put_near_one(const struct setting *setting, double default_value, struct strbuf *out)
 {
-    if (preset > 0.5 && preset < 1) {
-        double away = 1 - preset;
-        put_range(setting, "float", fmax(0, 1 - 5 * away), 1 - away / 10, false, out);
+    if (default_value > 0.5 && default_value < 1) {
+        double gap = 1 - default_value;
+        put_range(setting, "float", fmax(0, 1 - 5 * gap), 1 - gap / 10, false, out);
     } else {
         put_range(setting, "float", 0, 0.99, false, out);
     }
 }
 
 static void
-put_penalty(const struct setting *setting, double preset, struct strbuf *out)
+put_penalty(const struct setting *setting, double default_value, struct strbuf *out)
 {
-    if (preset > 0.5 && preset < 1) {
-        put_near_one(setting, preset, out); /* a factor, such as a scheduler's gamma */
-    } else if (preset == 0) {
+    if (default_value > 0.5 && default_value < 1) {
+        put_near_one(setting, default_value,
+                     out); /* a factor, such as a scheduler's gamma */
+    } else if (default_value == 0) {
         /* 0 is off, and has no logarithm. */
         strbuf_adds(out, "[0, 1e-5, 1e-4, 1e-3, 1e-2]");
     } else {
-        put_range(setting, "float", preset / 100, preset * 100, true, out);
+        put_range(setting, "float", default_value / 100, default_value * 100, true,
+                  out);
     }
 }
 
-static void put_count(const struct setting *setting, double preset, struct strbuf *out)
+static void
+put_count(const struct setting *setting, double default_value, struct strbuf *out)
 {
     if (setting->low < setting->high && setting->high <= 64) {
         put_range(setting, "int", setting->low, setting->high, false, out);
-    } else if (preset <= 16) {
-        put_range(setting, "int", 1, fmax(4, 2 * preset), false, out);
+    } else if (default_value <= 16) {
+        put_range(setting, "int", 1, fmax(4, 2 * default_value), false, out);
     } else {
-        put_range(setting, "int", floor(preset / 4), 4 * preset, true, out);
+        put_range(setting, "int", floor(default_value / 4), 4 * default_value, true,
+                  out);
     }
 }
 
 static void put_shape(enum shape shape,
                       const struct setting *setting,
-                      double preset,
+                      double default_value,
                       struct strbuf *out)
 {
     switch (shape) {
     case SHAPE_RATE:
-        preset = preset > 0 ? preset : 0.01;
-        put_range(setting, "float", preset / 100,
-                  preset < 1 ? fmin(preset * 100, 1) : preset * 10, true, out);
+        default_value = default_value > 0 ? default_value : 0.01;
+        put_range(setting, "float", default_value / 100,
+                  default_value < 1 ? fmin(default_value * 100, 1) : default_value * 10,
+                  true, out);
         return;
     case SHAPE_PENALTY:
-        put_penalty(setting, preset, out);
+        put_penalty(setting, default_value, out);
         return;
     case SHAPE_DROP:
-        put_range(setting, "float", 0, preset > 0.5 ? 0.9 : 0.5, false, out);
+        put_range(setting, "float", 0, default_value > 0.5 ? 0.9 : 0.5, false, out);
         return;
     case SHAPE_SHARE:
         put_range(setting, "float", 0, 1, false, out);
@@ -274,13 +268,13 @@ static void put_shape(enum shape shape,
         put_range(setting, "float", 0.3, 1, false, out);
         return;
     case SHAPE_NEAR_1:
-        put_near_one(setting, preset, out);
+        put_near_one(setting, default_value, out);
         return;
     case SHAPE_POWER:
-        put_powers(setting, preset, out);
+        put_powers(setting, default_value, out);
         return;
     case SHAPE_COUNT:
-        put_count(setting, preset, out);
+        put_count(setting, default_value, out);
         return;
     case SHAPE_NR:
         break;
@@ -288,46 +282,47 @@ static void put_shape(enum shape shape,
     UNREACHABLE();
 }
 
-/* Without a known name a number is judged by its size. SHAPE_NR: it cannot be. */
-static enum shape shape_of_size(double preset, bool integer)
+/* Chooses the shape for an unknown name from the default's magnitude; SHAPE_NR if
+ * there is none. */
+static enum shape shape_of_size(double default_value, bool integer)
 {
     if (integer) {
-        return preset >= 1 ? SHAPE_COUNT : SHAPE_NR;
+        return default_value >= 1 ? SHAPE_COUNT : SHAPE_NR;
     }
-    if (preset >= 0.9 && preset < 1) {
+    if (default_value >= 0.9 && default_value < 1) {
         return SHAPE_NEAR_1;
     }
-    if (preset >= 0.1 && preset < 1) {
+    if (default_value >= 0.1 && default_value < 1) {
         return SHAPE_SHARE;
     }
-    return preset > 0 ? SHAPE_PENALTY : SHAPE_NR;
+    return default_value > 0 ? SHAPE_PENALTY : SHAPE_NR;
 }
 
-/* False: nothing tells its range. */
+/* Returns false if no range can be inferred. */
 static bool put_number(const struct setting *setting,
                        const char *name,
                        struct str text,
                        struct strbuf *out)
 {
-    double preset = (double)NAN;
-    int64_t whole = 0;
+    double default_value = (double)NAN;
+    int64_t ignored = 0;
     if (finds("_(?:solver|type|mode|kind|method|algorithm|id|index|version)_$",
               str_from(name))) {
-        return false; /* a number, but not how much */
+        return false; /* an identifier, not a quantity */
     }
-    bool told = num_parse_f64(text, &preset) == ERR_OK;
+    bool has_default = num_parse_f64(text, &default_value) == ERR_OK;
     bool integer =
         setting->type == SETTING_INT
-        || (setting->type == SETTING_ANY && num_parse_i64(text, &whole) == ERR_OK);
+        || (setting->type == SETTING_ANY && num_parse_i64(text, &ignored) == ERR_OK);
     for (size_t i = 0; i < ARRAY_LEN(known); i++) {
         if (finds(known[i].names, str_from(name))) {
-            preset = told ? preset : known[i].preset;
-            bool fits = !isnan(preset) && preset >= 0
+            default_value = has_default ? default_value : known[i].default_value;
+            bool fits = !isnan(default_value) && default_value >= 0
                         && (setting->type != SETTING_INT || !known[i].real)
                         && (setting->type != SETTING_FLOAT || known[i].real)
-                        && (known[i].real || preset >= 1);
+                        && (known[i].real || default_value >= 1);
             if (fits) {
-                put_shape(known[i].shape, setting, preset, out);
+                put_shape(known[i].shape, setting, default_value, out);
                 return true;
             }
             break;
@@ -338,21 +333,21 @@ static bool put_number(const struct setting *setting,
                   false, out);
         return true;
     }
-    enum shape shape = told ? shape_of_size(preset, integer) : SHAPE_NR;
+    enum shape shape = has_default ? shape_of_size(default_value, integer) : SHAPE_NR;
     if (shape != SHAPE_NR) {
-        put_shape(shape, setting, preset, out);
+        put_shape(shape, setting, default_value, out);
     }
     return shape != SHAPE_NR;
 }
 
-void guess_number(const struct setting *setting,
-                  struct str preset,
-                  struct strbuf *value)
+void search_range_for_number(const struct setting *setting,
+                             struct str default_value,
+                             struct strbuf *value)
 {
     char name[NAME_SIZE];
     normal_name(setting->flag, name);
-    if (!put_number(setting, name, preset, value)) {
-        strbuf_addf(value, "[%.*s]", STR_ARG(preset));
+    if (!put_number(setting, name, default_value, value)) {
+        strbuf_addf(value, "[%.*s]", STR_ARG(default_value));
     }
 }
 
@@ -384,20 +379,21 @@ static void put_choices(const struct setting *setting, struct strbuf *out)
     strbuf_adds(out, range ? "]}" : "]");
 }
 
-/* As the program spells them: YAML's own are passed as `true` and `false`. */
-static void put_truth(const struct setting *setting, struct strbuf *out)
+/* Uses the program's spelling; YAML booleans would be passed as `true` and `false`. */
+static void put_boolean(const struct setting *setting, struct strbuf *out)
 {
-    bool python = setting->form != FORM_SWITCH && setting->preset != NULL
-                  && isupper((unsigned char)setting->preset[0]);
+    bool python = setting->form != FORM_SWITCH && setting->default_value != NULL
+                  && isupper((unsigned char)setting->default_value[0]);
     strbuf_adds(out, python ? "[\"False\", \"True\"]" : "[false, true]");
 }
 
-/* A whole list is one value: half, same and double of one that holds sizes. */
-static bool put_list(struct str preset, struct strbuf *out)
+/* A ignored list is one value: half, same and double of one that holds sizes. */
+static bool put_list(struct str default_value, struct strbuf *out)
 {
-    bool bare = preset.ptr[0] != '['; /* a text, which its commas would part */
+    bool bare =
+        default_value.ptr[0] != '['; /* a string with commas, which needs quotes */
     struct str parts[16];
-    size_t len = setting_parts(preset, parts, ARRAY_LEN(parts));
+    size_t len = setting_parts(default_value, parts, ARRAY_LEN(parts));
     int64_t size = 0;
     for (size_t i = 0; i < len; i++) {
         if (num_parse_i64(parts[i], &size) != ERR_OK || size < 2) {
@@ -409,7 +405,7 @@ static bool put_list(struct str preset, struct strbuf *out)
         for (size_t i = 0; i < len; i++) {
             IGNORE_ERR(num_parse_i64(parts[i], &size), "read above");
             strbuf_adds(out, i > 0 ? "," : bare ? "\"" : "[");
-            put(floor(ldexp((double)size, shift)), out);
+            number_print(floor(ldexp((double)size, shift)), out);
         }
         strbuf_addc(out, bare ? '"' : ']');
     }
@@ -417,51 +413,54 @@ static bool put_list(struct str preset, struct strbuf *out)
     return len > 0;
 }
 
-static struct guess leave(const char *why)
+static struct range_choice skip(const char *why)
 {
-    return (struct guess){ .kind = GUESS_LEAVE, .why = why };
+    return (struct range_choice){ .kind = RANGE_SKIP, .why = why };
 }
 
-struct guess guess_range(const struct setting *setting, struct strbuf *value)
+struct range_choice search_range_choose(const struct setting *setting,
+                                        struct strbuf *value)
 {
     char name[NAME_SIZE];
-    struct guess guess;
+    struct range_choice choice;
     normal_name(setting->flag, name);
-    if (is_left(setting, name, &guess)) {
-        return guess;
+    if (is_skipped(setting, name, &choice)) {
+        return choice;
     }
-    guess = (struct guess){ .kind = GUESS_SEARCH, .known = is_known(name) };
+    choice = (struct range_choice){ .kind = RANGE_SEARCH, .known = is_known(name) };
     if (setting->many) {
-        return guess; /* guess_number is for each */
+        return choice; /* see search_range_for_number */
     }
     if (setting->no_effect && setting->off == NULL) {
-        return leave("has no effect: it sets what is the default");
+        return skip("has no effect: it sets what is the default");
     }
-    if (setting->trap) {
-        return leave("type=bool takes every word for true, `False` too");
+    if (setting->always_true) {
+        return skip("type=bool takes every word for true, `False` too");
     }
     if (setting->form == FORM_SWITCH && setting->off != NULL) {
         strbuf_addf(value, "[%s, %s]", setting->flag, setting->off);
     } else if (setting->form == FORM_SWITCH || setting->type == SETTING_BOOL) {
-        put_truth(setting, value);
+        put_boolean(setting, value);
     } else if (setting->choices_len > 1) {
         put_choices(setting, value);
     } else {
-        struct str preset = str_from(setting->preset);
+        struct str default_value = str_from(setting->default_value);
         double number = 0;
         bool text = setting->type == SETTING_TEXT
-                    || (preset.len > 0 && num_parse_f64(preset, &number) != ERR_OK);
-        if (finds("^\\[|^[0-9]+(?:,[0-9]+)+$", preset)) {
-            return put_list(preset, value) ? guess
-                                           : leave("a list whose range is not told");
+                    || (default_value.len > 0
+                        && num_parse_f64(default_value, &number) != ERR_OK);
+        if (finds("^\\[|^[0-9]+(?:,[0-9]+)+$", default_value)) {
+            return put_list(default_value, value)
+                       ? choice
+                       : skip("a list whose range is not told");
         }
         if (text) {
-            return leave("which other words it takes is not told");
+            return skip("which other words it takes is not told");
         }
-        if (!put_number(setting, name, preset, value)) {
-            return leave(preset.len > 0 ? "its default tells no range"
-                                        : "neither default nor range is told");
+        if (!put_number(setting, name, default_value, value)) {
+            return skip(default_value.len > 0 ? "its default tells no range"
+                                              : "neither default nor range is told");
         }
     }
-    return guess;
+    return choice;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* search_range.h – whether a setting is worth searching, and within what. */
+/* search_range.h – decides whether a setting is searched, and in which range. */
 #ifndef PROJECT_INFER_SEARCH_RANGE_H
 #define PROJECT_INFER_SEARCH_RANGE_H
 
@@ -8,25 +8,26 @@
 #include "base/strbuf.h"
 #include "project/infer/settings.h"
 
-enum guess_kind {
-    GUESS_SEARCH, /* `value` is its range as YAML; empty for one that takes several */
-    GUESS_LEAVE,  /* `why` says why not */
-    GUESS_HIDE    /* nobody needs to hear of it: --help */
+enum range_action {
+    RANGE_SEARCH, /* `value` is its range as YAML; empty if it takes several values */
+    RANGE_SKIP,   /* `why` has the reason */
+    RANGE_HIDE    /* not listed either, such as --help */
 };
 
-struct guess {
-    enum guess_kind kind;
+struct range_choice {
+    enum range_action kind;
     const char *why; /* borrowed */
-    bool known;      /* by its name it is a hyperparameter */
+    bool known;      /* its name is that of a common hyperparameter */
 };
 
-/* Judges one setting by its name, type, default, choices and bounds. value is empty
- * before and gets the range. */
-struct guess guess_range(const struct setting *setting, struct strbuf *value);
+/* Decides from the setting's name, type, default, choices and bounds. `value` must
+ * be empty, and gets the range. */
+struct range_choice search_range_choose(const struct setting *setting,
+                                        struct strbuf *value);
 
-/* The range of one number around `preset`, for a setting that takes several. */
-void guess_number(const struct setting *setting,
-                  struct str preset,
-                  struct strbuf *value);
+/* The range around one default value of a setting that takes several. */
+void search_range_for_number(const struct setting *setting,
+                             struct str default_value,
+                             struct strbuf *value);
 
 #endif

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* settings.c – the list of what a program can be told.
- * Owns all its texts. Knows how defaults are spelled. Does not know where they come
- * from. */
+/* settings.c – the list of a program's settings, and the parsing of their defaults. */
 #include "project/infer/settings.h"
 
 #include <math.h>
@@ -14,7 +12,7 @@
 void settings_init(struct settings *settings)
 {
     *settings = (struct settings){ .list = { 0 } };
-    arena_init(&settings->texts, SIZE_MAX); /* what is read is limited before */
+    arena_init(&settings->texts, SIZE_MAX); /* the inputs are bounded */
 }
 
 void settings_fini(struct settings *settings)
@@ -35,7 +33,7 @@ struct setting setting_named(struct settings *settings, struct str flag)
     return (struct setting){
         .flag = settings_keep(settings, flag),
         .metavar = "",
-        .about = "",
+        .description = "",
         .low = (double)NAN,
         .high = (double)NAN,
     };
@@ -115,9 +113,9 @@ size_t setting_parts(struct str text, struct str *parts, size_t max)
     return len;
 }
 
-void setting_set_preset(struct settings *owner,
-                        struct setting *setting,
-                        struct str text)
+void setting_set_default(struct settings *owner,
+                         struct setting *setting,
+                         struct str text)
 {
     static const char *const none[] = {
         "", "None", "none", "null", "NULL", "NA", "nil"
@@ -128,5 +126,5 @@ void setting_set_preset(struct settings *owner,
             return;
         }
     }
-    setting->preset = settings_keep(owner, text);
+    setting->default_value = settings_keep(owner, text);
 }

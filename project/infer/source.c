@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* source.c – options as a program's source declares them.
- * Owns nothing. Knows the calls of argparse, click and R's optparse. Does not know
- * files.
- */
+/* source.c – finds option declarations of argparse, click and R's optparse in source
+ * code. */
 #include "project/infer/source.h"
 
 #include <string.h>
@@ -18,8 +16,8 @@ enum {
 #define LITERAL                                                                        \
     "\"[^\"]*\"|'[^']*'|\\[[^\\[\\]]*\\]|\\([^()]*\\)|[-+]?[\\w.]+(?:[eE]-[0-9]+)?"
 
-/* What is left of a call's arguments from `at` on. A bracket that closes before the
- * call does, as in make_option(c("-l", "--lr"), …), has a comma behind it. */
+/* The remaining arguments of a call from `at` on. An inner closing bracket, as in
+ * make_option(c("-l", "--lr"), …), is followed by a comma. */
 static struct str rest_of_call(struct str source, size_t at)
 {
     int depth = 0;
@@ -78,22 +76,23 @@ read_choices(struct settings *owner, struct setting *setting, struct str list)
     setting->choices_len = len;
 }
 
-/* Python's `type=bool` takes every text for true, "False" too. */
-static bool is_trap(struct str args)
+/* Python's `type=bool` parses every non-empty string as true, including "False". */
+static bool is_always_true(struct str args)
 {
     return finds("\\btype *= *bool\\b", args);
 }
 
-/* People write a default into the help string, and forget it when they change the real
- * one. Then the call has both numbers. */
-static bool help_is_outdated(const char *preset, struct str args, struct str declared)
+/* A default in a help string is often outdated. In that case the call contains both
+ * numbers. */
+static bool
+help_is_outdated(const char *default_value, struct str args, struct str declared)
 {
     double in_help = 0;
     double real = 0;
     struct str help = str_sub(args, str_find(args, STR_LIT("help")), SIZE_MAX);
-    return num_parse_f64(str_from(preset), &in_help) == ERR_OK
+    return num_parse_f64(str_from(default_value), &in_help) == ERR_OK
            && num_parse_f64(declared, &real) == ERR_OK && in_help != real
-           && str_find(help, str_from(preset)) < help.len;
+           && str_find(help, str_from(default_value)) < help.len;
 }
 
 /* The attribute in which argparse stores the option. */
@@ -184,15 +183,17 @@ static void describe(struct settings *owner,
                      struct str args)
 {
     struct pattern_match match;
-    struct str preset = find_default(source, setting, args);
-    if (setting->preset == NULL || help_is_outdated(setting->preset, args, preset)) {
-        setting_set_preset(owner, setting, preset);
+    struct str default_value = find_default(source, setting, args);
+    if (setting->default_value == NULL
+        || help_is_outdated(setting->default_value, args, default_value)) {
+        setting_set_default(owner, setting, default_value);
     }
     setting->aliases = find_aliases(owner, source, args);
     setting->appends =
         finds("action *= *[\"'](?:append|extend)|multiple *= *True", args);
-    setting->no_effect = (str_eq_c(preset, "True") && finds("store_true", args))
-                         || (str_eq_c(preset, "False") && finds("store_false", args));
+    setting->no_effect =
+        (str_eq_c(default_value, "True") && finds("store_true", args))
+        || (str_eq_c(default_value, "False") && finds("store_false", args));
     if (setting->type == SETTING_ANY
         && find("\\btype *= *(?:click\\.|pathlib\\.|argparse\\.)?[\"']?(?<type>\\w+)",
                 args, &match)) {
@@ -204,13 +205,13 @@ static void describe(struct settings *owner,
         read_choices(owner, setting, match.groups[0]);
     }
     setting->required = setting->required || finds("\\brequired *= *True", args);
-    if (is_trap(args)) {
+    if (is_always_true(args)) {
         setting->type = SETTING_BOOL;
-        setting->trap = true;
+        setting->always_true = true;
     }
 }
 
-/* Where the source declares it: behind the quoted flag. */
+/* Finds the declaration: the text after the quoted flag. */
 static bool find_declared(struct str source, const char *flag, struct str *args_out)
 {
     for (int i = 0; i < 2; i++) {
@@ -248,7 +249,7 @@ void source_describe(struct str source, struct settings *settings)
     }
 }
 
-/* One declaration, from behind the call's bracket on. */
+/* Reads one declaration; `args` starts after the call's opening bracket. */
 static void read_call(struct str args, struct settings *out)
 {
     struct pattern_match match;

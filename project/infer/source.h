@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* source.h – what a program's source says when its help does not: defaults, and the
- * names of the numbers it prints. Nothing is understood, only found: calls that declare
- * an option look alike in Python and R. */
+/* source.h – finds defaults and metric names in a program's source. It uses patterns
+ * rather than a parser, as option declarations look alike in Python and R. */
 #ifndef PROJECT_INFER_SOURCE_H
 #define PROJECT_INFER_SOURCE_H
 
@@ -10,26 +9,28 @@
 #include "base/str.h"
 #include "project/infer/settings.h"
 
-/* All source files together; what lies beyond is not read. */
+/* Total size of the source that is read. */
 #define SOURCE_BYTES_MAX ((size_t)4 * 1024 * 1024)
 
 /* Adds options that the source declares, for a program that does not run here. */
 void source_read(struct str source, struct settings *out);
-/* False: it does not look at its command line, and --help would start what it does. */
+/* False if the program ignores its command line, so that --help would start
+ * training. */
 bool source_takes_options(struct str source);
 /* Fills in defaults, types and choices that are not known yet. */
 void source_describe(struct str source, struct settings *settings);
 
-/* The metric that a program prints and that a sweep is most likely after. */
-struct objective_guess {
+/* The printed metric that is most likely the objective. */
+struct inferred_objective {
     char metric[128]; /* "": none was found */
     bool max;         /* greater is better */
-    bool sure; /* it is measured on other data than the training's, or the only one */
-    char others[256]; /* further ones, ", " between them */
+    bool sure;        /* a validation or test metric, or the only one */
+    char others[256]; /* other metrics, separated by ", " */
 };
-struct objective_guess source_objective(struct str source);
+struct inferred_objective source_objective(struct str source);
 
-/* Whether greater is better, from a metric's name; *known_out: the name tells. */
+/* Whether greater is better, judging by the name; *known_out: the name is
+ * conclusive. */
 bool metric_is_max(struct str name, bool *known_out);
 
 #endif

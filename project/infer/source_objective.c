@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* source_objective.c – which of the numbers that a program prints is its objective.
- * Owns nothing. Knows how metrics are called, and how Python, R and C++ print them.
- * Does not know what is printed in the end: `winnow plan FILE --try` shows that. */
+/* source_objective.c – infers the objective from the metric names in the print and
+ * logging calls of Python, R and C++ source. `winnow plan FILE --try` shows what the
+ * program really prints. */
 #include "project/infer/source.h"
 
 #include <stdio.h>
@@ -17,7 +17,7 @@ enum {
 /* How good a name is as an objective; a higher rank wins, and the first of equals. */
 enum rank {
     RANK_NONE,
-    RANK_TRAIN, /* says nothing of new data */
+    RANK_TRAIN, /* a training metric */
     RANK_LOSS,  /* a plain loss is mostly the training's */
     RANK_OTHER,
     RANK_TEST,
@@ -113,8 +113,8 @@ static bool holds(struct str source, const char *text)
     return str_find(source, str_from(text)) < source.len;
 }
 
-/* Frameworks print by themselves. */
-static bool find_framework(struct str source, struct objective_guess *out)
+/* Some frameworks print metrics without a call in the source. */
+static bool find_framework(struct str source, struct inferred_objective *out)
 {
     static const struct {
         const char *uses[2];
@@ -140,7 +140,7 @@ static bool find_framework(struct str source, struct objective_guess *out)
 
 /* Python's xgboost prints "[7]  train-auc:0.9  eval-auc:0.8": the last data set with
  * the last metric is what its own early stopping looks at. */
-static bool find_xgboost(struct str source, struct objective_guess *out)
+static bool find_xgboost(struct str source, struct inferred_objective *out)
 {
     struct str line = { 0 };
     struct str data = { 0 };
@@ -180,10 +180,10 @@ static const struct candidate *best_of(const struct candidates *found)
     return best;
 }
 
-/* All but the best, as far as there is room. */
+/* Lists the other candidates, as many as fit. */
 static void list_others(const struct candidates *found,
                         const struct candidate *best,
-                        struct objective_guess *out)
+                        struct inferred_objective *out)
 {
     size_t used = 0;
     for (size_t i = 0; i < found->len; i++) {
@@ -195,9 +195,9 @@ static void list_others(const struct candidates *found,
     }
 }
 
-struct objective_guess source_objective(struct str source)
+struct inferred_objective source_objective(struct str source)
 {
-    struct objective_guess guess = { .metric = "" };
+    struct inferred_objective guess = { .metric = "" };
     struct candidates found = { .len = 0 };
     struct str line = { 0 };
     if (find_framework(source, &guess) || find_xgboost(source, &guess)) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sweep_check.c – parses a drafted sweep file. Owns nothing. */
+/* sweep_check.c – validates a drafted sweep file. */
 #include "project/infer/sweep_check.h"
 
 #include "core/spec/sweep_spec.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sweep_check.h – whether `winnow plan` would take a text that this program made. */
+/* sweep_check.h – validates a drafted sweep file as `winnow plan` does. */
 #ifndef PROJECT_INFER_SWEEP_CHECK_H
 #define PROJECT_INFER_SWEEP_CHECK_H
 
@@ -7,7 +7,7 @@
 #include "base/err.h"
 #include "base/str.h"
 
-/* mlproject: the project's, or empty. *err names the place and the fault. */
+/* `mlproject` is the project's MLproject file, or empty. *err includes the position. */
 enum err_code
 sweep_check(struct str text, struct str mlproject, struct err *err) MUST_USE;
 

@@ -1,9 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* text_diff.c – asks the diff command.
- * Owns two files for the time of the call. Knows diff's exit status, 1 for texts that
- * differ, and the two lines with names before its hunks. Does not know what is
- * compared.
- */
+/* text_diff.c – compares two texts by running `diff -u` on temporary files. */
 #include "project/package/text_diff.h"
 
 #include <unistd.h>
@@ -19,7 +15,7 @@ bool text_diff_is_text(struct str content)
     return str_chr(content, '\0') == content.len;
 }
 
-/* Of what diff wrote, all behind the names of the files. */
+/* The output of diff after the two lines with file names. */
 static struct str hunks(struct str written)
 {
     struct str name;

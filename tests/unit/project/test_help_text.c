@@ -38,8 +38,8 @@ static void print_setting(const struct setting *setting, struct strbuf *out)
     strbuf_addf(out, "%s%s%s%s %s", setting->flag, setting->off != NULL ? "/" : "",
                 setting->off != NULL ? setting->off : "", form_text(setting->form),
                 type_text(setting->type));
-    if (setting->preset != NULL) {
-        strbuf_addf(out, " %s", setting->preset);
+    if (setting->default_value != NULL) {
+        strbuf_addf(out, " %s", setting->default_value);
     }
     for (size_t i = 0; i < setting->choices_len; i++) {
         strbuf_addf(out, "%s%s", i == 0 ? " {" : ",", setting->choices[i]);
@@ -51,10 +51,10 @@ static void print_setting(const struct setting *setting, struct strbuf *out)
         strbuf_adds(out, "..");
         put_bound(setting->high, out);
     }
-    struct str about = str_head(str_from(setting->about), 30);
+    struct str description = str_head(str_from(setting->description), 30);
     strbuf_addf(out, "%s%s%s%.*s\n", setting->many ? " many" : "",
-                setting->required ? " required" : "", about.len > 0 ? " | " : "",
-                STR_ARG(about));
+                setting->required ? " required" : "", description.len > 0 ? " | " : "",
+                STR_ARG(description));
 }
 
 /* The settings of a fixture, one a line, and what its usage line asks for. */

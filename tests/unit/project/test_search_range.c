@@ -11,18 +11,20 @@
 #include "project/infer/source.h"
 
 /* What is guessed for `flag` with that type and default: a range, "- why", or "". */
-static void
-expect(const char *flag, enum setting_type type, const char *preset, const char *want)
+static void expect(const char *flag,
+                   enum setting_type type,
+                   const char *default_value,
+                   const char *want)
 {
     struct strbuf AUTO_STRBUF value = STRBUF_INIT(YAML_BYTES_MAX);
     struct settings AUTO_SETTINGS settings;
     settings_init(&settings);
     struct setting setting = setting_named(&settings, str_from(flag));
     setting.type = type;
-    setting.preset = preset;
-    struct guess guess = guess_range(&setting, &value);
-    if (guess.kind == GUESS_LEAVE) {
-        strbuf_addf(&value, "- %s", guess.why);
+    setting.default_value = default_value;
+    struct range_choice choice = search_range_choose(&setting, &value);
+    if (choice.kind == RANGE_SKIP) {
+        strbuf_addf(&value, "- %s", choice.why);
     }
     assert_string_equal(strbuf_cstr(&value), want);
 }
@@ -124,7 +126,7 @@ static void defaults_are_read_from_sentences(void **state)
         char *AUTO_FREE help = mem_printf("options:\n  --lr LR  %s\n", sentences[i]);
         settings_init(&settings);
         help_read(str_from(help), &settings);
-        assert_string_equal(settings.list.ptr[0].preset, "0.5");
+        assert_string_equal(settings.list.ptr[0].default_value, "0.5");
     }
 }
 

@@ -8,7 +8,7 @@
 
 /* The only option of a source, as "flag default type". */
 static void
-expect_option(const char *source, const char *flag, const char *preset, int type)
+expect_option(const char *source, const char *flag, const char *default_value, int type)
 {
     struct settings AUTO_SETTINGS settings;
     settings_init(&settings);
@@ -16,7 +16,8 @@ expect_option(const char *source, const char *flag, const char *preset, int type
     assert_int_equal(settings.list.len, 1);
     const struct setting *found = &settings.list.ptr[0];
     assert_string_equal(found->flag, flag);
-    assert_string_equal(found->preset != NULL ? found->preset : "", preset);
+    assert_string_equal(found->default_value != NULL ? found->default_value : "",
+                        default_value);
     assert_int_equal(found->type, type);
 }
 
@@ -46,12 +47,12 @@ static void a_bool_that_is_always_true_is_known(void **state)
     settings_init(&settings);
     source_read(STR_LIT("p.add_argument('--bias', type=bool, default=True)"),
                 &settings);
-    assert_true(settings.list.ptr[0].trap);
+    assert_true(settings.list.ptr[0].always_true);
 }
 
 static void expect_metric(const char *source, const char *metric, bool max, bool sure)
 {
-    struct objective_guess guess = source_objective(str_from(source));
+    struct inferred_objective guess = source_objective(str_from(source));
     assert_string_equal(guess.metric, metric);
     assert_int_equal(guess.max, max);
     assert_int_equal(guess.sure, sure);
