@@ -20,12 +20,12 @@
 #include "cli/io/http_token.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "cli/serve/example.h"
-#include "cli/serve/keeper.h"
-#include "cli/serve/lab.h"
-#include "cli/serve/service.h"
-#include "project/project_source.h"
+#include "cli/project_source.h"
+#include "coordinator/local_cluster/cluster_thread.h"
 #include "serving/front.h"
+#include "serving/server/example.h"
+#include "serving/server/keeper.h"
+#include "serving/server/service.h"
 
 #define LISTEN_DEFAULT "127.0.0.1:5001"
 #define REPLICAS_MAX   1024u

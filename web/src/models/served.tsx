@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What models answer now: `winnow serve` writes it beside the sweep of their workers
-// (cli/serve/note.c).
+// (serving/server/note.c).
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { linkTo } from "../address";

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* cmd_evaluate.c – `winnow evaluate`: what the trial of `winnow models check` runs, in
+ * the model's folder. The metrics are those of the trial. */
+#include "cli/io/cmd.h"
+
+#include <math.h>
+
+#include "base/mem.h"
+#include "base/num.h"
+#include "cli/io/output.h"
+#include "cli/io/where_options.h"
+#include "serving/check/evaluate.h"
+
+static int print_metrics(const struct metrics *metrics)
+{
+    AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    for (enum metric i = 0; i < METRIC_NR; i++) {
+        char number[NUM_TEXT_SIZE];
+        if (!isnan(metrics->values[i])) {
+            num_format_f64(metrics->values[i], number);
+            strbuf_addf(&out, "%s=%s\n", metric_name(i), number);
+        }
+    }
+    return output_flush(&out);
+}
+
+int cmd_evaluate(const struct opts *opts)
+{
+    AUTO_MODEL_FOLDER struct model_folder folder = { .name = NULL };
+    struct held_out *file = NULL;
+    struct metrics metrics;
+    struct where where;
+    struct err err = { 0 };
+    where_resolve(opts, &where);
+    enum err_code code = model_folder_open(&where, ".", &folder, &err);
+    if (code == ERR_OK) {
+        code = held_out_open(opts->args[0], folder.model.signature, opts->args[1],
+                             &file, &err);
+    }
+    if (code == ERR_OK) {
+        code = evaluate(&folder, file, &metrics, &err);
+    }
+    held_out_close(file);
+    if (code == ERR_OK) {
+        return print_metrics(&metrics);
+    }
+    /* As any program says it, so that it is told as what the trial failed of. */
+    AUTO_FREE char *words = mem_printf("%s\n", err.msg);
+    output_chatter(words);
+    return err_exit_status(code);
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* score_progress.h – how far the rows are, on stderr: a line that is redrawn on a
+ * terminal, else one each tenth of the way. */
+#ifndef CLI_SERVE_SCORE_PROGRESS_H
+#define CLI_SERVE_SCORE_PROGRESS_H
+
+#include "cli/term/progress.h"
+#include "serving/score/flow.h"
+
+struct course {
+    struct progress line;
+    const char *name; /* of the input */
+    uint64_t size;    /* its bytes; 0: not known */
+    struct mono start;
+    struct flow_figures first; /* done before */
+    uint64_t said;             /* parts of the way that plain lines told */
+};
+
+/* The name is borrowed. */
+void course_init(struct course *course,
+                 const char *name,
+                 uint64_t size,
+                 bool quiet,
+                 struct flow_figures first);
+void course_show(struct course *course, struct flow_figures done);
+/* One line without newline: "rows.csv: 512000 rows, 51%, 210000/s, 3s left". */
+void course_line(const struct course *course,
+                 struct flow_figures done,
+                 struct mono now,
+                 struct strbuf *out);
+
+#endif

@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* check_trial.c – writes the sweep of an evaluation and reads its run.
+ *
+ *   project  a copy of the model's folder
+ *            winnow-check/held-out.csv
+ *
+ * What was evaluated stands among the run's parameters, where everybody finds it, and
+ * where the next check looks whether it has to be done again. */
+#include "serving/check/check_trial.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <math.h>
+#include <string.h>
+
+#include "base/json.h"
+#include "base/json_reader.h"
+#include "base/mem.h"
+#include "base/sys/fsx.h"
+#include "cli/follow.h"
+#include "project/project_send.h"
+#include "project/spec_file.h"
+
+/* Beside the model's own files. */
+#define DATA_FOLDER    "winnow-check"
+#define FILE_BYTES_MAX ((size_t)64 * 1024)
+
+void check_trial_fini(struct check_trial *trial)
+{
+    if (trial->scratch != NULL) {
+        IGNORE_ERR(fsx_remove_tree(trial->scratch, NULL), "the system removes it");
+    }
+    mem_free(trial->scratch);
+    mem_free(trial->sweep);
+    mem_free(trial->run);
+}
+
+/* ---- the project ---- */
+
+static const char *base_name(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return slash != NULL ? slash + 1 : path;
+}
+
+static enum err_code
+copy_data(const struct check_data *data, const char *project, struct err *err)
+{
+    struct blob_hash hash;
+    uint64_t size = 0;
+    AUTO_FREE char *folder = fsx_path_join(project, DATA_FOLDER);
+    AUTO_FREE char *copy = fsx_path_join(folder, base_name(data->path));
+    AUTO_FD int fd = open(data->path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return err_set_errno(err, errno, "cannot open '%s'", data->path);
+    }
+    enum err_code code = fsx_mkdirs(folder, 0700, err);
+    if (code == ERR_OK) {
+        code = blob_copy_fd(fd, copy, &hash, &size, err);
+    }
+    return code == ERR_OK && !blob_hash_eq(&hash, &data->hash)
+               ? err_set(err, ERR_AGAIN, "'%s' has changed meanwhile", data->path)
+               : code;
+}
+
+static enum err_code
+make_project(const struct check_wish *wish, char *scratch, char **out, struct err *err)
+{
+    *out = fsx_path_join(scratch, "model");
+    enum err_code code = fsx_copy_tree(wish->folder->path, *out, NULL, 0, err);
+    return code == ERR_OK ? copy_data(wish->data, *out, err) : code;
+}
+
+/* ---- the sweep ---- */
+
+static void add_param(struct strbuf *out, const char *name, const char *value)
+{
+    strbuf_addf(out, "  %s: {choice: [", name);
+    json_emit_str(str_from(value), out);
+    strbuf_adds(out, "]}\n");
+}
+
+static void write_file(const struct check_wish *wish, struct strbuf *out)
+{
+    const struct model_folder *folder = wish->folder;
+    AUTO_FREE char *model =
+        mem_printf("%s/%lld", folder->name, (long long)folder->version);
+    strbuf_addf(out,
+                "# The evaluation of a model's version, written by winnow.\n"
+                "sweep: 1\n"
+                "name: check\n"
+                "command: [winnow, evaluate, '" DATA_FOLDER "/{data}', '{label}']\n"
+                "project: {package: %s, copy: false, env: %s}\n"
+                "objective: {metric: rows, goal: max}\n"
+                "search: {sampler: grid}\n"
+                "space:\n",
+                wish->is_remote ? "true" : "false",
+                wish->env != NULL ? wish->env : "auto");
+    add_param(out, "model", model);
+    add_param(out, "data", base_name(wish->data->path));
+    add_param(out, "label", wish->data->label);
+    add_param(out, "sha256", wish->data->hash.hex);
+}
+
+enum err_code check_trial_begin(const struct where *where,
+                                const struct check_wish *wish,
+                                struct check_trial *out,
+                                struct err *err)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(FILE_BYTES_MAX);
+    AUTO_SPEC_FILE struct spec_file file = { .text = NULL };
+    AUTO_FREE char *project = NULL;
+    AUTO_JSON json_t *answer = NULL;
+    write_file(wish, &text);
+    if (project_make_scratch(&out->scratch, err) != ERR_OK
+        || make_project(wish, out->scratch, &project, err) != ERR_OK
+        || spec_file_from_text(strbuf_cstr(&text), "the evaluation", project, &file,
+                               err)
+               != ERR_OK
+        || project_submit(where, &file, &answer, err) != ERR_OK) {
+        return err->code;
+    }
+    out->sweep = mem_strdup(json_text(answer, "id"));
+    return ERR_OK;
+}
+
+/* ---- what it found ---- */
+
+static void read_metrics(const json_t *found, struct metrics *out)
+{
+    for (enum metric i = 0; i < METRIC_NR; i++) {
+        const json_t *value = json_object_get(found, metric_name(i));
+        if (json_f64_value(value, &out->values[i]) != ERR_OK) {
+            out->values[i] = (double)NAN;
+        }
+    }
+}
+
+/* Why its only trial has failed. */
+static enum err_code tell_failure(struct look *look, const char *sweep, struct err *err)
+{
+    AUTO_JSON json_t *failures = NULL;
+    enum err_code code = look_ask(look, "failures", "sweep", sweep, &failures, err);
+    const json_t *first = json_array_get(json_object_get(failures, "causes"), 0);
+    const char *words = json_text(first, "words");
+    return code != ERR_OK
+               ? code
+               : err_set(err, ERR_STATE, "%s (winnow logs %.8s)",
+                         words[0] != '\0' ? words : json_text(first, "cause"), sweep);
+}
+
+enum err_code check_trial_end(const struct where *where,
+                              struct check_trial *trial,
+                              bool quiet,
+                              struct metrics *out,
+                              struct err *err)
+{
+    AUTO_LOOK struct look *look = NULL;
+    AUTO_JSON json_t *found = NULL;
+    AUTO_FREE char *only = mem_printf("%s/0", trial->sweep);
+    if (follow_sweep(where, trial->sweep, 1, quiet, err) != ERR_OK
+        || look_open(where, &look, err) != ERR_OK
+        || look_ask(look, "show", "ref", only, &found, err) != ERR_OK) {
+        return err->code;
+    }
+    if (strcmp(json_text(found, "state"), "finished") != 0) {
+        return tell_failure(look, trial->sweep, err);
+    }
+    trial->run = mem_strdup(json_text(found, "run_id"));
+    read_metrics(json_object_get(found, "metrics"), out);
+    return ERR_OK;
+}
+
+bool check_trial_kept(const struct where *where,
+                      const char *run,
+                      const struct check_data *data,
+                      struct metrics *out)
+{
+    AUTO_LOOK struct look *look = NULL;
+    AUTO_JSON json_t *found = NULL;
+    if (run[0] == '\0' || look_open(where, &look, NULL) != ERR_OK
+        || look_ask(look, "show", "ref", run, &found, NULL) != ERR_OK) {
+        return false;
+    }
+    const json_t *params = json_object_get(found, "params");
+    read_metrics(json_object_get(found, "metrics"), out);
+    return strcmp(json_text(found, "state"), "finished") == 0
+           && strcmp(json_text(params, "sha256"), data->hash.hex) == 0
+           && strcmp(json_text(params, "label"), data->label) == 0;
+}

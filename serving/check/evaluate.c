@@ -1,0 +1,247 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* evaluate.c – one question after the other, until all rows have their answer.
+ * Owns the loop on which the model's program lives. Knows that one bad row spoils a
+ * question, or even ends the program: then each half is asked again, down to the row
+ * that is the cause. Does not know what answers are worth (serving/measure). */
+#include "serving/check/evaluate.h"
+
+#include <uv.h>
+
+#include "base/assert.h"
+#include "base/mem.h"
+#include "cli/io/output.h"
+#include "serving/model/question.h"
+#include "serving/score/answer.h"
+#include "serving/worker/program.h"
+
+#define QUESTION_BYTES_MAX ((size_t)1024 * 1024 * 1024)
+#define REJECTED_TOLD_MAX  10
+/* A model that rows end so often is not evaluated to its end. */
+#define ENDS_MAX 50
+
+/* Rows [from, to) of the piece. */
+struct range {
+    size_t from, to;
+};
+
+struct evaluation {
+    const struct model_folder *folder;
+    enum model_kind kind;
+    struct held_out *file;
+    struct measure *measure;
+    uv_loop_t loop;
+    struct program *program;
+    bool is_ready;
+    size_t ends; /* of programs, by themselves */
+    struct held_rows rows;
+    VEC(struct range) left; /* of them, still to be asked; the next one last */
+    struct range asked;
+    struct work work; /* the question, until it is answered */
+    bool over;
+    uint64_t rejected;
+    char *first;     /* why the first row is rejected; owned; NULL: none is */
+    struct err *err; /* why it failed */
+    enum err_code code;
+};
+
+static void end(struct evaluation *e, enum err_code code)
+{
+    e->code = code;
+    e->over = true;
+    program_end(e->program);
+}
+
+/* ---- answers ---- */
+
+static void tell_rejected(struct evaluation *e, size_t row, const char *why)
+{
+    AUTO_FREE char *line =
+        mem_printf("line %zu is rejected: %s\n", e->rows.at.ptr[row], why);
+    if (e->rejected++ < REJECTED_TOLD_MAX) {
+        output_chatter(line);
+    }
+    if (e->first == NULL) {
+        e->first = mem_printf("line %zu: %s", e->rows.at.ptr[row], why);
+    }
+}
+
+static void refuse(struct evaluation *e, struct range range, const char *why)
+{
+    size_t middle = range.from + (range.to - range.from) / 2;
+    if (middle == range.from) {
+        measure_reject(e->measure);
+        tell_rejected(e, range.from, why);
+        return;
+    }
+    struct range halves[] = { { middle, range.to }, { range.from, middle } };
+    vec_push(&e->left, halves[0]);
+    vec_push(&e->left, halves[1]);
+}
+
+static void judge_row(struct evaluation *e, size_t row, struct str answer)
+{
+    AUTO_JSON json_t *value = NULL;
+    struct err err = { 0 };
+    enum err_code code = json_parse(answer.ptr, answer.len, &value, &err);
+    if (code != ERR_OK) {
+        measure_reject(e->measure);
+    } else {
+        code =
+            measure_add(e->measure, json_array_get(e->rows.labels, row), value, &err);
+    }
+    if (code != ERR_OK) {
+        tell_rejected(e, row, err.msg);
+    }
+}
+
+static void go_on(struct evaluation *e);
+
+static void on_answered(void *ctx, const struct link_answer *answers, size_t len)
+{
+    struct evaluation *e = ctx;
+    struct range asked = e->asked;
+    struct answer_rows rows = { .text = NULL };
+    ASSERT(len == 1);
+    work_fini(&e->work);
+    if (answers[0].code != ERR_OK) {
+        AUTO_FREE char *why = mem_strndup(answers[0].text.ptr, answers[0].text.len);
+        refuse(e, asked, why);
+        go_on(e);
+        return;
+    }
+    enum err_code code =
+        answer_split(answers[0].text, asked.to - asked.from, &rows, e->err);
+    for (size_t i = 0; code == ERR_OK && i < rows.values.len; i++) {
+        judge_row(e, asked.from + i, rows.values.ptr[i]);
+    }
+    vec_fini(&rows.values);
+    mem_free(rows.text);
+    if (code == ERR_OK) {
+        go_on(e);
+    } else {
+        end(e, code);
+    }
+}
+
+/* ---- questions ---- */
+
+static enum err_code
+read_question(struct evaluation *e, struct range range, struct err *err)
+{
+    AUTO_STRBUF struct strbuf body = STRBUF_INIT(QUESTION_BYTES_MAX);
+    strbuf_adds(&body, "{\"dataframe_records\":[");
+    for (size_t i = range.from; i < range.to; i++) {
+        strbuf_adds(&body, i > range.from ? "," : "");
+        strbuf_add_str(&body, lines_between(&e->rows.asked, i, i + 1));
+    }
+    strbuf_adds(&body, "]}");
+    return question_read(&e->folder->model, e->kind, "application/json",
+                         strbuf_str(&body), &e->work, err);
+}
+
+static enum err_code next_rows(struct evaluation *e)
+{
+    enum err_code code = held_out_next(e->file, &e->rows, e->err);
+    struct range all = { 0, e->rows.at.len };
+    if (code == ERR_OK && all.to > 0) {
+        vec_push(&e->left, all);
+    }
+    return code;
+}
+
+/* Asks the next question, or ends. */
+static void go_on(struct evaluation *e)
+{
+    for (;;) {
+        enum err_code code = e->left.len == 0 ? next_rows(e) : ERR_OK;
+        if (code != ERR_OK || e->left.len == 0) {
+            end(e, code);
+            return;
+        }
+        struct err err = { 0 };
+        e->asked = vec_pop(&e->left);
+        if (read_question(e, e->asked, &err) == ERR_OK) {
+            struct str rows = { e->work.rows, e->work.rows_len };
+            program_ask(e->program, e->work.head, rows, &e->work.count, 1);
+            return;
+        }
+        refuse(e, e->asked, err.msg);
+    }
+}
+
+/* ---- the program ---- */
+
+static void on_ready(void *ctx)
+{
+    struct evaluation *e = ctx;
+    e->is_ready = true;
+    go_on(e);
+}
+
+static void on_ended(void *ctx, const char *why);
+
+static enum err_code start_program(struct evaluation *e)
+{
+    struct program_config config = {
+        .loop = &e->loop,
+        .model = &e->folder->model,
+        .kind = e->kind,
+        .folder = e->folder->path,
+        .cb = { .ready = on_ready, .answered = on_answered, .ended = on_ended },
+        .ctx = e
+    };
+    e->is_ready = false;
+    return program_start(&config, &e->program, e->err);
+}
+
+static void on_ended(void *ctx, const char *why)
+{
+    struct evaluation *e = ctx;
+    if (e->over) {
+        return;
+    }
+    if (e->is_ready && ++e->ends < ENDS_MAX) {
+        work_fini(&e->work);
+        refuse(e, e->asked, why);
+        e->code = start_program(e);
+    } else {
+        e->code = err_set(e->err, ERR_STATE, "%s", why);
+    }
+    e->over = e->code != ERR_OK;
+}
+
+static enum err_code run_program(struct evaluation *e)
+{
+    int rc = uv_loop_init(&e->loop);
+    ASSERT(rc == 0);
+    e->code = start_program(e);
+    uv_run(&e->loop, UV_RUN_DEFAULT);
+    rc = uv_loop_close(&e->loop);
+    ASSERT(rc == 0);
+    return e->code;
+}
+
+enum err_code evaluate(const struct model_folder *folder,
+                       struct held_out *file,
+                       struct metrics *out,
+                       struct err *err)
+{
+    struct evaluation e = { .folder = folder,
+                            .kind = program_kind(&folder->model),
+                            .file = file,
+                            .measure = measure_create(),
+                            .err = err };
+    enum err_code code = run_program(&e);
+    if (code == ERR_OK) {
+        struct err cause = { 0 };
+        code = measure_end(e.measure, out, &cause);
+        err_set(err, code, "%s%s%s", cause.msg, e.first != NULL ? "; " : "",
+                e.first != NULL ? e.first : "");
+    }
+    mem_free(e.first);
+    measure_destroy(e.measure);
+    held_rows_fini(&e.rows);
+    vec_fini(&e.left);
+    work_fini(&e.work);
+    return code;
+}

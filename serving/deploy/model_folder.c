@@ -1,0 +1,442 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* model_folder.c – see model_folder.h.
+ *
+ *   NAME@ALIAS, NAME/3, … ─▶ version ─▶ address of its files ─▶ a folder of this
+ * machine
+ *
+ * Owns the order in which a text is understood. Knows where versions may have their
+ * files. Does not know what a model does. */
+#include "serving/deploy/model_folder.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/json_reader.h"
+#include "base/mem.h"
+#include "base/sys/fsx.h"
+#include "cli/io/output.h"
+#include "core/tracking/artifact_path.h"
+#include "mlflow/registry/model_files.h"
+#include "mlflow/registry/model_ref.h"
+#include "project/package/blob.h"
+#include "project/project_source.h"
+
+#define MODELS "models:/"
+#define RUNS   "runs:/"
+/* A version may name another one, that a third, … */
+#define STEPS_MAX          8
+#define MLMODEL_BYTES_MAX  ((size_t)4 * 1024 * 1024)
+#define EXECUTABLE_DIGITS  0111
+#define PROGRAM_HEAD_BYTES 4
+
+/* Where the files of a model are. */
+struct source {
+    char *name;      /* of the registered model; NULL: none */
+    int64_t version; /* 0: none */
+    char *uri;       /* a path, or an address of MLflow's */
+};
+
+static void source_fini(struct source *source)
+{
+    mem_free(source->name);
+    mem_free(source->uri);
+}
+#define AUTO_SOURCE CLEANUP(source_fini)
+
+/* ---- which files are meant ---- */
+
+/* One answer's text member, which stands in an object; takes the request. */
+static enum err_code ask_uri(struct look *look,
+                             enum endpoint_id endpoint,
+                             json_t *request_taken,
+                             const char *const path[2],
+                             char **out,
+                             struct err *err)
+{
+    AUTO_JSON json_t *request = request_taken;
+    AUTO_JSON json_t *answer = NULL;
+    enum err_code code = look_track(look, endpoint, request, &answer, err);
+    if (code == ERR_OK) {
+        const json_t *object =
+            path[0] != NULL ? json_object_get(answer, path[0]) : answer;
+        object = path[1] != NULL ? json_object_get(object, path[1]) : object;
+        *out = mem_strdup(json_text(object, "artifact_uri"));
+    }
+    return code;
+}
+
+/* runs:/RUN/PATH as the address that the run itself gives its files. */
+static enum err_code
+run_uri(struct look *look, const char *text, char **out, struct err *err)
+{
+    static const char *const place[] = { "run", "info" };
+    struct artifact_place files;
+    AUTO_FREE char *root = NULL;
+    enum err_code code = artifact_place_of_uri(text, &files, err);
+    if (code == ERR_OK) {
+        json_t *request = json_object();
+        AUTO_FREE char *run = mem_strndup(files.run.ptr, files.run.len);
+        json_put_str(request, "run_id", run);
+        code = ask_uri(look, EP_RUN_GET, request, place, &root, err);
+    }
+    if (code == ERR_OK) {
+        *out = mem_printf("%s/%s", root, files.path);
+    }
+    return code;
+}
+
+static enum err_code
+logged_uri(struct look *look, const char *id, char **out, struct err *err)
+{
+    static const char *const place[] = { "model", "info" };
+    json_t *request = json_object();
+    json_put_str(request, "model_id", id);
+    return ask_uri(look, EP_LOGGED_MODEL_GET, request, place, out, err);
+}
+
+/* What the version gives as the place of its files. The first version that is asked is
+ * the one that people mean. */
+static enum err_code version_uri(struct look *look,
+                                 const char *text,
+                                 struct source *source,
+                                 char **out,
+                                 struct err *err)
+{
+    static const char *const place[] = { NULL, NULL };
+    AUTO_MODEL struct model_ref ref = { .model = NULL };
+    enum err_code code = model_find_version(look, text, &ref, err);
+    if (code == ERR_OK && source->name == NULL) {
+        source->name = mem_strdup(ref.name);
+        source->version = ref.version;
+    }
+    return code == ERR_OK ? ask_uri(look, EP_VERSION_DOWNLOAD, model_ref_args(&ref),
+                                    place, out, err)
+                          : code;
+}
+
+/* One step nearer to the files. */
+static enum err_code step(struct look *look,
+                          const char *text,
+                          struct source *source,
+                          char **out,
+                          struct err *err)
+{
+    if (strncmp(text, RUNS, strlen(RUNS)) == 0) {
+        return run_uri(look, text, out, err);
+    }
+    if (strncmp(text, MODELS "m-", strlen(MODELS "m-")) == 0
+        && run_id_is_valid(text + strlen(MODELS "m-"))) {
+        return logged_uri(look, text + strlen(MODELS), out, err);
+    }
+    return version_uri(look, text, source, out, err);
+}
+
+static enum err_code
+find_source(struct look *look, const char *text, struct source *out, struct err *err)
+{
+    AUTO_SOURCE struct source source = { .uri = mem_strdup(text) };
+    bool is_first = true;
+    for (int i = 0; i < STEPS_MAX; i++) {
+        bool leads_on = is_first || strncmp(source.uri, MODELS, strlen(MODELS)) == 0
+                        || strncmp(source.uri, RUNS, strlen(RUNS)) == 0;
+        char *next = NULL;
+        if (!leads_on) {
+            *out = source;
+            source = (struct source){ .uri = NULL };
+            return ERR_OK;
+        }
+        enum err_code code = step(look, source.uri, &source, &next, err);
+        if (code != ERR_OK) {
+            return code;
+        }
+        mem_free(source.uri);
+        source.uri = next;
+        is_first = false;
+    }
+    return err_set(err, ERR_INVALID, "'%.100s' leads from one version to the next",
+                   text);
+}
+
+/* ---- files from the home or coordinator ---- */
+
+/* Programs of a model must be able to start, and files are kept without their modes. */
+static void let_run(int fd)
+{
+    char head[PROGRAM_HEAD_BYTES] = "";
+    struct stat status;
+    bool is_program =
+        pread(fd, head, sizeof head, 0) == (ssize_t)sizeof head
+        && (memcmp(head, "#!", 2) == 0 || memcmp(head, "\177ELF", 4) == 0);
+    if (is_program && fstat(fd, &status) == 0) {
+        IGNORE_ERR(fchmod(fd, (status.st_mode & 0777) | EXECUTABLE_DIGITS),
+                   "the model says so when it starts");
+    }
+}
+
+static enum err_code
+fetch_file(struct look *look, const json_t *file, const char *path, struct err *err)
+{
+    AUTO_FREE char *folder = mem_strndup(path, (size_t)(strrchr(path, '/') - path));
+    enum err_code code = fsx_mkdirs(folder, 0700, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    AUTO_FD int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (fd < 0) {
+        return err_set_errno(err, errno, "cannot write '%s'", path);
+    }
+    code = look_receive(look, json_text(file, "hash"), fd, err);
+    if (code == ERR_OK) {
+        let_run(fd);
+    }
+    return code;
+}
+
+/* The path of a file below the folder `top` of its run; its name if it is `top`. */
+static const char *path_below(const char *path, const char *top)
+{
+    size_t len = strlen(top);
+    const char *slash = strrchr(path, '/');
+    return len == 0           ? path
+           : path[len] == '/' ? path + len + 1
+           : slash != NULL    ? slash + 1
+                              : path;
+}
+
+static enum err_code fetch_all(struct look *look,
+                               const struct artifact_place *place,
+                               const char *to,
+                               struct err *err)
+{
+    AUTO_JSON json_t *args = json_object();
+    AUTO_JSON json_t *files = NULL;
+    AUTO_FREE char *run = mem_strndup(place->run.ptr, place->run.len);
+    json_put_str(args, "run", run);
+    json_put_str(args, "path", place->path);
+    enum err_code code = look_query(look, "artifacts", args, &files, err);
+    if (code == ERR_OK && json_array_size(files) == 0) {
+        code = err_set(err, ERR_NOTFOUND, "its files are gone: '%.60s' has no '%.100s'",
+                       run, place->path);
+    }
+    for (size_t i = 0; i < json_array_size(files) && code == ERR_OK; i++) {
+        const json_t *file = json_array_get(files, i);
+        const char *path = json_text(file, "path");
+        if (!str_is_inner_path(str_from(path))) {
+            return err_set(err, ERR_INVALID, "the name '%.100s' leads elsewhere", path);
+        }
+        AUTO_FREE char *name = fsx_path_join(to, path_below(path, place->path));
+        struct err cause = { 0 };
+        code = fetch_file(look, file, name, &cause);
+        if (code != ERR_OK) {
+            err_set(err, code, "its file '%.100s': %s", path, cause.msg);
+        }
+    }
+    return code;
+}
+
+/* ---- a folder with an MLmodel ---- */
+
+/* A file of this machine, copied into the folder. */
+static enum err_code take_lone(const char *path, const char *folder, struct err *err)
+{
+    struct blob_hash hash;
+    uint64_t size = 0;
+    const char *slash = strrchr(path, '/');
+    const char *name = slash != NULL ? slash + 1 : path;
+    AUTO_FREE char *copy = fsx_path_join(folder, name);
+    AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return err_set_errno(err, errno, "cannot open '%s'", path);
+    }
+    return blob_copy_fd(fd, copy, &hash, &size, err);
+}
+
+/* The user's own folder stays as it is. */
+static enum err_code own_copy(struct model_folder *folder, struct err *err)
+{
+    enum err_code code = project_make_scratch(&folder->scratch, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    char *copy = fsx_path_join(folder->scratch, "model");
+    code = fsx_copy_tree(folder->path, copy, NULL, 0, err);
+    mem_free(folder->path);
+    folder->path = copy;
+    return code;
+}
+
+/* Writes the MLmodel that a file of a library lacks. */
+static enum err_code
+complete(const char *named, struct model_folder *folder, struct err *err)
+{
+    AUTO_MODEL_FILES struct model_files files = { .all = { 0 } };
+    AUTO_FREE char *mark = fsx_path_join(folder->path, MLMODEL_FILE);
+    if (fsx_exists(mark)) {
+        return ERR_OK;
+    }
+    enum err_code code = model_files_find(folder->path, output_say, &files, err);
+    if (code == ERR_NOTFOUND || code == ERR_USAGE) {
+        return err_set(err, code, "'%.150s' has no file " MLMODEL_FILE "%s", named,
+                       code == ERR_USAGE ? ", and several that may be the model" : "");
+    }
+    if (code == ERR_OK && folder->scratch == NULL) {
+        code = own_copy(folder, err);
+    }
+    if (code != ERR_OK) {
+        return code;
+    }
+    const char *text = files.all.ptr[files.all.len - 1].text; /* it comes last */
+    AUTO_FREE char *path = fsx_path_join(folder->path, MLMODEL_FILE);
+    return fsx_write_atomic(path, text, strlen(text), 0600, err);
+}
+
+static enum err_code read_mlmodel(struct model_folder *folder, struct err *err)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(MLMODEL_BYTES_MAX);
+    AUTO_FREE char *path = fsx_path_join(folder->path, MLMODEL_FILE);
+    enum err_code code = fsx_read_text(path, &text, err);
+    return code == ERR_OK ? mlmodel_parse(strbuf_str(&text), path, &folder->model, err)
+                          : code;
+}
+
+/* ---- opening ---- */
+
+static enum err_code
+open_path(const char *path, struct model_folder *folder, struct err *err)
+{
+    struct stat status;
+    if (stat(path, &status) != 0) {
+        return err_set_errno(err, errno, "no model at '%s'", path);
+    }
+    if (S_ISDIR(status.st_mode)) {
+        return fsx_real_path(path, &folder->path, err);
+    }
+    enum err_code code = project_make_scratch(&folder->scratch, err);
+    if (code == ERR_OK) {
+        folder->path = mem_strdup(folder->scratch);
+        code = take_lone(path, folder->path, err);
+    }
+    return code;
+}
+
+static enum err_code open_place(struct look *look,
+                                const struct artifact_place *place,
+                                struct model_folder *folder,
+                                struct err *err)
+{
+    enum err_code code = project_make_scratch(&folder->scratch, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    folder->path = mem_strdup(folder->scratch);
+    return fetch_all(look, place, folder->path, err);
+}
+
+static enum err_code open_source(struct look *look,
+                                 struct source *source,
+                                 struct model_folder *folder,
+                                 struct err *err)
+{
+    struct artifact_place place;
+    const char *path = model_path(source->uri);
+    folder->name = mem_take(&source->name);
+    folder->version = source->version;
+    if (path != NULL) {
+        return open_path(path, folder, err);
+    }
+    return artifact_place_of_uri(source->uri, &place, NULL) == ERR_OK
+               ? open_place(look, &place, folder, err)
+               : err_set(err, ERR_UNSUPPORTED,
+                         "its files are at '%.120s', which winnow does not read: fetch "
+                         "them and give the folder",
+                         source->uri);
+}
+
+/* Whether the text can only be a path: it is one, or nothing else has that name. */
+static bool is_path(const char *text, enum err_code code)
+{
+    return code == ERR_NOTFOUND && strstr(text, ":/") == NULL && fsx_exists(text);
+}
+
+static enum err_code open_named(const struct where *where,
+                                const char *text,
+                                struct model_folder *folder,
+                                struct err *err)
+{
+    AUTO_LOOK struct look *look = NULL;
+    AUTO_SOURCE struct source source = { .uri = NULL };
+    enum err_code code = look_open(where, &look, err);
+    if (code == ERR_OK) {
+        code = find_source(look, text, &source, err);
+    }
+    if (code != ERR_OK) {
+        return is_path(text, code) ? open_path(text, folder, err) : code;
+    }
+    struct err cause = { 0 };
+    code = open_source(look, &source, folder, &cause);
+    return code == ERR_OK ? code : err_set(err, code, "'%.100s': %s", text, cause.msg);
+}
+
+enum err_code model_folder_open(const struct where *where,
+                                const char *text,
+                                struct model_folder *out,
+                                struct err *err)
+{
+    const char *path = model_path(text);
+    struct model_folder folder = { .name = NULL };
+    enum err_code code = path != NULL ? open_path(path, &folder, err)
+                                      : open_named(where, text, &folder, err);
+    if (code == ERR_OK) {
+        code = complete(text, &folder, err);
+    }
+    if (code == ERR_OK) {
+        code = read_mlmodel(&folder, err);
+    }
+    if (code != ERR_OK) {
+        model_folder_close(&folder);
+        return code;
+    }
+    *out = folder;
+    return ERR_OK;
+}
+
+enum err_code model_folder_version(const struct where *where,
+                                   const char *text,
+                                   int64_t *version_out,
+                                   struct err *err)
+{
+    AUTO_LOOK struct look *look = NULL;
+    AUTO_MODEL struct model_ref ref = { .model = NULL };
+    bool has_version = model_path(text) == NULL
+                       && strncmp(text, RUNS, strlen(RUNS)) != 0
+                       && strncmp(text, MODELS "m-", strlen(MODELS "m-")) != 0;
+    *version_out = 0;
+    if (!has_version) {
+        return ERR_OK;
+    }
+    enum err_code code = look_open(where, &look, err);
+    if (code == ERR_OK) {
+        code = model_find_version(look, text, &ref, err);
+    }
+    if (is_path(text, code)) {
+        return ERR_OK;
+    }
+    *version_out = ref.version;
+    return code;
+}
+
+void model_folder_close(struct model_folder *folder)
+{
+    if (folder->scratch != NULL) {
+        IGNORE_ERR(fsx_remove_tree(folder->scratch, NULL), "the system removes it");
+    }
+    mem_free(folder->name);
+    mem_free(folder->path);
+    mem_free(folder->scratch);
+    mlmodel_fini(&folder->model);
+    *folder = (struct model_folder){ .name = NULL };
+}

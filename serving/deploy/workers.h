@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* workers.h – a model's workers as trials of a sweep, so that agents, slots,
+ * environments, restarts and logs are as for all others. Blocking. */
+#ifndef SERVING_DEPLOY_WORKERS_H
+#define SERVING_DEPLOY_WORKERS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/compiler.h"
+#include "base/err.h"
+#include "coordinator/client/where.h"
+#include "serving/deploy/model_folder.h"
+
+/* The tag of their sweep that says what they answer for: "digits/7", or a folder. */
+#define WORKERS_TAG_MODEL "winnow.serve.model"
+
+struct workers_wish {
+    const struct model_folder *folder;
+    const char *token; /* front_token */
+    uint32_t model;    /* its number there */
+    uint32_t replicas;
+    const char *env; /* `project.env` of the sweep file; NULL: as the model says */
+    bool is_remote;  /* agents elsewhere need the folder sent (lab_is_remote) */
+};
+
+/* Submits the sweep; its id is owned. A coordinator must hold the place (lab.h). Until
+ * this process ends it is watched by its number: see workers_clear. */
+enum err_code workers_begin(const struct where *where,
+                            const struct workers_wish *wish,
+                            char **sweep_out,
+                            struct err *err) MUST_USE;
+/* ERR_STATE with the reason when the sweep has come to rest, because workers cannot
+ * start, or none is left. */
+enum err_code
+workers_check(const struct where *where, const char *sweep, struct err *err) MUST_USE;
+/* The same of a model that works: who failed is to try again, and a pause ends. */
+enum err_code
+workers_mend(const struct where *where, const char *sweep, struct err *err) MUST_USE;
+/* Ends what still runs. */
+void workers_end(const struct where *where, const char *sweep);
+/* Ends workers whose asker on this machine was killed, and removes all but the latest
+ * sweeps that are over. */
+void workers_clear(const struct where *where);
+
+#endif

@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* answer.c – one value of JSON as many.
+ * Owns nothing. Knows the shapes in which models answer: arrays and tables come as
+ * lists, a dict of arrays as an object of columns. Does not know what values mean.
+ *
+ * Lists are cut without reading what is in them: that is looked at once, when it is
+ * printed. */
+#include "serving/score/answer.h"
+
+#include "base/json.h"
+#include "base/mem.h"
+#include "base/strbuf.h"
+
+#define ANSWER_BYTES_MAX ((size_t)256 * 1024 * 1024)
+
+static const struct json_limits limits = { ANSWER_BYTES_MAX, JSON_DEPTH_MAX };
+
+/* Behind the text that begins at `at` with a quote. */
+static size_t behind_text(struct str json, size_t at)
+{
+    for (at++; at < json.len && json.ptr[at] != '"'; at++) {
+        at += json.ptr[at] == '\\' ? 1 : 0;
+    }
+    return at + 1;
+}
+
+/* Where the value ends that begins at `at`: at a comma or bracket that is not its own.
+ */
+static size_t value_end(struct str json, size_t at)
+{
+    size_t depth = 0;
+    while (at < json.len) {
+        char c = json.ptr[at];
+        if (c == '"') {
+            at = behind_text(json, at);
+            continue;
+        }
+        bool closes = c == ']' || c == '}';
+        if (depth == 0 && (closes || c == ',')) {
+            return at;
+        }
+        depth += c == '[' || c == '{' ? 1u : 0u;
+        depth -= closes ? 1u : 0u;
+        at++;
+    }
+    return json.len;
+}
+
+/* The items of a list; false: its brackets are wrong. */
+static bool split_list(struct str json, struct answer_rows *out)
+{
+    size_t at = 1;
+    while (at < json.len) {
+        size_t end = value_end(json, at);
+        struct str item = str_trim(str_sub(json, at, end - at));
+        char c = (char)(end < json.len ? json.ptr[end] : '\0');
+        bool empty = item.len == 0 && c == ']' && out->values.len == 0;
+        if (!empty) {
+            vec_push(&out->values, item);
+        }
+        if (c != ',') {
+            return c == ']' && end + 1 == json.len;
+        }
+        at = end + 1;
+    }
+    return false;
+}
+
+/* Whether each member is a list with a value for each row. */
+static bool has_columns(json_t *object, size_t rows)
+{
+    const char *name = NULL;
+    json_t *column = NULL;
+    bool all = json_object_size(object) > 0;
+    json_object_foreach(object, name, column)
+    {
+        all = all && json_is_array(column) && json_array_size(column) == rows;
+    }
+    return all;
+}
+
+/* Writes a row of the columns as an object. */
+static void add_row(json_t *columns, size_t row, struct strbuf *out)
+{
+    const char *name = NULL;
+    json_t *column = NULL;
+    char before = '{';
+    json_object_foreach(columns, name, column)
+    {
+        strbuf_addc(out, before);
+        json_emit_str(str_from(name), out);
+        strbuf_addc(out, ':');
+        json_emit(json_array_get(column, row), out, false);
+        before = ',';
+    }
+    strbuf_addc(out, '}');
+}
+
+/* False: it is no object of columns. */
+static bool split_columns(struct str json, size_t rows, struct answer_rows *out)
+{
+    AUTO_JSON json_t *columns = NULL;
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(ANSWER_BYTES_MAX);
+    AUTO_VEC VEC(size_t) ends = { 0 };
+    if (json_parse_within(json, &limits, &columns, NULL) != ERR_OK
+        || !has_columns(columns, rows)) {
+        return false;
+    }
+    for (size_t row = 0; row < rows; row++) {
+        add_row(columns, row, &text);
+        vec_push(&ends, text.len);
+    }
+    out->text = strbuf_take(&text);
+    for (size_t row = 0, at = 0; row < rows; at = ends.ptr[row++]) {
+        struct str value = { out->text + at, ends.ptr[row] - at };
+        vec_push(&out->values, value);
+    }
+    return true;
+}
+
+enum err_code
+answer_split(struct str answer, size_t rows, struct answer_rows *out, struct err *err)
+{
+    struct str json = str_trim(answer);
+    char first = (char)(json.len > 0 ? json.ptr[0] : '\0');
+    bool good = first == '[' ? split_list(json, out) && out->values.len == rows
+                             : first == '{' && split_columns(json, rows, out);
+    if (!good && rows == 1 && first != '\0') {
+        vec_reset(&out->values);
+        vec_push(&out->values, json);
+        good = true;
+    }
+    if (!good && first == '[') {
+        return err_set(err, ERR_CORRUPT, "the model gave %zu answers to %zu rows",
+                       out->values.len, rows);
+    }
+    return good ? ERR_OK
+                : err_set(err, ERR_CORRUPT,
+                          "the model gave one answer to %zu rows: %.*s%s", rows,
+                          json.len < 60 ? (int)json.len : 60, json.ptr,
+                          json.len < 60 ? "" : "…");
+}

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* pace.c – see pace.h. Owns nothing but the rule. */
+#include "serving/score/pace.h"
+
+/* Pieces for each worker: one that it works on, and those that wait for it. */
+#define PIECES_EACH 4
+/* Rows of a piece: more do not make a model quicker, and are lost with a worker. */
+#define PIECE_ROWS_MAX 4096
+#define ROWS_MAX       ((size_t)256 * 1024)
+#define ROWS_FIRST     16
+/* Answers that come sooner let more rows go out … */
+#define SOON_MS 10000
+/* … and those that come later fewer. */
+#define LATE_MS 30000
+
+static size_t least(const struct pace *pace)
+{
+    return pace->workers * PIECES_EACH;
+}
+
+void pace_init(struct pace *pace, size_t workers)
+{
+    pace->workers = workers > 0 ? workers : 1;
+    pace->rows = pace->workers * ROWS_FIRST;
+}
+
+size_t pace_piece(const struct pace *pace, size_t open)
+{
+    size_t rows = pace->rows / least(pace);
+    rows = rows < 1 ? 1 : rows;
+    rows = rows > PIECE_ROWS_MAX ? PIECE_ROWS_MAX : rows;
+    return open + rows <= pace->rows || open == 0 ? rows : 0;
+}
+
+void pace_answered(struct pace *pace, size_t rows, int64_t ms)
+{
+    size_t most = ROWS_MAX > least(pace) ? ROWS_MAX : least(pace);
+    if (ms < SOON_MS) {
+        pace->rows = pace->rows + rows < most ? pace->rows + rows : most;
+    } else if (ms > LATE_MS) {
+        size_t fewer = pace->rows - (rows < pace->rows / 2 ? rows : pace->rows / 2);
+        pace->rows = fewer > least(pace) ? fewer : least(pace);
+    }
+}

@@ -1,0 +1,284 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* table_rows.c – a table's rows, cell by cell.
+ * Owns how a file writes numbers: 1,5 and 1.234,5 become 1.5 and 1234.5 for the model,
+ * while the output keeps what stands in the file. Knows headers (core/table/csv.h).
+ * Does not know where text comes from. */
+#include "serving/score/table_rows.h"
+
+#include <string.h>
+
+#include "base/limits.h"
+#include "base/mem.h"
+#include "base/num.h"
+#include "base/plain_text.h"
+#include "core/table/cell_text.h"
+#include "core/table/csv.h"
+#include "core/table/csv_cell.h"
+#include "core/table/number.h"
+#include "serving/score/titles.h"
+
+/* Rows that tell how numbers are written. */
+#define SAMPLE_ROWS 1000
+
+/* ---- numbers ---- */
+
+/* The mark before fractions for which the cell speaks beyond doubt; '\0': neither. */
+static char decimal_of(struct str text)
+{
+    char swapped[NUM_TEXT_SIZE];
+    char decimal = '\0';
+    double value = 0;
+    size_t dot = str_chr(text, '.');
+    bool comma = str_chr(text, ',') < text.len;
+    if (text.len == 0 || text.len >= sizeof swapped || (!comma && dot == text.len)) {
+        return '\0';
+    }
+    if (comma) {
+        (void)cell_says(text, &decimal, &value);
+        return decimal;
+    }
+    /* 1.234 may be more than a thousand, as 1,234 may: ask for that. */
+    memcpy(swapped, text.ptr, text.len);
+    swapped[dot] = ',';
+    (void)cell_says((struct str){ swapped, text.len }, &decimal, &value);
+    return (char)(decimal == ',' ? '.' : '\0');
+}
+
+/* By the first number that is clear. Else commas that separate cells are no fractions,
+ * and who separates by semicolons has others. */
+static char find_decimal(const struct table_rows *table, struct cell_reader csv)
+{
+    char decimal = '\0';
+    strbuf_init(&csv.cell, LINE_BYTES_MAX);
+    for (size_t rows = 0, column = 0; rows < SAMPLE_ROWS && decimal == '\0';) {
+        if (csv.at >= csv.text.len || cell_reader_next(&csv, NULL) != ERR_OK) {
+            break;
+        }
+        bool is_text =
+            column < table->columns.list.len && table->columns.list.ptr[column].is_text;
+        decimal = (char)(is_text ? '\0' : decimal_of(strbuf_str(&csv.cell)));
+        column = csv.row_ends ? 0 : column + 1;
+        rows += csv.row_ends ? 1 : 0;
+    }
+    strbuf_fini(&csv.cell);
+    if (decimal == '\0' && csv.sep == ',') {
+        return '.';
+    }
+    return (char)(decimal == '\0' && csv.sep == ';' ? ',' : decimal);
+}
+
+/* Whether a number may be written otherwise than programs do. */
+static bool has_marks(struct str text, char decimal)
+{
+    bool digit = false;
+    bool mark = false;
+    for (size_t i = 0; i < text.len; i++) {
+        char c = text.ptr[i];
+        digit = digit || (c >= '0' && c <= '9');
+        mark = mark || c == ',' || c == '\'' || (c == '.' && decimal == ',');
+        if (c == '%' || c == '(' || c == '[') {
+            return false;
+        }
+    }
+    return digit && mark;
+}
+
+/* The cell as the model gets it: the text itself or, of a number with marks, what was
+ * written to `number`. */
+static enum err_code plain_cell(const struct table_rows *table,
+                                struct str *text,
+                                char number[NUM_TEXT_SIZE],
+                                struct err *err)
+{
+    char decimal = table->decimal;
+    double value = 0;
+    if (!has_marks(*text, decimal)) {
+        return ERR_OK;
+    }
+    enum cell_is is = cell_says(*text, &decimal, &value);
+    if (is == CELL_UNCLEAR) {
+        return err_set(err, ERR_INVALID,
+                       "'%.*s' may be more than a thousand or less: write it without "
+                       "the comma, or with a point",
+                       STR_ARG(*text));
+    }
+    if (is == CELL_NUMBER) {
+        *text = (struct str){ number, num_format_f64(value, number) };
+    }
+    return ERR_OK;
+}
+
+/* ---- header ---- */
+
+/* The names as they stand in the file. */
+static enum err_code
+read_columns(struct row_columns *columns, struct cell_reader *csv, struct err *err)
+{
+    do {
+        enum err_code code = cell_reader_next(csv, err);
+        if (code != ERR_OK) {
+            return code;
+        }
+        row_columns_add(columns, cell_text_unmark(strbuf_str(&csv->cell)));
+    } while (!csv->row_ends);
+    return ERR_OK;
+}
+
+/* Puts the names that rows have beside those of the file. */
+static void name_columns(struct row_columns *columns,
+                         const json_t *names,
+                         const struct map_str *known)
+{
+    struct row_columns all = { 0 };
+    if (json_array_size(names) > columns->list.len) {
+        row_columns_add(&all, STR_LIT("")); /* of the numbers in front of R's rows */
+    }
+    for (size_t i = 0; i < columns->list.len; i++) {
+        row_columns_add(&all, str_from(columns->list.ptr[i].name));
+    }
+    for (size_t i = 0; i < all.list.len; i++) {
+        struct str name = str_from(json_string_value(json_array_get(names, i)));
+        all.list.ptr[i].asked = name.len > 0 ? mem_strdup(name.ptr) : NULL;
+        all.list.ptr[i].is_text = map_str_get(known, name) != NULL;
+    }
+    row_columns_fini(columns);
+    *columns = all;
+}
+
+enum err_code table_rows_begin(struct table_rows *table,
+                               struct cell_reader *csv,
+                               const struct map_str *known,
+                               struct err *err)
+{
+    AUTO_JSON json_t *names = NULL;
+    if (csv_find_header(csv, known) == 0) {
+        titles_skip(csv);
+    }
+    if (csv->at >= csv->text.len) {
+        return err_set(err, ERR_INVALID, "there is no line with names");
+    }
+    size_t at = csv->at;
+    size_t line = csv->line;
+    enum err_code code = csv_read_names(csv, known, &names, err);
+    if (code == ERR_OK) {
+        csv->at = at;
+        csv->line = line;
+        code = read_columns(&table->columns, csv, err);
+    }
+    if (code == ERR_OK) {
+        name_columns(&table->columns, names, known);
+        table->decimal = find_decimal(table, *csv);
+    }
+    return code;
+}
+
+void table_rows_head(const struct table_rows *table, struct strbuf *out)
+{
+    size_t asked = 0;
+    for (size_t i = 0; i < table->columns.list.len; i++) {
+        const struct column *column = &table->columns.list.ptr[i];
+        if (column->asked != NULL) {
+            strbuf_adds(out, asked++ > 0 ? "," : "");
+            csv_cell_add(str_from(column->asked), ',', out);
+        }
+    }
+    strbuf_addc(out, '\n');
+}
+
+/* ---- rows ---- */
+
+static void show(const struct form *form,
+                 const struct column *column,
+                 struct str text,
+                 struct str plain,
+                 struct strbuf *out)
+{
+    if (form->json && text.len == 0) {
+        strbuf_adds(out, "null");
+    } else if (form->json && !column->is_text && form_is_number(plain)) {
+        strbuf_add_str(out, plain);
+    } else {
+        form_add_text(form, text, out);
+    }
+}
+
+/* Adds one cell to both texts. */
+static enum err_code add_cell(const struct table_rows *table,
+                              size_t at,
+                              struct str text,
+                              const struct form *form,
+                              struct piece *piece,
+                              struct err *err)
+{
+    const struct column *column = &table->columns.list.ptr[at];
+    char number[NUM_TEXT_SIZE];
+    struct str plain = text;
+    enum err_code code =
+        column->is_text ? ERR_OK : plain_cell(table, &plain, number, err);
+    if (column->asked != NULL || !form->json) {
+        if (form->json || at > 0) {
+            form_add_next(form, str_from(column->name), &piece->shown.text);
+        }
+        show(form, column, text, plain, &piece->shown.text);
+    }
+    if (column->asked == NULL) {
+        return code;
+    }
+    if (str_is_utf8(plain)) {
+        csv_cell_add(plain, ',', &piece->asked.text);
+    } else {
+        AUTO_STRBUF struct strbuf mended = STRBUF_INIT(4 * plain.len + 4);
+        plain_text_add(plain, &mended);
+        csv_cell_add(strbuf_str(&mended), ',', &piece->asked.text);
+    }
+    strbuf_addc(&piece->asked.text, ',');
+    return code;
+}
+
+static enum err_code too_many(const struct cell_reader *csv, struct err *err)
+{
+    return err_set(err, ERR_INVALID,
+                   "more cells than columns, from '%.40s' on (a cell with a '%c' in it "
+                   "needs quotes)",
+                   strbuf_cstr(&csv->cell), csv->sep);
+}
+
+/* Each cell has put a comma behind itself. A line must not be blank: that is no row. */
+static void end_question(struct lines *asked)
+{
+    struct str row = lines_open(asked);
+    if (row.len == 1) {
+        strbuf_truncate(&asked->text, asked->text.len - 1);
+        strbuf_adds(&asked->text, "\"\"\n");
+    } else if (row.len > 1) {
+        asked->text.ptr[asked->text.len - 1] = '\n';
+    }
+}
+
+enum err_code table_rows_next(const struct table_rows *table,
+                              struct cell_reader *csv,
+                              const struct form *form,
+                              struct piece *piece,
+                              bool *any_out,
+                              struct err *err)
+{
+    size_t columns = table->columns.list.len;
+    enum err_code code = ERR_OK;
+    bool any = false;
+    strbuf_adds(&piece->shown.text, form->json ? "{" : "");
+    csv->row_ends = false;
+    for (size_t at = 0; (at < columns || !csv->row_ends) && code == ERR_OK; at++) {
+        strbuf_reset(&csv->cell);
+        code = csv->row_ends ? ERR_OK : cell_reader_next(csv, err);
+        struct str text = cell_text_unmark(strbuf_str(&csv->cell));
+        any = any || str_trim(text).len > 0;
+        if (code == ERR_OK && at < columns) {
+            code = add_cell(table, at, text, form, piece, err);
+        } else if (code == ERR_OK && text.len > 0) {
+            code = too_many(csv, err);
+        }
+    }
+    end_question(&piece->asked);
+    *any_out = any;
+    return code;
+}

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* table_rows.h – rows of tables as people save them, as questions and for the output.
+ * Pure. */
+#ifndef SERVING_SCORE_TABLE_ROWS_H
+#define SERVING_SCORE_TABLE_ROWS_H
+
+#include "base/compiler.h"
+#include "base/err.h"
+#include "base/map.h"
+#include "core/table/cell_reader.h"
+#include "serving/score/form.h"
+#include "serving/score/piece.h"
+#include "serving/score/row_columns.h"
+
+struct table_rows {
+    struct row_columns columns;
+    char decimal; /* before fractions; '\0': each number says it itself */
+};
+
+/* Finds the header, reads it, and looks at the rows of `csv->text` that follow, to see
+ * how they write numbers. known: names of the model's columns, with a value where it
+ * wants texts. */
+enum err_code table_rows_begin(struct table_rows *table,
+                               struct cell_reader *csv,
+                               const struct map_str *known,
+                               struct err *err) MUST_USE;
+/* The first line of a question about these rows: the names that the model gets. */
+void table_rows_head(const struct table_rows *table, struct strbuf *out);
+/* Adds the next row to the texts; *any_out: it has a cell that is not empty. */
+enum err_code table_rows_next(const struct table_rows *table,
+                              struct cell_reader *csv,
+                              const struct form *form,
+                              struct piece *piece,
+                              bool *any_out,
+                              struct err *err) MUST_USE;
+
+#endif

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* titles.c – a title has fewer cells than the table beneath it. Owns nothing. */
+#include "serving/score/titles.h"
+
+#include <string.h>
+
+#include "base/limits.h"
+
+/* Rows that are looked at; most of them belong to the table. */
+#define ROWS_MAX 32
+
+struct row {
+    size_t at;
+    size_t line;
+    size_t cells; /* up to the last that is not empty: spreadsheets fill up titles */
+};
+
+/* The first rows under this separator, without blank ones; gives how many. */
+static size_t look_at(struct cell_reader csv, struct row rows[ROWS_MAX])
+{
+    size_t len = 0;
+    strbuf_init(&csv.cell, LINE_BYTES_MAX);
+    while (len < ROWS_MAX && csv.at < csv.text.len) {
+        struct row row = { csv.at, csv.line, 0 };
+        size_t cells = 0;
+        do {
+            if (cell_reader_next(&csv, NULL) != ERR_OK) {
+                break;
+            }
+            cells++;
+            row.cells = csv.cell.len > 0 ? cells : row.cells;
+        } while (!csv.row_ends);
+        if (row.cells > 0) {
+            rows[len++] = row;
+        }
+    }
+    strbuf_fini(&csv.cell);
+    return len;
+}
+
+/* Cells that at least half of the rows have. */
+static size_t width_of(const struct row *rows, size_t len)
+{
+    size_t width = 0;
+    for (size_t i = 0; i < len; i++) {
+        size_t as_wide = 0;
+        for (size_t j = 0; j < len; j++) {
+            as_wide += rows[j].cells >= rows[i].cells;
+        }
+        if (2 * as_wide >= len && rows[i].cells > width) {
+            width = rows[i].cells;
+        }
+    }
+    return width;
+}
+
+/* R names no column for the numbers of its rows. */
+static bool is_header(const struct row *row, size_t width)
+{
+    return row->cells > 1 && row->cells + 1 >= width;
+}
+
+void titles_skip(struct cell_reader *csv)
+{
+    struct row rows[ROWS_MAX] = { { 0 } };
+    struct cell_reader best = *csv;
+    size_t widest = 1;
+    size_t len = look_at(*csv, rows);
+    if (len == 0 || is_header(&rows[0], width_of(rows, len))) {
+        return;
+    }
+    for (size_t i = 0; i < SEPARATORS_LEN; i++) {
+        struct cell_reader here = *csv;
+        here.sep = table_separators[i];
+        len = here.sep != SEP_BLANKS ? look_at(here, rows) : 0;
+        size_t width = width_of(rows, len);
+        size_t first = 0;
+        while (first < len && !is_header(&rows[first], width)) {
+            first++;
+        }
+        if (width > widest && first < len) {
+            widest = width;
+            best.sep = here.sep;
+            best.at = rows[first].at;
+            best.line = rows[first].line;
+        }
+    }
+    csv->sep = best.sep;
+    csv->at = best.at;
+    csv->line = best.line;
+}

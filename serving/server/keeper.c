@@ -1,0 +1,649 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* keeper.c – a version's life, and what is due next.
+ *
+ *   opened ──sweep submitted──► starting ──front: ready──► used ──next one is──► left
+ *      │                           │                                              │
+ *      └──── another version is meant, or it cannot start ────► over ◄─front: idle┘
+ *
+ * Owns the versions. One thing at a time is done on the pool, so the registry and the
+ * coordinator are asked in order, and nothing that blocks meets the loop. Knows the
+ * front and the sweeps of workers. Does not know who asks questions. */
+#include "serving/server/keeper.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include <uv.h>
+
+#include "base/assert.h"
+#include "base/mem.h"
+#include "base/sys/fsx.h"
+#include "base/vec.h"
+#include "cli/io/output.h"
+#include "cli/io/where_options.h"
+#include "serving/deploy/workers.h"
+#include "serving/model/question.h"
+#include "serving/server/figures_sum.h"
+#include "serving/server/note.h"
+#include "serving/worker/program.h"
+
+/* Between two looks at what the alias means. */
+#define TICK_MS 1000
+/* Ticks between two looks at the sweeps; also between two notes on what was answered.
+ */
+#define CHECK_TICKS 5u
+#define NOTE_TICKS  10u
+/* … before a version that could not be had, or not be started, is tried again. */
+#define AGAIN_TICKS 60u
+/* … before more is said of a version's workers. */
+#define QUIET_TICKS 60u
+/* Versions that are told of. */
+#define KEPT_MAX 16u
+/* So often may the first one fail before its user hears that it will not start. */
+#define TROUBLES_MAX      3u
+#define EXAMPLE_BYTES_MAX ((size_t)1024 * 1024)
+
+enum job_kind {
+    JOB_NONE,
+    JOB_LOOK,  /* which version is meant */
+    JOB_OPEN,  /* its files, and the example */
+    JOB_BEGIN, /* its workers */
+    JOB_CHECK, /* whether they can go on */
+    JOB_NOTE,  /* what was answered, beside their sweep */
+    JOB_END    /* of the workers and the files */
+};
+
+/* What is done now on the pool; the loop reads its results when it is over. */
+struct job {
+    uv_work_t work;
+    enum job_kind kind;
+    struct kept *kept;
+    bool mends; /* CHECK: it has answered before */
+    struct work example;
+    struct note note;
+    char *sweep;
+    int64_t version;
+    enum err_code code;
+    struct err err;
+};
+
+struct keeper {
+    struct keeper_config config;
+    struct front *front;
+    uv_timer_t timer;
+    VEC(struct kept *) versions; /* oldest first */
+    struct kept *used;
+    struct job job;
+    uint32_t model_last;
+    int64_t version_tried; /* the one that was meant last; -1: none */
+    uint32_t ticks;
+    uint32_t again_at; /* at which a version that failed is tried again */
+    uint32_t troubles; /* before any version answered */
+    bool look_due;
+    bool open_due;
+    bool closing;
+    bool front_closing;
+    char *said; /* the latest trouble of the registry or the coordinator */
+    void (*closed)(void *ctx);
+    void *closed_ctx;
+};
+
+/* ---- versions -------------------------------------------------------------------- */
+
+static struct kept *newest(const struct keeper *keeper)
+{
+    size_t len = keeper->versions.len;
+    return len > 0 ? keeper->versions.ptr[len - 1] : NULL;
+}
+
+static struct kept *find(const struct keeper *keeper, uint32_t model)
+{
+    for (size_t i = 0; i < keeper->versions.len; i++) {
+        if (keeper->versions.ptr[i]->model == model) {
+            return keeper->versions.ptr[i];
+        }
+    }
+    return NULL;
+}
+
+/* It is to become the one that answers. */
+static bool is_coming(const struct kept *kept)
+{
+    return kept->state == KEPT_OPENED || kept->state == KEPT_STARTING;
+}
+
+static bool is_to_end(const struct kept *kept)
+{
+    return kept->state == KEPT_OVER && kept->readers == 0 && kept->folder.path != NULL;
+}
+
+static void kept_destroy(struct kept *kept)
+{
+    ASSERT(kept->folder.path == NULL);
+    mem_free(kept->label);
+    mem_free(kept->example);
+    mem_free(kept->trouble);
+    mem_free(kept->sweep);
+    mem_free(kept);
+}
+
+/* Versions that are over are remembered for a while. */
+static void forget_oldest(struct keeper *keeper)
+{
+    struct kept *oldest = keeper->versions.ptr[0];
+    if (keeper->versions.len > KEPT_MAX && oldest->folder.path == NULL) {
+        /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
+        vec_remove_at(&keeper->versions, 0);
+        kept_destroy(oldest);
+    }
+}
+
+struct kept *keeper_used(struct keeper *keeper)
+{
+    return keeper->used;
+}
+
+const struct kept *keeper_at(const struct keeper *keeper, size_t i)
+{
+    return i < keeper->versions.len ? keeper->versions.ptr[i] : NULL;
+}
+
+/* ---- what is said ---------------------------------------------------------------- */
+
+/* What stays wrong is said once. */
+static bool is_news(char **said, const char *text)
+{
+    if (*said != NULL && strcmp(*said, text) == 0) {
+        return false;
+    }
+    mem_free(*said);
+    *said = mem_strdup(text);
+    return true;
+}
+
+static void say_goes_on(const struct keeper *keeper, const char *what, const char *why)
+{
+    if (keeper->used != NULL) {
+        output_say("%s: %s; %s goes on answering", what, why, keeper->used->label);
+    } else {
+        output_say("%s: %s", what, why);
+    }
+}
+
+/* Nothing answers yet, so whoever typed the command wants to know. */
+static void fail_first(struct keeper *keeper, enum err_code code, const char *text)
+{
+    struct err err = { 0 };
+    if (keeper->used == NULL && !keeper->closing) {
+        IGNORE_ERR(err_set(&err, code, "%s", text), "passed on");
+        keeper->config.cb.failed(keeper->config.ctx, &err);
+    }
+}
+
+/* The registry or the coordinator: what answers goes on, and all is tried again. */
+static void cannot_look(struct keeper *keeper, const struct err *err)
+{
+    if (keeper->used == NULL) {
+        fail_first(keeper, err->code, err->msg);
+    } else if (is_news(&keeper->said, err->msg)) {
+        say_goes_on(keeper, keeper->config.text, err->msg);
+    }
+}
+
+/* A version that will not answer. */
+static void give_up(struct keeper *keeper, struct kept *kept, const struct err *err)
+{
+    AUTO_FREE char *what = mem_printf("%s cannot start", kept->label);
+    AUTO_FREE char *text = mem_printf("%s: %s", what, err->msg);
+    if (keeper->closing) {
+        return;
+    }
+    if (is_news(&kept->trouble, err->msg) && keeper->used != NULL) {
+        say_goes_on(keeper, what, err->msg);
+    }
+    kept->note_due = true;
+    kept->state = KEPT_OVER;
+    front_leave(keeper->front, kept->model);
+    keeper->again_at = keeper->ticks + AGAIN_TICKS;
+    fail_first(keeper, ERR_STATE, text);
+}
+
+/* ---- jobs: on the pool ----------------------------------------------------------- */
+
+/* What can be asked of the model as its maker has asked it. One that does not fit says
+ * nothing of the model. */
+static void read_example(struct kept *kept, struct work *out)
+{
+    const struct mlmodel *model = &kept->folder.model;
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(EXAMPLE_BYTES_MAX);
+    if (model->example == NULL) {
+        return;
+    }
+    AUTO_FREE char *path = fsx_path_join(kept->folder.path, model->example);
+    if (fsx_read_file(path, &text, NULL) == ERR_OK
+        && question_read(model, kept->kind, "application/json", strbuf_str(&text), out,
+                         NULL)
+               == ERR_OK) {
+        struct str body = str_trim(strbuf_str(&text));
+        kept->example = mem_strndup(body.ptr, body.len);
+    }
+}
+
+static void do_open(struct keeper *keeper, struct job *job)
+{
+    struct kept *kept = job->kept;
+    job->code = model_folder_open(keeper->config.where, keeper->config.text,
+                                  &kept->folder, &job->err);
+    if (job->code != ERR_OK) {
+        return;
+    }
+    const struct model_folder *folder = &kept->folder;
+    kept->label = folder->version > 0
+                      ? mem_printf("%s/%lld", folder->name, (long long)folder->version)
+                      : mem_strdup(keeper->config.text);
+    kept->kind = program_kind(&folder->model);
+    read_example(kept, &job->example);
+}
+
+static void do_begin(struct keeper *keeper, struct job *job)
+{
+    const struct keeper_config *config = &keeper->config;
+    const struct workers_wish wish = { .folder = &job->kept->folder,
+                                       .token = front_token(keeper->front),
+                                       .model = job->kept->model,
+                                       .replicas = config->replicas,
+                                       .env = config->env,
+                                       .is_remote = config->is_remote };
+    workers_clear(config->where);
+    job->code = workers_begin(config->where, &wish, &job->sweep, &job->err);
+}
+
+static void do_end(struct keeper *keeper, struct job *job)
+{
+    if (job->kept->sweep != NULL) {
+        workers_end(keeper->config.where, job->kept->sweep);
+    }
+    model_folder_close(&job->kept->folder);
+}
+
+static void job_run(uv_work_t *work)
+{
+    struct job *job = container_of(work, struct job, work);
+    struct keeper *keeper = container_of(job, struct keeper, job);
+    const struct where *where = keeper->config.where;
+    switch (job->kind) {
+    case JOB_LOOK:
+        job->code =
+            model_folder_version(where, keeper->config.text, &job->version, &job->err);
+        break;
+    case JOB_OPEN:
+        do_open(keeper, job);
+        break;
+    case JOB_BEGIN:
+        do_begin(keeper, job);
+        break;
+    case JOB_CHECK:
+        job->code = job->mends ? workers_mend(where, job->kept->sweep, &job->err)
+                               : workers_check(where, job->kept->sweep, &job->err);
+        break;
+    case JOB_NOTE:
+        note_write(&job->note, where, job->kept->sweep);
+        break;
+    case JOB_END:
+        do_end(keeper, job);
+        break;
+    case JOB_NONE:
+        UNREACHABLE();
+    }
+}
+
+/* ---- jobs: what came of them ----------------------------------------------------- */
+
+/* The alias may have come back to the version that answers. */
+static void looked(struct keeper *keeper, const struct job *job)
+{
+    struct kept *coming = newest(keeper);
+    if (job->code != ERR_OK) {
+        cannot_look(keeper, &job->err);
+        return;
+    }
+    mem_free(mem_take(&keeper->said));
+    if (job->version == keeper->version_tried) {
+        return;
+    }
+    if (coming != NULL && is_coming(coming)) {
+        coming->state = KEPT_OVER;
+        front_leave(keeper->front, coming->model);
+    }
+    keeper->version_tried = job->version;
+    keeper->open_due =
+        keeper->used == NULL || keeper->used->folder.version != job->version;
+}
+
+static void opened(struct keeper *keeper, struct job *job)
+{
+    struct kept *kept = job->kept;
+    if (job->code != ERR_OK) {
+        kept_destroy(kept);
+        keeper->again_at = keeper->ticks + AGAIN_TICKS;
+        cannot_look(keeper, &job->err);
+        return;
+    }
+    kept->model = ++keeper->model_last;
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
+    vec_push(&keeper->versions, kept);
+    forget_oldest(keeper);
+    if (keeper->closing) {
+        kept->state = KEPT_OVER;
+        work_fini(&job->example);
+    } else {
+        front_add(keeper->front, kept->model, &job->example);
+        kept->begin_due = true;
+    }
+}
+
+/* Its workers may have answered already. */
+static void begun(struct keeper *keeper, struct job *job)
+{
+    struct kept *kept = job->kept;
+    if (job->code != ERR_OK) {
+        give_up(keeper, kept, &job->err);
+        return;
+    }
+    mem_free(kept->sweep);
+    kept->sweep = mem_take(&job->sweep);
+    if (kept->state == KEPT_OPENED) {
+        kept->state = KEPT_STARTING;
+    }
+}
+
+/* Slots are taken, there is no agent, or an environment is built: the coordinator
+ * knows.
+ */
+static void say_waits(struct keeper *keeper, struct kept *kept)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    struct front_figures figures;
+    if (!front_figures(keeper->front, kept->model, &figures) || figures.loading > 0
+        || figures.workers > 0 || kept->trouble != NULL) {
+        return;
+    }
+    strbuf_addf(&text, "none of its workers has begun, see winnow explain %.8s",
+                kept->sweep);
+    where_add_options(keeper->config.where, &text);
+    kept->trouble = strbuf_take(&text);
+    say_goes_on(keeper, kept->label, kept->trouble);
+}
+
+/* Workers that are all gone are begun anew where they answered, as after `winnow stop`.
+ */
+static void checked(struct keeper *keeper, const struct job *job)
+{
+    struct kept *kept = job->kept;
+    if (job->code == ERR_OK && is_coming(kept) && !keeper->closing) {
+        say_waits(keeper, kept);
+    }
+    if ((job->code != ERR_STATE && job->code != ERR_NOTFOUND) || keeper->closing) {
+        return; /* whoever holds the place may be starting again */
+    }
+    if (kept == keeper->used) {
+        output_say("the workers of %s have ended (%s) and are started again",
+                   kept->label, job->err.msg);
+        kept->begin_due = true;
+    } else if (is_coming(kept)) {
+        give_up(keeper, kept, &job->err);
+    }
+}
+
+static void next(struct keeper *keeper);
+
+static void job_done(uv_work_t *work, int status)
+{
+    struct job *job = container_of(work, struct job, work);
+    struct keeper *keeper = container_of(job, struct keeper, job);
+    enum job_kind kind = job->kind;
+    UNUSED(status);
+    job->kind = JOB_NONE;
+    switch (kind) {
+    case JOB_LOOK:
+        looked(keeper, job);
+        break;
+    case JOB_OPEN:
+        opened(keeper, job);
+        break;
+    case JOB_BEGIN:
+        begun(keeper, job);
+        break;
+    case JOB_CHECK:
+        checked(keeper, job);
+        break;
+    case JOB_NOTE:
+    case JOB_END:
+        break;
+    case JOB_NONE:
+        UNREACHABLE();
+    }
+    next(keeper);
+}
+
+/* ---- what is due ----------------------------------------------------------------- */
+
+static void start(struct keeper *keeper, enum job_kind kind, struct kept *kept)
+{
+    struct job *job = &keeper->job;
+    *job = (struct job){ .kind = kind,
+                         .kept = kept,
+                         .mends = kept != NULL && kept->state == KEPT_USED };
+    if (kind == JOB_NOTE) {
+        note_take(&job->note, keeper->front, kept);
+    }
+    int rc = uv_queue_work(keeper->config.loop, &job->work, job_run, job_done);
+    ASSERT(rc == 0);
+}
+
+/* Takes the flag. */
+static bool is_due(bool *flag)
+{
+    bool was = *flag;
+    *flag = false;
+    return was;
+}
+
+/* What is due for one version. */
+static enum job_kind due_for(struct kept *kept)
+{
+    if (kept->sweep != NULL && is_due(&kept->note_due)) {
+        return JOB_NOTE;
+    }
+    if (is_to_end(kept)) {
+        return JOB_END;
+    }
+    if (kept->state != KEPT_OVER && is_due(&kept->begin_due)) {
+        return JOB_BEGIN;
+    }
+    return kept->sweep != NULL && is_due(&kept->check_due) ? JOB_CHECK : JOB_NONE;
+}
+
+static void on_timer_closed(uv_handle_t *handle)
+{
+    struct keeper *keeper = handle->data;
+    void (*closed)(void *) = keeper->closed;
+    void *ctx = keeper->closed_ctx;
+    for (size_t i = 0; i < keeper->versions.len; i++) {
+        kept_destroy(keeper->versions.ptr[i]);
+    }
+    vec_fini(&keeper->versions);
+    mem_free(keeper->said);
+    mem_free(keeper);
+    closed(ctx);
+}
+
+static void on_front_closed(void *ctx)
+{
+    struct keeper *keeper = ctx;
+    keeper->front = NULL;
+    for (size_t i = 0; i < keeper->versions.len; i++) {
+        keeper->versions.ptr[i]->state = KEPT_OVER;
+    }
+    next(keeper);
+}
+
+/* All is written down: workers are told to end, then their sweeps and files end. */
+static void close_next(struct keeper *keeper)
+{
+    if (keeper->front != NULL && !keeper->front_closing) {
+        keeper->front_closing = true;
+        front_close(keeper->front, on_front_closed, keeper);
+    } else if (keeper->front == NULL && !uv_is_closing((uv_handle_t *)&keeper->timer)) {
+        uv_close((uv_handle_t *)&keeper->timer, on_timer_closed);
+    }
+}
+
+static void next(struct keeper *keeper)
+{
+    if (keeper->job.kind != JOB_NONE) {
+        return;
+    }
+    for (size_t i = 0; i < keeper->versions.len; i++) {
+        struct kept *kept = keeper->versions.ptr[i];
+        enum job_kind kind = due_for(kept);
+        if (kind != JOB_NONE) {
+            start(keeper, kind, kept);
+            return;
+        }
+    }
+    if (keeper->closing) {
+        close_next(keeper);
+    } else if (is_due(&keeper->open_due)) {
+        start(keeper, JOB_OPEN, mem_alloc(sizeof(struct kept)));
+    } else if (is_due(&keeper->look_due)) {
+        start(keeper, JOB_LOOK, NULL);
+    }
+}
+
+static bool has_new_figures(const struct keeper *keeper, struct kept *kept)
+{
+    struct front_figures figures;
+    uint64_t questions = 0;
+    if (front_figures(keeper->front, kept->model, &figures)) {
+        questions = figures.answered + figures_errors(&figures);
+    }
+    bool is_new = questions != kept->noted;
+    kept->noted = questions;
+    return is_new;
+}
+
+static void on_tick(uv_timer_t *timer)
+{
+    struct keeper *keeper = timer->data;
+    keeper->ticks++;
+    keeper->look_due = true;
+    if (keeper->again_at == keeper->ticks) {
+        keeper->version_tried = -1;
+    }
+    for (size_t i = 0; i < keeper->versions.len; i++) {
+        struct kept *kept = keeper->versions.ptr[i];
+        bool works = kept == keeper->used || is_coming(kept);
+        kept->check_due = works && keeper->ticks % CHECK_TICKS == 0;
+        kept->note_due = kept->note_due
+                         || (works && keeper->ticks % NOTE_TICKS == 0
+                             && has_new_figures(keeper, kept));
+    }
+    next(keeper);
+}
+
+/* ---- what the front says --------------------------------------------------------- */
+
+void keeper_ready(struct keeper *keeper, uint32_t model, size_t workers)
+{
+    struct kept *kept = find(keeper, model);
+    struct kept *before = keeper->used;
+    if (kept == NULL || !is_coming(kept) || keeper->closing) {
+        return;
+    }
+    front_use(keeper->front, model);
+    keeper->used = kept;
+    kept->state = KEPT_USED;
+    kept->note_due = true;
+    mem_free(mem_take(&kept->trouble));
+    if (before != NULL) {
+        before->state = KEPT_LEFT;
+        front_leave(keeper->front, before->model);
+    }
+    keeper->config.cb.used(keeper->config.ctx, kept, workers);
+}
+
+/* Each of its workers may have some, and again and again. */
+static void say_trouble(const struct keeper *keeper, const struct kept *kept)
+{
+    if (is_coming(kept)) {
+        AUTO_FREE char *what = mem_printf("%s does not start yet", kept->label);
+        say_goes_on(keeper, what, kept->trouble);
+    } else {
+        output_say("a worker of %s: %s", kept->label, kept->trouble);
+    }
+}
+
+void keeper_trouble(struct keeper *keeper, uint32_t model, const char *why)
+{
+    struct kept *kept = find(keeper, model);
+    if (kept == NULL || keeper->closing) {
+        return;
+    }
+    bool is_new = is_news(&kept->trouble, why);
+    kept->note_due = kept->note_due || is_new;
+    if (keeper->used == NULL) {
+        if (++keeper->troubles >= TROUBLES_MAX) {
+            AUTO_FREE char *text =
+                mem_printf("%s does not start: %s", kept->label, why);
+            fail_first(keeper, ERR_STATE, text);
+        }
+    } else if (is_new && kept->quiet_until <= keeper->ticks) {
+        kept->quiet_until = keeper->ticks + QUIET_TICKS;
+        say_trouble(keeper, kept);
+    }
+}
+
+void keeper_idle(struct keeper *keeper, uint32_t model)
+{
+    struct kept *kept = find(keeper, model);
+    if (kept != NULL && kept->state == KEPT_LEFT) {
+        kept->state = KEPT_OVER;
+        kept->note_due = true;
+        next(keeper);
+    }
+}
+
+/* ---- life ------------------------------------------------------------------------ */
+
+struct keeper *keeper_create(const struct keeper_config *config)
+{
+    struct keeper *keeper = mem_alloc(sizeof *keeper);
+    keeper->config = *config;
+    keeper->version_tried = -1;
+    int rc = uv_timer_init(config->loop, &keeper->timer);
+    ASSERT(rc == 0);
+    keeper->timer.data = keeper;
+    return keeper;
+}
+
+void keeper_start(struct keeper *keeper, struct front *front)
+{
+    keeper->front = front;
+    uv_timer_start(&keeper->timer, on_tick, 0, TICK_MS);
+}
+
+void keeper_close(struct keeper *keeper, void (*closed)(void *ctx), void *ctx)
+{
+    keeper->closing = true;
+    keeper->closed = closed;
+    keeper->closed_ctx = ctx;
+    uv_timer_stop(&keeper->timer);
+    for (size_t i = 0; i < keeper->versions.len; i++) {
+        struct kept *kept = keeper->versions.ptr[i];
+        kept->note_due = kept->state != KEPT_OVER;
+        kept->begin_due = false;
+        kept->check_due = false;
+    }
+    next(keeper);
+}

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* keeper.h – keeps the version at work that a name or alias means now. On the caller's
+ * loop; what blocks is done on its thread pool. */
+#ifndef SERVING_SERVER_KEEPER_H
+#define SERVING_SERVER_KEEPER_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/compiler.h"
+#include "base/err.h"
+#include "coordinator/client/where.h"
+#include "serving/deploy/model_folder.h"
+#include "serving/front.h"
+
+struct keeper;
+struct uv_loop_s;
+
+enum kept_state {
+    KEPT_OPENED,   /* its files are here */
+    KEPT_STARTING, /* its workers may come */
+    KEPT_USED,     /* it answers */
+    KEPT_LEFT,     /* its workers finish what they have */
+    KEPT_OVER,
+    KEPT_STATE_NR
+};
+
+/* A version, from its files to the end of its workers, and a while longer. */
+struct kept {
+    uint32_t model; /* its number at the front */
+    enum kept_state state;
+    char *label;   /* "digits/7", or a folder */
+    char *example; /* a body that it can be asked; NULL: none */
+    char *trouble; /* what was wrong last; NULL: nothing since it is in use */
+    char *sweep;   /* of its workers; NULL: none */
+    struct model_folder folder;
+    enum model_kind kind;
+    uint32_t readers; /* others who need the folder a little longer */
+    /* Of the keeper alone. */
+    uint64_t noted;       /* questions that were written down */
+    uint32_t quiet_until; /* tick before which nothing more is said of it */
+    bool begin_due, check_due, note_due;
+};
+
+struct keeper_callbacks {
+    /* This version answers from now on. */
+    void (*used)(void *ctx, const struct kept *kept, size_t workers);
+    /* No version ever answered, and none will. */
+    void (*failed)(void *ctx, const struct err *err);
+};
+
+struct keeper_config {
+    struct uv_loop_s *loop;
+    const struct where *where; /* outlives it, as do all texts */
+    const char *text;          /* as model_folder_open takes it */
+    uint32_t replicas;
+    const char *env; /* as in workers.h */
+    bool is_remote;
+    struct keeper_callbacks cb;
+    void *ctx;
+};
+
+struct keeper *keeper_create(const struct keeper_config *config) MUST_USE;
+/* Begins; the front's callbacks below are to be passed on. */
+void keeper_start(struct keeper *keeper, struct front *front);
+void keeper_ready(struct keeper *keeper, uint32_t model, size_t workers);
+void keeper_trouble(struct keeper *keeper, uint32_t model, const char *why);
+void keeper_idle(struct keeper *keeper, uint32_t model);
+
+/* The version that answers; NULL: none yet. */
+struct kept *keeper_used(struct keeper *keeper);
+/* The latest ones, oldest first; NULL beyond them. */
+const struct kept *keeper_at(const struct keeper *keeper, size_t i);
+
+/* Closes the front and ends all workers; `closed` when nothing is left. Nothing else is
+ * called from now. */
+void keeper_close(struct keeper *keeper, void (*closed)(void *ctx), void *ctx);
+
+#endif

@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* prometheus.c – figures of all versions as Prometheus reads them.
+ * Owns the names, which stand in docs/guides/serving.md. A metric's lines stand
+ * together, as the format wants it. Does not know who counts. */
+#include "serving/server/prometheus.h"
+
+#include <inttypes.h>
+
+#include "base/mem.h"
+#include "serving/front.h"
+#include "serving/server/figures_sum.h"
+#include "serving/server/keeper.h"
+
+#define PREFIX "winnow_serve_"
+
+/* One version: appends its lines of one metric. */
+typedef void (*lines_fn)(const char *name,
+                         const struct kept *kept,
+                         const struct front_figures *figures,
+                         struct strbuf *out);
+
+/* A value of a label; folders may have any name. */
+static void add_label(const char *text, struct strbuf *out)
+{
+    for (; *text != '\0'; text++) {
+        if (*text == '\n') {
+            strbuf_adds(out, "\\n");
+            continue;
+        }
+        if (*text == '"' || *text == '\\') {
+            strbuf_addc(out, '\\');
+        }
+        strbuf_addc(out, *text);
+    }
+}
+
+/* more: further labels with a comma in front. */
+static void add_line(const char *name,
+                     const char *end,
+                     const struct kept *kept,
+                     const char *more,
+                     double value,
+                     struct strbuf *out)
+{
+    strbuf_addf(out, PREFIX "%s%s{model=\"", name, end);
+    add_label(kept->label, out);
+    strbuf_addf(out, "\"%s} %.17g\n", more, value);
+}
+
+static void add_used(const char *name,
+                     const struct kept *kept,
+                     const struct front_figures *figures,
+                     struct strbuf *out)
+{
+    UNUSED(figures);
+    add_line(name, "", kept, "", kept->state == KEPT_USED ? 1 : 0, out);
+}
+
+static void add_trouble(const char *name,
+                        const struct kept *kept,
+                        const struct front_figures *figures,
+                        struct strbuf *out)
+{
+    UNUSED(figures);
+    add_line(name, "", kept, "", kept->trouble != NULL ? 1 : 0, out);
+}
+
+static void add_workers(const char *name,
+                        const struct kept *kept,
+                        const struct front_figures *figures,
+                        struct strbuf *out)
+{
+    add_line(name, "", kept, ",state=\"ready\"", (double)figures->workers, out);
+    add_line(name, "", kept, ",state=\"loading\"", (double)figures->loading, out);
+}
+
+static void add_requests(const char *name,
+                         const struct kept *kept,
+                         const struct front_figures *figures,
+                         struct strbuf *out)
+{
+    add_line(name, "", kept, "", (double)(figures->answered + figures_errors(figures)),
+             out);
+}
+
+static void add_errors(const char *name,
+                       const struct kept *kept,
+                       const struct front_figures *figures,
+                       struct strbuf *out)
+{
+    for (size_t i = 0; i < FIGURES_ERROR_NR; i++) {
+        AUTO_FREE char *label =
+            mem_printf(",reason=\"%s\"", figures_error_name((enum figures_error)i));
+        add_line(name, "", kept, label, (double)figures->errors[i], out);
+    }
+}
+
+static void add_rows(const char *name,
+                     const struct kept *kept,
+                     const struct front_figures *figures,
+                     struct strbuf *out)
+{
+    add_line(name, "", kept, "", (double)figures->rows, out);
+}
+
+static void add_batches(const char *name,
+                        const struct kept *kept,
+                        const struct front_figures *figures,
+                        struct strbuf *out)
+{
+    add_line(name, "", kept, "", (double)figures->batches, out);
+}
+
+static void add_latency(const char *name,
+                        const struct kept *kept,
+                        const struct front_figures *figures,
+                        struct strbuf *out)
+{
+    static const int64_t bounds_ms[] = FIGURES_BUCKETS;
+    uint64_t sum = 0;
+    for (size_t i = 0; i <= FIGURES_BUCKETS_LEN; i++) {
+        AUTO_FREE char *label =
+            i < FIGURES_BUCKETS_LEN
+                ? mem_printf(",le=\"%g\"", (double)bounds_ms[i] / 1e3)
+                : mem_strdup(",le=\"+Inf\"");
+        sum += figures->latency[i];
+        add_line(name, "_bucket", kept, label, (double)sum, out);
+    }
+    add_line(name, "_sum", kept, "", (double)figures->latency_us / 1e6, out);
+    add_line(name, "_count", kept, "", (double)sum, out);
+}
+
+static const struct {
+    const char *name;
+    const char *type;
+    const char *help;
+    lines_fn add;
+} metrics[] = {
+    { "in_use", "gauge", "1 for the version that answers", add_used },
+    { "trouble", "gauge", "1 if it cannot start, or a worker had to start again",
+      add_trouble },
+    { "workers", "gauge", "workers that are there", add_workers },
+    { "requests_total", "counter", "questions, with those that failed", add_requests },
+    { "errors_total", "counter", "questions without an answer of the model",
+      add_errors },
+    { "rows_total", "counter", "rows answered", add_rows },
+    { "batches_total", "counter", "what workers got, some questions each",
+      add_batches },
+    { "latency_seconds", "histogram", "from question to answer", add_latency },
+};
+
+void prometheus_add(const struct keeper *keeper,
+                    const struct front *front,
+                    struct strbuf *out)
+{
+    for (size_t i = 0; i < ARRAY_LEN(metrics); i++) {
+        const struct kept *kept = NULL;
+        strbuf_addf(out, "# HELP " PREFIX "%s %s\n# TYPE " PREFIX "%s %s\n",
+                    metrics[i].name, metrics[i].help, metrics[i].name, metrics[i].type);
+        for (size_t at = 0; (kept = keeper_at(keeper, at)) != NULL; at++) {
+            struct front_figures figures = { 0 };
+            if (front_figures(front, kept->model, &figures)) {
+                metrics[i].add(metrics[i].name, kept, &figures, out);
+            }
+        }
+    }
+}

@@ -1,0 +1,492 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* service.c – from requests to questions and back.
+ *
+ * Owns: routes, status codes, and what waits here. Knows: the protocol of `mlflow
+ * models serve`, whose bodies of 404 and 405 are its own. Does not know: what is in a
+ * body (serving/model/question.h), nor who answers.
+ *
+ * A question has the number of its request, and in the last bit whether its answer goes
+ * out bare. Long bodies are read on the thread pool, so that short ones need not wait
+ * for them. */
+#include "serving/server/service.h"
+
+#include <string.h>
+
+#include <uv.h>
+
+#include "base/assert.h"
+#include "base/json.h"
+#include "base/mem.h"
+#include "base/strbuf.h"
+#include "base/sys/socket_owner.h"
+#include "core/tracking/mlflow_words.h"
+#include "http/access.h"
+#include "http/args.h"
+#include "http/server.h"
+#include "serving/front.h"
+#include "serving/model/question.h"
+#include "serving/server/keeper.h"
+#include "serving/server/prometheus.h"
+
+/* Nobody asks a model by long addresses. */
+#define HEAD_BYTES ((size_t)16 * 1024)
+/* As the container that MLflow makes. */
+#define BODY_BYTES_MAX ((size_t)100 * 1024 * 1024)
+/* From here on a body takes milliseconds to read. */
+#define BODY_BYTES_LONG ((size_t)64 * 1024)
+/* An answer, and a page of figures. */
+#define ANSWER_BYTES_MAX ((size_t)1024 * 1024 * 1024)
+/* Between two looks whether all is answered, and how often after the last answer a slow
+ * reader is waited for. */
+#define DRAIN_MS        20
+#define DRAIN_LOOKS_MAX 250u
+
+struct service {
+    uv_loop_t *loop;
+    struct http_server *server;
+    char *token;
+    struct keeper *keeper; /* NULL: not started */
+    struct front *front;
+    size_t asked;   /* questions that wait for the front */
+    size_t reading; /* bodies on the pool */
+    bool draining;
+    bool hurried;   /* nobody is waited for */
+    uint32_t looks; /* since nothing waits */
+    uv_timer_t timer;
+    void (*done)(void *); /* of drain, then of close */
+    void *done_ctx;
+};
+
+/* ---- answers --------------------------------------------------------------------- */
+
+static void answer_text(struct service *service,
+                        uint64_t id,
+                        unsigned status,
+                        const char *type,
+                        const char *text)
+{
+    struct http_answer answer = { .status = status,
+                                  .type = type,
+                                  .body = mem_strdup(text),
+                                  .body_len = strlen(text) };
+    http_answer(service->server, id, &answer);
+}
+
+/* headers: one, or NULL. */
+static void answer_error(struct service *service,
+                         uint64_t id,
+                         unsigned status,
+                         const char *error_code,
+                         struct str message,
+                         const struct http_header *header)
+{
+    AUTO_STRBUF struct strbuf body = STRBUF_INIT(ANSWER_BYTES_MAX);
+    strbuf_addf(&body, "{\"error_code\": \"%s\", \"message\": ", error_code);
+    json_emit_str(message, &body);
+    strbuf_addc(&body, '}');
+    size_t len = body.len;
+    struct http_answer answer = { .status = status,
+                                  .body = strbuf_take(&body),
+                                  .body_len = len,
+                                  .headers = header,
+                                  .headers_len = header != NULL ? 1 : 0 };
+    http_answer(service->server, id, &answer);
+}
+
+/* MLflow's words for what went wrong with a question. */
+static void answer_failed(struct service *service,
+                          uint64_t id,
+                          enum err_code code,
+                          struct str message)
+{
+    static const struct http_header again = { "Retry-After", "1" };
+    unsigned status = code == ERR_UNSUPPORTED ? 415 : (unsigned)err_http_status(code);
+    answer_error(service, id, status, err_mlflow_code(code), message,
+                 status == 503 ? &again : NULL);
+}
+
+/* ---- questions ------------------------------------------------------------------- */
+
+/* Takes work. */
+static void ask(struct service *service, uint64_t id, struct work *work)
+{
+    struct err err = { 0 };
+    uint64_t question = id << 1 | (work->bare ? 1 : 0);
+    enum err_code code = front_put(service->front, question, work, &err);
+    if (code == ERR_OK) {
+        service->asked++;
+    } else {
+        answer_failed(service, id, code, str_from(err.msg));
+    }
+}
+
+/* The client's fault. */
+static void
+reject(struct service *service, uint64_t id, enum err_code code, const char *why)
+{
+    front_rejected(service->front, str_from(why));
+    answer_failed(service, id, code, str_from(why));
+}
+
+void service_answered(struct service *service,
+                      uint64_t question,
+                      enum err_code code,
+                      struct str text)
+{
+    uint64_t id = question >> 1;
+    ASSERT(service->asked > 0);
+    service->asked--;
+    if (code == ERR_TOOBIG) { /* the answer; the client did nothing wrong */
+        code = ERR_INTERNAL;
+    }
+    if (code != ERR_OK) {
+        answer_failed(service, id, code, text);
+        return;
+    }
+    AUTO_STRBUF struct strbuf body = STRBUF_INIT(ANSWER_BYTES_MAX);
+    answer_print((question & 1) != 0, text, &body);
+    size_t len = body.len;
+    struct http_answer answer = { .body = strbuf_take(&body), .body_len = len };
+    http_answer(service->server, id, &answer);
+}
+
+/* ---- long bodies ----------------------------------------------------------------- */
+
+/* The request keeps its body until it is answered. */
+struct reading {
+    uv_work_t job;
+    struct service *service;
+    struct kept *kept;
+    uint64_t id;
+    char *type;
+    struct str body;
+    struct work work;
+    enum err_code code;
+    struct err err;
+};
+
+static void reading_run(uv_work_t *job)
+{
+    struct reading *reading = container_of(job, struct reading, job);
+    const struct kept *kept = reading->kept;
+    reading->code = question_read(&kept->folder.model, kept->kind, reading->type,
+                                  reading->body, &reading->work, &reading->err);
+}
+
+static void reading_done(uv_work_t *job, int status)
+{
+    struct reading *reading = container_of(job, struct reading, job);
+    struct service *service = reading->service;
+    UNUSED(status);
+    service->reading--;
+    reading->kept->readers--;
+    if (reading->code == ERR_OK) {
+        ask(service, reading->id, &reading->work);
+    } else {
+        reject(service, reading->id, reading->code, reading->err.msg);
+    }
+    mem_free(reading->type);
+    mem_free(reading);
+}
+
+static void read_apart(struct service *service,
+                       struct kept *kept,
+                       struct http_request *request,
+                       const char *type)
+{
+    struct reading *reading = mem_alloc(sizeof *reading);
+    reading->service = service;
+    reading->kept = kept;
+    reading->id = http_request_id(request);
+    reading->type = mem_strdup(type);
+    reading->body = http_request_body(request);
+    service->reading++;
+    kept->readers++;
+    int rc = uv_queue_work(service->loop, &reading->job, reading_run, reading_done);
+    ASSERT(rc == 0);
+}
+
+/* ---- routes ---------------------------------------------------------------------- */
+
+static void on_invocations(struct service *service, struct http_request *request)
+{
+    uint64_t id = http_request_id(request);
+    struct kept *kept = keeper_used(service->keeper);
+    const char *type = http_request_header(request, "Content-Type");
+    struct str body = http_request_body(request);
+    struct work work = { .head = NULL };
+    struct err err = { 0 };
+    if (body.len >= BODY_BYTES_LONG) {
+        read_apart(service, kept, request, type);
+        return;
+    }
+    enum err_code code =
+        question_read(&kept->folder.model, kept->kind, type, body, &work, &err);
+    if (code == ERR_OK) {
+        ask(service, id, &work);
+    } else {
+        reject(service, id, code, err.msg);
+    }
+}
+
+static void on_health(struct service *service, struct http_request *request)
+{
+    answer_text(service, http_request_id(request), 200, "application/json", "\n");
+}
+
+static void on_version(struct service *service, struct http_request *request)
+{
+    answer_text(service, http_request_id(request), 200, "application/json",
+                MLFLOW_VERSION);
+}
+
+static void on_metrics(struct service *service, struct http_request *request)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(ANSWER_BYTES_MAX);
+    prometheus_add(service->keeper, service->front, &text);
+    answer_text(service, http_request_id(request), 200, "text/plain; version=0.0.4",
+                strbuf_cstr(&text));
+}
+
+static const struct route {
+    const char *path;
+    const char *method;
+    void (*fn)(struct service *service, struct http_request *request);
+    bool needs_model; /* there is no answer before one can be asked, nor in the end */
+    bool is_open;     /* to those without a token */
+} routes[] = {
+    { "/invocations", "POST", on_invocations, true, false },
+    { "/ping", "GET", on_health, true, true },
+    { "/health", "GET", on_health, true, true },
+    { "/version", "GET", on_version, false, false },
+    { "/metrics", "GET", on_metrics, false, false },
+};
+
+static const struct route *find_route(struct str path)
+{
+    for (size_t i = 0; i < ARRAY_LEN(routes); i++) {
+        if (str_eq_c(path, routes[i].path)) {
+            return &routes[i];
+        }
+    }
+    return NULL;
+}
+
+/* ---- who may ask ----------------------------------------------------------------- */
+
+static const char *const refusals[ACCESS_NR] = {
+    [ACCESS_OTHER_USER] = "only the user who started it may use this server without a "
+                          "token: start it with --http-token-file FILE",
+    [ACCESS_FOREIGN_NAME] = "without a token this server answers only as localhost or "
+                            "127.0.0.1: start it with --http-token-file FILE",
+    [ACCESS_FOREIGN_PAGE] = "without a token this server takes nothing from pages of "
+                            "other sites: start it with --http-token-file FILE",
+};
+
+static bool admit_owner(struct service *service, struct http_request *request)
+{
+    uid_t uid = 0;
+    const struct access_head head = {
+        .method = http_request_method(request),
+        .host = http_request_header(request, "Host"),
+        .origin = http_request_header(request, "Origin"),
+        .fetch_site = http_request_header(request, "Sec-Fetch-Site"),
+        .fetch_mode = http_request_header(request, "Sec-Fetch-Mode"),
+        .fetch_dest = http_request_header(request, "Sec-Fetch-Dest"),
+        .type = http_request_header(request, "Content-Type"),
+        .has_body = http_request_has_body(request),
+        .takes_file = true, /* of which types it is, the model's reader says */
+    };
+    bool is_owner =
+        http_request_owner(request, &uid) == ERR_OK && socket_owner_is_trusted(uid);
+    enum access_verdict verdict = access_check(&head, is_owner);
+    if (verdict != ACCESS_GIVEN) {
+        answer_failed(service, http_request_id(request), ERR_DENIED,
+                      str_from(refusals[verdict]));
+    }
+    return verdict == ACCESS_GIVEN;
+}
+
+static bool
+admit(struct service *service, struct http_request *request, const struct route *route)
+{
+    static const struct http_header bearer = { "WWW-Authenticate", "Bearer" };
+    if (service->token == NULL) {
+        return admit_owner(service, request);
+    }
+    AUTO_FREE char *token = http_token(request);
+    if ((route != NULL && route->is_open)
+        || (token != NULL && http_token_eq(service->token, token))) {
+        return true;
+    }
+    answer_error(service, http_request_id(request), 401, "UNAUTHENTICATED",
+                 STR_LIT("a token is needed"), &bearer);
+    return false;
+}
+
+/* ---- requests -------------------------------------------------------------------- */
+
+/* Some clients add a slash. */
+static void answer_unknown(struct service *service, struct http_request *request)
+{
+    uint64_t id = http_request_id(request);
+    struct str path = str_from(http_request_path(request));
+    while (path.len > 1 && path.ptr[path.len - 1] == '/') {
+        path.len--;
+    }
+    const struct route *route = find_route(path);
+    if (route == NULL) {
+        answer_text(service, id, 404, NULL, "{\"detail\":\"Not Found\"}");
+        return;
+    }
+    const struct http_header location = { "Location", route->path };
+    const struct http_answer answer = { .status = 307,
+                                        .headers = &location,
+                                        .headers_len = 1 };
+    http_answer(service->server, id, &answer);
+}
+
+static bool has_model(const struct service *service)
+{
+    return service->keeper != NULL && !service->draining
+           && keeper_used(service->keeper) != NULL;
+}
+
+static void
+on_begin(void *ctx, struct http_request *request, struct http_body_plan *plan)
+{
+    struct service *service = ctx;
+    uint64_t id = http_request_id(request);
+    const struct route *route = find_route(str_from(http_request_path(request)));
+    if (!admit(service, request, route)) {
+        return;
+    }
+    if (route == NULL) {
+        answer_unknown(service, request);
+    } else if (strcmp(route->method, http_request_method(request)) != 0) {
+        const struct http_header allow = { "Allow", route->method };
+        static const char text[] = "{\"detail\":\"Method Not Allowed\"}";
+        const struct http_answer answer = { .status = 405,
+                                            .body = mem_strdup(text),
+                                            .body_len = sizeof text - 1,
+                                            .headers = &allow,
+                                            .headers_len = 1 };
+        http_answer(service->server, id, &answer);
+    } else if (route->needs_model && !has_model(service)) {
+        answer_failed(service, id, ERR_AGAIN,
+                      service->draining ? STR_LIT("this server is ending")
+                                        : STR_LIT("the model is not ready yet"));
+    }
+    plan->bytes_max = BODY_BYTES_MAX;
+}
+
+/* Meanwhile a long body may have come, and the end. */
+static void on_handle(void *ctx, struct http_request *request)
+{
+    struct service *service = ctx;
+    const struct route *route = find_route(str_from(http_request_path(request)));
+    ASSERT(route != NULL);
+    if (service->keeper == NULL || (route->needs_model && !has_model(service))) {
+        answer_failed(service, http_request_id(request), ERR_AGAIN,
+                      STR_LIT("this server is beginning or ending"));
+        return;
+    }
+    route->fn(service, request);
+}
+
+/* ---- life ------------------------------------------------------------------------ */
+
+enum err_code service_create(struct uv_loop_s *loop,
+                             const char *listen,
+                             const char *token,
+                             struct service **out,
+                             struct err *err)
+{
+    struct service *service = mem_alloc(sizeof *service);
+    const struct http_config config = { .loop = loop,
+                                        .listen = listen,
+                                        .head_bytes = HEAD_BYTES,
+                                        .cb = { .begin = on_begin,
+                                                .handle = on_handle },
+                                        .ctx = service };
+    enum err_code code = http_server_create(&config, &service->server, err);
+    if (code != ERR_OK) {
+        mem_free(service);
+        return code;
+    }
+    service->loop = loop;
+    service->token = mem_strdup(token);
+    int rc = uv_timer_init(loop, &service->timer);
+    ASSERT(rc == 0);
+    service->timer.data = service;
+    if (token == NULL && !http_server_is_local(service->server)) {
+        service_close(service, NULL, NULL);
+        return err_set(err, ERR_DENIED,
+                       "will not serve on '%s' without a token: give --http-token-file",
+                       listen);
+    }
+    *out = service;
+    return ERR_OK;
+}
+
+const char *service_address(const struct service *service)
+{
+    return http_server_address(service->server);
+}
+
+void service_start(struct service *service, struct keeper *keeper, struct front *front)
+{
+    service->keeper = keeper;
+    service->front = front;
+}
+
+/* Answers are on their way a little longer than the front knows of them. */
+static void on_drain(uv_timer_t *timer)
+{
+    struct service *service = timer->data;
+    if (service->reading > 0 || (service->asked > 0 && !service->hurried)) {
+        return;
+    }
+    if (http_server_open(service->server) == 0 || service->hurried
+        || ++service->looks > DRAIN_LOOKS_MAX) {
+        uv_timer_stop(timer);
+        service->done(service->done_ctx);
+    }
+}
+
+void service_drain(struct service *service, void (*drained)(void *ctx), void *ctx)
+{
+    service->draining = true;
+    service->done = drained;
+    service->done_ctx = ctx;
+    uv_timer_start(&service->timer, on_drain, 0, DRAIN_MS);
+}
+
+void service_hurry(struct service *service)
+{
+    service->hurried = true;
+}
+
+static void on_timer_closed(uv_handle_t *handle)
+{
+    struct service *service = handle->data;
+    if (service->done != NULL) {
+        service->done(service->done_ctx);
+    }
+    mem_free(service->token);
+    mem_free(service);
+}
+
+static void on_server_closed(void *ctx)
+{
+    struct service *service = ctx;
+    uv_close((uv_handle_t *)&service->timer, on_timer_closed);
+}
+
+void service_close(struct service *service, void (*closed)(void *ctx), void *ctx)
+{
+    uv_timer_stop(&service->timer);
+    service->done = closed;
+    service->done_ctx = ctx;
+    http_server_close(service->server, on_server_closed, service);
+}

@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_score_pace.c – quick models get many rows at once and slow ones few, and what is
+ * said of both. */
+#include "tests/lib/test.h"
+
+#include "cli/serve/score_progress.h"
+#include "serving/score/pace.h"
+
+/* Rows a second that workers get through which take so long for each, and for each
+ * piece. */
+static double rate_of(double row_ms, double piece_ms, size_t workers)
+{
+    struct pace pace;
+    double clock_ms = 0;
+    size_t rows = 0;
+    pace_init(&pace, workers);
+    for (size_t round = 0; round < 200; round++) {
+        size_t piece = pace_piece(&pace, 0);
+        size_t pieces = 0;
+        for (size_t open = 0; pace_piece(&pace, open) > 0; open += piece) {
+            pieces++;
+        }
+        double each_ms = piece_ms + row_ms * (double)piece;
+        size_t turns = (pieces + workers - 1) / workers;
+        double all_ms = each_ms * (double)turns;
+        for (size_t i = 0; i < pieces; i++) {
+            pace_answered(&pace, piece, (int64_t)all_ms);
+        }
+        clock_ms += all_ms;
+        rows += pieces * piece;
+        assert_true(piece >= 1 && pieces >= 1);
+    }
+    return (double)rows * 1000.0 / clock_ms;
+}
+
+static void test_finds_a_pace(void **state)
+{
+    UNUSED(state);
+    /* Most of what the workers could do at best. */
+    assert_true(rate_of(0.001, 1, 2) > 0.35 * 2 * 1000 / 0.001);
+    assert_true(rate_of(1, 100, 2) > 0.7 * 2 * 1000);
+    assert_true(rate_of(1, 2000, 8) > 0.15 * 8 * 1000);
+    assert_true(rate_of(60000, 0, 4) > 0.9 * 4 / 60.0);
+}
+
+static void test_slow_rows_go_one_by_one(void **state)
+{
+    struct pace pace;
+    UNUSED(state);
+    pace_init(&pace, 3);
+    for (int i = 0; i < 100; i++) {
+        pace_answered(&pace, pace_piece(&pace, 0), 100000);
+    }
+    assert_int_equal(pace_piece(&pace, 0), 1);
+    assert_int_equal(pace_piece(&pace, 11), 1);
+    assert_int_equal(pace_piece(&pace, 12), 0);
+}
+
+static void test_course(void **state)
+{
+    struct course course = { .name = "a.csv",
+                             .size = 1000,
+                             .start = { 0 },
+                             .first = { .rows = 100, .bytes = 200 } };
+    struct mono now = { (int64_t)2000 * 1000 * 1000 };
+    AUTO_STRBUF struct strbuf line = STRBUF_INIT(500);
+    UNUSED(state);
+    course_line(&course, (struct flow_figures){ 300, 2, 600 }, now, &line);
+    assert_string_equal(strbuf_cstr(&line),
+                        "a.csv: 300 rows, 60%, 2 refused, 100/s, 2.0s left");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = { TEST(test_finds_a_pace),
+                                        TEST(test_slow_rows_go_one_by_one),
+                                        TEST(test_course) };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
