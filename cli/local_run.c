@@ -55,15 +55,13 @@ struct local {
     uv_loop_t loop;
     struct end_signals signals;
     uv_timer_t timer;
-    struct coordinator *coordinator;
-    struct agent *agent;
+    struct local_cluster cluster;
     struct progress progress;
     enum local_phase phase;
     uint32_t sweep;           /* key in the engine, from LOCAL_SWEEPING on */
     char *sweep_id;           /* owned; NULL until then */
     struct keep_project keep; /* of a sweep that begins here */
     bool keep_due; /* … from the next tick on: the first trial comes first */
-    bool agent_closing;
     bool agent_closed;
     bool closing;    /* the coordinator */
     bool has_pool;   /* there is no agent here */
@@ -96,12 +94,13 @@ static void close_coordinator(struct local *local)
 {
     keep_if_due(local); /* all was over before the first tick */
     /* Jobs that an earlier run had left are being cancelled; each tick looks again. */
-    bool cancels = !local->has_pool && !local->keeps_jobs && local->agent_closed
-                   && coordinator_jobs(local->coordinator) > 0
-                   && !local_pool_end(&local->pool, local->coordinator, output_say);
+    bool cancels =
+        !local->has_pool && !local->keeps_jobs && local->agent_closed
+        && coordinator_jobs(local->cluster.coordinator) > 0
+        && !local_pool_end(&local->pool, local->cluster.coordinator, output_say);
     if (local->agent_closed && !local->keep.running && !cancels && !local->closing) {
         local->closing = true;
-        coordinator_close(local->coordinator, on_coordinator_closed, local);
+        coordinator_close(local->cluster.coordinator, on_coordinator_closed, local);
     }
 }
 
@@ -124,7 +123,7 @@ static void on_project_kept(void *ctx, const struct sent_project *sent)
     if (sent->problem != NULL) {
         output_say("%s", sent->problem);
     }
-    coordinator_steer(local->coordinator, &steer, NULL, NULL);
+    coordinator_steer(local->cluster.coordinator, &steer, NULL, NULL);
     close_coordinator(local);
 }
 
@@ -133,7 +132,7 @@ static void pool_end(struct local *local)
 {
     if (!local->agent_closed
         && (local->keeps_jobs
-            || local_pool_end(&local->pool, local->coordinator, output_say))) {
+            || local_pool_end(&local->pool, local->cluster.coordinator, output_say))) {
         on_agent_closed(local);
     }
 }
@@ -142,9 +141,8 @@ static void agent_close_once(struct local *local)
 {
     if (local->has_pool) {
         pool_end(local);
-    } else if (!local->agent_closing) {
-        local->agent_closing = true;
-        agent_close(local->agent, on_agent_closed, local);
+    } else {
+        local_cluster_close_agent(&local->cluster);
     }
 }
 
@@ -157,12 +155,9 @@ static void local_end(struct local *local, int status)
     local->phase = LOCAL_ENDING;
     local->status = status;
     progress_clear(&local->progress);
-    /* First, so that what the agent gives back is not handed to it again. */
-    coordinator_shutdown(local->coordinator, true);
+    local_cluster_shutdown(&local->cluster);
     if (local->has_pool) {
         pool_end(local);
-    } else {
-        agent_shutdown(local->agent, AGENT_SHUTDOWN_NOW);
     }
 }
 
@@ -179,7 +174,7 @@ static void show(struct local *local)
 {
     struct sweep_summary summary;
     struct progress_view view;
-    coordinator_summary(local->coordinator, local->sweep, &summary);
+    coordinator_summary(local->cluster.coordinator, local->sweep, &summary);
     progress_from_summary(&summary, &view);
     progress_show(&local->progress, &view, clock_mono());
 }
@@ -188,7 +183,7 @@ static void show(struct local *local)
  * comes. */
 static void pool_tick(struct local *local)
 {
-    const char *why = coordinator_pools_stuck(local->coordinator);
+    const char *why = coordinator_pools_stuck(local->cluster.coordinator);
     if (local->phase == LOCAL_ENDING) {
         pool_end(local);
     } else if (local->phase != LOCAL_STARTING && why != NULL) {
@@ -205,7 +200,7 @@ static bool is_running(const struct local *local)
 static bool serves_another(const struct local *local)
 {
     return local->config->serves_later_sweeps
-           && coordinator_runs_later_sweep(local->coordinator, local->sweep);
+           && coordinator_runs_later_sweep(local->cluster.coordinator, local->sweep);
 }
 
 /* A sweep may have come to rest before this coordinator started, or before another one.
@@ -214,11 +209,11 @@ static void check_unattended(struct local *local)
 {
     const struct local_run_config *config = local->config;
     struct sweep_summary summary;
-    coordinator_summary(local->coordinator, local->sweep, &summary);
+    coordinator_summary(local->cluster.coordinator, local->sweep, &summary);
     uint64_t ended = (uint64_t)summary.counts[TRIAL_FINISHED]
                      + summary.counts[TRIAL_PRUNED] + summary.counts[TRIAL_FAILED];
     if (summary.state != SWEEP_RUNNING && !summary.registers && !serves_another(local)
-        && coordinator_attempts_live(local->coordinator) == 0) {
+        && coordinator_attempts_live(local->cluster.coordinator) == 0) {
         local_end(local, 0);
     } else if (config->hooks.tick != NULL
                && config->hooks.tick(config->hooks.ctx, ended)) {
@@ -278,27 +273,11 @@ static void on_fatal(void *ctx, const struct err *err)
     agent_close_once(local);
 }
 
-static void on_notice(void *ctx, enum agent_notice notice, const char *text)
+static void on_agent_message(void *ctx, const char *text)
 {
     struct local *local = ctx;
-    switch (notice) {
-    case AGENT_NOTICE_READY:
-    case AGENT_NOTICE_DISCONNECTED:
-    case AGENT_NOTICE_NR:
-        break;
-    case AGENT_NOTICE_REFUSED:
-    case AGENT_NOTICE_TROUBLE:
-        progress_clear(&local->progress);
-        output_say("agent: %s", text);
-        break;
-    case AGENT_NOTICE_TRIALS:
-        progress_clear(&local->progress);
-        output_say("%s", text);
-        break;
-    case AGENT_NOTICE_EXITED:
-        agent_close_once(local);
-        break;
-    }
+    progress_clear(&local->progress);
+    output_say("%s", text);
 }
 
 static void on_signal(void *ctx, enum end_level level)
@@ -328,9 +307,9 @@ static void on_signal(void *ctx, enum end_level level)
     } else if (local->phase != LOCAL_ENDING) {
         output_say("nothing new starts, %zu running trials may end; Ctrl-C again stops "
                    "them",
-                   coordinator_attempts_live(local->coordinator));
+                   coordinator_attempts_live(local->cluster.coordinator));
         local->phase = LOCAL_DRAINING;
-        coordinator_shutdown(local->coordinator, true);
+        coordinator_shutdown(local->cluster.coordinator, true);
     }
 }
 
@@ -339,7 +318,7 @@ static void on_signal(void *ctx, enum end_level level)
 static void say_begin(struct local *local, const char *status)
 {
     struct sweep_summary summary;
-    coordinator_summary(local->coordinator, local->sweep, &summary);
+    coordinator_summary(local->cluster.coordinator, local->sweep, &summary);
     uint32_t done = summary.counts[TRIAL_FINISHED] + summary.counts[TRIAL_PRUNED];
     if (local->config->quiet || strcmp(status, "finished") == 0) {
         return;
@@ -352,7 +331,7 @@ static void say_begin(struct local *local, const char *status)
         output_say("sweep %s (%.8s), home %s", summary.name, summary.run_id.hex,
                    local->config->home);
     }
-    const char *http = coordinator_http_address(local->coordinator);
+    const char *http = coordinator_http_address(local->cluster.coordinator);
     if (http != NULL) {
         output_say("watch it at http://%s/#/sweeps/%.8s", http, summary.run_id.hex);
     }
@@ -379,13 +358,13 @@ static void sweep_begin(struct local *local, const char *id, const char *status)
 {
     struct err err = { 0 };
     enum err_code code =
-        coordinator_find_sweep(local->coordinator, id, &local->sweep, &err);
+        coordinator_find_sweep(local->cluster.coordinator, id, &local->sweep, &err);
     if (code != ERR_OK) {
         local_fail(local, code, err.msg);
         return;
     }
     struct sweep_summary summary;
-    coordinator_summary(local->coordinator, local->sweep, &summary);
+    coordinator_summary(local->cluster.coordinator, local->sweep, &summary);
     local->sweep_id = mem_strdup(summary.run_id.hex);
     say_begin(local, status);
     spec_file_report_imports(local->config->file, status, output_say);
@@ -395,7 +374,7 @@ static void sweep_begin(struct local *local, const char *id, const char *status)
     local->phase = local->phase == LOCAL_STARTING ? LOCAL_SWEEPING : local->phase;
     if (sweep_state_is_final(summary.state) && !summary.registers
         && !serves_another(local)
-        && coordinator_attempts_live(local->coordinator) == 0) {
+        && coordinator_attempts_live(local->cluster.coordinator) == 0) {
         local_end(local, 0);
     } else {
         sweep_started(local, summary.name);
@@ -438,20 +417,20 @@ static void ask(struct local *local)
         if (config->origin != NULL) {
             submit.origin = *config->origin;
         }
-        coordinator_submit(local->coordinator, &submit, on_reply, local);
+        coordinator_submit(local->cluster.coordinator, &submit, on_reply, local);
         return;
     }
     struct ev_steer steer = { .verb = STEER_RESUME,
                               .sweep = config->sweep,
                               .cause = "resumed from the command line" };
-    coordinator_steer(local->coordinator, &steer, on_reply, local);
+    coordinator_steer(local->cluster.coordinator, &steer, on_reply, local);
 }
 
-static enum err_code
-make_coordinator(struct local *local, const char *home, struct err *err)
+static enum err_code make_coordinator(struct local *local,
+                                      const struct local_cluster_config *cluster,
+                                      struct err *err)
 {
-    struct coordinator_config config =
-        in_process_coordinator(&local->loop, home, local->config->http);
+    struct coordinator_config config = local_cluster_defaults(&local->loop, cluster);
     config.artifact_quota_bytes = local->config->artifact_quota_bytes;
     config.artifacts = local->config->artifacts;
     config.log_age_ms = local->config->log_age_ms;
@@ -471,7 +450,7 @@ make_coordinator(struct local *local, const char *home, struct err *err)
             ? local_pool_prepare(&local->pool, local->config->listen, &config, err)
             : ERR_OK;
     if (code == ERR_OK) {
-        code = coordinator_create(&config, &local->coordinator, err);
+        code = coordinator_create(&config, &local->cluster.coordinator, err);
     }
     return code;
 }
@@ -480,30 +459,21 @@ make_coordinator(struct local *local, const char *home, struct err *err)
 static void forget_pools(struct local *local)
 {
     struct ev_pool all = { .verb = POOL_VERB_REMOVE };
-    coordinator_pool(local->coordinator, &all);
+    coordinator_pool(local->cluster.coordinator, &all);
 }
 
-static enum err_code make_agent(struct local *local, const char *home, struct err *err)
+static enum err_code make_agent(struct local *local,
+                                const struct local_cluster_config *cluster,
+                                struct err *err)
 {
-    const struct in_process_agent wish = {
-        .loop = &local->loop,
-        .home = home,
-        .offer = &local->config->offer,
-        .cache_dir = local->config->cache_dir,
-        .cache_bytes_max = local->config->cache_bytes_max,
-        .notice = on_notice,
-        .ctx = local,
-    };
-    enum err_code code = in_process_agent(&wish, &local->agent, err);
-    if (code == ERR_OK) {
+    enum err_code code =
+        local_cluster_start_agent(&local->cluster, &local->loop, cluster, err);
+    if (code == ERR_OK && !local->config->quiet) {
         const struct sweep_spec *spec = local->config->spec;
         struct agent_status status;
-        agent_status(local->agent, &status);
-        if (!local->config->quiet) {
-            offer_say_shortage(&local->config->offer, &status,
-                               spec != NULL ? &spec->run.resources : NULL);
-        }
-        in_process_join(local->coordinator, local->agent);
+        agent_status(local->cluster.agent, &status);
+        offer_say_shortage(&cluster->offer, &status,
+                           spec != NULL ? &spec->run.resources : NULL);
     }
     return code;
 }
@@ -610,7 +580,17 @@ int local_run_result(const struct where *where,
 static int local_open(struct local *local, const char *home)
 {
     struct err err = { 0 };
-    enum err_code code = make_coordinator(local, home, &err);
+    const struct local_cluster_config cluster = {
+        .home = home,
+        .http = local->config->http,
+        .offer = local->config->offer,
+        .cache_dir = local->config->cache_dir,
+        .cache_bytes_max = local->config->cache_bytes_max,
+    };
+    local->cluster = (struct local_cluster){ .message = on_agent_message,
+                                             .agent_closed = on_agent_closed,
+                                             .ctx = local };
+    enum err_code code = make_coordinator(local, &cluster, &err);
     if (code != ERR_OK) {
         on_coordinator_closed(local);
         int status = output_fail(&err);
@@ -622,11 +602,11 @@ static int local_open(struct local *local, const char *home)
         return status;
     }
     if (local->has_pool) {
-        code = local_pool_begin(&local->pool, local->coordinator, local->config->pool,
-                                &err);
+        code = local_pool_begin(&local->pool, local->cluster.coordinator,
+                                local->config->pool, &err);
     } else {
         forget_pools(local);
-        code = make_agent(local, home, &err);
+        code = make_agent(local, &cluster, &err);
     }
     if (code != ERR_OK) {
         on_agent_closed(local);

@@ -8,19 +8,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "agent/machine/resources.h"
 #include "base/err.h"
 #include "cli/io/opt.h"
+#include "coordinator/local_cluster/local_cluster.h"
 #include "core/spec/sweep_spec.h"
-
-/* What was said; the rest is found by the agent. Borrowed from the command line. */
-struct offer {
-    uint32_t slots; /* 0: the number of CPUs */
-    struct resources_wanted resources;
-    bool no_bind; /* its trials run on any CPU */
-    int64_t
-        usage_ms; /* between two measurements of a trial; 0: as usual; below: none */
-};
 
 /* The options that a verb takes for it. */
 #define OFFER_OPTIONS OPT_SLOTS, OPT_CPUS, OPT_MEMORY, OPT_GPUS, OPT_NO_BIND, OPT_SAMPLE

@@ -34,3 +34,8 @@ add_module(doctor doctor)
 target_link_libraries(doctor PUBLIC client agent store_verify)
 # statfs and RLIMIT_NPROC are not in POSIX.
 target_compile_definitions(doctor PRIVATE _DEFAULT_SOURCE)
+
+# A coordinator and an agent in one process.
+add_module(local_cluster local_cluster)
+target_compile_definitions(local_cluster PRIVATE WINNOW_VERSION="${PROJECT_VERSION}")
+target_link_libraries(local_cluster PUBLIC coordinator agent PRIVATE samplers pruners)

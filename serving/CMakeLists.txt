@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Models at work: what they are asked, who answers, and how both find each other.
+# Model serving: requests, the dispatcher, workers, and the three front ends.
 add_module(serving_model model)
 target_link_libraries(serving_model PUBLIC core)
 
@@ -16,10 +16,19 @@ target_link_libraries(serving PUBLIC serving_engine serving_model proto PRIVATE 
 add_module(serving_measure measure)
 target_link_libraries(serving_measure PUBLIC core m)
 
-# What runs in the model's own python is a text within the program.
+# runner.py runs in the model's own Python and is embedded in the program.
 include(Embed)
 embed_files(OUTPUT "${CMAKE_CURRENT_BINARY_DIR}/runner.c" PREFIX python
   FILES "${CMAKE_CURRENT_SOURCE_DIR}/worker/runner.py")
 add_module(serving_worker worker)
 target_sources(serving_worker PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/runner.c")
 target_link_libraries(serving_worker PUBLIC serving PkgConfig::uv PRIVATE base_sys ${CMAKE_DL_LIBS})
+
+add_module(serving_deploy deploy)
+target_link_libraries(serving_deploy PUBLIC serving_worker project mlflow_registry)
+add_module(serving_server server)
+target_link_libraries(serving_server PUBLIC serving_deploy http)
+add_module(serving_score score)
+target_link_libraries(serving_score PUBLIC serving_deploy)
+add_module(serving_check check)
+target_link_libraries(serving_check PUBLIC serving_score serving_measure)

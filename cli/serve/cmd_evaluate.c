@@ -24,6 +24,12 @@ static int print_metrics(const struct metrics *metrics)
     return output_flush(&out);
 }
 
+static void print_rejected(size_t line, const char *why)
+{
+    AUTO_FREE char *text = mem_printf("line %zu is rejected: %s\n", line, why);
+    output_chatter(text);
+}
+
 int cmd_evaluate(const struct opts *opts)
 {
     AUTO_MODEL_FOLDER struct model_folder folder = { .name = NULL };
@@ -38,7 +44,7 @@ int cmd_evaluate(const struct opts *opts)
                              &file, &err);
     }
     if (code == ERR_OK) {
-        code = evaluate(&folder, file, &metrics, &err);
+        code = evaluate(&folder, file, print_rejected, &metrics, &err);
     }
     held_out_close(file);
     if (code == ERR_OK) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* local_cluster.c – wires coordinator and agent of one home.
- * Knows both libraries' settings. Does not know when either ends. */
+/* local_cluster.c – configures an in-process coordinator and agent, connects them, and
+ * shuts them down in order. */
 #include "coordinator/local_cluster/local_cluster.h"
 
 #include <string.h>
@@ -14,12 +14,14 @@
 #include "samplers/registry.h"
 
 struct coordinator_config
-in_process_coordinator(struct uv_loop_s *loop, const char *home, const char *http)
+local_cluster_defaults(struct uv_loop_s *loop,
+                       const struct local_cluster_config *config)
 {
+    const char *http = config->http;
     bool has_http = http == NULL || strcmp(http, "none") != 0;
     return (struct coordinator_config){
         .loop = loop,
-        .home = home,
+        .home = config->home,
         .front = &http_front,
         .http = !has_http      ? NULL
                 : http != NULL ? http
@@ -31,34 +33,76 @@ in_process_coordinator(struct uv_loop_s *loop, const char *home, const char *htt
     };
 }
 
-enum err_code in_process_agent(const struct in_process_agent *wish,
-                               struct agent **out,
-                               struct err *err)
+static void on_notice(void *ctx, enum agent_notice notice, const char *text)
 {
-    AUTO_FREE char *work_dir = fsx_path_join(wish->home, "agent");
-    struct agent_config config = {
-        .loop = wish->loop,
+    struct local_cluster *cluster = ctx;
+    AUTO_FREE char *line = NULL;
+    switch (notice) {
+    case AGENT_NOTICE_READY:
+    case AGENT_NOTICE_DISCONNECTED:
+    case AGENT_NOTICE_NR:
+        break;
+    case AGENT_NOTICE_REFUSED:
+    case AGENT_NOTICE_TROUBLE:
+        line = mem_printf("agent: %s", text);
+        cluster->message(cluster->ctx, line);
+        break;
+    case AGENT_NOTICE_TRIALS:
+        cluster->message(cluster->ctx, text);
+        break;
+    case AGENT_NOTICE_EXITED:
+        local_cluster_close_agent(cluster);
+        break;
+    }
+}
+
+enum err_code local_cluster_start_agent(struct local_cluster *cluster,
+                                        struct uv_loop_s *loop,
+                                        const struct local_cluster_config *config,
+                                        struct err *err)
+{
+    AUTO_FREE char *work_dir = fsx_path_join(config->home, "agent");
+    struct agent_config agent = {
+        .loop = loop,
         .samplers = &sampler_registry_all,
         .pruners = &pruner_registry_all,
         .work_dir = work_dir,
         .in_place = true,
         .is_preempted = job_preemption_check(),
         .program = "winnow " WINNOW_VERSION,
-        .slots = wish->offer->slots,
-        .resources = wish->offer->resources,
-        .no_bind = wish->offer->no_bind,
-        .cache_dir = wish->cache_dir,
-        .cache_bytes_max = wish->cache_bytes_max,
-        .usage_ms = wish->offer->usage_ms,
-        .notice = wish->notice,
-        .notice_ctx = wish->ctx,
+        .slots = config->offer.slots,
+        .resources = config->offer.resources,
+        .no_bind = config->offer.no_bind,
+        .cache_dir = config->cache_dir,
+        .cache_bytes_max = config->cache_bytes_max,
+        .usage_ms = config->offer.usage_ms,
+        .notice = on_notice,
+        .notice_ctx = cluster,
     };
-    return agent_create(&config, out, err);
+    enum err_code code = agent_create(&agent, &cluster->agent, err);
+    if (code == ERR_OK) {
+        struct transport *server = coordinator_loop_transport(cluster->coordinator);
+        agent_start(cluster->agent,
+                    transport_loop_connect(server, agent_transport_callbacks(),
+                                           cluster->agent));
+    }
+    return code;
 }
 
-void in_process_join(struct coordinator *coordinator, struct agent *agent)
+void local_cluster_shutdown(struct local_cluster *cluster)
 {
-    struct transport *server = coordinator_loop_transport(coordinator);
-    agent_start(agent,
-                transport_loop_connect(server, agent_transport_callbacks(), agent));
+    /* First, so that the trials which the agent releases are not assigned to it again.
+     */
+    coordinator_shutdown(cluster->coordinator, true);
+    if (cluster->agent != NULL) {
+        agent_shutdown(cluster->agent, AGENT_SHUTDOWN_NOW);
+    }
+}
+
+void local_cluster_close_agent(struct local_cluster *cluster)
+{
+    if (!cluster->agent_closing) {
+        cluster->agent_closing = true;
+        agent_close(cluster->agent, cluster->agent_closed, cluster->ctx);
+    }
 }

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* check.h – one `winnow models check` at work. Only for the files of this room. */
+/* check.h – evaluates a model version on labelled data, optionally against a baseline,
+ * and moves an alias to it if all requirements hold. Blocking.
+ *
+ * Zero a struct check, fill in its config, and call prepare, evaluate and record in
+ * this order. */
 #ifndef SERVING_CHECK_CHECK_H
 #define SERVING_CHECK_CHECK_H
 
 #include <stdbool.h>
 
-#include "base/strbuf.h"
 #include "base/vec.h"
-#include "cli/io/opt.h"
-#include "cli/io/output.h"
-#include "cli/io/where_options.h"
-#include "cli/mlflow/model_ref.h"
+#include "mlflow/registry/model_ref.h"
 #include "serving/check/check_trial.h"
 #include "serving/deploy/model_folder.h"
 #include "serving/measure/require.h"
@@ -31,9 +31,25 @@ struct demand {
     bool holds;
 };
 
+/* All borrowed. */
+struct check_config {
+    const struct where *where;
+    const char *version; /* as model_find_version takes it */
+    const char
+        *against;      /* an alias, a version number or a full reference; NULL: none */
+    const char *alias; /* NULL: `against`, if that is an alias */
+    const char *data;  /* path of the labelled rows */
+    const char *label; /* NULL: the column that the model does not read */
+    const char *env;   /* as in check_trial.h */
+    const char *const *requirements;
+    size_t requirements_len;
+    /* Blocks until the sweep has stopped running. */
+    enum err_code (*wait)(void *ctx, const char *sweep, struct err *err);
+    void *ctx;
+};
+
 struct check {
-    const struct opts *opts;
-    struct where where;
+    struct check_config config;
     struct side own;
     struct side other;
     const char *other_name; /* how requirements call it; NULL: there is none */
@@ -45,10 +61,16 @@ struct check {
     bool moved;  /* the alias is given now */
 };
 
-/* "passed: …" or "failed: …" with those that do not hold; owned. */
-char *check_result(const struct check *check);
-void check_print(const struct check *check,
-                 enum output_format format,
-                 struct strbuf *out);
+/* Resolves the versions, parses the requirements and opens the data, so that mistakes
+ * are found before a trial starts. */
+enum err_code check_prepare(struct check *check, struct err *err) MUST_USE;
+/* Runs the evaluations as trials, which needs a running coordinator. is_remote: its
+ * agents may be on other machines. */
+enum err_code
+check_evaluate(struct check *check, bool is_remote, struct err *err) MUST_USE;
+/* Tags the versions with their results, applies the requirements and moves the alias.
+ */
+enum err_code check_record(struct check *check, struct err *err) MUST_USE;
+void check_fini(struct check *check);
 
 #endif

@@ -17,7 +17,6 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "cli/follow.h"
 #include "project/project_send.h"
 #include "project/spec_file.h"
 
@@ -151,15 +150,13 @@ static enum err_code tell_failure(struct look *look, const char *sweep, struct e
 
 enum err_code check_trial_end(const struct where *where,
                               struct check_trial *trial,
-                              bool quiet,
                               struct metrics *out,
                               struct err *err)
 {
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *found = NULL;
     AUTO_FREE char *only = mem_printf("%s/0", trial->sweep);
-    if (follow_sweep(where, trial->sweep, 1, quiet, err) != ERR_OK
-        || look_open(where, &look, err) != ERR_OK
+    if (look_open(where, &look, err) != ERR_OK
         || look_ask(look, "show", "ref", only, &found, err) != ERR_OK) {
         return err->code;
     }

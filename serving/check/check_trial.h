@@ -36,16 +36,15 @@ struct check_wish {
     bool is_remote;  /* agents elsewhere need the files sent */
 };
 
-/* Submits it. A coordinator must hold the place
- * (coordinator/local_cluster/cluster_thread.h). */
+/* Submits the sweep. A coordinator must be running. */
 enum err_code check_trial_begin(const struct where *where,
                                 const struct check_wish *wish,
                                 struct check_trial *out,
                                 struct err *err) MUST_USE;
-/* Waits for its end. ERR_STATE with the last words of a trial that failed. */
+/* Reads the metrics once the sweep has stopped. ERR_STATE with the last error line if
+ * the trial failed. */
 enum err_code check_trial_end(const struct where *where,
                               struct check_trial *trial,
-                              bool quiet,
                               struct metrics *out,
                               struct err *err) MUST_USE;
 

@@ -9,7 +9,6 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
-#include "cli/io/output.h"
 #include "serving/model/question.h"
 #include "serving/score/answer.h"
 #include "serving/worker/program.h"
@@ -28,6 +27,7 @@ struct evaluation {
     const struct model_folder *folder;
     enum model_kind kind;
     struct held_out *file;
+    evaluate_rejected_fn report;
     struct measure *measure;
     uv_loop_t loop;
     struct program *program;
@@ -55,10 +55,8 @@ static void end(struct evaluation *e, enum err_code code)
 
 static void tell_rejected(struct evaluation *e, size_t row, const char *why)
 {
-    AUTO_FREE char *line =
-        mem_printf("line %zu is rejected: %s\n", e->rows.at.ptr[row], why);
     if (e->rejected++ < REJECTED_TOLD_MAX) {
-        output_chatter(line);
+        e->report(e->rows.at.ptr[row], why);
     }
     if (e->first == NULL) {
         e->first = mem_printf("line %zu: %s", e->rows.at.ptr[row], why);
@@ -223,12 +221,14 @@ static enum err_code run_program(struct evaluation *e)
 
 enum err_code evaluate(const struct model_folder *folder,
                        struct held_out *file,
+                       evaluate_rejected_fn rejected,
                        struct metrics *out,
                        struct err *err)
 {
     struct evaluation e = { .folder = folder,
                             .kind = program_kind(&folder->model),
                             .file = file,
+                            .report = rejected,
                             .measure = measure_create(),
                             .err = err };
     enum err_code code = run_program(&e);

@@ -9,10 +9,13 @@
 #include "serving/deploy/model_folder.h"
 #include "serving/measure/measure.h"
 
-/* Reads the file to its end. Rows that the model refuses are counted, and the first of
- * them told on standard error. Any other trouble of the model is an error. */
+typedef void (*evaluate_rejected_fn)(size_t line, const char *why);
+
+/* Reads the file to its end. Rows that the model rejects are counted, and the first few
+ * are passed to `rejected`. Any other failure of the model is an error. */
 enum err_code evaluate(const struct model_folder *folder,
                        struct held_out *file,
+                       evaluate_rejected_fn rejected,
                        struct metrics *out,
                        struct err *err) MUST_USE;
 

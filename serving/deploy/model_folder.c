@@ -18,7 +18,6 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "cli/io/output.h"
 #include "core/tracking/artifact_path.h"
 #include "mlflow/registry/model_files.h"
 #include "mlflow/registry/model_ref.h"
@@ -271,14 +270,14 @@ static enum err_code own_copy(struct model_folder *folder, struct err *err)
 
 /* Writes the MLmodel that a file of a library lacks. */
 static enum err_code
-complete(const char *named, struct model_folder *folder, struct err *err)
+complete(const char *named, warn_fn *warn, struct model_folder *folder, struct err *err)
 {
     AUTO_MODEL_FILES struct model_files files = { .all = { 0 } };
     AUTO_FREE char *mark = fsx_path_join(folder->path, MLMODEL_FILE);
     if (fsx_exists(mark)) {
         return ERR_OK;
     }
-    enum err_code code = model_files_find(folder->path, output_say, &files, err);
+    enum err_code code = model_files_find(folder->path, warn, &files, err);
     if (code == ERR_NOTFOUND || code == ERR_USAGE) {
         return err_set(err, code, "'%.150s' has no file " MLMODEL_FILE "%s", named,
                        code == ERR_USAGE ? ", and several that may be the model" : "");
@@ -391,7 +390,7 @@ enum err_code model_folder_open(const struct where *where,
     enum err_code code = path != NULL ? open_path(path, &folder, err)
                                       : open_named(where, text, &folder, err);
     if (code == ERR_OK) {
-        code = complete(text, &folder, err);
+        code = complete(text, where->warn, &folder, err);
     }
     if (code == ERR_OK) {
         code = read_mlmodel(&folder, err);

@@ -18,6 +18,7 @@
 #include "base/num.h"
 #include "base/sys/process.h"
 #include "project/project_send.h"
+#include "project/project_source.h"
 #include "project/spec_file.h"
 
 #define NAME_PREFIX "serve-"
@@ -29,6 +30,18 @@
 #define RETRIES_LOST   1000
 #define RETRIES_FAILED 2
 #define FILE_BYTES_MAX ((size_t)64 * 1024)
+
+enum err_code workers_listen(struct front_config *config,
+                             bool is_remote,
+                             char **scratch_out,
+                             struct front **out,
+                             struct err *err)
+{
+    enum err_code code = project_make_scratch(scratch_out, err);
+    config->listen = is_remote ? "tcp://*:*" : "tcp://127.0.0.1:*";
+    config->dir = *scratch_out;
+    return code == ERR_OK ? front_create(config, out, err) : code;
+}
 
 /* ---- who asks -------------------------------------------------------------------- */
 

@@ -12,9 +12,19 @@
 #include "base/err.h"
 #include "coordinator/client/where.h"
 #include "serving/deploy/model_folder.h"
+#include "serving/front.h"
 
 /* The tag of their sweep that says what they answer for: "digits/7", or a folder. */
 #define WORKERS_TAG_MODEL "winnow.serve.model"
+
+/* Creates the dispatcher that workers connect to. Sets `listen` and `dir` of the
+ * config. *scratch_out is that directory; remove it with fsx_remove_tree and free it,
+ * also after an error. */
+enum err_code workers_listen(struct front_config *config,
+                             bool is_remote,
+                             char **scratch_out,
+                             struct front **out,
+                             struct err *err) MUST_USE;
 
 struct workers_wish {
     const struct model_folder *folder;
@@ -22,10 +32,10 @@ struct workers_wish {
     uint32_t model;    /* its number there */
     uint32_t replicas;
     const char *env; /* `project.env` of the sweep file; NULL: as the model says */
-    bool is_remote;  /* agents elsewhere need the folder sent (lab_is_remote) */
+    bool is_remote;  /* agents elsewhere need the folder sent */
 };
 
-/* Submits the sweep; its id is owned. A coordinator must hold the place (lab.h). Until
+/* Submits the sweep; its id is owned. A coordinator must be running. Until
  * this process ends it is watched by its number: see workers_clear. */
 enum err_code workers_begin(const struct where *where,
                             const struct workers_wish *wish,

@@ -65,3 +65,19 @@ void figures_failed(struct front_figures *figures,
     reason->text[len] = '\0';
     reason->at = now;
 }
+
+uint64_t figures_errors(const struct front_figures *figures)
+{
+    uint64_t sum = 0;
+    for (size_t i = 0; i < FIGURES_ERROR_NR; i++) {
+        sum += figures->errors[i];
+    }
+    return sum;
+}
+
+double figures_mean_ms(const struct front_figures *figures)
+{
+    return figures->answered > 0
+               ? (double)figures->latency_us / 1e3 / (double)figures->answered
+               : 0;
+}

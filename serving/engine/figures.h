@@ -54,6 +54,11 @@ struct front_figures {
 /* "rejected", "timeout" …; static. */
 const char *figures_error_name(enum figures_error error);
 
+/* Failed requests of all kinds. */
+uint64_t figures_errors(const struct front_figures *figures);
+/* Mean latency of successful requests; 0 if there are none. */
+double figures_mean_ms(const struct front_figures *figures);
+
 void figures_answered(struct front_figures *figures, uint32_t rows, int64_t ns);
 void figures_failed(struct front_figures *figures,
                     enum figures_error error,

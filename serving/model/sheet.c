@@ -12,6 +12,7 @@
 #include "base/json.h"
 #include "base/json_view.h"
 #include "base/mem.h"
+#include "core/table/csv_cell.h"
 
 /* Bytes of lines for a byte of the body, and what is always allowed. */
 #define GROWTH_MAX   16u
@@ -32,20 +33,6 @@ void sheet_fini(struct sheet *sheet)
 
 /* ---- CSV ---- */
 
-void sheet_add_csv(struct str text, struct strbuf *out)
-{
-    if (str_chr(text, ',') == text.len && str_chr(text, '"') == text.len) {
-        strbuf_add_str(out, text);
-        return;
-    }
-    strbuf_addc(out, '"');
-    for (size_t i = 0; i < text.len; i++) {
-        strbuf_adds(out, text.ptr[i] == '"' ? "\"" : "");
-        strbuf_addc(out, text.ptr[i]);
-    }
-    strbuf_addc(out, '"');
-}
-
 /* A value of JSON as a cell. Commands read line by line, so a cell has none of its own.
  */
 static enum err_code
@@ -62,7 +49,7 @@ add_csv_cell(struct sheet *sheet, struct str value, struct strbuf *out, struct e
                        "a text with more than one line, which the model's command "
                        "cannot read: it reads a row a line");
     }
-    sheet_add_csv(text, out);
+    csv_cell_add(text, ',', out);
     return ERR_OK;
 }
 

@@ -69,8 +69,6 @@ sheet_close(struct sheet *sheet, struct work *out, struct err *err) MUST_USE;
 void sheet_fini(struct sheet *sheet);
 #define AUTO_SHEET CLEANUP(sheet_fini)
 
-/* A cell of CSV, in quotes where it needs them. */
-void sheet_add_csv(struct str text, struct strbuf *out);
 /* `,"params":{…}` of a head; nothing without parameters. */
 void sheet_add_params(const struct asking *asking, struct strbuf *out);
 

@@ -2,6 +2,7 @@
 /* sheet_head.c – ends a question: its head, and whether others may join it.
  * Owns the forms `columns`, `tensor`, `tensors` and `lines` of work.h. */
 #include "base/json.h"
+#include "core/table/csv_cell.h"
 #include "serving/model/sheet.h"
 
 /* ---- shapes ---- */
@@ -121,7 +122,7 @@ static void add_command(const struct sheet *sheet, struct strbuf *out)
             i < signature->columns_len ? &signature->columns[i]
                                        : &signature->params[i - signature->columns_len];
         strbuf_adds(&header, i > 0 ? "," : "");
-        sheet_add_csv(str_from(field->name), &header);
+        csv_cell_add(str_from(field->name), ',', &header);
     }
     strbuf_adds(out, ",\"header\":");
     json_emit_str(strbuf_str(&header), out);

@@ -19,11 +19,8 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "base/vec.h"
-#include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "serving/deploy/workers.h"
 #include "serving/model/question.h"
-#include "serving/server/figures_sum.h"
 #include "serving/server/note.h"
 #include "serving/worker/program.h"
 
@@ -164,9 +161,10 @@ static bool is_news(char **said, const char *text)
 static void say_goes_on(const struct keeper *keeper, const char *what, const char *why)
 {
     if (keeper->used != NULL) {
-        output_say("%s: %s; %s goes on answering", what, why, keeper->used->label);
+        keeper->config.warn("%s: %s; %s goes on answering", what, why,
+                            keeper->used->label);
     } else {
-        output_say("%s: %s", what, why);
+        keeper->config.warn("%s: %s", what, why);
     }
 }
 
@@ -362,16 +360,14 @@ static void begun(struct keeper *keeper, struct job *job)
  */
 static void say_waits(struct keeper *keeper, struct kept *kept)
 {
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     struct front_figures figures;
     if (!front_figures(keeper->front, kept->model, &figures) || figures.loading > 0
         || figures.workers > 0 || kept->trouble != NULL) {
         return;
     }
-    strbuf_addf(&text, "none of its workers has begun, see winnow explain %.8s",
-                kept->sweep);
-    where_add_options(keeper->config.where, &text);
-    kept->trouble = strbuf_take(&text);
+    kept->trouble =
+        mem_printf("none of its workers has begun, see winnow explain %.8s%s",
+                   kept->sweep, keeper->config.where_options);
     say_goes_on(keeper, kept->label, kept->trouble);
 }
 
@@ -387,8 +383,8 @@ static void checked(struct keeper *keeper, const struct job *job)
         return; /* whoever holds the place may be starting again */
     }
     if (kept == keeper->used) {
-        output_say("the workers of %s have ended (%s) and are started again",
-                   kept->label, job->err.msg);
+        keeper->config.warn("the workers of %s have ended (%s) and are started again",
+                            kept->label, job->err.msg);
         kept->begin_due = true;
     } else if (is_coming(kept)) {
         give_up(keeper, kept, &job->err);
@@ -580,7 +576,7 @@ static void say_trouble(const struct keeper *keeper, const struct kept *kept)
         AUTO_FREE char *what = mem_printf("%s does not start yet", kept->label);
         say_goes_on(keeper, what, kept->trouble);
     } else {
-        output_say("a worker of %s: %s", kept->label, kept->trouble);
+        keeper->config.warn("a worker of %s: %s", kept->label, kept->trouble);
     }
 }
 
@@ -616,21 +612,17 @@ void keeper_idle(struct keeper *keeper, uint32_t model)
 
 /* ---- life ------------------------------------------------------------------------ */
 
-struct keeper *keeper_create(const struct keeper_config *config)
+struct keeper *keeper_create(const struct keeper_config *config, struct front *front)
 {
     struct keeper *keeper = mem_alloc(sizeof *keeper);
     keeper->config = *config;
+    keeper->front = front;
     keeper->version_tried = -1;
     int rc = uv_timer_init(config->loop, &keeper->timer);
     ASSERT(rc == 0);
     keeper->timer.data = keeper;
-    return keeper;
-}
-
-void keeper_start(struct keeper *keeper, struct front *front)
-{
-    keeper->front = front;
     uv_timer_start(&keeper->timer, on_tick, 0, TICK_MS);
+    return keeper;
 }
 
 void keeper_close(struct keeper *keeper, void (*closed)(void *ctx), void *ctx)

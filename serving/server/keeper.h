@@ -57,13 +57,16 @@ struct keeper_config {
     uint32_t replicas;
     const char *env; /* as in workers.h */
     bool is_remote;
+    const char *where_options; /* appended to the commands that messages suggest */
+    warn_fn *warn;
     struct keeper_callbacks cb;
     void *ctx;
 };
 
-struct keeper *keeper_create(const struct keeper_config *config) MUST_USE;
-/* Begins; the front's callbacks below are to be passed on. */
-void keeper_start(struct keeper *keeper, struct front *front);
+/* Starts polling the registry. Forward the dispatcher's callbacks to the three
+ * functions below. */
+struct keeper *keeper_create(const struct keeper_config *config,
+                             struct front *front) MUST_USE;
 void keeper_ready(struct keeper *keeper, uint32_t model, size_t workers);
 void keeper_trouble(struct keeper *keeper, uint32_t model, const char *why);
 void keeper_idle(struct keeper *keeper, uint32_t model);

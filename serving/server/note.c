@@ -7,7 +7,6 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "base/sys/clock.h"
-#include "serving/server/figures_sum.h"
 #include "serving/server/keeper.h"
 
 #define TAG "winnow.serve."

@@ -8,7 +8,6 @@
 
 #include "base/mem.h"
 #include "serving/front.h"
-#include "serving/server/figures_sum.h"
 #include "serving/server/keeper.h"
 
 #define PREFIX "winnow_serve_"

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-# Models at work, through the whole program.
-add_unit_test(serving_lab test_lab.c LIBS cli)
+# End-to-end tests of model serving.
+add_unit_test(serving_local_cluster test_local_cluster.c LIBS cli)
 # Its agent looks for the helper beside the program.
-set_target_properties(test_serving_lab PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")
-add_dependencies(test_serving_lab winnow-trial)
+set_target_properties(test_serving_local_cluster PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")
+add_dependencies(test_serving_local_cluster winnow-trial)
 
 add_python_tests("serving_")

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* test_site.c – who runs trials for commands that need some: the process that holds the
- * home, else this one. */
+/* test_local_cluster.c – commands that need trials use the coordinator of the home, or
+ * start a local cluster if none is running. */
 #include "tests/lib/test.h"
 
 #include <string.h>
 #include <time.h>
 
 #include "base/json.h"
-#include "coordinator/local_cluster/cluster_thread.h"
+#include "cli/serve/cluster.h"
 
 /* One trial that says on which try it is. */
 static const char sweep_file[] = "sweep: 1\n"
@@ -36,13 +36,14 @@ static void trials_run_in_this_process(void **unused)
     AUTO_JSON json_t *hold = NULL;
     struct err err = { 0 };
     struct opts opts = { .args_len = 0 };
-    struct lab *lab = NULL;
-    struct lab *second = NULL;
+    struct cluster first = { .slots = 2, .http = "127.0.0.1:0" };
+    struct cluster second = { .slots = 2, .http = "none" };
     UNUSED(unused);
     tmpdir_init(&dir);
     struct where where = { .home = tmpdir_path(&dir, "home") };
-    assert_ok(lab_open(&opts, &where, 2, &lab, &err), &err);
-    assert_false(lab_is_remote(lab));
+    assert_ok(cluster_open(&first, &opts, &where, &err), &err);
+    assert_false(first.is_remote);
+    assert_non_null(cluster_thread_http(first.thread));
     struct ev_submit submit = { .text = sweep_file,
                                 .source = "hello.yaml",
                                 .directory = dir.path };
@@ -53,11 +54,11 @@ static void trials_run_in_this_process(void **unused)
         nanosleep(&(struct timespec){ .tv_nsec = 10000000 }, NULL);
     }
     /* Whoever comes second uses the first one's, and takes nothing away from it. */
-    assert_ok(lab_open(&opts, &where, 2, &second, &err), &err);
-    assert_null(lab_http(second));
-    lab_close(second);
+    assert_ok(cluster_open(&second, &opts, &where, &err), &err);
+    assert_null(second.thread);
+    cluster_thread_stop(second.thread);
     assert_string_equal(state_of(&where, id, &hold), "finished");
-    lab_close(lab);
+    cluster_thread_stop(first.thread);
     assert_code(where_request(&where, "ping", NULL, NULL, &err), ERR_CLOSED);
 }
 
@@ -66,12 +67,12 @@ static void a_home_that_cannot_be_is_an_error(void **unused)
     AUTO_TMPDIR struct tmpdir dir;
     struct err err = { 0 };
     struct opts opts = { .args_len = 0 };
-    struct lab *lab = NULL;
+    struct cluster first = { .slots = 2, .http = "127.0.0.1:0" };
     UNUSED(unused);
     tmpdir_init(&dir);
     struct where where = { .home = tmpdir_write(&dir, "file", "no folder") };
-    assert_true(lab_open(&opts, &where, 1, &lab, &err) != ERR_OK);
-    assert_null(lab);
+    assert_true(cluster_open(&first, &opts, &where, &err) != ERR_OK);
+    assert_null(first.thread);
     assert_non_null(strstr(err.msg, "file"));
 }
 

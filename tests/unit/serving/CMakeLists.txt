@@ -9,5 +9,7 @@ target_compile_definitions(test_serving_golden PRIVATE
 add_unit_test(serving_link test_link.c LIBS serving)
 add_subdirectory(engine)
 add_unit_test(front test_front.c fake_worker.c LIBS serving)
+add_unit_test(example test_example.c LIBS serving_server)
 add_subdirectory(measure)
+add_subdirectory(score)
 add_subdirectory(worker)

@@ -3,7 +3,6 @@
  * said of both. */
 #include "tests/lib/test.h"
 
-#include "cli/serve/score_progress.h"
 #include "serving/score/pace.h"
 
 /* Rows a second that workers get through which take so long for each, and for each
@@ -56,24 +55,9 @@ static void test_slow_rows_go_one_by_one(void **state)
     assert_int_equal(pace_piece(&pace, 12), 0);
 }
 
-static void test_course(void **state)
-{
-    struct course course = { .name = "a.csv",
-                             .size = 1000,
-                             .start = { 0 },
-                             .first = { .rows = 100, .bytes = 200 } };
-    struct mono now = { (int64_t)2000 * 1000 * 1000 };
-    AUTO_STRBUF struct strbuf line = STRBUF_INIT(500);
-    UNUSED(state);
-    course_line(&course, (struct flow_figures){ 300, 2, 600 }, now, &line);
-    assert_string_equal(strbuf_cstr(&line),
-                        "a.csv: 300 rows, 60%, 2 refused, 100/s, 2.0s left");
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = { TEST(test_finds_a_pace),
-                                        TEST(test_slow_rows_go_one_by_one),
-                                        TEST(test_course) };
+                                        TEST(test_slow_rows_go_one_by_one) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* cluster.h – finds the coordinator that runs the trials of `serve`, `score` and
+ * `models check`. If none is running in the home, starts a local cluster. */
+#ifndef CLI_SERVE_CLUSTER_H
+#define CLI_SERVE_CLUSTER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/compiler.h"
+#include "base/err.h"
+#include "cli/io/where_options.h"
+#include "coordinator/local_cluster/cluster_thread.h"
+
+/* The caller sets the first two fields, which apply to a local cluster only. */
+struct cluster {
+    uint32_t slots;                /* the default of --slots */
+    const char *http;              /* as in local_cluster_config */
+    bool is_remote;                /* agents may be on other machines */
+    struct cluster_thread *thread; /* NULL: none was started; cluster_thread_stop */
+};
+
+enum err_code cluster_open(struct cluster *cluster,
+                           const struct opts *opts,
+                           const struct where *where,
+                           struct err *err) MUST_USE;
+
+#endif

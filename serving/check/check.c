@@ -1,0 +1,354 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* check.c – the steps of a model check. The alias moves last, and only if nobody else
+ * has moved it in the meantime. */
+#include "serving/check/check.h"
+
+#include <math.h>
+#include <string.h>
+
+#include "base/json_reader.h"
+#include "base/mem.h"
+#include "base/num.h"
+#include "mlflow/registry/check_tags.h"
+#include "serving/check/held_out.h"
+
+#define TEXT_BYTES_MAX ((size_t)1024 * 1024)
+
+static void side_fini(struct side *side)
+{
+    check_trial_fini(&side->trial);
+    model_folder_close(&side->folder);
+    json_decref(side->version);
+    model_ref_fini(&side->ref);
+    mem_free(side->run);
+}
+
+void check_fini(struct check *check)
+{
+    for (size_t i = 0; i < check->demands.len; i++) {
+        requirement_destroy(check->demands.ptr[i].requirement);
+    }
+    vec_fini(&check->demands);
+    side_fini(&check->own);
+    side_fini(&check->other);
+    mem_free(check->label);
+}
+
+/* ---- what was typed ---- */
+
+static enum err_code
+find_side(struct look *look, const char *text, struct side *side, struct err *err)
+{
+    AUTO_JSON json_t *answer = NULL;
+    enum err_code code = model_find_version(look, text, &side->ref, err);
+    if (code == ERR_OK) {
+        AUTO_JSON json_t *request = model_ref_args(&side->ref);
+        code = look_track(look, EP_VERSION_GET, request, &answer, err);
+    }
+    side->version = json_incref(json_object_get(answer, "model_version"));
+    return code;
+}
+
+/* `--against champion` is an alias of the same model, `5` a version of it. */
+static enum err_code find_other(struct check *check, struct look *look, struct err *err)
+{
+    const char *text = check->config.against;
+    if (text == NULL) {
+        return ERR_OK;
+    }
+    bool is_whole = strpbrk(text, "/@") != NULL;
+    bool is_number = text[strspn(text, "0123456789")] == '\0';
+    AUTO_FREE char *name = is_whole ? mem_strdup(text)
+                                    : mem_printf("%s%c%s", check->own.ref.name,
+                                                 is_number ? '/' : '@', text);
+    bool is_alias = !is_whole && !is_number;
+    check->other_name = is_alias ? text : "other";
+    if (is_alias && check->alias == NULL && check->config.requirements_len > 0) {
+        check->alias = text;
+    }
+    enum err_code code = find_side(look, name, &check->other, err);
+    bool is_itself = code == ERR_OK
+                     && check->other.ref.version == check->own.ref.version
+                     && strcmp(check->other.ref.name, check->own.ref.name) == 0;
+    return is_itself ? err_set(err, ERR_STATE, "'%s' is %s/%lld itself", name,
+                               check->own.ref.name, (long long)check->own.ref.version)
+                     : code;
+}
+
+static enum err_code require(struct check *check, const char *text, struct err *err)
+{
+    struct demand demand = { .holds = false };
+    enum err_code code =
+        requirement_parse(text, check->other_name, &demand.requirement, err);
+    if (code == ERR_OK) {
+        vec_push(&check->demands, demand);
+    }
+    return code;
+}
+
+/* Metrics say nothing of rows that were rejected, so these must not become more without
+ * a word from the user. */
+static enum err_code read_requirements(struct check *check, struct err *err)
+{
+    const struct check_config *config = &check->config;
+    enum err_code code = ERR_OK;
+    bool named = config->requirements_len == 0;
+    for (size_t i = 0; i < config->requirements_len && code == ERR_OK; i++) {
+        code = require(check, config->requirements[i], err);
+    }
+    for (size_t i = 0; i < check->demands.len; i++) {
+        named =
+            named
+            || requirement_names(check->demands.ptr[i].requirement, METRIC_REJECTED);
+    }
+    if (code != ERR_OK || named) {
+        return code;
+    }
+    AUTO_FREE char *usual =
+        check->other_name != NULL
+            ? mem_printf("rejected <= %s.rejected", check->other_name)
+            : mem_strdup("rejected == 0");
+    return require(check, usual, err);
+}
+
+static enum err_code find_versions(struct check *check, struct err *err)
+{
+    AUTO_LOOK struct look *look = NULL;
+    if (look_open(check->config.where, &look, err) != ERR_OK
+        || find_side(look, check->config.version, &check->own, err) != ERR_OK
+        || find_other(check, look, err) != ERR_OK) {
+        return err->code;
+    }
+    return ERR_OK;
+}
+
+/* ---- evaluating ---- */
+
+static enum err_code
+open_folder(struct check *check, struct side *side, struct err *err)
+{
+    AUTO_FREE char *name =
+        mem_printf("%s/%lld", side->ref.name, (long long)side->ref.version);
+    return model_folder_open(check->config.where, name, &side->folder, err);
+}
+
+/* Finds the column with the right answers. */
+static enum err_code read_data(struct check *check, struct err *err)
+{
+    struct held_out *file = NULL;
+    uint64_t size = 0;
+    enum err_code code =
+        held_out_open(check->data.path, check->own.folder.model.signature,
+                      check->config.label, &file, err);
+    if (code == ERR_OK) {
+        check->label = mem_strdup(held_out_label(file));
+        check->data.label = check->label;
+        code = blob_of_file(check->data.path, &check->data.hash, &size, err);
+    }
+    held_out_close(file);
+    return code;
+}
+
+enum err_code check_prepare(struct check *check, struct err *err)
+{
+    check->data.path = check->config.data;
+    check->alias = check->config.alias;
+    if (find_versions(check, err) != ERR_OK || read_requirements(check, err) != ERR_OK
+        || open_folder(check, &check->own, err) != ERR_OK) {
+        return err->code;
+    }
+    return read_data(check, err);
+}
+
+static enum err_code
+begin(struct check *check, bool is_remote, struct side *side, struct err *err)
+{
+    const struct check_wish wish = { .folder = &side->folder,
+                                     .data = &check->data,
+                                     .env = check->config.env,
+                                     .is_remote = is_remote };
+    return check_trial_begin(check->config.where, &wish, &side->trial, err);
+}
+
+static enum err_code begin_other(struct check *check, bool is_remote, struct err *err)
+{
+    struct side *other = &check->other;
+    const char *run = version_tag(other->version, CHECK_TAG_RUN);
+    if (other->ref.model == NULL) {
+        return ERR_OK;
+    }
+    if (check_trial_kept(check->config.where, run, &check->data, &other->metrics)) {
+        other->run = mem_strdup(run);
+        return ERR_OK;
+    }
+    enum err_code code = open_folder(check, other, err);
+    return code == ERR_OK ? begin(check, is_remote, other, err) : code;
+}
+
+static enum err_code end(struct check *check, struct side *side, struct err *err)
+{
+    struct err cause = { 0 };
+    if (side->trial.sweep == NULL) {
+        return ERR_OK;
+    }
+    enum err_code code =
+        check->config.wait(check->config.ctx, side->trial.sweep, &cause);
+    if (code == ERR_OK) {
+        code =
+            check_trial_end(check->config.where, &side->trial, &side->metrics, &cause);
+    }
+    if (code != ERR_OK) {
+        return err_set(err, code, "%s/%lld cannot be evaluated: %s", side->ref.name,
+                       (long long)side->ref.version, cause.msg);
+    }
+    side->run = mem_strdup(side->trial.run);
+    return ERR_OK;
+}
+
+enum err_code check_evaluate(struct check *check, bool is_remote, struct err *err)
+{
+    enum err_code code = begin(check, is_remote, &check->own, err);
+    if (code == ERR_OK) {
+        code = begin_other(check, is_remote, err);
+    }
+    if (code == ERR_OK) {
+        code = end(check, &check->own, err);
+    }
+    if (code == ERR_OK) {
+        code = end(check, &check->other, err);
+    }
+    return code;
+}
+
+/* ---- keeping ---- */
+
+static enum err_code set_tag(const struct check *check,
+                             const struct side *side,
+                             const char *key,
+                             const char *value,
+                             struct err *err)
+{
+    AUTO_JSON json_t *request = model_ref_args(&side->ref);
+    AUTO_JSON json_t *answer = NULL;
+    json_put_str(request, "key", key);
+    json_put_str(request, "value", value);
+    return where_track(check->config.where, EP_VERSION_SET_TAG, request, &answer, err);
+}
+
+/* Short numbers: the run has them whole. */
+static void add_metrics(const struct metrics *metrics, struct strbuf *out)
+{
+    for (enum metric i = 0; i < METRIC_NR; i++) {
+        char number[NUM_TEXT_SIZE];
+        if (!isnan(metrics->values[i])) {
+            num_format_f64_about(metrics->values[i], number);
+            strbuf_addf(out, "%s%s=%s", out->len > 0 ? " " : "", metric_name(i),
+                        number);
+        }
+    }
+}
+
+static enum err_code
+keep(const struct check *check, const struct side *side, struct err *err)
+{
+    AUTO_STRBUF struct strbuf metrics = STRBUF_INIT(TEXT_BYTES_MAX);
+    const char *slash = strrchr(check->data.path, '/');
+    if (side->trial.sweep == NULL) {
+        return ERR_OK;
+    }
+    add_metrics(&side->metrics, &metrics);
+    enum err_code code = set_tag(check, side, CHECK_TAG_DATA,
+                                 slash != NULL ? slash + 1 : check->data.path, err);
+    if (code == ERR_OK) {
+        code = set_tag(check, side, CHECK_TAG_METRICS, strbuf_cstr(&metrics), err);
+    }
+    return code == ERR_OK ? set_tag(check, side, CHECK_TAG_RUN, side->run, err) : code;
+}
+
+/* ---- the gate ---- */
+
+/* "passed: …", or "failed: …" with the requirements that do not hold; owned. */
+static char *check_result(const struct check *check)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_BYTES_MAX);
+    const char *before = check->passed ? "passed: " : "failed: ";
+    for (size_t i = 0; i < check->demands.len; i++) {
+        if (check->demands.ptr[i].holds == check->passed) {
+            strbuf_addf(&text, "%s%s", before,
+                        requirement_text(check->demands.ptr[i].requirement));
+            before = "; ";
+        }
+    }
+    if (check->other_name != NULL) {
+        strbuf_addf(&text, " (%s: %s/%lld)", check->other_name, check->other.ref.name,
+                    (long long)check->other.ref.version);
+    }
+    return mem_strdup(strbuf_cstr(&text));
+}
+
+static enum err_code judge(struct check *check, struct err *err)
+{
+    const struct metrics *other =
+        check->other_name != NULL ? &check->other.metrics : NULL;
+    check->passed = check->demands.len > 0;
+    for (size_t i = 0; i < check->demands.len; i++) {
+        struct demand *demand = &check->demands.ptr[i];
+        enum err_code code = requirement_holds(demand->requirement, &check->own.metrics,
+                                               other, &demand->holds, err);
+        if (code != ERR_OK) {
+            return code;
+        }
+        check->passed = check->passed && demand->holds;
+    }
+    AUTO_FREE char *result = check_result(check);
+    return check->demands.len > 0
+               ? set_tag(check, &check->own, CHECK_TAG_RESULT, result, err)
+               : ERR_OK;
+}
+
+/* Whoever has the alias now must be the one that was compared. */
+static enum err_code check_unmoved(const struct check *check, struct err *err)
+{
+    AUTO_LOOK struct look *look = NULL;
+    AUTO_MODEL struct model_ref now = { .model = NULL };
+    const char *against = check->config.against;
+    AUTO_FREE char *name = mem_printf("%s@%s", check->own.ref.name, check->alias);
+    if (against == NULL || strcmp(against, check->alias) != 0) {
+        return ERR_OK;
+    }
+    enum err_code code = look_open(check->config.where, &look, err);
+    if (code == ERR_OK) {
+        code = model_find_version(look, name, &now, err);
+    }
+    return code == ERR_OK && now.version != check->other.ref.version ? err_set(
+               err, ERR_STATE,
+               "'%s' means version %lld since the check began, which compared "
+               "with %lld: check again",
+               name, (long long)now.version, (long long)check->other.ref.version)
+                                                                     : code;
+}
+
+static enum err_code move_alias(struct check *check, struct err *err)
+{
+    AUTO_JSON json_t *answer = NULL;
+    if (!check->passed || check->alias == NULL) {
+        return ERR_OK;
+    }
+    enum err_code code = check_unmoved(check, err);
+    if (code == ERR_OK) {
+        AUTO_JSON json_t *request = model_ref_args(&check->own.ref);
+        json_put_str(request, "alias", check->alias);
+        code = where_track(check->config.where, EP_ALIAS_SET, request, &answer, err);
+    }
+    check->moved = code == ERR_OK;
+    return code;
+}
+
+enum err_code check_record(struct check *check, struct err *err)
+{
+    if (keep(check, &check->own, err) != ERR_OK
+        || keep(check, &check->other, err) != ERR_OK || judge(check, err) != ERR_OK) {
+        return err->code;
+    }
+    return move_alias(check, err);
+}

@@ -1,0 +1,345 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* scorer.c – opens the model and the files, starts the workers, and runs the pipeline
+ * (flow.h) until all rows are written, a row is rejected, or the caller interrupts. */
+#include "serving/score/scorer.h"
+
+#include <string.h>
+
+#include <uv.h>
+
+#include "base/assert.h"
+#include "base/mem.h"
+#include "base/sys/fsx.h"
+#include "project/package/seal.h"
+#include "serving/deploy/workers.h"
+#include "serving/worker/program.h"
+
+/* The number of the dispatcher's only version. */
+#define MODEL 1u
+/* Shorter than the redraw interval of a progress line. */
+#define TICK_MS 100
+/* Interval between checks that the workers can start at all. */
+#define CHECK_TICKS 20u
+/* Worker failures after which a model that has never been ready is given up. */
+#define TROUBLES_MAX 3u
+/* Generous, because it only has to catch a model that hangs. */
+#define TIME_LIMIT_MS ((int64_t)10 * 60 * 1000)
+/* Limits the default number of workers, since each one loads the model. */
+#define REPLICAS_MAX 256u
+/* More than the pipeline ever has in flight. */
+#define WAITING_MAX       ((size_t)1024 * 1024)
+#define WAITING_BYTES_MAX ((uint64_t)1024 * 1024 * 1024)
+
+struct scorer {
+    struct scorer_config config;
+    struct model_folder folder;
+    char *model; /* identifies it in messages and in the journal */
+    char *restart_reason;
+    atomic_bool stop;
+    struct reader *reader;
+    struct writer *writer;
+    char *scratch; /* the dispatcher's directory */
+    uv_timer_t timer;
+    uint32_t ticks;
+    struct front *front;
+    struct flow *flow;
+    char *sweep;
+    uv_work_t check;
+    bool checking;
+    struct err check_err;
+    char *trouble; /* the latest worker error */
+    uint32_t troubles;
+    bool ready;
+    bool ending;
+    struct err err;
+};
+
+/* ---- shutdown -------------------------------------------------------------------- */
+
+static void on_front_closed(void *ctx)
+{
+    struct scorer *score = ctx;
+    uv_close((uv_handle_t *)&score->timer, NULL);
+    score->config.cb.finished(score->config.ctx, &score->err);
+}
+
+static void on_ended(void *ctx, enum err_code code, const char *why)
+{
+    struct scorer *score = ctx;
+    score->ending = true;
+    if (code != ERR_OK) {
+        IGNORE_ERR(err_set(&score->err, code, "%s", why), "passed to `finished`");
+    }
+    front_close(score->front, on_front_closed, score);
+}
+
+void scorer_interrupt(struct scorer *score)
+{
+    if (!score->ending) {
+        flow_fail(score->flow, ERR_CLOSED, "interrupted");
+    }
+}
+
+void scorer_stop_workers(struct scorer *score)
+{
+    if (score->sweep != NULL) {
+        workers_end(score->config.where, score->sweep);
+    }
+}
+
+void scorer_destroy(struct scorer *score)
+{
+    if (score == NULL) {
+        return;
+    }
+    flow_destroy(score->flow);
+    writer_close(score->writer);
+    reader_close(score->reader);
+    model_folder_close(&score->folder);
+    if (score->scratch != NULL) {
+        IGNORE_ERR(fsx_remove_tree(score->scratch, NULL), "the system removes it");
+    }
+    mem_free(score->scratch);
+    mem_free(score->trouble);
+    mem_free(score->sweep);
+    mem_free(score->model);
+    mem_free(score->restart_reason);
+    mem_free(score);
+}
+
+/* ---- what the front says --------------------------------------------------------- */
+
+static void
+on_answered(void *ctx, uint64_t question, enum err_code code, struct str text)
+{
+    struct scorer *score = ctx;
+    flow_answered(score->flow, question, code, text);
+}
+
+static void on_ready(void *ctx, uint32_t model, size_t workers)
+{
+    struct scorer *score = ctx;
+    UNUSED(workers);
+    score->ready = true;
+    front_use(score->front, model);
+    flow_begin(score->flow, score->front);
+}
+
+/* Workers try again by themselves; before the first answer it is the model that is
+ * wrong. */
+static void on_trouble(void *ctx, uint32_t model, const char *why)
+{
+    struct scorer *score = ctx;
+    UNUSED(model);
+    if (score->ending) {
+        return;
+    }
+    if (!score->ready && ++score->troubles >= TROUBLES_MAX) {
+        flow_fail(score->flow, ERR_STATE, why);
+    } else if (score->trouble == NULL || strcmp(score->trouble, why) != 0) {
+        mem_free(score->trouble);
+        score->trouble = mem_strdup(why);
+        score->config.cb.worker_error(score->config.ctx, why);
+    }
+}
+
+static void on_idle(void *ctx, uint32_t model)
+{
+    UNUSED(ctx);
+    UNUSED(model);
+}
+
+/* ---- meanwhile ------------------------------------------------------------------- */
+
+static void check_workers(uv_work_t *work)
+{
+    struct scorer *score = container_of(work, struct scorer, check);
+    score->check_err = (struct err){ 0 };
+    IGNORE_ERR(workers_check(score->config.where, score->sweep, &score->check_err),
+               "on_checked looks");
+}
+
+static void on_checked(uv_work_t *work, int status)
+{
+    struct scorer *score = container_of(work, struct scorer, check);
+    UNUSED(status);
+    score->checking = false;
+    /* Any other error: whoever holds the place may be starting again. */
+    if (score->check_err.code == ERR_STATE && !score->ending) {
+        flow_fail(score->flow, ERR_STATE, score->check_err.msg);
+    }
+}
+
+static void on_tick(uv_timer_t *timer)
+{
+    struct scorer *score = timer->data;
+    if (score->ending) {
+        return;
+    }
+    if (score->ready) {
+        score->config.cb.progress(score->config.ctx, flow_figures(score->flow));
+    }
+    if (++score->ticks % CHECK_TICKS == 0 && !score->checking) {
+        score->checking = true;
+        int rc =
+            uv_queue_work(score->config.loop, &score->check, check_workers, on_checked);
+        ASSERT(rc == 0);
+    }
+}
+
+/* ---- start ----------------------------------------------------------------------- */
+
+/* A worker in each slot, of this machine or of those who run trials now. */
+static uint32_t replicas_for(const struct where *where)
+{
+    AUTO_JSON json_t *agents = NULL;
+    int64_t slots = 0;
+    if (where_request(where, "agents", NULL, &agents, NULL) != ERR_OK) {
+        slots = uv_available_parallelism();
+    }
+    for (size_t i = 0; i < json_array_size(agents); i++) {
+        const json_t *agent = json_array_get(agents, i);
+        if (json_is_true(json_object_get(agent, "connected"))) {
+            slots += json_integer_value(json_object_get(agent, "slots"));
+        }
+    }
+    return slots < 1 ? 1 : slots < REPLICAS_MAX ? (uint32_t)slots : REPLICAS_MAX;
+}
+
+/* A registered version never changes; of a folder the files tell. */
+static enum err_code open_model(struct scorer *score, struct err *err)
+{
+    struct model_folder *folder = &score->folder;
+    struct blob_hash seal;
+    uint64_t bytes = 0;
+    enum err_code code =
+        model_folder_open(score->config.where, score->config.model, folder, err);
+    if (code == ERR_OK && folder->version > 0) {
+        score->model = mem_printf("%s/%lld", folder->name, (long long)folder->version);
+    } else if (code == ERR_OK) {
+        code = package_seal(folder->path, &seal, &bytes, err);
+        score->model = mem_printf("%s (%.8s)", folder->path, seal.hex);
+    }
+    return code;
+}
+
+/* The model's columns, with a value for those that are text. */
+static void add_columns(const struct signature *signature, struct map_str *known)
+{
+    for (size_t i = 0; signature != NULL && i < signature->columns_len; i++) {
+        const char *name = signature->columns[i].name;
+        if (name != NULL) {
+            struct str column = str_from(name);
+            bool is_text = signature_is_text(signature, column);
+            (void)map_str_set(known, column, is_text ? known : NULL);
+        }
+    }
+}
+
+static enum err_code open_files(struct scorer *score, struct err *err)
+{
+    struct map_str known = { 0 };
+    const struct reader_config input = { .path = score->config.input,
+                                         .output = score->config.format,
+                                         .known = &known,
+                                         .stop = &score->stop };
+    const struct writer_config output = { .path = score->config.output,
+                                          .model = score->model,
+                                          .errors = score->config.keep_going };
+    add_columns(score->folder.model.signature, &known);
+    enum err_code code = reader_open(&input, &score->reader, err);
+    if (code == ERR_OK) {
+        code = writer_open(&output, score->reader, &score->writer,
+                           &score->restart_reason, err);
+    }
+    map_str_fini(&known);
+    return code;
+}
+
+enum err_code
+scorer_open(const struct scorer_config *config, struct scorer **out, struct err *err)
+{
+    struct scorer *score = mem_alloc(sizeof *score);
+    score->config = *config;
+    atomic_init(&score->stop, false);
+    enum err_code code = open_model(score, err);
+    code = code == ERR_OK ? open_files(score, err) : code;
+    if (code != ERR_OK) {
+        scorer_destroy(score);
+        return code;
+    }
+    if (config->replicas == 0) {
+        score->config.replicas = replicas_for(config->where);
+    }
+    const struct flow_config flow = {
+        .loop = config->loop,
+        .reader = score->reader,
+        .writer = score->writer,
+        .model = &score->folder.model,
+        .kind = program_kind(&score->folder.model),
+        .workers = score->config.replicas,
+        .errors = config->keep_going,
+        .stop = &score->stop,
+        .ended = on_ended,
+        .ctx = score,
+    };
+    score->flow = flow_create(&flow);
+    *out = score;
+    return ERR_OK;
+}
+
+static enum err_code
+begin_workers(struct scorer *score, bool is_remote, struct err *err)
+{
+    const struct workers_wish wish = { .folder = &score->folder,
+                                       .token = front_token(score->front),
+                                       .model = MODEL,
+                                       .replicas = score->config.replicas,
+                                       .env = score->config.env,
+                                       .is_remote = is_remote };
+    struct work nothing = { .count = 0 };
+    front_add(score->front, MODEL, &nothing);
+    workers_clear(score->config.where);
+    return workers_begin(score->config.where, &wish, &score->sweep, err);
+}
+
+enum err_code scorer_start(struct scorer *score, bool is_remote, struct err *err)
+{
+    int64_t time_limit_ms = score->config.time_limit_ms;
+    struct err cause = { 0 };
+    struct front_config config = {
+        .loop = score->config.loop,
+        .address = score->config.address,
+        .waiting_max = WAITING_MAX,
+        .waiting_bytes_max = WAITING_BYTES_MAX,
+        .time_limit_ms = time_limit_ms > 0 ? time_limit_ms : TIME_LIMIT_MS,
+        .cb = { .answered = on_answered,
+                .model_ready = on_ready,
+                .model_trouble = on_trouble,
+                .model_idle = on_idle },
+        .ctx = score,
+    };
+    enum err_code code =
+        workers_listen(&config, is_remote, &score->scratch, &score->front, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    int rc = uv_timer_init(score->config.loop, &score->timer);
+    ASSERT(rc == 0);
+    score->timer.data = score;
+    rc = uv_timer_start(&score->timer, on_tick, TICK_MS, TICK_MS);
+    ASSERT(rc == 0);
+    if (begin_workers(score, is_remote, &cause) != ERR_OK) {
+        flow_fail(score->flow, cause.code, cause.msg);
+    }
+    return ERR_OK;
+}
+
+struct scorer_status scorer_status(const struct scorer *score)
+{
+    return (struct scorer_status){ .model = score->model,
+                                   .replicas = score->config.replicas,
+                                   .input_bytes = reader_size(score->reader),
+                                   .restart_reason = score->restart_reason,
+                                   .done = flow_figures(score->flow) };
+}
