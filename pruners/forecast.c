@@ -11,6 +11,7 @@
 
 #include <math.h>
 
+#include "base/cholesky.h"
 #include "base/mem.h"
 #include "base/rng.h"
 #include "core/spec/space.h"
@@ -165,24 +166,27 @@ struct score {
  * of the one that is judged. */
 static struct score predict(const struct peers *peers)
 {
-    double factor[PEERS_MAX + 1][PEERS_MAX + 1];
-    double z[PEERS_MAX];
+    size_t n = peers->len + 1;
+    double factor[(PEERS_MAX + 1) * (PEERS_MAX + 1)];
+    double z[PEERS_MAX + 1];
+    for (size_t i = 0; i < n; i++) {
+        for (size_t j = 0; j <= i; j++) {
+            factor[i * n + j] = covariance(peers, i, j);
+        }
+    }
+    cholesky_factor(n, factor, z);
     double squares = NOISE_PRIOR * NOISE_PRIOR_COUNT;
     for (size_t i = 0;; i++) {
+        const double *row = factor + i * n;
         double mean = LEVEL_SLOPE * peers->levels[i];
-        for (size_t j = 0; j <= i; j++) {
-            double rest = covariance(peers, i, j);
-            for (size_t k = 0; k < j; k++) {
-                rest -= factor[i][k] * factor[j][k];
-            }
-            factor[i][j] = j < i ? rest / factor[j][j] : sqrt(rest);
-            mean += j < i ? factor[i][j] * z[j] : 0;
+        for (size_t j = 0; j < i; j++) {
+            mean += row[j] * z[j];
         }
         if (i == peers->len) {
             double noise = sqrt(squares / ((double)i + NOISE_PRIOR_COUNT));
-            return (struct score){ mean, factor[i][i] * noise };
+            return (struct score){ mean, row[i] * noise };
         }
-        z[i] = (peers->results[i] - mean) / factor[i][i];
+        z[i] = (peers->results[i] - mean) / row[i];
         squares += z[i] * z[i];
     }
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/cholesky.h"
 #include "base/mem.h"
 
 enum {
@@ -142,35 +143,6 @@ double guess_value(struct guess *guess, const double *at, const double *marks)
 
 /* ---- learning ---- */
 
-/* Solves a x = b for a positive a (len rows of len, the lower half); a and b are used
- * up, x comes in b. `column` has room for len. */
-static void solve(size_t len, double *a, double *b, double *column)
-{
-    for (size_t k = 0; k < len; k++) {
-        double pivot = a[k * len + k];
-        double root = pivot > 0 ? sqrt(pivot) : HUGE_VAL;
-        for (size_t i = k; i < len; i++) {
-            column[i] = a[i * len + k] / root;
-            a[i * len + k] = column[i];
-        }
-        a[k * len + k] = root;
-        b[k] /= root;
-        for (size_t i = k + 1; i < len; i++) {
-            double *row = a + i * len;
-            b[i] -= column[i] * b[k];
-            for (size_t j = k + 1; j <= i; j++) {
-                row[j] -= column[i] * column[j];
-            }
-        }
-    }
-    for (size_t k = len; k-- > 0;) {
-        b[k] /= a[k * len + k];
-        for (size_t i = 0; i < k; i++) {
-            b[i] -= a[k * len + i] * b[k];
-        }
-    }
-}
-
 /* By rank, from WEIGHT_BEST for the best down to 1. */
 static double weight_of(const double *values, size_t len, size_t i)
 {
@@ -252,5 +224,6 @@ void guess_learn(struct guess *guess,
         guess->system[p * terms + p] *= 1 + DOUBT;
         guess->system[p * terms + p] += DOUBT * DOUBT;
     }
-    solve(terms, guess->system, guess->factor, weights + len);
+    cholesky_factor(terms, guess->system, weights + len);
+    cholesky_solve(terms, guess->system, guess->factor);
 }
