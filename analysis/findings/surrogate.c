@@ -11,7 +11,7 @@
 #include "base/mem.h"
 #include "core/spec/logscale.h"
 #include "core/states.h"
-#include "samplers/gp/descend.h"
+#include "samplers/gp/bfgs.h"
 #include "samplers/gp/fit.h"
 
 /* Results this many times as far from the best as the upper quartile have diverged. */

@@ -12,8 +12,8 @@
  * then go to an ensemble that is made for them.
  *
  * docs/reference/samplers.md tells it in full; bench/README.md how it was measured. */
+#include "samplers/auto/counts.h"
 #include "samplers/auto/explore.h"
-#include "samplers/auto/known.h"
 #include "samplers/auto/near_guess.h"
 #include "samplers/auto/origin.h"
 #include "samplers/ensemble/ensemble.h"

@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "samplers/ensemble/observations.h"
 #include "samplers/fresh.h"
-#include "samplers/gp/spots.h"
+#include "samplers/gp/candidates.h"
 
 enum {
     CANDIDATES = 24,

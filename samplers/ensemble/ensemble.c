@@ -12,7 +12,7 @@
 #include "core/spec/logscale.h"
 #include "samplers/ensemble/branch.h"
 #include "samplers/fresh.h"
-#include "samplers/gp/spots.h"
+#include "samplers/gp/candidates.h"
 
 enum {
     FIRST_CANDIDATES = 128,

@@ -6,7 +6,7 @@
 
 #include "base/mem.h"
 #include "core/spec/logscale.h"
-#include "samplers/gp/excess.h"
+#include "samplers/gp/log_ei.h"
 
 /* Deviations are taken to be this much wider than the model says. */
 #define EXPLORATION 1.4

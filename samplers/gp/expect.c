@@ -9,9 +9,9 @@
 
 #include "base/mem.h"
 #include "base/sort.h"
+#include "samplers/gp/dataset.h"
 #include "samplers/gp/fit.h"
-#include "samplers/gp/lessons.h"
-#include "samplers/gp/seen.h"
+#include "samplers/gp/training_set.h"
 
 enum {
     TRIALS_LEAST = 10 /* fewer tell no noise from a steep slope */

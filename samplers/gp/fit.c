@@ -9,7 +9,7 @@
 
 #include "base/mem.h"
 #include "core/spec/logscale.h"
-#include "samplers/gp/descend.h"
+#include "samplers/gp/bfgs.h"
 
 enum {
     STEPS_MAX = 200

@@ -12,12 +12,12 @@
 #include "base/mem.h"
 #include "core/spec/space.h"
 #include "samplers/fresh.h"
-#include "samplers/gp/aim.h"
-#include "samplers/gp/fits.h"
-#include "samplers/gp/lessons.h"
+#include "samplers/gp/dataset.h"
+#include "samplers/gp/fit_cache.h"
+#include "samplers/gp/scalarize.h"
 #include "samplers/gp/search.h"
-#include "samplers/gp/seen.h"
 #include "samplers/gp/stopped.h"
+#include "samplers/gp/training_set.h"
 #include "samplers/samplers.h"
 
 enum gp_option {

@@ -13,7 +13,7 @@
 #include <string.h>
 
 #include "core/spec/logscale.h"
-#include "samplers/gp/excess.h"
+#include "samplers/gp/log_ei.h"
 
 enum {
     NODES = EXCESS_LANES,

@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "core/spec/logscale.h"
 #include "samplers/fresh.h"
-#include "samplers/gp/climb.h"
+#include "samplers/gp/local_search.h"
 #include "samplers/gp/stopped.h"
 #include "samplers/relate.h"
 #include "samplers/walk.h"

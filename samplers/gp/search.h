@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-#include "samplers/gp/spots.h"
+#include "samplers/gp/candidates.h"
 
 struct search {
     struct judge judge;

@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "base/sort.h"
 #include "core/spec/space.h"
-#include "samplers/gp/lessons.h"
+#include "samplers/gp/training_set.h"
 
 enum {
     STOPPED_MAX = 100, /* stopped trials … */

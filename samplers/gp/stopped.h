@@ -14,8 +14,8 @@
 #define SAMPLERS_GP_STOPPED_H
 
 #include "core/sampler.h"
-#include "samplers/gp/lessons.h"
 #include "samplers/gp/process.h"
+#include "samplers/gp/training_set.h"
 
 /* Rows of points: the latest stopped trials, then the latest open ones. */
 struct beside {

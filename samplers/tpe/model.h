@@ -12,9 +12,9 @@
 #include <stddef.h>
 
 #include "core/sampler.h"
-#include "samplers/tpe/chance.h"
 #include "samplers/tpe/parzen.h"
 #include "samplers/tpe/split.h"
+#include "samplers/tpe/success_model.h"
 
 struct model_settings {
     size_t candidates;

@@ -18,8 +18,8 @@
 #include "core/spec/space.h"
 #include "samplers/fresh.h"
 #include "samplers/samplers.h"
-#include "samplers/tpe/kept.h"
 #include "samplers/tpe/model.h"
+#include "samplers/tpe/split_cache.h"
 #include "samplers/walk.h"
 
 enum {

@@ -9,7 +9,7 @@
 #include "base/mem.h"
 #include "core/history.h"
 #include "samplers/gp/expect.h"
-#include "samplers/gp/lessons.h"
+#include "samplers/gp/training_set.h"
 #include "store/query/columns.h"
 
 /* ---- the trials that the model is told ---- */

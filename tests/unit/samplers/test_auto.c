@@ -5,7 +5,7 @@
 #include "base/limits.h"
 #include "base/rng.h"
 #include "base/strbuf.h"
-#include "samplers/auto/known.h"
+#include "samplers/auto/counts.h"
 #include "samplers/auto/origin.h"
 #include "samplers/sampler.h"
 #include "samplers/samplers.h"

@@ -9,7 +9,7 @@
 #include "base/rng.h"
 #include "samplers/sampler.h"
 #include "samplers/samplers.h"
-#include "samplers/tpe/chance.h"
+#include "samplers/tpe/success_model.h"
 #include "tests/unit/samplers/tpe_rig.h"
 
 #include <math.h>

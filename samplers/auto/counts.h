@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* counts.h – how many trials tell something. */
+#ifndef SAMPLERS_AUTO_COUNTS_H
+#define SAMPLERS_AUTO_COUNTS_H
+
+#include "core/history.h"
+
+struct known {
+    size_t ended;   /* well … */
+    size_t stopped; /* … of which these were stopped early, … */
+    size_t early;   /* … and these count as finished with a value of an early step, as
+                       those do with `objective.read: best` */
+    size_t failed;
+};
+
+/* Of the first `rows` rows. It only looks at those that came since the last call with
+ * this history, so the history must be frozen. */
+struct known known_trials(const struct history *history, size_t rows);
+
+#endif

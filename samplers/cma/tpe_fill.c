@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* tpe_fill.c – TPE over a space in which every coordinate has one value.
+ * Owns that space for a call. Knows how a parameter is tied to a value. Does not know
+ * how TPE works.
+ *
+ * So conditions see the coordinates as they will be, and TPE learns from all trials
+ * which of the others go together. */
+#include "samplers/cma/tpe_fill.h"
+
+#include "base/mem.h"
+#include "core/spec/space.h"
+#include "samplers/cma/coords.h"
+#include "samplers/samplers.h"
+
+/* A choice of numbers keeps only its item. */
+static void tie(struct param *param, double v)
+{
+    if (param->kind == PARAM_CHOICE) {
+        param->items += (size_t)v;
+        param->items_len = 1;
+        param->low = 0;
+        param->high = 0;
+    } else {
+        param->low = v;
+        param->high = v;
+    }
+}
+
+enum err_code rest_suggest(const struct suggest_request *request,
+                           uint64_t round,
+                           double *x,
+                           struct err *err)
+{
+    const struct space *space = request->space;
+    struct param *AUTO_FREE params =
+        mem_dup(space->params, space->len * sizeof *params);
+    double *AUTO_FREE rest = mem_alloc_array(space->len, sizeof *rest);
+    struct space tied = *space;
+    struct suggest_request ask = *request;
+    tied.params = params;
+    tied.forbids_len = 0;
+    tied.bounds_len = 0;
+    tied.relations_len = 0;
+    ask.space = &tied;
+    ask.options = NULL;
+    ask.seed += round * 0x9e3779b97f4a7c15u;
+    ask.tried = NULL;
+    ask.batch = NULL;
+    for (size_t i = 0; i < space->len; i++) {
+        if (places_has(space, i)) {
+            tie(&params[i], x[i]);
+        }
+    }
+    uint64_t cursor = 0;
+    enum err_code code = sampler_tpe.suggest(&ask, rest, &cursor, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    for (size_t i = 0; i < space->len; i++) {
+        x[i] = places_has(space, i) ? x[i] : rest[i];
+    }
+    return ERR_OK;
+}
