@@ -2,6 +2,7 @@
 add_module(base .)
 target_link_libraries(base PUBLIC PkgConfig::jansson m
   PRIVATE PkgConfig::yaml PkgConfig::pcre2)
+set_source_files_properties(cholesky.c PROPERTIES COMPILE_OPTIONS "-O3;-fno-math-errno")
 
 add_module(base_sys sys)
 target_link_libraries(base_sys PUBLIC base Threads::Threads PRIVATE PkgConfig::uv ${CMAKE_DL_LIBS})
