@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* anova.c – see anova.h.
+/* anova.c – the Gibbs sampler behind anova.h.
  *
  * With f a factor's effect on the final value, a row of design.h contains
  *

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* basis.c – see basis.h. */
+/* basis.c – builds an orthonormal basis for a parameter by Gram-Schmidt. */
 #include "analysis/basis.h"
 
 #include <math.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* design.c – see design.h. */
+/* design.c – samples trials for the regression, and models the noise of its rows. */
 #include "analysis/design.h"
 
 #include <math.h>

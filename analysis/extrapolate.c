@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* extrapolate.c – see extrapolate.h. */
+/* extrapolate.c – fits a robust line from each rung to the next, and chains them. */
 #include "analysis/extrapolate.h"
 
 #include <math.h>

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* failures.c – see failures.h.
+/* failures.c – searches for the rule that best explains failures.
  *
- * A rule is worth what it adds to the likelihood of who failed, which weighs how many
- * of its trials failed against how many there are. Thousands of rules are tried, so the
- * search is repeated with failures dealt out at random: only a score that these do not
- * reach is told. */
+ * A rule's score is its gain in log likelihood, which weighs its failure rate against
+ * its number of trials. Thousands of rules are tried, so a permutation test repeats the
+ * search with shuffled failures, and only a significant score is reported. */
 #include "analysis/failures.h"
 
 #include <math.h>
@@ -161,8 +160,8 @@ static double likelihood(const struct search *s, size_t k, size_t n)
     return s->x_log_x[k] + s->x_log_x[n - k] - s->x_log_x[n];
 }
 
-/* What is won by telling n trials, k of them failed, from the others; 0 if fewer fail
- * among them. */
+/* The gain from separating n trials, k of them failed, from the others; 0 if their
+ * failure rate is lower. */
 static double score_of(const struct search *s, size_t k, size_t n)
 {
     if (k * s->len <= s->failed_len * n) {
@@ -202,7 +201,7 @@ static void rank_conditions(const struct search *s, struct ranked *ranked)
     qsort(ranked, s->conditions.len, sizeof *ranked, compare_ranked);
 }
 
-/* Trials where both hold. Who failed is dealt out anew many times, but these stay. */
+/* Trials where both hold. Cached, since shuffling the failures does not change it. */
 static size_t count_both(const struct search *s, size_t a, size_t b)
 {
     uint16_t *known = s->both != NULL ? &s->both[a * s->conditions.len + b] : NULL;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* failures.h – what the trials that failed have in common, and others have not: one
- * condition, or two, that chance would hardly give. */
+/* failures.h – finds one or two conditions that distinguish failed trials from the
+ * others significantly. */
 #ifndef ANALYSIS_FAILURES_H
 #define ANALYSIS_FAILURES_H
 
@@ -11,7 +11,7 @@
 /* Fewer failures are only listed. */
 #define FAILURES_MIN 3
 
-/* Something that trials have: a parameter, a node, their number. */
+/* A feature of trials: a parameter, the node, or the trial number. */
 struct trait {
     const double *x; /* of each trial; NaN: it has none; borrowed */
     bool choice;     /* values are only the same or not */

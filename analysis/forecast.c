@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* forecast.c – what 50 more trials would likely bring.
- * Owns nothing. Knows how recorded searches went on from where this one is. Does not
- * know samplers or goals.
+/* forecast.c – estimates the gain from 50 more trials by a table of recorded searches.
  *
- * Three things of the best results say what follows: how far they lie apart, how long
- * ago the best one came, and whether most of them are recent, because then the search
- * learns. The table below tells, for searches that were alike in the last two, how
- * often 50 more trials brought something better, and how much better in all but a tenth
- * of them, in distances of the best result from the next five. */
+ * Three statistics of the best results predict it: their spread, the age of the best
+ * one, and how many of them are recent. For searches that match in the last two, the
+ * table has the probability of an improvement and its 90th percentile, in units of the
+ * distance from the best result to the next five. */
 #include "analysis/forecast.h"
 
 #include <math.h>

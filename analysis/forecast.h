@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* forecast.h – what more trials of a sweep would likely bring, told from its results so
- * far. How often that held is in bench/README.md. */
+/* forecast.h – forecasts how much more trials would improve a sweep. bench/README.md
+ * has its calibration. */
 #ifndef ANALYSIS_FORECAST_H
 #define ANALYSIS_FORECAST_H
 
@@ -33,7 +33,7 @@ struct forecast_basis {
 
 struct forecast {
     double chance; /* that a better one comes */
-    double reach;  /* the loss that the best one will hardly pass; at most today's */
+    double reach;  /* 90 % bound of the best loss; at most the current one */
 };
 
 /* The next trial that is done. NaN: it has no result that can be compared. */

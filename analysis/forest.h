@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* forest.h – a table as the sum of two random forests: the second learns what the first
- * one misses of rows that it did not see. Forests pull everything towards the mean,
- * small effects most of all, and the second gives much of that back. The same table
- * gives the same trees on every machine. */
+/* forest.h – a regression model of two random forests, the second fitted to the
+ * out-of-bag residuals of the first. A forest shrinks effects towards the mean, small
+ * ones most of all, and the second corrects much of that.
+ *
+ * The same table gives the same trees on every machine. */
 #ifndef ANALYSIS_FOREST_H
 #define ANALYSIS_FOREST_H
 
@@ -17,11 +18,10 @@
 
 struct forest {
     const struct rows *rows; /* borrowed */
-    /* What is foretold is the sum of all trees / FOREST_TREES. */
+    /* The prediction is the sum of all trees / FOREST_TREES. */
     struct tree trees[FOREST_ALL];
-    /* How much of the values' variance the first forest foretells for rows that its
-     * trees did not see: 1 all, 0 or less nothing. */
-    double foretold;
+    /* Out-of-bag R² of the first forest: 1 is perfect, 0 or less is chance. */
+    double oob_score;
 };
 
 /* Sorts the rows and grows the trees; at least one factor and two rows. Each tree is

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* importance.c – see importance.h. */
+/* importance.c – groups parameters by the trials that have them, fits a model to each
+ * group, and decides which parameters are reported as important. */
 #include "analysis/importance.h"
 
 #include <assert.h>
@@ -14,7 +15,7 @@
 
 /* Pure noise came up to 0.14 with 30 trials and below 0 with 60; a parameter with half
  * of the variance to about 0.35 with 30. */
-#define FORETOLD_MIN 0.1
+#define OOB_SCORE_MIN 0.1
 /* Parameters of which pairs are looked at: the strongest. */
 #define PAIRED_MAX 5
 /* Groups of trials with parameters of their own that may take as long as all trials. */
@@ -224,7 +225,7 @@ static enum verdict fit_forest(struct importance *importance, struct fitting *fi
     AUTO_FREE struct share *shares = mem_alloc_array(factors, sizeof *shares);
     forest_grow(&forest, &table->rows, fitting->part);
     double variance = shares_of_factors(&forest, shares);
-    bool seen = variance > 0 && forest.foretold > FORETOLD_MIN;
+    bool seen = variance > 0 && forest.oob_score > OOB_SCORE_MIN;
     put_shares(importance, table, shares, fitting->group, fitting->whole);
     if (seen && fitting->whole) {
         set_rest(importance, shares, factors);
@@ -279,12 +280,12 @@ static void estimate_overall(struct importance *importance,
 }
 
 /* A model of the trials that have all `params`; judges those in `group`. */
-static void judge(struct importance *importance,
-                  const struct trials *trials,
-                  const size_t *params,
-                  size_t params_len,
-                  const bool *group,
-                  size_t part)
+static void fit_group(struct importance *importance,
+                      const struct trials *trials,
+                      const size_t *params,
+                      size_t params_len,
+                      const bool *group,
+                      size_t part)
 {
     struct fitting fitting = {
         .group = group,
@@ -361,7 +362,7 @@ static void fit_models(struct importance *importance, const struct trials *trial
         group[p] = group_of[p] == SIZE_MAX;
     }
     if (all > 0) {
-        judge(importance, trials, params, all, group, 1);
+        fit_group(importance, trials, params, all, group, 1);
     }
     for (size_t first = 0; first < len; first++) {
         if (group_of[first] != first) {
@@ -371,7 +372,7 @@ static void fit_models(struct importance *importance, const struct trials *trial
             group[p] = group_of[p] == first;
         }
         all = importance_beside(trials, &importance->counted, &first, 1, params);
-        judge(importance, trials, params, all, group, part);
+        fit_group(importance, trials, params, all, group, part);
     }
 }
 

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* importance.h – which parameters of a sweep matter: shares of the objective's variance
- * over the whole space, or, quicker, what the best tenth of the trials have that others
- * have not.
+/* importance.h – parameter importance: shares of the objective's variance over the
+ * whole space (functional ANOVA), or the faster PED-ANOVA.
  *
- * Parameters that only some trials have are judged among these trials: a learning rate
- * that only nets have may be all that counts for nets. */
+ * A conditional parameter is evaluated among the trials that have it: a learning rate
+ * may be all that matters for the neural networks of a sweep. */
 #ifndef ANALYSIS_IMPORTANCE_H
 #define ANALYSIS_IMPORTANCE_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* influence.c – see influence.h. */
+/* influence.c – divides ranges into cells and averages a model in each. */
 #include "analysis/influence.h"
 
 #include <math.h>
@@ -12,7 +12,7 @@
 #include "base/mem.h"
 
 /* A tree says nothing of differences below its noise. */
-#define FORETOLD_MIN 0.1
+#define OOB_SCORE_MIN 0.1
 
 /* The choices that most trials have, in the order of the file. */
 static void cells_of_choices(struct influence_axis *axis,
@@ -186,7 +186,7 @@ static bool forest_means(struct influence *effect,
         spread_fini(&spread);
     }
     forest_fini(&forest);
-    return forest.foretold > FORETOLD_MIN;
+    return forest.oob_score > OOB_SCORE_MIN;
 }
 
 static bool anova_means(struct influence *effect,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* influence.h – what one or two parameters do to the objective, averaged over all
- * others: a curve or a heat map of a forest. */
+/* influence.h – partial dependence of the objective on one or two parameters, for a
+ * curve or a heat map. */
 #ifndef ANALYSIS_INFLUENCE_H
 #define ANALYSIS_INFLUENCE_H
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ped.c – see ped.h. */
+/* ped.c – kernel density estimates on a grid, their divergence, and its permutation
+ * test. */
 #include "analysis/ped.h"
 
 #include <math.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ped.h – how differently the best tenth of the trials is spread over a parameter than
- * all of them: PED-ANOVA (Watanabe, Bansal and Hutter, "PED-ANOVA: efficiently
- * quantifying hyperparameter importance in arbitrary subspaces", IJCAI 2023), with the
- * grid and kernels that Optuna 4.8 uses. Quick, and blind to what the best have in
- * common with the rest. */
+/* ped.h – PED-ANOVA: how the distribution of a parameter in the best tenth of the
+ * trials differs from that in all trials (Watanabe, Bansal and Hutter, "PED-ANOVA:
+ * efficiently quantifying hyperparameter importance in arbitrary subspaces", IJCAI
+ * 2023), with the grid and kernels of Optuna 4.8. It is fast, but misses what the best
+ * trials share with the rest. */
 #ifndef ANALYSIS_PED_H
 #define ANALYSIS_PED_H
 

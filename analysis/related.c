@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* related.c – the best points of a related task that are far enough apart.
- * Knows scales of parameters. Does not know where the points come from. */
+/* related.c – greedily selects good points of a related task that are far enough apart.
+ */
 #include "analysis/related.h"
 
 #include <math.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* residuals.c – see residuals.h. */
+/* residuals.c – Gibbs and Metropolis updates of the noise model. */
 #include "analysis/residuals.h"
 
 #include <math.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* scale.c – see scale.h. */
+/* scale.c – converts between parameter values and the unit interval. */
 #include "analysis/scale.h"
 
 #include <math.h>

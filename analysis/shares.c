@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* shares.c – see shares.h.
+/* shares.c – sums the marginals of trees on a common grid of cells.
  *
- * Trees are cut at different places, so their averages are added up in cells that all
- * of them share. What the factors do alone is known from these. The rest of the
- * variance, which no pass over leaves can give for a sum of trees, is estimated at
- * random points: as it is a part only, so is the error. */
+ * These give the main effects. The remaining variance of a sum of trees has no closed
+ * form, and is estimated at random points; its sampling error is proportional to its
+ * size. */
 #include "analysis/shares.h"
 
 #include "analysis/spread.h"

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* shares.h – what share of the variance of a whole forest belongs to each factor and
- * pair, over the space.
+/* shares.h – each factor's and pair's share of a forest's variance over the space.
  *
- * The trees are added up before the variance is taken: what one tree made of chance,
- * the others do not repeat, and what the second forest adds to an effect counts as part
- * of it. */
+ * Trees are summed before the variance is taken, so the noise of single trees averages
+ * out, and the second forest's correction counts towards the effect that it corrects.
+ */
 #ifndef ANALYSIS_SHARES_H
 #define ANALYSIS_SHARES_H
 

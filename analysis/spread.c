@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spread.c – see spread.h.
+/* spread.c – computes a tree's marginals in one pass over its leaves.
  *
- * One pass over the leaves: a leaf adds to the first piece that it covers and takes
- * away behind the last, and a sum over the pieces gives the averages. What choices were
- * taken away on the path to a leaf is taken away from "all of them". */
+ * A leaf adds its value at the first interval that it covers and subtracts it after the
+ * last, and a prefix sum gives the averages. Choices that the path to a leaf excludes
+ * are subtracted from the whole range. */
 #include "analysis/spread.h"
 
 #include <stdlib.h>

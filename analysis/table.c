@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* table.c – see table.h. */
+/* table.c – filters and samples trials, and standardizes their values. */
 #include "analysis/table.h"
 
 #include <math.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* table.h – the trials of a sweep as analyses take them: which of them count, and their
- * points as a table for a forest. */
+/* table.h – the input of analyses: the trials that count, and their points as a table
+ * of factors. */
 #ifndef ANALYSIS_TABLE_H
 #define ANALYSIS_TABLE_H
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tree.c – see tree.h.
+/* tree.c – grows a regression tree.
  *
- * Rows are sorted once by each factor. A split divides each of these lists in two and
- * keeps the order, so that the best cut of a factor is found in one pass. */
+ * Rows are sorted once by each factor. A split partitions each of these lists stably,
+ * so the best cut of a factor is found in one pass. */
 #include "analysis/tree.h"
 
 #include <stdbool.h>
@@ -97,7 +97,7 @@ static void fill_lists(struct grower *g, const uint16_t *slot_of, const uint16_t
         uint16_t *list = g->lists + f * g->slots_len;
         float *x = g->x + f * g->slots_len;
         size_t at = 0;
-        /* Without a branch, which nobody could foretell. */
+        /* Branch-free, since the condition is unpredictable. */
         for (size_t i = 0; i < rows->len && at < g->slots_len; i++) {
             list[at] = slot_of[sorted[i]];
             at += drawn[sorted[i]] > 0 ? 1 : 0;
@@ -265,7 +265,7 @@ static uint32_t divide(struct grower *g, struct span span, const struct split *s
                                 : (double)by[slot] > split->cut;
         middle += 1U - g->right[slot];
     }
-    /* Of leaves nobody asks for an order: the first list tells what is in them. */
+    /* Leaves need no sorted lists: the first one has their rows. */
     bool leaves = middle - span.begin < g->least && span.end - middle < g->least;
     size_t lists = leaves ? 1 : g->rows->factors_len;
     for (size_t f = 0; f < lists; f++) {

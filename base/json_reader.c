@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* json_reader.c – reads the members of an object one after the other.
- * Owns which members were asked for. Knows the typed getters of json.h. Does not know
- * what is read. */
+/* json_reader.c – typed access to an object's fields, with a record of the keys that
+ * were read. */
 #include "base/json_reader.h"
 
 #include <stdarg.h>
@@ -33,8 +32,8 @@ void json_reader_fail(struct json_reader *r, enum err_code code, const char *fmt
     r->code = err_set(r->err, code, "%s", text);
 }
 
-/* Notes that it is asked for; true: it can be read. */
-static bool asks(struct json_reader *r, const char *key)
+/* Records the key as known; true if its value can be read. */
+static bool mark_read(struct json_reader *r, const char *key)
 {
     ASSERT(r->keys_len < JSON_READER_KEYS_MAX);
     r->keys[r->keys_len++] = key;
@@ -79,7 +78,7 @@ enum err_code json_reader_end(struct json_reader *r)
 const char *json_read_str(struct json_reader *r, const char *key)
 {
     const char *text = "";
-    if (asks(r, key)) {
+    if (mark_read(r, key)) {
         r->code = json_get_str(r->object, key, "", &text, r->err);
     }
     return text;
@@ -88,7 +87,7 @@ const char *json_read_str(struct json_reader *r, const char *key)
 int64_t json_read_i64(struct json_reader *r, const char *key)
 {
     int64_t value = 0;
-    if (asks(r, key)) {
+    if (mark_read(r, key)) {
         r->code = json_get_i64(r->object, key, "", &value, r->err);
     }
     return value;
@@ -97,7 +96,7 @@ int64_t json_read_i64(struct json_reader *r, const char *key)
 bool json_read_bool(struct json_reader *r, const char *key)
 {
     bool value = false;
-    if (asks(r, key)) {
+    if (mark_read(r, key)) {
         r->code = json_get_bool(r->object, key, "", &value, r->err);
     }
     return value;
@@ -106,7 +105,7 @@ bool json_read_bool(struct json_reader *r, const char *key)
 const json_t *json_read_array(struct json_reader *r, const char *key)
 {
     const json_t *array = NULL;
-    if (asks(r, key)) {
+    if (mark_read(r, key)) {
         r->code = json_get_array(r->object, key, "", &array, r->err);
     }
     return array;
@@ -114,14 +113,14 @@ const json_t *json_read_array(struct json_reader *r, const char *key)
 
 void json_read_opt_str(struct json_reader *r, const char *key, const char **out)
 {
-    if (asks(r, key)) {
+    if (mark_read(r, key)) {
         r->code = json_opt_str(r->object, key, "", out, r->err);
     }
 }
 
 void json_read_opt_i64(struct json_reader *r, const char *key, int64_t *out)
 {
-    if (asks(r, key)) {
+    if (mark_read(r, key)) {
         r->code = json_opt_i64(r->object, key, "", out, r->err);
     }
 }
@@ -137,21 +136,21 @@ void json_read_opt_u32(struct json_reader *r, const char *key, uint32_t *out)
 
 void json_read_opt_bool(struct json_reader *r, const char *key, bool *out)
 {
-    if (asks(r, key)) {
+    if (mark_read(r, key)) {
         r->code = json_opt_bool(r->object, key, "", out, r->err);
     }
 }
 
 void json_read_opt_array(struct json_reader *r, const char *key, const json_t **out)
 {
-    if (asks(r, key)) {
+    if (mark_read(r, key)) {
         r->code = json_opt_array(r->object, key, "", out, r->err);
     }
 }
 
 void json_read_opt_object(struct json_reader *r, const char *key, const json_t **out)
 {
-    if (asks(r, key)) {
+    if (mark_read(r, key)) {
         r->code = json_opt_object(r->object, key, "", out, r->err);
     }
 }

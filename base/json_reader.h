@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* json_reader.h – reads the members of an object one after the other.
+/* json_reader.h – reads the fields of a JSON object, with one error check at the end.
  *
- * The first error is remembered, and what is read after it is empty. So whoever takes
- * arguments reads like the list of them:
+ * The first error is kept, and later reads return empty values:
  *
  *     struct json_reader r = json_reader(args, err);
  *     submit.text = json_read_str(&r, "text");
  *     json_read_opt_str(&r, "source", &submit.source);
  *     if (json_reader_end(&r) != ERR_OK) …
  *
- * Errors name the member. json_reader_end also finds those that nobody asked for; who
- * reads an answer, which may say more, looks at `code` instead. */
+ * Errors name the field. json_reader_end also rejects unknown keys; to allow them, as
+ * in a response, check `code` instead. */
 #ifndef BASE_JSON_READER_H
 #define BASE_JSON_READER_H
 
@@ -38,8 +37,8 @@ struct json_reader json_reader(const json_t *object, struct err *err);
 /* An error of the caller's own, unless there is one already. */
 void json_reader_fail(struct json_reader *r, enum err_code code, const char *fmt, ...)
     PRINTF_LIKE(3, 4);
-/* Gives the first error; but a member that was not asked for comes before all others,
- * since it may be the misspelled name of one that is missing. */
+/* Returns the first error. An unknown key takes precedence, since it may be the
+ * misspelling of a missing one. */
 enum err_code json_reader_end(struct json_reader *r) MUST_USE;
 
 /* Members that must be there. Borrowed from the object; "", 0 or NULL after an error.

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* json_view.c – a scanner of JSON that allocates nothing.
- * Knows the grammar. Does not know any document's shape. */
+/* json_view.c – a JSON scanner that allocates nothing. */
 #include "base/json_view.h"
 
 #include "base/assert.h"

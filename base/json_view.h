@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* json_view.h – JSON read where it lies. A tree takes ten times the memory of its text;
- * for a body of a hundred megabytes that is too much.
+/* json_view.h – reads JSON in place. A tree takes ten times the memory of its text,
+ * which is too much for a body of a hundred megabytes.
  *
- * json_view_check reads the whole text once. All others get values of a text that it
- * has found right, and give views of it. */
+ * json_view_check validates the whole text once. All other functions take values from a
+ * validated text, and return views into it. */
 #ifndef BASE_JSON_VIEW_H
 #define BASE_JSON_VIEW_H
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* loose_json.c – what is not JSON but was meant so, as JSON.
- * Owns nothing. Knows how Python prints values. Does not know whether the result is
- * right: the parser behind it does, and its places in lines stay the same. */
+/* loose_json.c – rewrites Python literals as JSON. It does not validate: the JSON
+ * parser does, and line numbers stay the same. */
 #include "base/loose_json.h"
 
 #include <string.h>

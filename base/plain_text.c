@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* plain_text.c – byte-order marks and UTF-16.
- * Owns nothing. Knows how both are written. Does not know files, or what a text is for.
- */
+/* plain_text.c – removes byte-order marks and decodes UTF-16. */
 #include "base/plain_text.h"
 
 #include <stdint.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* plain_text.h – text as editors save it, made into plain UTF-8. Windows' Notepad puts
- * a byte-order mark in front; PowerShell's `>` and "Unicode" files are UTF-16. */
+/* plain_text.h – converts text files to plain UTF-8. Notepad adds a byte-order mark;
+ * PowerShell's `>` and "Unicode" files are UTF-16. */
 #ifndef BASE_PLAIN_TEXT_H
 #define BASE_PLAIN_TEXT_H
 

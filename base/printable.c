@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* printable.c – text from outside as a terminal may show it.
- * Owns the set of hidden characters. Knows UTF-8, and escape sequences by their form.
- * Does not know whether there is a terminal. */
+/* printable.c – filters control characters and escape sequences from UTF-8 text. */
 #include "base/printable.h"
 
 #include <string.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* printable.h – text from outside as a terminal may show it.
+/* printable.h – makes untrusted text safe to print on a terminal.
  *
- * Hidden characters are those that steer a terminal or reorder what it shows: C0, DEL,
- * C1 (U+0080 to U+009F) and the bidirectional embeddings, overrides and isolates. */
+ * Hidden characters are those that control a terminal or reorder its text: C0, DEL, C1
+ * (U+0080 to U+009F) and the bidirectional embeddings, overrides and isolates. */
 #ifndef BASE_PRINTABLE_H
 #define BASE_PRINTABLE_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* priority_set.c – see priority_set.h. Owns one entry for each item, which is both in a
- * heap and in a map by id. */
+/* priority_set.c – each item has one entry, which is both in a heap and in a map by id.
+ */
 #include "base/priority_set.h"
 
 #include "base/compiler.h"

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* url_secret.c – URLs without the passwords in them.
- * Knows where a URL has a name and a password. Does not know what it leads to. */
+/* url_secret.c – finds and removes the user information in URLs. */
 #include "base/url_secret.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* url_secret.h – URLs without the passwords in them. */
+/* url_secret.h – removes credentials from URLs. */
 #ifndef BASE_URL_SECRET_H
 #define BASE_URL_SECRET_H
 
@@ -7,8 +7,9 @@
 #include "base/str.h"
 #include "base/strbuf.h"
 
-/* Appends the text; of each URL in it only what may be shown: of ssh its user's name,
- * else nothing that stands before '@', because tokens are given as names too. */
+/* Appends the text without the credentials of its URLs. An ssh user name stays;
+ * otherwise everything before '@' is removed, because tokens are also passed as user
+ * names. */
 void url_hide_secrets(struct str text, struct strbuf *out);
 
 /* The same for one URL; mem_free. */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* yaml_value.c – what the nodes of a tree mean.
- * Owns nothing. Knows the YAML 1.2 core schema. Does not know how a tree is read
- * (yaml.c). */
+/* yaml_value.c – interprets YAML nodes by the YAML 1.2 core schema, and compares them.
+ */
 #include "base/yaml.h"
 
 #include "base/assert.h"

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* entry.c – see entry.h.
- * Owns the table of limits. Does not know who asks. */
+/* entry.c – the limits of names and values, their validation and their repair. */
 #include "core/entry.h"
 
 #include "base/assert.h"
@@ -71,8 +70,8 @@ const char *entry_value_fault(enum entry_kind kind, struct str value)
     return is_text(value) ? NULL : "has a value that is not UTF-8";
 }
 
-/* Leaves the first `max` characters; whoever mends does so before, as what was no
- * character may have become one. */
+/* Truncates to `max` characters. Call it after repairing, which may turn invalid bytes
+ * into characters. */
 static char *cut(char *text, size_t max)
 {
     text[str_head(str_from(text), max).len] = '\0';

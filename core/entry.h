@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* entry.h – what an attempt may report: the names and values of its entries. Pure.
+/* entry.h – validates the names and values that an attempt reports. Pure.
  *
- * Whoever takes an entry (an agent, from a trial) and whoever is told of it (a
- * coordinator, by an agent) ask the same functions, so that nothing is taken that is
- * refused later, when nobody waits for the answer any more. Numbers of entries and the
- * size of a report are in base/limits.h. */
+ * Agents and the coordinator use the same functions, so that an agent never accepts an
+ * entry that the coordinator would reject later. base/limits.h limits the number of
+ * entries and the size of a report. */
 #ifndef CORE_ENTRY_H
 #define CORE_ENTRY_H
 

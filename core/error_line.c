@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* error_line.c – see the header.
- * Owns what stands behind the reason in the output of known languages. Does not know
- * where the output comes from. */
+/* error_line.c – skips the stack traces and trailers that common languages print after
+ * an error. */
 #include "core/error_line.h"
 
 #include <string.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* fair_share.c – accounts of slots and time.
- * Owns the arithmetic. Knows seconds and weights. Does not know sweeps, nor who may
- * have a slot. The same calls give the same numbers on every machine: there is nothing
- * in it but what IEEE 754 says exactly. */
+/* fair_share.c – the arithmetic of fair-share accounts.
+ *
+ * It uses only exactly specified IEEE 754 operations, so every machine gets the same
+ * numbers. */
 #include "core/fair_share.h"
 
 #include "base/assert.h"

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* fair_share.h – whose turn it is when a slot comes free, so that shares go by weight.
- * Pure.
+/* fair_share.h – weighted fair sharing of slots between sweeps. Pure.
  *
- * A sweep's account is the time that it held slots, divided by its weight: whoever has
- * less on it was given less than its share. A slot that is given now is held for as
- * long as a trial takes, so each one that a sweep holds above its share counts that
- * much too. Thus slots that come free together do not all go to one sweep, and none is
- * owed or owes more than about one trial. */
+ * A sweep's account is its slot time divided by its weight, and the lowest account gets
+ * the next free slot. Each slot that a sweep holds above its share is charged in
+ * advance for the duration of a trial. So slots that become free together do not all go
+ * to one sweep, and no sweep is ahead or behind by more than about one trial. */
 #ifndef CORE_FAIR_SHARE_H
 #define CORE_FAIR_SHARE_H
 
@@ -22,7 +20,7 @@ struct fair_share {
     bool waits;     /* for a slot */
 };
 
-/* Those who wait for the same, together. */
+/* Totals over the sweeps that wait for the same resources. */
 struct fair_queue {
     size_t len;
     double used; /* each one's, times its weight */
@@ -31,33 +29,34 @@ struct fair_queue {
     int64_t at_ns;
 };
 
-/* Counts the time since the last call, in which it held so many slots. */
+/* Charges `held` slots for the time since the last call. */
 void fair_share_charge(struct fair_share *account, uint32_t held, int64_t now_ns);
 /* A trial of it has ended. */
 void fair_share_trial_took(struct fair_share *account, int64_t ns);
-/* What a slot counts that is held now, in seconds: one of a few values. */
+/* The advance charge for a slot, in seconds; rounded to one of a few values. */
 uint32_t fair_share_pace_s(const struct fair_share *account);
 
-/* Orders those with the same pace, the least first. It only grows while they hold the
- * same number of slots. */
+/* Orders accounts with the same pace, the least first. It never decreases while `held`
+ * is constant. */
 int64_t fair_share_key(const struct fair_share *account, uint32_t held, int64_t now_ns);
-/* Less this, those with different ones; share: slots that each weight of 1 holds. */
+/* Subtract this from the key to compare different paces. `share` is in slots per unit
+ * of weight. */
 int64_t fair_share_key_offset(uint32_t pace_s, double share);
 
-/* fair_share_charge was called for `turn` just now. */
+/* `account` must have just been charged. */
 void fair_queue_join(struct fair_queue *queue,
                      const struct fair_share *account,
                      uint32_t held);
 void fair_queue_leave(struct fair_queue *queue,
                       const struct fair_share *account,
                       uint32_t held);
-/* Adds up lines. */
+/* Adds `queue` to `sum`. */
 void fair_queue_add(struct fair_queue *sum,
                     const struct fair_queue *queue,
                     int64_t now_ns);
-/* The account of one who is owed nothing and owes nothing; 0 for nobody's line. */
+/* The weighted mean of the accounts; 0 for an empty queue. */
 double fair_queue_level(const struct fair_queue *queue);
-/* Slots that each weight of 1 holds. */
+/* Slots held per unit of weight. */
 double fair_queue_share(const struct fair_queue *queue);
 
 #endif

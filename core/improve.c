@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* improve.c – when a sweep became better.
- * Owns the list of its best results so far. Knows what patience and gain mean. Does not
- * know goals or budgets. */
+/* improve.c – records each new best result, and applies `budget.patience` and
+ * `budget.gain`. */
 #include "core/improve.h"
 
 #include <math.h>
@@ -31,8 +30,8 @@ void improve_add(struct improvements *self, struct improvement result)
     }
 }
 
-/* By which share the front's volume has grown. Where that cannot be told, or takes
- * long, it has doubled. */
+/* The relative growth of the hypervolume. If that is undefined or too expensive, it
+ * counts as doubled. */
 static double growth(const struct improvements *self, struct results front)
 {
     size_t before = self->front.len / front.dims;

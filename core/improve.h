@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* improve.h – when a sweep became better, and whether it still does.
+/* improve.h – tracks whether a sweep is still improving.
  *
- * Kept is each result that was better than all before, with the number of trials that
- * were done by then. That is enough to answer for any patience, so an edited budget
- * needs nothing else. Pure.
+ * It keeps each result that was better than all before, with the number of trials done
+ * by then. That is enough for any patience, including one from an edited budget. Pure.
  */
 #ifndef CORE_IMPROVE_H
 #define CORE_IMPROVE_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* message.h – what coordinator and agents say to each other, but for reports, which are
- * in core/report.h. Both ends use these structs; proto/winnow.proto tells what each
- * message is for. Texts and arrays are borrowed, unless a user says otherwise. */
+/* message.h – the messages between coordinator and agents, except reports
+ * (core/report.h). Both sides use these structs; proto/winnow.proto describes each
+ * message. Strings and arrays are borrowed unless stated otherwise. */
 #ifndef CORE_MESSAGE_H
 #define CORE_MESSAGE_H
 
@@ -29,7 +29,7 @@ struct held_attempt {
 struct msg_hello {
     const char *agent_id;
     const char *key_name; /* which its id begins with; NULL: the id is all there is */
-    int64_t time_ms;      /* its wall clock; 0: it says none */
+    int64_t time_ms;      /* its wall clock; 0: not sent */
     bool may_take_name;   /* it is new: it may be called like its key if nobody is */
     const char *host;
     const char *program;  /* "winnow 0.1.0", for people */
@@ -45,7 +45,7 @@ struct msg_hello {
     const char *home_id; /* NULL when nothing is held */
     const struct held_attempt *held;
     size_t held_len;
-    /* Not said; whoever hears it adds them. */
+    /* Not sent; the receiver fills these in. */
     const char *user;    /* name of the CURVE key, NULL without CURVE */
     uint32_t only_sweep; /* 0: it runs commands of every sweep. Else it runs nothing
                             itself: it hands this sweep's points to somebody who asks,
@@ -55,7 +55,7 @@ struct msg_hello {
 struct msg_heartbeat {
     uint64_t boot;
     bool leaving;    /* the agent is shutting down */
-    int64_t time_ms; /* its wall clock; 0: it says none */
+    int64_t time_ms; /* its wall clock; 0: not sent */
 };
 
 struct msg_log {
@@ -139,7 +139,7 @@ struct msg_ack {
     struct attempt_key key;
     uint64_t seq;
     bool resend;
-    bool drop_checkpoint; /* nobody goes on from what the agent has of the trial */
+    bool drop_checkpoint; /* the agent's checkpoint of the trial is obsolete */
 };
 
 struct msg_log_ack {
@@ -147,14 +147,14 @@ struct msg_log_ack {
     uint64_t offset;
 };
 
-/* Checkpoints that nobody goes on from. */
+/* Checkpoints that no trial will resume from. */
 struct msg_drop {
     uint32_t sweep;
     struct run_id sweep_id;
     const char *path; /* the folder that all agents share; NULL: their own */
     const uint32_t *trials;
     size_t len;
-    const char *directory; /* not said: what `path` starts from, until it is said */
+    const char *directory; /* not sent: the base directory of `path` */
 };
 
 /* Points that a client logged, for an attempt that runs there, to be reported as its
@@ -162,13 +162,13 @@ struct msg_drop {
 struct msg_posted {
     struct attempt_key key;
     uint64_t ticket;
-    struct rec_points points; /* only the columns are said */
-    struct record *record; /* not said: whose the points are, if they have an owner */
+    struct rec_points points; /* only the columns are sent */
+    struct record *record;    /* not sent: the owner of the points, if any */
 };
 
 /* ---- files; each is named by the SHA-256 of its bytes in 64 lower-case digits ---- */
 
-/* An agent asks for a piece of a file … */
+/* An agent requests a chunk of a file … */
 struct msg_blob_get {
     const char *hash;
     uint64_t offset;
@@ -185,7 +185,7 @@ struct msg_blob_data {
     const char *error; /* NULL, or why there is no data */
 };
 
-/* An agent sends a piece of a file, or without data offers the file … */
+/* An agent sends a chunk of a file, or offers the file if there is no data … */
 struct msg_blob_put {
     const char *hash;
     uint64_t size; /* of the whole file */
@@ -194,7 +194,7 @@ struct msg_blob_put {
     size_t len;
 };
 
-/* … and hears how much of it is there. */
+/* … and the reply has the number of bytes received. */
 struct msg_blob_have {
     const char *hash;
     uint64_t have; /* bytes [0, have) are there; the size: all, on disk */

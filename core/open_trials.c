@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* open_trials.c – see open_trials.h.
- * Owns a list of numbers. Knows what a row says of its trial. Does not know points. */
+/* open_trials.c – updates a sorted list of open trials row by row. */
 #include "core/open_trials.h"
 
 #include "base/assert.h"

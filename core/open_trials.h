@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* open_trials.h – which trials were open when a history had so many rows.
+/* open_trials.h – the trials that were open when a history had a given number of rows.
  *
- * Looks only at rows and trials that came since it was asked last, so a question costs
- * no more beside a long history. Asked for an earlier state, it looks at all again. */
+ * A call only processes the rows and trials added since the previous one, so its cost
+ * does not grow with the history. A call for an earlier state starts over. */
 #ifndef CORE_OPEN_TRIALS_H
 #define CORE_OPEN_TRIALS_H
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* output_guess.c – see the header.
- * Owns what counts as a word and a line of an output. Does not know how metrics are
- * read. */
+/* output_guess.c – scans output backwards for a metric's name, and builds a pattern
+ * from that line. */
 #include "core/output_guess.h"
 
 #include <ctype.h>

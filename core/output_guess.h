@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* output_guess.h – looks for a metric in a program's output as a person would, from the
- * end on, where the reader of metrics found none. Pure. */
+/* output_guess.h – suggests a `metrics` pattern when a metric appears in a program's
+ * output but was not parsed. Pure. */
 #ifndef CORE_OUTPUT_GUESS_H
 #define CORE_OUTPUT_GUESS_H
 

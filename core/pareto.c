@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pareto.c – ranks and crowding, as Deb, Pratap, Agarwal and Meyarivan, "A fast and
- * elitist multiobjective genetic algorithm: NSGA-II" (IEEE TEC 6, 2002), define them.
- * Owns nothing. Knows when one result beats another. Does not know volumes
- * (front_volume.c) or what the numbers mean.
+/* pareto.c – non-dominated sorting and crowding distance (Deb, Pratap, Agarwal and
+ * Meyarivan, "A fast and elitist multiobjective genetic algorithm: NSGA-II", IEEE TEC
+ * 6, 2002).
  *
- * Ranks: in the order of their numbers results are beaten only by earlier ones, and who
- * is beaten by one of some rank is also beaten by one of each rank before. So the rank
- * is found by bisection (Zhang, Tian, Cheng and Jin, "An efficient approach to
- * nondominated sorting", IEEE TEC 19, 2015). As the first objective needs no comparing
- * any more, a rank keeps only those that no later one beats in the others: with two
- * objectives that is always one. */
+ * In lexicographic order a result is dominated only by earlier ones, and a result that
+ * is dominated by one rank is dominated by all lower ranks. So its rank is found by
+ * bisection (Zhang, Tian, Cheng and Jin, "An efficient approach to nondominated
+ * sorting", IEEE TEC 19, 2015). The first objective needs no more comparisons, so a
+ * rank keeps only the results that no later one dominates in the others: with two
+ * objectives, just one. */
 #include "core/pareto_internal.h"
 
 #include <math.h>
@@ -84,8 +83,8 @@ static bool is_under(const struct pareto_row *a, const struct pareto_row *b)
     return true;
 }
 
-/* One of that rank beats the row, which stands behind all of them. */
-static bool is_beaten(const struct ranking_work *work, size_t rank, uint32_t row)
+/* Whether a result of that rank dominates the row, which sorts after all of them. */
+static bool is_dominated(const struct ranking_work *work, size_t rank, uint32_t row)
 {
     uint32_t at = work->first[rank];
     while (at != NONE && !is_under(&work->rows[at], &work->rows[row])) {
@@ -100,7 +99,7 @@ static size_t rank_of(const struct ranking_work *work, uint32_t row)
     size_t high = work->ranks;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        if (is_beaten(work, middle, row)) {
+        if (is_dominated(work, middle, row)) {
             low = middle + 1;
         } else {
             high = middle;
@@ -109,8 +108,7 @@ static size_t rank_of(const struct ranking_work *work, uint32_t row)
     return low;
 }
 
-/* Adds the row to its rank, in place of those that beat nobody any more whom it does
- * not. */
+/* Adds the row to its rank, and drops the rows that it makes redundant. */
 static void keep(struct ranking_work *work, size_t rank, uint32_t row)
 {
     if (rank == work->ranks) {

@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pareto.h – an order among results when several things are sought of each: who is
- * beaten by whom, who stands alone, and what a set of results reaches together.
+/* pareto.h – Pareto ranks, crowding distance and hypervolume.
  *
- * A result is a row of numbers, one for each objective; of each less is better, and
- * infinite ones are like any other. There must be no NaN. One result beats another if
- * it is nowhere worse and somewhere better. Equal ones do not beat each other, and
- * count once in all that follows.
- */
+ * A result is a row with a number for each objective. Less is better; infinities are
+ * allowed, NaN is not. One result dominates another if it is nowhere worse and
+ * somewhere better. Equal results do not dominate each other, and count once. */
 #ifndef CORE_PARETO_H
 #define CORE_PARETO_H
 
@@ -20,39 +17,37 @@ struct results {
     size_t dims;
 };
 
-/* Writes len ranks: 0 for those that nobody beats (the front), then 1 for those that
- * only these beat, and so on. Takes n log n for one and two objectives; for more, as
- * long as it takes to compare with the front before. */
+/* Writes len ranks: 0 for the Pareto front, 1 for the front of the rest, and so on. O(n
+ * log n) for one or two objectives; with more, each result is compared with whole
+ * fronts. */
 void pareto_ranks(struct results results, uint32_t *rank_out);
 
-/* The same when results may break constraints: `missed` says by how much, 0: not at
- * all, NaN: not known. Those that miss nothing come first, ranked as above; then the
- * others, whatever their numbers, by how much they miss; then the unknown, ranked as
- * above. */
+/* The same with constraints. `missed` is each result's violation; NaN: unknown.
+ * Feasible results come first, ranked as above; then infeasible ones, by violation
+ * alone; then unknown ones, ranked as above. */
 void pareto_ranks_constrained(struct results results,
                               const double *missed,
                               uint32_t *rank_out);
 
-/* Writes how far apart each result stands from its neighbours of equal rank: the sum,
- * over the objectives, of the gap between the two beside it, as a share of their range;
- * infinite for the outermost. */
+/* Writes each result's crowding distance within its rank: the sum over the objectives
+ * of the gap between its two neighbours, as a share of the range. Infinite for the
+ * extremes. */
 void pareto_crowding(struct results results,
                      const uint32_t *rank,
                      double *crowding_out);
 
-/* Writes a point a little worse than all results, `dims` numbers, up to which volumes
- * are measured: a tenth beyond the worst number of each objective. len ≥ 1. */
+/* Writes a reference point for hypervolumes, `dims` numbers: a tenth beyond the worst
+ * value of each objective. len ≥ 1. */
 void pareto_reference(struct results results, double *reference_out);
 
-/* The volume of all that some result beats, up to `reference` (dims numbers): what a
- * set of results is worth. What is not better than the reference everywhere adds
- * nothing. n log n for two objectives, n² at most for three; it grows by up to n for
- * each further one. */
+/* The hypervolume that the results dominate, up to `reference` (dims numbers). A result
+ * that is not better than the reference everywhere adds nothing. O(n log n) for two
+ * objectives, O(n²) for three, and up to a factor n for each further one. */
 double pareto_volume(struct results results, const double *reference);
 
-/* Chooses k ≤ len results that have much volume together, one after the other, each
- * that which adds most, the first in the order of their numbers among equals. Equal
- * results only when no others are left. Writes their places, in the order of choice. */
+/* Greedily selects k ≤ len results by their contribution to the hypervolume; ties go to
+ * the lexicographically first, and duplicates come last. Writes their indexes in the
+ * order of selection. */
 void pareto_select(struct results results,
                    const double *reference,
                    size_t k,

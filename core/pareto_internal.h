@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pareto_internal.h – results in the order of their numbers, for front*.c. */
+/* pareto_internal.h – lexicographic sorting of results, for pareto*.c. */
 #ifndef CORE_PARETO_INTERNAL_H
 #define CORE_PARETO_INTERNAL_H
 

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pareto_volume.c – how much a set of results beats, and who adds most to it.
- * Owns nothing. Knows volumes. Does not know ranks (front.c).
+/* pareto_volume.c – hypervolume, and greedy subset selection by it.
  *
- * Two objectives: strips, in the order of the first one. Three: the area that the other
- * two beat grows in that order, and counts until the next result. More: each result
- * adds what it beats alone among those before it. As these are no worse in the first
- * objective, that is a volume in one objective less (While, Bradstreet and Barone, "A
- * fast way of calculating exact hypervolumes", IEEE TEC 16, 2012). */
+ * Two objectives: a sum of strips. Three: a sweep along the first objective that
+ * maintains the area of the other two. More: the sum of each result's exclusive
+ * contribution among the earlier ones, which is a hypervolume with one objective less
+ * (While, Bradstreet and Barone, "A fast way of calculating exact hypervolumes", IEEE
+ * TEC 16, 2012). */
 #include "core/pareto_internal.h"
 
 #include <math.h>

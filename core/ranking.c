@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ranking.c – a skip list that counts what it skips (Pugh, "Skip lists", CACM 33, 1990,
- * and his "Cookbook", 1990).
- *
- * Owns its arrays. How high a number stands follows from how many came before it, so
- * the same numbers always give the same list. Does not know what is ranked. */
+/* ranking.c – an indexable skip list (Pugh, "Skip lists", CACM 33, 1990, and his
+ * "Cookbook", 1990). A node's height follows from its insertion index, so the same
+ * numbers always give the same list. */
 #include "core/ranking.h"
 
 #include <math.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ranking.h – numbers in their order, to which more come: the k-th least of them, and
- * one more number, both in a time that grows with the logarithm. */
+/* ranking.h – a sorted multiset of numbers, with insertion and selection of the k-th
+ * smallest in O(log n). */
 #ifndef CORE_RANKING_H
 #define CORE_RANKING_H
 

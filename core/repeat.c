@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* repeat.c – numbers, seeds and values of the runs of one trial.
- * Owns the numbering. Does not know when a trial runs again
- * (coordinator/engine/repeats).
- */
+/* repeat.c – numbers, seeds and summary statistics of the runs of one trial. */
 #include "core/repeat.h"
 
 #include <math.h>

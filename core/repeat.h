@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* repeat.h – a trial's point run several times, because its results are noisy. Pure.
+/* repeat.h – repeated runs of a trial with noisy results. Pure.
  *
- * A trial's runs are numbered from 1. The first is the trial's own; each further one is
- * to agents and the store a trial with a number of its own, from which both can be
- * told: RUN_NUMBERS and above, which no sweep reaches with its points. Agents of
- * earlier releases take numbers below 2^27. */
+ * Runs are numbered from 1, and the first is the trial itself. To agents and the store
+ * each further run is a trial whose number encodes both the trial and the run. These
+ * numbers start at RUN_NUMBERS, which no sweep reaches. Agents of earlier releases
+ * accept numbers below 2^27. */
 #ifndef CORE_REPEAT_H
 #define CORE_REPEAT_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* report.c – see report.h. Owns the count of entries. Does not know who says them. */
+/* report.c – counts the entries of a report. */
 #include "core/report.h"
 
 uint64_t report_entries(const struct report *report)

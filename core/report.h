@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* report.h – what an agent says of one attempt: its entries, numbered without gaps over
- * the attempt's whole life. Agent and coordinator use the same struct; what becomes of
- * an entry is a record of core/record.h, so its parts are those of records. */
+/* report.h – an agent's report on one attempt. Its entries are numbered without gaps
+ * over the attempt's lifetime. Entries become records, so the parts are those of
+ * core/record.h. */
 #ifndef CORE_REPORT_H
 #define CORE_REPORT_H
 
@@ -19,12 +19,11 @@ struct report {
     uint64_t first_seq;
     bool has_started;
     struct rec_started started;
-    struct rec_points points; /* len 0: none; only the columns are said */
-    struct rec_notes notes;   /* no run_key is said */
+    struct rec_points points; /* len 0: none; only the columns are sent */
+    struct rec_notes notes;   /* run_key is not sent */
     bool has_ended;
-    /* What the coordinator makes of the end is not said: state, counts, fenced,
-     * standby, advanced, from_scratch, value and step. start_ms comes from `started`.
-     */
+    /* The coordinator's fields are not sent: state, counts, fenced, standby, advanced,
+     * from_scratch, value and step. start_ms comes from `started`. */
     struct rec_ended ended;
     const char *cause;             /* of the end: one line for people; NULL: none */
     struct rec_verdict stopped_by; /* the end is the agent's decision; rule NULL: no */

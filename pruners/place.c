@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* place.c – see place.h. */
+/* place.c – normalizes parameter values. */
 #include "pruners/place.h"
 
 #include <math.h>

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sim_search.h – a sampler inside a simulated sweep: what it knows, and its next
- * suggestion. Pure. */
+/* sim_search.h – runs a sampler inside a simulated sweep. Pure. */
 #ifndef PRUNERS_SIM_SEARCH_H
 #define PRUNERS_SIM_SEARCH_H
 

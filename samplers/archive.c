@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* archive.c – a bounded part of a history for several objectives.
- * Owns what is kept with the history. Knows which trials may be left out. Does not know
- * who learns from the others.
+/* archive.c – maintains the archive row by row.
  *
- * Rows are taken in one after the other. Whenever there are too many, half of them go,
- * as a generation of NSGA-II is chosen: front by front, and of the last one those that
- * stand closest to others go first. */
+ * When it is full, half of it is dropped by the selection of NSGA-II: Pareto rank
+ * first, then crowding distance. */
 #include "samplers/archive.h"
 
 #include <math.h>
@@ -51,7 +48,7 @@ struct place {
     uint32_t row;
 };
 
-static int by_worth(const void *a, const void *b)
+static int by_rank(const void *a, const void *b)
 {
     const struct place *x = a;
     const struct place *y = b;
@@ -83,7 +80,7 @@ static void halve(struct archive *archive, const struct history *history)
         places[i] = (struct place){ isnan(apart[i]) ? 0 : apart[i], ranks[i],
                                     archive->rows[i] };
     }
-    qsort(places, archive->len, sizeof *places, by_worth);
+    qsort(places, archive->len, sizeof *places, by_rank);
     archive->len = ARCHIVE_LEAST;
     for (size_t i = 0; i < archive->len; i++) {
         archive->rows[i] = places[i].row;
@@ -93,7 +90,7 @@ static void halve(struct archive *archive, const struct history *history)
 
 /* ---- rows ---- */
 
-/* Whatever the trial came to before counts no longer. */
+/* Removes the trial's earlier row. */
 static void forget(struct archive *archive, const struct history *history, size_t row)
 {
     for (size_t i = 0; i < archive->len; i++) {

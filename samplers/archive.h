@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* archive.h – the trials that matter to who looks for a front, of which there are never
- * many, however long the history is.
- */
+/* archive.h – a bounded set of the best trials of a multi-objective sweep, however long
+ * its history is. */
 #ifndef SAMPLERS_ARCHIVE_H
 #define SAMPLERS_ARCHIVE_H
 
@@ -12,9 +11,9 @@ enum {
     ARCHIVE_MOST = 512
 };
 
-/* Finished trials among the first `rows` rows, ascending, at most ARCHIVE_MOST: those
- * that miss constraints least and, of these, are on the first fronts and far apart.
- * What it gives follows from the rows alone. Borrowed until the next call. */
+/* At most ARCHIVE_MOST finished trials among the first `rows` rows, ascending: those
+ * with the least constraint violation, then the best Pareto rank, then the largest
+ * crowding distance. Depends only on the rows. Borrowed until the next call. */
 const uint32_t *
 archive_rows(const struct history *history, size_t rows, size_t *len_out);
 

@@ -1,14 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* count.c – counting points that keep to relations.
- * Owns the states of a count. Knows that what follows depends only on the sums that are
- * still open. Does not know conditions.
+/* count.c – counts the points that satisfy linear relations, by dynamic programming.
  *
- * Parameters get their values one after the other. Two beginnings that have the same
- * sums in all relations which later parameters take part in can be continued in the
- * same ways, so they are one state with a count. Of five ordered numbers up to 1000
- * there are 8 * 10^12 points, and 1000 states at each of them.
- *
- * Sums are kept as whole multiples of a very small part of what they can be. */
+ * Parameters are assigned one after the other. Prefixes with equal partial sums in all
+ * relations that are still open have the same continuations, so they merge into one
+ * state with a count. Five ordered numbers up to 1000 have 8 * 10^12 points, but only
+ * 1000 states per parameter. Sums are stored in fixed point. */
 #include "samplers/count.h"
 
 #include "base/map.h"

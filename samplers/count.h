@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* count.h – how many points relations leave, without meeting each of them. */
+/* count.h – the size of a space with relations, without enumerating it. */
 #ifndef SAMPLERS_COUNT_H
 #define SAMPLERS_COUNT_H
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* exports.c – what the installed library offers beside studies, under names of its own.
- */
+/* exports.c – functions that libwinnow exports in addition to the study interface. */
 #include "samplers/sampler.h"
 
 const char *winnow_err_text(enum err_code code)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* joint.c – parameters that linear relations join.
- * Owns their values and ranges. Knows what a relation leaves to one parameter when
- * others have values or ranges. Does not know which points are likely (relate.c). */
+/* joint.c – finds groups of related parameters, and propagates their ranges through the
+ * relations. */
 #include "samplers/joint.h"
 
 #include "base/mem.h"

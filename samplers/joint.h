@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* joint.h – parameters that linear relations join, and the ranges that these leave.
+/* joint.h – a joint is a group of parameters that are connected by linear relations.
  *
- * A joint has its own numbers for its parameters, 0 to len - 1. Where a parameter is
- * not active, relations that name it say nothing.
- */
+ * A joint numbers its parameters from 0 to len - 1. A relation that names an inactive
+ * parameter does not apply. */
 #ifndef SAMPLERS_JOINT_H
 #define SAMPLERS_JOINT_H
 

@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* relate.c – points that keep to relations.
- * Owns the state of a walk. Knows how to move parameters without leaving what is
- * allowed. Does not know expressions, conditions or what was tried.
+/* relate.c – samples points that satisfy linear relations.
  *
- * Few relations are met by drawing again. Else some point that keeps to them is made
- * (joint_assign), and each parameter is drawn anew many times from what the others
- * leave to it. Where a sum is fixed another parameter, the pivot, makes up for the
- * change. Such moves leave all points equally likely (Gibbs sampling), so in the end
- * the first one does not matter. */
+ * Rejection sampling is tried first. Otherwise joint_assign constructs a feasible
+ * point, and Gibbs sampling redraws each parameter many times within the range that the
+ * others leave, until the starting point no longer matters. Where a sum is fixed, a
+ * pivot parameter compensates for each change. */
 #include "samplers/relate.h"
 
 #include "base/mem.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* relate.h – points of spaces in which relations (order, sums, bounds that name another
- * parameter) join parameters: made, not searched for. */
+/* relate.h – constructs points that satisfy the relations of a space: `order`, `sum`,
+ * and bounds that name another parameter. */
 #ifndef SAMPLERS_RELATE_H
 #define SAMPLERS_RELATE_H
 
@@ -9,9 +9,9 @@
 #include "base/rng.h"
 #include "core/spec/space.h"
 
-/* The space has relations, and points can be made to keep them. Not where a condition
- * depends on a parameter of a relation, because what is active would change, and not
- * under the rules of sweeps that began before. */
+/* Whether the space has relations that these functions can handle. They cannot if a
+ * condition depends on a related parameter, since a move would change what is active,
+ * or if the sweep runs under older rules. */
 bool relate_can(const struct space *space);
 
 /* The pruned point x was drawn parameter by parameter. Draws those anew whose relations

@@ -1,18 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* walk.c – a random walk over what `forbid` allows.
- * Owns the state of a walk. Knows how far a point is from being allowed (space_excess).
- * Does not know what the expressions say, nor history.
+/* walk.c – a random walk within the region that `forbid` allows.
  *
- * A point is walked as shares, one in [0, 1) a parameter (fresh_value), in which all
- * that can be drawn is equally likely. From a random start the walk first goes down to
- * where nothing is forbidden: it swaps shares, which puts parameters in order and keeps
- * them as random as they were, and moves them.
+ * A point is a quantile in [0, 1) for each parameter (fresh_value). From a random start
+ * the walk first reduces the violation (space_excess) to 0, by moves and by swaps,
+ * which sort parameters without biasing them.
  *
- * A move draws from a line through the point, a forbidden place cuts the line off
- * there, and it is drawn again from what is left around the point (Neal, "Slice
- * sampling", 2003). Such moves leave every allowed point equally likely, whatever the
- * region's shape. A line changes one parameter, or two by amounts in a fixed ratio, so
- * that sums and differences can stay as they are. */
+ * A move samples a line through the point, and shrinks the line towards the point
+ * whenever it hits a forbidden value (Neal, "Slice sampling", 2003). This keeps the
+ * distribution uniform on a region of any shape. A line changes one parameter, or two
+ * in a fixed ratio, so that sums and differences can stay constant. */
 #include "samplers/walk.h"
 
 #include "base/mem.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* walk.h – points of spaces in which `forbid` leaves so little that random draws hardly
- * meet it. Both functions take a bounded number of steps. */
+/* walk.h – finds points in spaces where `forbid` rejects nearly all random draws. Both
+ * functions take a bounded number of steps. */
 #ifndef SAMPLERS_WALK_H
 #define SAMPLERS_WALK_H
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* bounds.c – see bounds.h.
- * Owns the evidence that is asked for. A model-based sampler often puts a parameter
- * without effect on a bound and keeps it there, so neither the best value nor its
- * correlation with results is evidence: the results must need the parameter when all
- * others are accounted for. */
+/* bounds.c – tests whether results improve towards a bound.
+ *
+ * A model-based sampler often leaves a parameter without effect on a bound, so neither
+ * the best value nor its correlation with results is evidence. The parameter must have
+ * an effect when all others are accounted for. */
 #include "analysis/findings/bounds.h"
 
 #include <math.h>
@@ -157,7 +157,7 @@ static bool improves_to_the_end(const struct search *search,
         double inside = steps * INSIDE_SHARE;
         x[scale->param] = scale_value(scale, side == SIDE_UPPER ? 1 - inside : inside);
     }
-    const struct expected inner = surrogate_at(search->model, x);
+    const struct gp_prediction inner = surrogate_at(search->model, x);
     return inner.mean - at_end >= INSIDE_DEVIATIONS * inner.deviation;
 }
 

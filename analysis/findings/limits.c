@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* limits.c – see limits.h. Owns the lists of names. Does not know results. */
+/* limits.c – recognizes natural limits from parameter names, and extrapolates ranges.
+ */
 #include "analysis/findings/limits.h"
 
 #include <math.h>

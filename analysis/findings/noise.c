@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* noise.c – see noise.h.
- * Owns the tests that keep a deterministic program from being called noisy. Does not
- * know how the model is fitted. */
+/* noise.c – estimates noise from repeats, duplicates or a surrogate model, with checks
+ * that keep a deterministic program from being reported as noisy. */
 #include "analysis/findings/noise.h"
 
 #include <math.h>
@@ -115,7 +114,7 @@ static double neighbour_noise(const struct surrogate *model)
     for (size_t i = 0; i < model->len; i++) {
         double least = HUGE_VAL;
         for (size_t k = 0; k < model->len; k++) {
-            double far = k != i ? process_distance(&model->process, &model->seen, i, k)
+            double far = k != i ? process_distance(&model->process, &model->data, i, k)
                                 : HUGE_VAL;
             if (far < least) {
                 least = far;
@@ -144,7 +143,7 @@ static double closest_difference(const struct surrogate *model)
     for (size_t i = 0; i < model->len; i++) {
         for (size_t k = 0; k < i; k++) {
             pairs[len++] =
-                (struct keyed){ process_distance(&model->process, &model->seen, i, k),
+                (struct keyed){ process_distance(&model->process, &model->data, i, k),
                                 fabs(model->losses[i] - model->losses[k]) };
         }
     }

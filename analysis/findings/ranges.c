@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ranges.c – see ranges.h.
- * Owns the margins. A part of a range is dropped only when two independent judges
- * agree: the model finds no point there that might reach the best, and several trials
- * were there, none of them among the best. */
+/* ranges.c – narrows ranges and finds parameters without effect.
+ *
+ * Part of a range is dropped only if two independent tests agree: the model finds no
+ * point there that might match the best, and several trials ran there, none of them
+ * among the best. */
 #include "analysis/findings/ranges.h"
 
 #include <math.h>
@@ -89,7 +90,7 @@ static void cover_plausible(struct survey *survey)
     struct rng rng = rng_stream(0, model->len, STR_LIT("ranges"), RNG_CANDIDATES);
     double target = HUGE_VAL;
     for (size_t i = 0; i < model->len; i++) {
-        struct expected at = surrogate_at(model, point_at(survey, i));
+        struct gp_prediction at = surrogate_at(model, point_at(survey, i));
         target = fmin(target, at.mean + at.deviation);
     }
     for (size_t i = 0; i < KEPT_BEST || i < model->len / 5; i++) {
@@ -97,7 +98,7 @@ static void cover_plausible(struct survey *survey)
     }
     for (size_t i = 0; i < CANDIDATES; i++) {
         draw_candidate(survey, &rng, x);
-        struct expected at = surrogate_at(model, x);
+        struct gp_prediction at = surrogate_at(model, x);
         if (at.mean - DEVIATIONS * at.deviation <= target + TOLERANCE) {
             cover(survey, x);
         }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* surrogate.c – see surrogate.h.
- * Owns the choice of trials, of the warp and the prior. Does not know the linear
- * algebra (samplers/gp/), nor what is concluded. */
+/* surrogate.c – chooses the trials, the output warp and the prior of the surrogate, and
+ * fits it with samplers/gp/. */
 #include "analysis/findings/surrogate.h"
 
 #include <math.h>
@@ -60,13 +59,13 @@ static void init_scales(struct surrogate *surrogate)
     const struct space *space = trials->space;
     surrogate->scales = mem_alloc_array(space->len + 1, sizeof *surrogate->scales);
     for (size_t p = 0; p < space->len; p++) {
-        double seen[2] = { (double)NAN, (double)NAN };
+        double data[2] = { (double)NAN, (double)NAN };
         for (size_t i = 0; i < trials->len && space->params[p].kind != PARAM_CHOICE;
              i++) {
-            seen[0] = fmin(seen[0], trials_point(trials, i)[p]);
-            seen[1] = fmax(seen[1], trials_point(trials, i)[p]);
+            data[0] = fmin(data[0], trials_point(trials, i)[p]);
+            data[1] = fmax(data[1], trials_point(trials, i)[p]);
         }
-        scale_init(&surrogate->scales[p], space, p, seen);
+        scale_init(&surrogate->scales[p], space, p, data);
     }
 }
 
@@ -172,7 +171,7 @@ static void take_trials(struct surrogate *surrogate, enum surrogate_scope scope)
 static bool take_param(struct surrogate *surrogate, size_t param)
 {
     const struct trials *trials = surrogate->trials;
-    double *places = surrogate->seen.x.at + surrogate->dims * surrogate->seen.x.stride;
+    double *places = surrogate->data.x.at + surrogate->dims * surrogate->data.x.stride;
     bool varies = false;
     for (size_t i = 0; i < surrogate->len; i++) {
         places[i] =
@@ -188,18 +187,18 @@ static bool take_param(struct surrogate *surrogate, size_t param)
 static void take_points(struct surrogate *surrogate)
 {
     size_t width = surrogate->trials->space->len;
-    struct sightings *seen = &surrogate->seen;
-    seen->len = seen->told = surrogate->len;
-    seen->y = surrogate->y;
-    seen->x.stride = dense_pad(surrogate->len);
-    seen->x.at = mem_alloc_array(seen->x.stride * width + 1, sizeof(double));
+    struct dataset *data = &surrogate->data;
+    data->len = data->observed = surrogate->len;
+    data->y = surrogate->y;
+    data->x.stride = dense_pad(surrogate->len);
+    data->x.at = mem_alloc_array(data->x.stride * width + 1, sizeof(double));
     surrogate->params = mem_alloc_array(width + 1, sizeof *surrogate->params);
     surrogate->place = mem_alloc_array(3 * width + 1, sizeof *surrogate->place);
     for (size_t p = 0; p < width; p++) {
-        seen->numbers += surrogate->scales[p].choices == 0 && take_param(surrogate, p);
+        data->numbers += surrogate->scales[p].choices == 0 && take_param(surrogate, p);
     }
     for (size_t p = 0; p < width; p++) {
-        seen->choices += surrogate->scales[p].choices > 0 && take_param(surrogate, p);
+        data->choices += surrogate->scales[p].choices > 0 && take_param(surrogate, p);
     }
 }
 
@@ -252,7 +251,7 @@ static double warp_losses(const struct surrogate *surrogate,
 static double fit_cost(void *data, const double *logs, double *slope_out)
 {
     struct fit *fit = data;
-    double cost = fit_surprise(fit, logs, slope_out);
+    double cost = fit_negative_log_likelihood(fit, logs, slope_out);
     for (size_t d = 0; d < fit->dims; d++) {
         double weight = logscale_exp(logs[d]);
         cost += logscale_log(1 + weight / WEIGHT_FREE) / 2;
@@ -282,18 +281,18 @@ static double fit_logs(const struct surrogate *surrogate,
     if (without != NO_DIM) {
         logs[without] = high[without] = low[without];
     }
-    struct sightings seen = surrogate->seen;
+    struct dataset data = surrogate->data;
     struct fit fit;
-    seen.y = y;
-    fit_init(&fit, dense_best(), &seen);
-    const struct descent descent = { .len = dims + 2,
-                                     .low = low,
-                                     .high = high,
-                                     .value = fit_cost,
-                                     .data = &fit,
-                                     .level = 2e-2,
-                                     .steps_max = FIT_STEPS };
-    double cost = descend(&descent, logs);
+    data.y = y;
+    fit_init(&fit, dense_best(), &data);
+    const struct bfgs_problem problem = { .len = dims + 2,
+                                          .low = low,
+                                          .high = high,
+                                          .value = fit_cost,
+                                          .data = &fit,
+                                          .tolerance = 2e-2,
+                                          .steps_max = FIT_STEPS };
+    double cost = bfgs_minimize(&problem, logs);
     fit_fini(&fit);
     return cost;
 }
@@ -363,7 +362,7 @@ surrogate_create(const struct trials *trials, size_t best, enum surrogate_scope 
         surrogate_destroy(surrogate);
         return NULL;
     }
-    process_init(&surrogate->process, dense_best(), &surrogate->seen, surrogate->logs);
+    process_init(&surrogate->process, dense_best(), &surrogate->data, surrogate->logs);
     return surrogate;
 }
 
@@ -380,7 +379,7 @@ void surrogate_destroy(struct surrogate *surrogate)
     }
     mem_free(surrogate->scales);
     mem_free(surrogate->params);
-    mem_free(surrogate->seen.x.at);
+    mem_free(surrogate->data.x.at);
     mem_free(surrogate->logs);
     mem_free(surrogate->place);
     mem_free(surrogate);
@@ -391,7 +390,7 @@ void surrogate_cleanup(struct surrogate **surrogate)
     surrogate_destroy(*surrogate);
 }
 
-struct expected surrogate_at(const struct surrogate *surrogate, const double *x)
+struct gp_prediction surrogate_at(const struct surrogate *surrogate, const double *x)
 {
     double *place = surrogate->place;
     size_t dims = surrogate->dims;

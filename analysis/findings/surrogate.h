@@ -34,7 +34,7 @@ struct surrogate {
     double losses[SURROGATE_TRIALS_MAX];
     double y[SURROGATE_TRIALS_MAX];
     struct surrogate_warp warp;
-    struct sightings seen;
+    struct dataset data;
     struct process process;
     /* private: */
     size_t *params;       /* of each dimension */
@@ -57,7 +57,7 @@ void surrogate_cleanup(struct surrogate **surrogate);
 #define AUTO_SURROGATE CLEANUP(surrogate_cleanup)
 
 /* The posterior at a point of the space, on the scale of y: less is better. */
-struct expected surrogate_at(const struct surrogate *surrogate, const double *x);
+struct gp_prediction surrogate_at(const struct surrogate *surrogate, const double *x);
 
 /* How much worse the results are explained without the parameter, or without noise, as
  * the logarithm of a likelihood ratio. Near or below 0: they do not need it. */

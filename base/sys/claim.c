@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* claim.c – see claim.h. Owns the format, "MACHINE PID START_TIME", where MACHINE is
- * the kernel's boot id and the pid namespace. Does not know what is claimed. */
+/* claim.c – creates, checks and removes claim files. Their content is "MACHINE PID
+ * START_TIME", where MACHINE is the kernel's boot id and the pid namespace. */
 #include "base/sys/claim.h"
 
 #include <errno.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* kernel_numbers.h – numbers of system calls, and of what they are asked for, that the
- * headers of old systems lack, though the kernel that runs may have them. */
+/* kernel_numbers.h – system call numbers and flags that old headers lack, although the
+ * running kernel may support them. */
 #ifndef BASE_SYS_KERNEL_NUMBERS_H
 #define BASE_SYS_KERNEL_NUMBERS_H
 

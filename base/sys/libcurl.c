@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* libcurl.c – see libcurl.h. Owns nothing: the library stays. Knows where systems keep
- * their authorities. Does not know who asks for what. */
+/* libcurl.c – loads libcurl with dlopen, and finds the system's CA bundle. */
 #include "base/sys/libcurl.h"
 
 #include <assert.h>

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* libcurl.h – libcurl, loaded when it is first needed: with all that it needs it would
- * make each start of `winnow` half as long again, also of `winnow log` in trials. Any
- * thread. */
+/* libcurl.h – loads libcurl on first use. Linking it would add 50 % to the startup time
+ * of `winnow`, including `winnow log` in trials. Thread-safe. */
 #ifndef BASE_SYS_LIBCURL_H
 #define BASE_SYS_LIBCURL_H
 
@@ -41,8 +40,8 @@ struct libcurl {
 /* It stays loaded. ERR_INVALID: it is missing; the message names the package. */
 enum err_code libcurl_load(struct libcurl *out, struct err *err) MUST_USE;
 
-/* A file with the authorities that this system trusts, if the library would look for
- * one that is not here, as one of another system does; NULL: its own is right. */
+/* This system's CA bundle if the library's default path does not exist, as with a
+ * library built for another distribution; NULL if the default is right. */
 const char *libcurl_authorities(const struct libcurl *lib);
 
 /* Restricts the request and its redirects to HTTP and HTTPS; false if that fails. */

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* memory_file.c – see memory_file.h. Knows that memfd_create came with Linux 3.17, and
- * its wrapper with glibc 2.27.
- *
- * _GNU_SOURCE for syscall. */
+/* memory_file.c – memfd_create, with an unlinked temporary file as fallback. The system
+ * call needs Linux 3.17 and its wrapper glibc 2.27, hence _GNU_SOURCE for syscall. */
 #define _GNU_SOURCE
 #include "base/sys/memory_file.h"
 

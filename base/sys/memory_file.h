@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* memory_file.h – a file without a name, in memory where the kernel can. */
+/* memory_file.h – an anonymous file, in memory if the kernel supports that. */
 #ifndef BASE_SYS_MEMORY_FILE_H
 #define BASE_SYS_MEMORY_FILE_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* network_fs.c – see network_fs.h. Knows the numbers that statfs gives. */
+/* network_fs.c – identifies network file systems by their statfs magic numbers. */
 #include "base/sys/network_fs.h"
 
 #include <errno.h>

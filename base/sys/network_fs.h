@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* network_fs.h – whether other hosts write a file system, too, so that locks and shared
- * memory cannot be relied on. Any thread. */
+/* network_fs.h – detects network file systems, where locks and shared memory are
+ * unreliable. Thread-safe. */
 #ifndef BASE_SYS_NETWORK_FS_H
 #define BASE_SYS_NETWORK_FS_H
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* process.h – whether a process is still the same one, although numbers are used again.
- */
+/* process.h – identifies a process by its start time, since pids are reused. */
 #ifndef BASE_SYS_PROCESS_H
 #define BASE_SYS_PROCESS_H
 

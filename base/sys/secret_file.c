@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* secret_file.c – see secret_file.h. Owns nothing. Knows modes of files; looks at the
- * file that it reads, whatever its name means a moment later. Does not know what the
- * file holds. */
+/* secret_file.c – checks the mode of the open file, so that the path cannot be swapped
+ * between the check and the read. */
 #include "base/sys/secret_file.h"
 
 #include <errno.h>

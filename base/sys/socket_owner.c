@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* socket_owner.c – which user of this machine holds the other end of a TCP connection.
+/* socket_owner.c – looks up a connection with sock_diag(7).
  *
- * Owns nothing. Knows: that the kernel finds one connection by its addresses
- * (sock_diag(7)), and that kernels built without that list all of them in /proc/net/tcp
- * and tcp6, which takes milliseconds where their table is large. A socket that was
- * closed already shows uid 0 and no inode: that is nobody, not root. Does not know what
- * an owner may do. */
+ * Kernels without it list all connections in /proc/net/tcp and tcp6, which takes
+ * milliseconds if the table is large. A closed socket shows uid 0 and no inode, and
+ * must not be taken for root's. */
 #include "base/sys/socket_owner.h"
 
 #include <inttypes.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* socket_owner.h – which user of this machine holds the other end of a TCP connection.
- * Any thread; asks the kernel, some 10 us. */
+/* socket_owner.h – finds the local user who owns the other end of a TCP connection.
+ * Thread-safe; takes about 10 us. */
 #ifndef BASE_SYS_SOCKET_OWNER_H
 #define BASE_SYS_SOCKET_OWNER_H
 

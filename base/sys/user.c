@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* user.c – what people call a user of this machine.
- * Owns: nothing. Knows: where names are looked up. Does not know: what users may do. */
+/* user.c – looks up a uid in the password database. */
 #include "base/sys/user.h"
 
 #include <pwd.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* user.h – what people call a user of this machine. Any thread. */
+/* user.h – the name of a local user. Thread-safe. */
 #ifndef BASE_SYS_USER_H
 #define BASE_SYS_USER_H
 

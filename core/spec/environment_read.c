@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* environment_read.c – environments in sweep files, MLproject files and the files that
- * these name.
- * Owns nothing. Knows MLflow's keys. Does not know whether a program or package exists.
- */
+/* environment_read.c – parses environments in sweep files, MLproject files and the
+ * files that they name, with MLflow's keys. */
 #include "core/spec/environment.h"
 
 #include <string.h>

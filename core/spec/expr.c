@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* expr.c – evaluation of compiled expressions.
- * Owns the program's memory. Knows three-valued logic: VALUE_NONE on the stack is
- * "unknown". Does not know spelling or types; the parser has checked them.
+/* expr.c – evaluates compiled expressions, in three-valued logic: VALUE_NONE is
+ * "unknown". The parser has checked the types.
  *
- * Doubles round: 0.6 + 0.3 + 0.1 is not 1. So a calculated number carries a bound of
- * how far rounding may have moved it, and numbers no further apart than their bounds
- * are equal. Numbers that were not calculated are compared as they are. */
+ * In doubles, 0.6 + 0.3 + 0.1 is not 1. A computed number therefore carries a bound on
+ * its rounding error, and two numbers are equal if they differ by no more than their
+ * bounds. Other numbers are compared exactly. */
 #include "core/spec/expr.h"
 
 #include "base/assert.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* guess.c – guesses as a point, and points of which only some values are given.
- * Owns nothing. Knows scales, conditions and forbidden regions. Does not know samplers
- * or sweeps. */
+/* guess.c – builds a point from guesses, and completes partial points within the
+ * conditions and forbidden regions of a space. */
 #include "core/spec/guess.h"
 
 #include <math.h>

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* linear.c – linear relations in expressions.
- * Owns nothing. Knows the compiled form of expressions. Does not know how points are
- * found that keep to a relation.
+/* linear.c – extracts a linear relation from a compiled expression.
  *
- * The program runs over forms instead of numbers: what stands on the stack is a
- * constant and a factor for each parameter that the expression names. */
+ * It runs the program symbolically: each stack entry is a constant and a coefficient
+ * for each parameter in the expression. */
 #include "core/spec/linear.h"
 
 #include <math.h>

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* linear.h – linear relations of numeric parameters, read out of expressions.
+/* linear.h – linear relations between numeric parameters.
  *
- * `a > b`, `a + b + c != 1` and `2 * a > b + 3` as things that are forbidden say what
- * sums of parameters may be. Who knows that finds allowed points without trying.
- */
+ * Forbidding `a > b`, `a + b + c != 1` or `2 * a > b + 3` constrains a weighted sum.
+ * Samplers use that to construct allowed points directly. */
 #ifndef CORE_SPEC_LINEAR_H
 #define CORE_SPEC_LINEAR_H
 

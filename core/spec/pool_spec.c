@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pool_spec.c – reading and writing of a pool.
- * Owns the keys and their defaults. Does not know what a site makes of them. */
+/* pool_spec.c – parses and prints a pool's settings, with their defaults. */
 #include "core/spec/pool_spec.h"
 
 #include <ctype.h>
@@ -20,7 +19,7 @@
 /* The kinds that winnow has programs for, and the keys that only they have. */
 static const struct {
     const char *kind;
-    bool whole; /* a job is a machine that nobody divides: its agent offers all of it */
+    bool whole; /* a job is a whole machine, all of which its agent offers */
     const char *keys[4];
 } kinds[] = { { "slurm", false, { "partition" } },
               { "kubernetes", false, { "image", "namespace", "secrets", "context" } },

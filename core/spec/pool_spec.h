@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pool_spec.h – a pool: which site gives jobs for agents, how many, and what they are
- * to be like. In a sweep file, `pools` is a list of them; `winnow pool add` and the
- * store have one as a map of the same keys. Pure. */
+/* pool_spec.h – the settings of a pool: its batch system, and the number and size of
+ * its jobs. `pools` in a sweep file is a list of them; `winnow pool add` and the store
+ * use a map with the same keys. Pure. */
 #ifndef CORE_SPEC_POOL_SPEC_H
 #define CORE_SPEC_POOL_SPEC_H
 

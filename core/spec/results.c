@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* results.c – comparing the results of trials as the sweep file asks for them.
- * Owns nothing. Knows objectives and constraints. Does not know trials, nor where their
- * values come from. */
+/* results.c – compares trial results by objectives and constraints. */
 #include "core/spec/results.h"
 
 #include <float.h>

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* results.h – what a sweep file asks of a trial's results, and how two of them compare.
+/* results.h – the objectives and constraints of a sweep, and the comparison of results.
  *
- * The results of a trial are its values of all objectives and then of what each
- * constraint looks at: results_len doubles, of which the first is "the objective" of
- * sweeps that have one. NaN: not known.
+ * A trial's results are results_len doubles: its objectives, then the metric of each
+ * constraint. NaN is unknown.
  *
- * A trial beats another when it misses its constraints by less, whatever its values;
- * among those that miss them alike it must be as good in all objectives and better in
- * one. Those that nobody beats are the front. */
+ * A trial beats (dominates) another if it violates the constraints less. With equal
+ * violation it must be at least as good in all objectives and better in one. The
+ * undominated trials are the Pareto front. */
 #ifndef CORE_SPEC_RESULTS_H
 #define CORE_SPEC_RESULTS_H
 

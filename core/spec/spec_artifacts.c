@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_artifacts.c – `artifacts` of a sweep file: which files of the working directory
- * are kept, and of how many trials.
- * Owns nothing. Knows the words of `keep`. Does not match paths. */
+/* spec_artifacts.c – parses `artifacts`: which files of the working directory are
+ * stored, and for how many trials. */
 #include "core/spec/spec_sections.h"
 
 #include <inttypes.h>

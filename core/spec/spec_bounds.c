@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_bounds.c – the bounds of ranges.
- * Owns nothing. Knows which parameters a range depends on. Does not know steps, scales
- * or how points are found that keep to it.
+/* spec_bounds.c – parses the bounds of ranges.
  *
- * `b: {int: [1, a]}` is read as the widest range that b can have, [1, high of a], and
- * the relation `b > a` among what is forbidden. So everything that knows ranges and
- * forbidden points knows such bounds, too. */
+ * `b: {int: [1, a]}` becomes the widest possible range, [1, high of a], and the
+ * forbidden region `b > a`. Code that handles ranges and `forbid` thus handles such
+ * bounds too. */
 #include "core/spec/spec_bounds.h"
 
 #include "base/assert.h"

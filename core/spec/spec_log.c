@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_log.c – `on_log` of a sweep file: what lines of a trial's output set off.
- * Owns the names of the actions. Knows patterns only to check them. Does not match
- * lines. */
+/* spec_log.c – parses `on_log`: actions that lines of a trial's output trigger. */
 #include "core/spec/spec_sections.h"
 
 #include "base/json.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_metrics.c – `metrics` and `tags` of a sweep file.
- * Owns nothing. Knows the kinds of metric sources; compiles patterns to check them.
- * Does not match lines. */
+/* spec_metrics.c – parses `metrics` and `tags`, and checks that the patterns compile.
+ */
 #include "core/spec/spec_sections.h"
 
 #include "base/mem.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_model.c – `model` of a sweep file: what the best trial leaves becomes a version
- * of a registered model.
- * Owns which files are kept for that. Does not know whether a trial leaves them. */
+/* spec_model.c – parses `model`, which registers the best trial's output as a model
+ * version, and adds the artifact rules that this needs. */
 #include "core/spec/spec_sections.h"
 
 #include <string.h>

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_notify.c – `notify` of a sweep file: who is told of what.
- * Owns the words for what happens. Does not tell anybody.
+/* spec_notify.c – parses `notify`: webhooks and commands for the events of a sweep.
  *
- * The file is kept, and shown to whoever may look at the sweep. So a URL must not have
- * a password in it; it can name variables of the coordinator instead. */
+ * The sweep file is stored and visible to all who can read the sweep, so a URL must not
+ * contain a password. It can name environment variables of the coordinator instead. */
 #include "core/spec/spec_sections.h"
 
 #include <string.h>

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_option.c – options of samplers and rules in a sweep file.
- * Owns nothing. Knows kinds of options and how a file gives them. Does not know any
- * algorithm. */
+/* spec_option.c – parses the options of samplers and pruners. */
 #include "core/spec/spec_option.h"
 
 #include <math.h>

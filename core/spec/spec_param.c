@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_param.c – one parameter: a list of choices, or a map with float, int or choice.
- * Owns nothing. Knows scales, steps and their limits. Does not know conditions or
- * other parameters (spec_space.c, spec_bounds.c). */
+/* spec_param.c – parses one parameter: a list of choices, or a map with float, int or
+ * choice. Conditions are in spec_space.c, and bounds in spec_bounds.c. */
 #include "core/spec/spec_param.h"
 
 #include "base/assert.h"

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_project.c – `project` of a sweep file: read and printed.
- * Owns nothing. Knows its keys. Does not know MLproject files (mlproject.c), folders,
- * or how a revision is fetched. */
+/* spec_project.c – parses and prints `project`. MLproject files are in mlproject.c. */
 #include "core/spec/spec_sections.h"
 
 #include "base/mem.h"

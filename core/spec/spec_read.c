@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_read.c – typed reading of YAML nodes.
- * Owns the faults that were found. Knows how the errors of a sweep file are worded.
- * Does not know any key. */
+/* spec_read.c – typed reading of YAML nodes, and the wording and positions of its
+ * errors. */
 #include "core/spec/spec_read.h"
 
 #include "base/assert.h"
@@ -323,7 +322,7 @@ bool spec_map_is_good(const struct spec_map *map)
     return map->item.r->faults->len == map->faults_before;
 }
 
-/* A key that is there under a misspelled name is not missing as well. */
+/* A misspelled key is not also reported as missing. */
 static void forgive_missing(struct spec_map *map)
 {
     const struct yaml_node *node = map->item.node;

@@ -1,19 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_read.h – typed reading of YAML nodes with errors that say where, what was found
- * and what was expected; for the readers of sweep files and MLproject files.
+/* spec_read.h – typed reading of YAML nodes for sweep files and MLproject files. An
+ * error has the position, the value found and the value expected.
  *
- * A fault is kept with its place and reading goes on, so whoever reads a section reads
- * like the list of its keys:
+ * Errors are collected and reading continues, so a section needs no checks between its
+ * keys:
  *
  *     struct spec_map map = spec_map(item);
  *     spec_u32(spec_key(&map, "trials"), 1, TRIALS_MAX, &budget->trials);
  *     spec_duration(spec_key(&map, "time"), &budget->time_ms);
  *     spec_map_end(&map);
  *
- * Of several faults the one that was read first is told.
- *
- * Who gives a bool says whether the value was given and is good; else the result stays
- * as it is. What is not given is no fault. */
+ * The first error is the one reported. A function that returns bool returns true if the
+ * value is present and valid, and otherwise leaves its output unchanged. An absent
+ * value is not an error. */
 #ifndef CORE_SPEC_SPEC_READ_H
 #define CORE_SPEC_SPEC_READ_H
 
@@ -27,7 +26,7 @@
 #include "base/yaml.h"
 #include "core/value.h"
 
-/* What is wrong, in the order in which it is told. Zeroed: nothing. */
+/* Errors in the order in which they are reported. Zeroed: none. */
 #define SPEC_FAULTS_MAX 16
 struct spec_faults {
     struct err list[SPEC_FAULTS_MAX]; /* the first ones */
@@ -89,7 +88,7 @@ bool spec_fail(struct spec_item item, const char *fmt, ...) PRINTF_LIKE(2, 3);
 /* At byte `offset` of the scalar's text, as far as that can be found in the file; else
  * at the scalar. */
 bool spec_fail_at(struct spec_item item, size_t offset, const char *msg);
-/* A fault that somebody else worded, without a place or with one. */
+/* Adds an error from other code, with or without a position. */
 bool spec_fail_as(const struct spec_reader *r, const struct err *fault);
 /* Unknown `kind` 'text', with the nearest candidate or all of them. */
 bool spec_unknown(struct spec_item item,
@@ -125,9 +124,9 @@ struct spec_item spec_key(struct spec_map *map, const char *key);
 struct spec_item spec_need(struct spec_map *map, const char *key, const char *hint);
 /* Nothing was wrong since spec_map. */
 bool spec_map_is_good(const struct spec_map *map);
-/* The map has no other keys than those asked for; one that it has is told before all
- * other faults in it, since it may be the misspelled name of what is missing. Gives
- * spec_map_is_good. */
+/* Rejects keys that were not read. An unknown key is reported before the map's other
+ * errors, since it may be the misspelling of a missing one. Returns spec_map_is_good.
+ */
 bool spec_map_end(struct spec_map *map);
 
 /* The same for keys that are known beforehand: true when it is a map that has no

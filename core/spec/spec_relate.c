@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_relate.c – `order` and `sum` of a sweep file: short for what `forbid` says at
- * length.
- * Owns nothing. Knows how each relation is spelled as an expression. Does not know how
- * points are found that keep to it. */
+/* spec_relate.c – parses `order` and `sum`, and translates them into `forbid`
+ * expressions. */
 #include "core/spec/spec_relate.h"
 
 #include "base/mem.h"

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_repeats.c – `repeats` of a sweep file: how often each point runs.
- * Owns nothing. Does not know what becomes of the values (core/repeat.h). */
+/* spec_repeats.c – parses `repeats`: how often each point runs (core/repeat.h). */
 #include "core/spec/spec_sections.h"
 
 #include "base/compiler.h"

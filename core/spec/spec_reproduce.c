@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_reproduce.c – see spec_again.h. Owns which keys differ. Does not know where the
- * project of then is. */
+/* spec_reproduce.c – edits a sweep file to run a single point, and lists the keys that
+ * affect what a trial computes. */
 #include "core/spec/spec_reproduce.h"
 
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_reproduce.h – the sweep file that runs one trial of another sweep once more. */
+/* spec_reproduce.h – the sweep file that reproduces one trial of another sweep. */
 #ifndef CORE_SPEC_SPEC_REPRODUCE_H
 #define CORE_SPEC_SPEC_REPRODUCE_H
 
@@ -16,8 +16,8 @@ struct spec_reproduce {
     const char *point;  /* its parameters as one mapping of YAML */
 };
 
-/* The same file with that one point and its seed, to its end: no sampler, no early
- * stopping, nobody notified; a tag says what it repeats. *text_out: mem_free. */
+/* The same file with only that point and its seed: no sampler, pruner or notifications,
+ * and a tag that names the original. Free *text_out with mem_free. */
 enum err_code spec_reproduce_text(const struct spec_reproduce *of,
                                   char **text_out,
                                   struct err *err) MUST_USE;

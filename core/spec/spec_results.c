@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_results.c – `objective`, `objectives` and `constraints` of a sweep file.
- * Owns nothing. Knows their keys and short forms. Does not know what becomes of a trial
- * that misses a constraint. */
+/* spec_results.c – parses `objective`, `objectives` and `constraints`, including their
+ * short forms. */
 #include "core/spec/spec_sections.h"
 
 #include "base/mem.h"

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_run.c – `budget`, `run` and `stop` of a sweep file.
- * Owns nothing. Knows their keys, ranges and defaults. Does not know the space. */
+/* spec_run.c – parses `budget` and `run`, with their defaults. */
 #include "core/spec/spec_sections.h"
 
 #include "base/mem.h"

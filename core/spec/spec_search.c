@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_search.c – `search` and `enqueue` of a sweep file.
- * Owns nothing. Knows the registry of samplers it is given and how a point is checked.
- * Does not know any algorithm. */
+/* spec_search.c – parses `search` and `enqueue`, and chooses the default sampler. */
 #include "core/spec/spec_sections.h"
 
 #include "base/mem.h"
@@ -101,9 +99,8 @@ static bool has_options_of(struct spec_item search, const struct sampler_ops *op
     return false;
 }
 
-/* What a file means that names no sampler: the one that chooses, where it is known. It
- * was `tpe` before there was such a one, so sweeps of that time go on with it, and
- * files that set its options mean it. */
+/* The default sampler is `auto` if it is registered. Sweeps from before `auto`, and
+ * files that set TPE's options, get `tpe`. */
 static const struct sampler_ops *preset_sampler(struct spec_item search,
                                                 const struct sampler_registry *samplers)
 {

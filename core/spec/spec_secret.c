@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_secret.c – the text of a sweep file without the password of its project.
- * Owns nothing. Knows where the URL stands and what a comment is. Does not know what
- * else the file says.
+/* spec_secret.c – removes credentials from a sweep file's text.
  *
- * Everything but the password stays as the user wrote it where that can be done: the
- * changed text is read again, and must say the same. */
+ * The rest of the text stays as written where possible. The result is parsed again, and
+ * must have the same meaning. */
 #include "core/spec/spec_secret.h"
 
 #include <string.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_secret.h – the text of a sweep file without the password of its project.
+/* spec_secret.h – a sweep file without the password of its project.
  *
- * Whoever submits a sweep fetches its project and needs the password for that alone.
- * What is kept, sent to agents and shown never has it. */
+ * Only the submitting client needs the password, to fetch the project. It is never
+ * stored, shown or sent to agents. */
 #ifndef CORE_SPEC_SPEC_SECRET_H
 #define CORE_SPEC_SPEC_SECRET_H
 

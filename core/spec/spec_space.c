@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_space.c – the search space of a sweep file: names, conditions, forbidden
- * regions. Owns the space while it is being built. Knows name rules and the order of
- * conditions. Does not know kinds of parameters (spec_param.c) or expressions
- * (expr_parse.c). */
+/* spec_space.c – parses the search space: names, conditions and forbidden regions.
+ * Single parameters are in spec_param.c, and expressions in expr_parse.c. */
 #include "core/spec/spec_space.h"
 
 #include "base/assert.h"

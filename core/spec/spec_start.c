@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_start.c – what a sweep starts from: the point of its guesses, and `import`.
- * Owns nothing. Knows the keys and what they need of the sampler. Does not read the
- * results that `import` names (cli/points/). */
+/* spec_start.c – a sweep's warm start: parses `import`, and builds the point of the
+ * guesses. */
 #include "core/spec/spec_sections.h"
 
 #include <math.h>

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_stop.c – `stop` of a sweep file: the rule of early stopping.
- * Owns nothing. Knows the registry of rules it is given, and that a rule may hold
- * others under `of` or `then`. Does not know any rule.
+/* spec_stop.c – parses and prints `stop`, the pruner of a sweep.
  *
- * Rules are read breadth first into one array, so those that a rule holds stand side by
- * side behind it. */
+ * A pruner may contain others under `of` or `then`. They are read breadth first into
+ * one array, so the children of a pruner are adjacent and follow it. */
 #include "core/spec/spec_sections.h"
 
 #include <math.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_warnings.c – looks for text that a program would get in another way than its
- * writer thinks. Owns nothing. Knows what a shell and a word processor do to a command,
- * and how numbers are printed. Does not know what becomes of its findings. */
+/* spec_warnings.c – finds text that a program would receive differently than its author
+ * expects: shell syntax without a shell, typographic characters, and numbers that lose
+ * their spelling. */
 #include "core/spec/spec_warnings.h"
 
 #include "base/compiler.h"
@@ -22,7 +22,7 @@ struct scan {
     struct str text;
     size_t at;
     char quote;     /* the open one, or 0 */
-    bool front;     /* of a word, or of what follows its '=' */
+    bool at_start;  /* of a word, or of what follows its '=' */
     bool has_shell; /* `sh -c "…"`: quoted variables are meant for that */
 };
 
@@ -50,7 +50,8 @@ static struct str rest_of(const struct scan *s, bool line)
     return str_head(str_sub(s->text, s->at, end - s->at), QUOTE_BYTES_MAX);
 }
 
-static void doubt(struct spec_item item, size_t at, struct str found, const char *why)
+static void
+add_warning(struct spec_item item, size_t at, struct str found, const char *why)
 {
     struct strbuf AUTO_STRBUF msg = STRBUF_INIT(ERR_MSG_SIZE);
     strbuf_addf(&msg, "'%.*s' %s", STR_ARG(found), why);
@@ -59,10 +60,10 @@ static void doubt(struct spec_item item, size_t at, struct str found, const char
 
 /* ---- characters of word processors ---- */
 
-/* What is wrong with the character that the text begins with, or NULL. front: of a
+/* What is wrong with the first character of the text, or NULL. at_start: of a
  * word.
  */
-static const char *find_typography(struct str text, bool front)
+static const char *find_typography(struct str text, bool at_start)
 {
     static const struct {
         const char *bytes;
@@ -80,7 +81,7 @@ static const char *find_typography(struct str text, bool front)
         { "\xC2\xA0", true, "begins with a no-break space, write a plain one" },
     };
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
-        if ((front || table[i].anywhere)
+        if ((at_start || table[i].anywhere)
             && str_starts(text, str_from(table[i].bytes))) {
             return table[i].why;
         }
@@ -107,22 +108,23 @@ static bool is_variable(const struct scan *s)
 
 static void look_at_bare(struct scan *s)
 {
-    const char *why = find_typography(str_sub(s->text, s->at, SIZE_MAX), s->front);
+    const char *why = find_typography(str_sub(s->text, s->at, SIZE_MAX), s->at_start);
     if (why != NULL) {
-        doubt(s->slip, s->at, rest_of(s, false), why);
+        add_warning(s->slip, s->at, rest_of(s, false), why);
     } else if (char_at(s, s->at) == '#'
                && (s->at == 0 || is_blank(char_at(s, s->at - 1)))) {
         struct str comment = rest_of(s, true);
-        doubt(
+        add_warning(
             s->slip, s->at, comment,
             "is a comment for a shell, but the program would get it: take it away, or "
             "quote the #");
         while (char_at(s, s->at + 1) != '\n' && s->at + 1 < s->text.len) {
             s->at++;
         }
-    } else if (s->front && is_home(s)) {
-        doubt(s->hint, s->at, rest_of(s, false),
-              "is passed as it is, only a shell knows ~: write the folder's full path");
+    } else if (s->at_start && is_home(s)) {
+        add_warning(
+            s->hint, s->at, rest_of(s, false),
+            "is passed as it is, only a shell knows ~: write the folder's full path");
     }
 }
 
@@ -130,9 +132,10 @@ static void look_at(struct scan *s)
 {
     char c = s->text.ptr[s->at];
     if (s->quote != '\'' && is_variable(s) && (s->quote == 0 || !s->has_shell)) {
-        doubt(s->hint, s->at, rest_of(s, false),
-              "is passed as it is, only a shell knows variables: write the value, or "
-              "bash -c '…'");
+        add_warning(
+            s->hint, s->at, rest_of(s, false),
+            "is passed as it is, only a shell knows variables: write the value, or "
+            "bash -c '…'");
     }
     if (s->quote != '\'' && c == '\\') {
         s->at++;
@@ -143,7 +146,7 @@ static void look_at(struct scan *s)
     } else if (s->quote == 0) {
         look_at_bare(s);
     }
-    s->front = s->quote == 0 && (is_blank(c) || c == '=');
+    s->at_start = s->quote == 0 && (is_blank(c) || c == '=');
 }
 
 static void look_at_command(struct spec_item slip, struct spec_item hint)
@@ -155,7 +158,7 @@ static void look_at_command(struct spec_item slip, struct spec_item hint)
     struct scan s = { .slip = slip,
                       .hint = hint,
                       .text = text,
-                      .front = true,
+                      .at_start = true,
                       .has_shell = str_find(text, STR_LIT(" -c ")) < text.len };
     for (; s.at < text.len; s.at++) {
         look_at(&s);
@@ -177,8 +180,9 @@ static void look_at_braces(struct spec_item text, const struct yaml_node *space)
         struct str inside = str_trim(str_sub(rest, 2, close - 2));
         AUTO_FREE char *name = mem_strndup(inside.ptr, inside.len);
         if (!variable && yaml_get(space, name) != NULL) {
-            doubt(text, (size_t)(rest.ptr - text.node->text), str_head(rest, close + 2),
-                  "is passed with braces around its name: the value is written {NAME}");
+            add_warning(
+                text, (size_t)(rest.ptr - text.node->text), str_head(rest, close + 2),
+                "is passed with braces around its name: the value is written {NAME}");
         }
         rest = str_sub(rest, close + 2, SIZE_MAX);
         open = str_find(rest, STR_LIT("{{"));
@@ -221,14 +225,14 @@ static void look_at_choice(struct spec_item slip, struct spec_item hint)
     struct str text = str_from_n(node->text, node->text_len);
     const char *typography = find_typography(text, true);
     if (typography != NULL) {
-        doubt(slip, 0, text, typography);
+        add_warning(slip, 0, text, typography);
     } else if (value.kind == VALUE_INT) {
         strbuf_adds(&why, "is the number ");
         value_print(value, &why);
         if (!value_is_spelled(value, text)) {
             strbuf_addf(&why, ", which is what programs get: write \"%.*s\" to keep it",
                         STR_ARG(text));
-            doubt(hint, 0, text, strbuf_cstr(&why));
+            add_warning(hint, 0, text, strbuf_cstr(&why));
         }
     }
 }

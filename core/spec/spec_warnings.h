@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_warnings.h – what a good sweep file says but probably does not mean. Only
- * people's files are asked: a stored sweep means what it always has. */
+/* spec_warnings.h – warnings about a valid sweep file. Only newly submitted files are
+ * checked, so stored sweeps keep their meaning. */
 #ifndef CORE_SPEC_SPEC_WARNINGS_H
 #define CORE_SPEC_SPEC_WARNINGS_H
 
@@ -9,11 +9,11 @@
 #include "core/spec/spec_read.h"
 
 struct spec_warnings {
-    struct spec_faults slips; /* nobody means this: comments and typographic quotes */
-    struct spec_faults hints; /* somebody may: $HOME, ~, 007 */
+    struct spec_faults slips; /* certainly unintended: comments, typographic quotes */
+    struct spec_faults hints; /* possibly intended: $HOME, ~, 007 */
 };
 
-/* The text is one that sweep_spec_parse takes. */
+/* The text must be valid for sweep_spec_parse. */
 void spec_find_warnings(const char *text,
                         size_t len,
                         const char *source,

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sweep_spec.c – a sweep file, read as a whole.
- * Owns the spec while it is being built. Knows the top-level keys, what is required and
- * what belongs together. Sections are read in spec_*.c; nothing here opens a file. */
+/* sweep_spec.c – parses a whole sweep file: the top-level keys and the checks across
+ * sections. Sections are parsed in spec_*.c. It opens no file. */
 #include "core/spec/sweep_spec.h"
 
 #include "base/assert.h"
@@ -157,8 +156,8 @@ static void check_bound(struct spec_item root,
     }
 }
 
-/* What says something of one value: of several objectives the others would hardly have
- * been looked at when the first one is good enough. */
+/* Rejects settings that need a single objective: a target for the first one would
+ * ignore the others. */
 static void check_one_value(struct spec_item budget, const struct sweep_spec *spec)
 {
     struct spec_item target = spec_get(budget, "target");

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* listed.c – see listed.h. */
+/* listed.c – adds an entry to a list of inputs or outputs without duplicates. */
 #include "core/tracking/listed.h"
 
 #include <stdbool.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* listed.h – lists of the datasets and models that a run was given or has made. Clients
- * name the same one again and again; MLflow's server lists it once. Pure. */
+/* listed.h – the lists of a run's datasets and models. Clients log the same one
+ * repeatedly, and MLflow's server lists it once. Pure. */
 #ifndef CORE_TRACKING_LISTED_H
 #define CORE_TRACKING_LISTED_H
 

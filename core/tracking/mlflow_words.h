@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* mlflow_words.h – texts of MLflow's server that its clients compare with their own. */
+/* mlflow_words.h – strings of MLflow's server that its clients match on. */
 #ifndef CORE_TRACKING_MLFLOW_WORDS_H
 #define CORE_TRACKING_MLFLOW_WORDS_H
 

@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* auto.c – the sampler for whoever does not want to choose one.
- * Owns nothing. Knows which sampler is good at what, and asks one for each point. Does
- * not know how they find it.
+/* auto.c – the `auto` sampler, which picks one of the other samplers for each trial.
  *
- * A Gaussian process is far ahead where the objective is smooth, and behind where it
- * has many dents; TPE does not mind. So both are asked in turn, and TPE gets more of
- * the trials where its latest points were better. As each learns from the other's
- * trials, both together find more than either alone, also where the process is best.
+ * A Gaussian process is far better than TPE on smooth objectives, and worse on those
+ * with many local minima. So they alternate, and TPE gets more trials when its recent
+ * points were better. Each learns from the other's trials, so the pair beats either
+ * alone, even where the process is the better one.
  *
- * Most real objectives are too noisy for that process to predict them well. Its turns
- * then go to an ensemble that is made for them.
- *
- * docs/reference/samplers.md tells it in full; bench/README.md how it was measured. */
+ * Most real objectives are too noisy for that process to predict well. Its trials then
+ * go to an ensemble that is made for noise. See docs/reference/samplers.md, and
+ * bench/README.md for measurements. */
 #include "samplers/auto/counts.h"
 #include "samplers/auto/explore.h"
 #include "samplers/auto/near_guess.h"
@@ -41,7 +38,7 @@ enum {
 /* With a smaller gp_held_out_error the process is asked, not the ensemble. */
 #define GP_ERROR_MAX 0.3
 
-/* Who makes a trial whatever the shares are, so that there is something to compare. */
+/* Trials that go to TPE whatever its share, so that there is something to compare. */
 static bool is_always_tpe(uint32_t trial)
 {
     return trial % TURN == 0;
@@ -102,10 +99,9 @@ static bool is_of_tpe(uint32_t trial, uint32_t share)
     return order[trial % TURN] < share;
 }
 
-/* With so many full results TPE's points are about as good, and cost a fiftieth. So the
- * process only looks in, one trial in 8 at first and ever fewer: searches of many quick
- * trials do not wait for it. Where many are open at once it comes as far with up to
- * twice as many. */
+/* With this many results TPE's points are about as good and cost a fiftieth. The
+ * process then gets one trial in 8, and ever fewer, so that sweeps of many short trials
+ * do not wait for it. With many open trials the limit is up to twice as high. */
 static bool is_past_gp(uint32_t trial, size_t stopped, size_t open)
 {
     size_t late = open < MANY / LAG ? open * LAG : MANY;
@@ -122,24 +118,24 @@ static uint32_t at_most(uint64_t known)
     return (uint32_t)(known < AUTO_KNOWN_MAX ? known : AUTO_KNOWN_MAX);
 }
 
-/* The process needs full results, and knows what to make of trials without any that
- * were stopped. Where more than a few failed, or have the value of an early step, TPE
- * is asked alone. */
-static bool is_for_tpe(struct known known)
+/* The process needs final results, but can handle pruned trials. If more than a few
+ * failed or have the value of an early step, only TPE is used. */
+static bool is_for_tpe(struct trial_counts known)
 {
     return known.ended - known.stopped < MODEL_LEAST
            || (known.failed + known.early) * SHORT_SHARE > known.ended;
 }
 
-static struct known known_of(const struct suggest_request *request)
+static struct trial_counts known_of(const struct suggest_request *request)
 {
     return request->history != NULL
-               ? known_trials(request->history, request->history_len)
-               : (struct known){ 0 };
+               ? count_trials(request->history, request->history_len)
+               : (struct trial_counts){ 0 };
 }
 
 /* The ensemble has one model, of results and forecasts. */
-static bool suits_ensemble(const struct suggest_request *request, struct known known)
+static bool suits_ensemble(const struct suggest_request *request,
+                           struct trial_counts known)
 {
     return request->history != NULL && request->history->width == request->history->dims
            && request->space->len <= ENSEMBLE_PARAMS_MAX
@@ -147,7 +143,7 @@ static bool suits_ensemble(const struct suggest_request *request, struct known k
 }
 
 static struct auto_origin
-choose(const struct suggest_request *request, struct known known, size_t start)
+choose(const struct suggest_request *request, struct trial_counts known, size_t start)
 {
     struct auto_origin origin = { .trial = request->trial,
                                   .known = at_most(known.ended) };
@@ -167,7 +163,7 @@ choose(const struct suggest_request *request, struct known known, size_t start)
     return origin;
 }
 
-/* Presets, but that it learns from the first trial on: `auto` has begun already. */
+/* The default options, without startup trials: `auto` has run its own. */
 static double *options_of(const struct sampler_ops *ops)
 {
     double *options = mem_alloc_array(ops->options_len, sizeof *options);
@@ -217,7 +213,7 @@ static enum err_code previous_suggest(const struct suggest_request *request,
 /* As `choose`, with the makers that SWEEP_RULES 3 added. */
 static struct auto_origin choose_newest(const struct suggest_request *request)
 {
-    struct known known = known_of(request);
+    struct trial_counts known = known_of(request);
     size_t failed = known.failed;
     bool suits = suits_ensemble(request, known);
     bool few_fail = suits && known.ended + failed >= START && failed <= known.ended;

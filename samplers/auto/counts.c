@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* counts.c – counts that follow a history row by row.
- * Owns what is kept with a history. Knows what each end of a trial tells. Does not know
- * who is asked because of it. */
+/* counts.c – updates the counts row by row, cached with the history. */
 #include "samplers/auto/counts.h"
 
 #include <stdbool.h>
@@ -13,89 +11,90 @@ enum {
     NONE = UINT32_MAX
 };
 
-struct kept {
-    struct known known;
+struct count_cache {
+    struct trial_counts known;
     size_t rows;          /* that are counted */
     int64_t last;         /* the greatest step of them */
     VEC(uint32_t) newest; /* by trial: its newest of them; NONE: none */
 };
 
-static void kept_destroy(void *data)
+static void cache_destroy(void *data)
 {
-    struct kept *kept = data;
-    vec_fini(&kept->newest);
-    mem_free(kept);
+    struct count_cache *cache = data;
+    vec_fini(&cache->newest);
+    mem_free(cache);
 }
 
-/* What the row alone tells. */
-static struct known
+/* The contribution of one row. */
+static struct trial_counts
 known_of(const struct history *history, size_t row, int64_t last_step)
 {
     bool finished = history->state[row] == TRIAL_FINISHED;
     bool stopped = history->state[row] == TRIAL_PRUNED;
     int64_t step = history->step[row];
-    return (struct known){ .ended = finished || stopped,
-                           .stopped = stopped,
-                           .early = finished && step > 0 && step < last_step / 2,
-                           .failed = history->state[row] == TRIAL_FAILED };
+    return (struct trial_counts){ .ended = finished || stopped,
+                                  .stopped = stopped,
+                                  .early = finished && step > 0 && step < last_step / 2,
+                                  .failed = history->state[row] == TRIAL_FAILED };
 }
 
 /* The trial's row before this one, or NONE. */
-static uint32_t replace(struct kept *kept, uint32_t trial, uint32_t row)
+static uint32_t replace(struct count_cache *cache, uint32_t trial, uint32_t row)
 {
     if (trial == HISTORY_PRIOR) {
         return NONE;
     }
-    while (kept->newest.len <= trial) {
-        vec_push(&kept->newest, NONE);
+    while (cache->newest.len <= trial) {
+        vec_push(&cache->newest, NONE);
     }
-    uint32_t before = kept->newest.ptr[trial];
-    kept->newest.ptr[trial] = row;
+    uint32_t before = cache->newest.ptr[trial];
+    cache->newest.ptr[trial] = row;
     return before;
 }
 
-static void add_row(struct kept *kept, const struct history *history, uint32_t row)
+static void
+add_row(struct count_cache *cache, const struct history *history, uint32_t row)
 {
-    struct known *known = &kept->known;
-    uint32_t before = replace(kept, history->trial[row], row);
-    struct known more = known_of(history, row, kept->last);
-    struct known less =
-        before != NONE ? known_of(history, before, kept->last) : (struct known){ 0 };
+    struct trial_counts *known = &cache->known;
+    uint32_t before = replace(cache, history->trial[row], row);
+    struct trial_counts more = known_of(history, row, cache->last);
+    struct trial_counts less = before != NONE ? known_of(history, before, cache->last)
+                                              : (struct trial_counts){ 0 };
     known->ended += more.ended - less.ended;
     known->stopped += more.stopped - less.stopped;
     known->early += more.early - less.early;
     known->failed += more.failed - less.failed;
 }
 
-static void begin_anew(struct kept *kept)
+static void reset_cache(struct count_cache *cache)
 {
-    kept->known = (struct known){ 0 };
-    kept->rows = 0;
-    vec_reset(&kept->newest);
+    cache->known = (struct trial_counts){ 0 };
+    cache->rows = 0;
+    vec_reset(&cache->newest);
 }
 
-struct known known_trials(const struct history *history, size_t rows)
+struct trial_counts count_trials(const struct history *history, size_t rows)
 {
     static const char owner;
-    void **memo = history_memo(history, &owner, kept_destroy);
+    void **memo = history_memo(history, &owner, cache_destroy);
     if (*memo == NULL) {
-        *memo = mem_alloc(sizeof(struct kept));
+        *memo = mem_alloc(sizeof(struct count_cache));
     }
-    struct kept *kept = *memo;
-    if (kept->rows > rows) {
-        begin_anew(kept);
-        kept->last = 0;
+    struct count_cache *cache = *memo;
+    if (cache->rows > rows) {
+        reset_cache(cache);
+        cache->last = 0;
     }
-    int64_t last = kept->last;
-    for (size_t row = kept->rows; row < rows; row++) {
+    int64_t last = cache->last;
+    for (size_t row = cache->rows; row < rows; row++) {
         last = history->step[row] > last ? history->step[row] : last;
     }
-    if (last != kept->last) {
-        begin_anew(kept); /* more steps may be early ones now */
-        kept->last = last;
+    if (last != cache->last) {
+        reset_cache(cache); /* more steps may be early ones now */
+        cache->last = last;
     }
-    while (kept->rows < rows) {
-        add_row(kept, history, (uint32_t)kept->rows++);
+    while (cache->rows < rows) {
+        add_row(cache, history, (uint32_t)cache->rows++);
     }
-    return kept->known;
+    return cache->known;
 }

@@ -84,13 +84,13 @@ bool explore_has_converged(const struct suggest_request *request)
 }
 
 /* Squared, to the nearest observation. Another choice counts as a whole range. */
-static double distance(const struct observations *seen, const double *coordinates)
+static double distance(const struct observations *data, const double *coordinates)
 {
-    double least = (double)seen->dims;
-    for (size_t i = 0; i < seen->len; i++) {
+    double least = (double)data->dims;
+    for (size_t i = 0; i < data->len; i++) {
         double sum = 0;
-        for (size_t d = 0; d < seen->dims; d++) {
-            double apart = coordinates[d] - seen->x.at[d * seen->x.stride + i];
+        for (size_t d = 0; d < data->dims; d++) {
+            double apart = coordinates[d] - data->x.at[d * data->x.stride + i];
             sum += fmin(1, apart * apart);
         }
         least = fmin(least, sum);
@@ -98,27 +98,29 @@ static double distance(const struct observations *seen, const double *coordinate
     return least;
 }
 
-static void
-take_farthest(const struct suggest_request *request, struct spots *spots, double *x_out)
+static void take_farthest(const struct suggest_request *request,
+                          struct candidates *candidates,
+                          double *x_out)
 {
     struct layout layout;
-    struct observations seen;
-    struct chance chance;
+    struct observations data;
+    struct success_model success;
     layout_init(&layout, request->space);
-    observations_init(&seen, request, &layout, request->history_len, true);
+    observations_init(&data, request, &layout, request->history_len, true);
     double *AUTO_FREE coordinates = mem_alloc_array(layout.dims, sizeof *coordinates);
-    const struct judge judge = judge_of(request, &layout, &chance);
-    spots_judge(spots, &judge);
-    for (size_t i = 0; i < spots->len; i++) {
-        observations_encode(&layout, spots_point(spots, i),
+    const struct scorer scorer = scorer_of(request, &layout, &success);
+    candidates_score(candidates, &scorer);
+    for (size_t i = 0; i < candidates->len; i++) {
+        observations_encode(&layout, candidates_point(candidates, i),
                             (struct matrix){ coordinates, 1 }, 0);
-        spots->worth[i] += distance(&seen, coordinates);
+        candidates->score[i] += distance(&data, coordinates);
     }
-    size_t best = spots_best(spots);
-    if (spots->worth[best] > -HUGE_VAL) {
-        memcpy(x_out, spots_point(spots, best), spots->width * sizeof *x_out);
+    size_t best = candidates_best(candidates);
+    if (candidates->score[best] > -HUGE_VAL) {
+        memcpy(x_out, candidates_point(candidates, best),
+               candidates->width * sizeof *x_out);
     }
-    observations_fini(&seen);
+    observations_fini(&data);
     layout_fini(&layout);
 }
 
@@ -129,18 +131,20 @@ explore_point(const struct suggest_request *request, double *x_out, struct err *
     if (code != ERR_OK) {
         return code;
     }
-    struct spots spots;
+    struct candidates candidates;
     struct suggest_request other = *request;
-    spots_init(&spots, CANDIDATES, request->space->len);
-    memcpy(spots_raw(&spots, spots.len++), x_out, spots.width * sizeof *x_out);
-    for (; spots.len < CANDIDATES; spots.len++) {
+    candidates_init(&candidates, CANDIDATES, request->space->len);
+    memcpy(candidates_raw(&candidates, candidates.len++), x_out,
+           candidates.width * sizeof *x_out);
+    for (; candidates.len < CANDIDATES; candidates.len++) {
         other.seed += 0x9e3779b97f4a7c15U;
-        if (fresh_point(&other, RNG_STARTUP, spots_raw(&spots, spots.len), NULL)
+        if (fresh_point(&other, RNG_STARTUP,
+                        candidates_raw(&candidates, candidates.len), NULL)
             != ERR_OK) {
             break;
         }
     }
-    take_farthest(request, &spots, x_out);
-    spots_fini(&spots);
+    take_farthest(request, &candidates, x_out);
+    candidates_fini(&candidates);
     return ERR_OK;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* explore.h – what `auto` does when its models have nothing new to suggest. */
+/* explore.h – exploration for `auto` when its models have nothing new to suggest. */
 #ifndef SAMPLERS_AUTO_EXPLORE_H
 #define SAMPLERS_AUTO_EXPLORE_H
 

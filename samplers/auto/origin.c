@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* origin.c – who made a point of `auto`, as a number and in words.
- * Owns nothing. Knows the layout of the cursor. Does not know who is asked when. */
+/* origin.c – packs the origin of a point into a cursor, and describes it. */
 #include "samplers/auto/origin.h"
 
 #include "base/assert.h"

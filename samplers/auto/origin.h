@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* origin.h – who made a point of `auto`, and why. It is kept in the cursor that is
- * stored with each trial, so that `explain` can say it years later.
- *
- * Values are part of stored sweeps: never renumber. */
+/* origin.h – which sampler made a point of `auto`, and why. It is stored in each
+ * trial's cursor, for `explain`. */
 #ifndef SAMPLERS_AUTO_ORIGIN_H
 #define SAMPLERS_AUTO_ORIGIN_H
 

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cma.c – the sampler `cmaes`: numbers from a normal distribution that learns its place
- * and shape from which trials were better, everything else from TPE.
- * Owns nothing. Knows the options and what to do with points that may not be suggested.
- * Does not know how the distribution learns (evolution.c) and from what (course.c).
- * docs/reference/samplers.md tells it in full. */
+/* cma.c – the `cmaes` sampler. Numeric parameters come from CMA-ES and all others from
+ * TPE. A point that is forbidden or was tried is redrawn. See
+ * docs/reference/samplers.md. */
 #include <math.h>
 #include <string.h>
 
@@ -18,8 +16,8 @@
 #include "samplers/walk.h"
 
 enum {
-    ROUNDS_MAX = 100,    /* points drawn to find one that may be suggested … */
-    ROUNDS_REST_MAX = 10 /* … and where TPE has to complete each */
+    ROUNDS_MAX = 100,   /* points drawn to find one that may be suggested … */
+    ROUNDS_TPE_MAX = 10 /* … and where TPE has to complete each */
 };
 
 /* Each round draws that much wider, so that what surrounds tried points is found. */
@@ -67,11 +65,11 @@ static const struct option_def options[] = {
 static_assert(ARRAY_LEN(options) == OPTION_NR, "an option has no description");
 
 /* Nothing is left to TPE. */
-static bool is_whole(const struct space *space)
+static bool is_all_numeric(const struct space *space)
 {
     for (size_t i = 0; i < space->len; i++) {
         bool fixed = space_cardinality(space, i) == 1 && space->params[i].when == NULL;
-        if (!fixed && !places_has(space, i)) {
+        if (!fixed && !coords_include(space, i)) {
             return false;
         }
     }
@@ -79,7 +77,7 @@ static bool is_whole(const struct space *space)
 }
 
 static enum err_code complete(const struct suggest_request *request,
-                              const struct course *course,
+                              const struct cma_state *cma,
                               const double *at,
                               uint64_t round,
                               double *x,
@@ -89,30 +87,30 @@ static enum err_code complete(const struct suggest_request *request,
     for (size_t i = 0; i < space->len; i++) {
         x[i] = space_snap(space, i, space->params[i].low);
     }
-    places_put(&course->places, at, x);
-    return is_whole(space) ? ERR_OK : rest_suggest(request, round, x, err);
+    coords_put(&cma->coords, at, x);
+    return is_all_numeric(space) ? ERR_OK : tpe_fill(request, round, x, err);
 }
 
 static enum err_code suggest_learned(const struct suggest_request *request,
-                                     struct course *course,
+                                     struct cma_state *cma,
                                      double *x,
                                      struct err *err)
 {
-    bool whole = is_whole(request->space);
-    size_t rounds = whole ? ROUNDS_MAX : ROUNDS_REST_MAX;
-    double *AUTO_FREE at = mem_alloc_array(course->places.dims, sizeof *at);
+    bool numeric = is_all_numeric(request->space);
+    size_t rounds = numeric ? ROUNDS_MAX : ROUNDS_TPE_MAX;
+    double *AUTO_FREE at = mem_alloc_array(cma->coords.dims, sizeof *at);
     struct rng rng =
         rng_stream(request->seed, request->trial, STR_LIT(""), RNG_CANDIDATES);
     double wider = 1;
-    if (course_doubts(course, request, x) && !space_is_forbidden(request->space, x)
+    if (cma_retest_point(cma, request, x) && !space_is_forbidden(request->space, x)
         && !suggest_is_tried(request, x)) {
         return ERR_OK;
     }
     for (size_t round = 0; round < rounds; round++) {
-        if (round > 0 || !course_rests(course, request->trial, at)) {
-            course_choose(course, wider, &rng, at);
+        if (round > 0 || !cma_sample_mean(cma, request->trial, at)) {
+            cma_choose(cma, wider, &rng, at);
         }
-        enum err_code code = complete(request, course, at, round, x, err);
+        enum err_code code = complete(request, cma, at, round, x, err);
         if (code != ERR_OK) {
             return code;
         }
@@ -130,7 +128,7 @@ static enum err_code suggest_learned(const struct suggest_request *request,
 static bool has_coordinates(const struct space *space)
 {
     for (size_t i = 0; i < space->len; i++) {
-        if (places_has(space, i)) {
+        if (coords_include(space, i)) {
             return true;
         }
     }
@@ -142,7 +140,7 @@ static enum err_code suggest_any(const struct suggest_request *request,
                                  double *x,
                                  struct err *err)
 {
-    const struct course_settings settings = {
+    const struct cma_settings settings = {
         .seed = request->seed,
         .population = (size_t)values[OPTION_POPULATION],
         .sigma = values[OPTION_SIGMA],
@@ -153,13 +151,13 @@ static enum err_code suggest_any(const struct suggest_request *request,
         return fresh_point(request, RNG_STARTUP, x, err);
     }
     if (request->history != NULL) {
-        return suggest_learned(request, course_follow(request, &settings), x, err);
+        return suggest_learned(request, cma_state_for(request, &settings), x, err);
     }
     struct history empty;
     history_init(&empty, request->space->len);
     struct suggest_request ask = *request;
     ask.history = &empty;
-    enum err_code code = suggest_learned(&ask, course_follow(&ask, &settings), x, err);
+    enum err_code code = suggest_learned(&ask, cma_state_for(&ask, &settings), x, err);
     history_fini(&empty);
     return code;
 }

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* coords.c – coordinates of points.
- * Owns the axes. Knows cells of stepped values. Does not know which trial was better.
- */
+/* coords.c – converts between parameter values and CMA-ES coordinates. */
 #include "samplers/cma/coords.h"
 
 #include <math.h>
@@ -9,8 +7,7 @@
 #include "base/mem.h"
 #include "samplers/cma/margin.h"
 
-/* A share of a range that nobody needs to know better, and one of a cell that hardly
- * reaches the next. */
+/* Widths at which a coordinate has converged, as shares of its range or of a cell. */
 #define LEAST_OF_RANGE 1e-9
 #define LEAST_OF_CELL  0.1
 /* The ends of the range are met up to rounding. */
@@ -20,7 +17,7 @@ enum {
     MARKS_MAX = 16 /* more would need too many trials to tell */
 };
 
-bool places_has(const struct space *space, size_t i)
+bool coords_include(const struct space *space, size_t i)
 {
     const struct param *param = &space->params[i];
     bool number = param->kind != PARAM_CHOICE || param->ordered;
@@ -29,69 +26,71 @@ bool places_has(const struct space *space, size_t i)
 
 static bool is_marked(const struct space *space, size_t i)
 {
-    return space->params[i].kind == PARAM_CHOICE && !places_has(space, i);
+    return space->params[i].kind == PARAM_CHOICE && !coords_include(space, i);
 }
 
-void places_init(struct places *places, const struct space *space)
+void coords_init(struct coords *coords, const struct space *space)
 {
-    *places = (struct places){
+    *coords = (struct coords){
         .axes = mem_alloc_array(space->len, sizeof(struct axis)),
         .least = mem_alloc_array(space->len, sizeof(double)),
         .stretch = mem_alloc_array(space->len, sizeof(double)),
     };
     for (size_t i = 0; i < space->len; i++) {
-        if (places_has(space, i)) {
+        if (coords_include(space, i)) {
             double levels = (double)space_cardinality(space, i);
-            places->least[places->dims] =
+            coords->least[coords->dims] =
                 levels > 0 ? LEAST_OF_CELL / levels : LEAST_OF_RANGE;
-            struct axis *axis = &places->axes[places->dims++];
+            struct axis *axis = &coords->axes[coords->dims++];
             axis_init(axis, space, i);
-            places->stepped = places->stepped || axis->kind == AXIS_STEPPED;
+            coords->stepped = coords->stepped || axis->kind == AXIS_STEPPED;
         }
     }
-    places->space = space;
+    coords->space = space;
     for (size_t i = 0; i < space->len; i++) {
-        places->marks += is_marked(space, i) ? space->params[i].items_len - 1 : 0;
+        coords->marks += is_marked(space, i) ? space->params[i].items_len - 1 : 0;
     }
-    places->marks = places->marks > MARKS_MAX ? 0 : places->marks;
-    places_reset(places);
+    coords->marks = coords->marks > MARKS_MAX ? 0 : coords->marks;
+    coords_reset(coords);
 }
 
-void places_mark(const struct places *places,
-                 const struct history *history,
-                 size_t row,
-                 double *marks_out)
+void coords_one_hot(const struct coords *coords,
+                    const struct history *history,
+                    size_t row,
+                    double *marks_out)
 {
-    const struct space *space = places->space;
+    const struct space *space = coords->space;
     size_t next = 0;
-    for (size_t i = 0; places->marks > 0 && i < space->len; i++) {
+    for (size_t i = 0; coords->marks > 0 && i < space->len; i++) {
         for (size_t k = 1; is_marked(space, i) && k < space->params[i].items_len; k++) {
             marks_out[next++] = history->x[i][row] == (double)k ? 1 : 0;
         }
     }
 }
 
-void places_reset(struct places *places)
+void coords_reset(struct coords *coords)
 {
-    for (size_t k = 0; k < places->dims; k++) {
-        places->stretch[k] = 1;
+    for (size_t k = 0; k < coords->dims; k++) {
+        coords->stretch[k] = 1;
     }
 }
 
-void places_fini(struct places *places)
+void coords_fini(struct coords *coords)
 {
-    for (size_t k = 0; k < places->dims; k++) {
-        axis_fini(&places->axes[k]);
+    for (size_t k = 0; k < coords->dims; k++) {
+        axis_fini(&coords->axes[k]);
     }
-    mem_free(places->axes);
-    mem_free(places->least);
-    mem_free(places->stretch);
+    mem_free(coords->axes);
+    mem_free(coords->least);
+    mem_free(coords->stretch);
 }
 
-bool places_know(const struct places *places, const struct history *history, size_t row)
+bool coords_defined(const struct coords *coords,
+                    const struct history *history,
+                    size_t row)
 {
-    for (size_t k = 0; k < places->dims; k++) {
-        const struct axis *axis = &places->axes[k];
+    for (size_t k = 0; k < coords->dims; k++) {
+        const struct axis *axis = &coords->axes[k];
         if (!axis_knows(axis, history->x[axis->param][row])) {
             return false;
         }
@@ -116,35 +115,35 @@ static double place_of(const struct axis *axis, double value)
     return within(lanes[0], 0, 1);
 }
 
-void places_of(const struct places *places,
+void coords_of(const struct coords *coords,
                const struct history *history,
                size_t row,
                double *at_out)
 {
-    for (size_t k = 0; k < places->dims; k++) {
-        const struct axis *axis = &places->axes[k];
+    for (size_t k = 0; k < coords->dims; k++) {
+        const struct axis *axis = &coords->axes[k];
         at_out[k] = place_of(axis, history->x[axis->param][row]);
     }
 }
 
-void places_snap(const struct places *places,
+void coords_snap(const struct coords *coords,
                  const struct evolution *evolution,
                  double *at)
 {
-    for (size_t k = 0; places->stepped && k < places->dims; k++) {
-        const struct axis *axis = &places->axes[k];
+    for (size_t k = 0; coords->stepped && k < coords->dims; k++) {
+        const struct axis *axis = &coords->axes[k];
         if (axis->kind == AXIS_STEPPED) {
             double mean = evolution->mean[k];
-            double tried = within(mean + places->stretch[k] * (at[k] - mean), 0, 1);
+            double tried = within(mean + coords->stretch[k] * (at[k] - mean), 0, 1);
             at[k] = place_of(axis, axis_value(axis, tried));
         }
     }
 }
 
-void places_put(const struct places *places, const double *at, double *x)
+void coords_put(const struct coords *coords, const double *at, double *x)
 {
-    for (size_t k = 0; k < places->dims; k++) {
-        x[places->axes[k].param] = axis_value(&places->axes[k], at[k]);
+    for (size_t k = 0; k < coords->dims; k++) {
+        x[coords->axes[k].param] = axis_value(&coords->axes[k], at[k]);
     }
 }
 
@@ -182,19 +181,19 @@ static double draw_within(struct cell cell, double mean, double width, struct rn
     return within(mean + side * width * within(z, from, to), cell.low, cell.high);
 }
 
-void places_spread(const struct places *places,
+void coords_spread(const struct coords *coords,
                    const struct evolution *evolution,
                    uint64_t seed,
                    uint64_t trial,
                    double *at)
 {
-    for (size_t k = 0; places->stepped && k < places->dims; k++) {
-        const struct axis *axis = &places->axes[k];
+    for (size_t k = 0; coords->stepped && k < coords->dims; k++) {
+        const struct axis *axis = &coords->axes[k];
         if (axis->kind != AXIS_STEPPED) {
             continue;
         }
         double mean = evolution->mean[k];
-        double stretch = places->stretch[k];
+        double stretch = coords->stretch[k];
         double width = stretch * evolution_width(evolution, k);
         struct str name = str_from(axis->space->params[axis->param].name);
         struct rng rng = rng_stream(seed, trial, name, RNG_SHIFT);
@@ -203,14 +202,14 @@ void places_spread(const struct places *places,
     }
 }
 
-void places_keep_margins(struct places *places, struct evolution *evolution)
+void coords_keep_margins(struct coords *coords, struct evolution *evolution)
 {
-    for (size_t k = 0; places->stepped && k < places->dims; k++) {
-        if (places->axes[k].kind == AXIS_STEPPED) {
-            struct cell cell = cell_at(&places->axes[k], evolution->mean[k]);
+    for (size_t k = 0; coords->stepped && k < coords->dims; k++) {
+        if (coords->axes[k].kind == AXIS_STEPPED) {
+            struct cell cell = cell_at(&coords->axes[k], evolution->mean[k]);
             double low = cell.low > EDGE ? cell.low : cell.high;
             double high = cell.high < 1 - EDGE ? cell.high : cell.low;
-            margin_keep(evolution, k, low, high, &places->stretch[k]);
+            margin_keep(evolution, k, low, high, &coords->stretch[k]);
         }
     }
 }

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* eigen.c – Jacobi's method: planes are turned, one after another in a fixed order,
- * until nothing is left beside the diagonal.
- * Owns nothing. Knows plane rotations. Does not know what the matrix means. */
+/* eigen.c – the cyclic Jacobi eigenvalue algorithm. */
 #include "samplers/cma/eigen.h"
 
 #include <float.h>
@@ -14,7 +12,7 @@ enum {
 };
 
 /* Two rows become a mixture of each other. */
-static void turn_rows(size_t n, double *p, double *q, double c, double s)
+static void rotate_rows(size_t n, double *p, double *q, double c, double s)
 {
     for (size_t i = 0; i < n; i++) {
         double at_p = p[i];
@@ -25,7 +23,7 @@ static void turn_rows(size_t n, double *p, double *q, double c, double s)
 }
 
 /* Makes a[p][q] zero; only rows p and q and the same columns change. */
-static void turn(size_t n, double *a, double *vectors, size_t p, size_t q)
+static void rotate(size_t n, double *a, double *vectors, size_t p, size_t q)
 {
     double *row_p = a + p * n;
     double *row_q = a + q * n;
@@ -37,7 +35,7 @@ static void turn(size_t n, double *a, double *vectors, size_t p, size_t q)
     t = half < 0 ? -t : t;
     double c = 1 / sqrt(t * t + 1);
     double s = t * c;
-    turn_rows(n, row_p, row_q, c, s);
+    rotate_rows(n, row_p, row_q, c, s);
     for (size_t i = 0; i < n; i++) {
         a[i * n + p] = row_p[i];
         a[i * n + q] = row_q[i];
@@ -46,7 +44,7 @@ static void turn(size_t n, double *a, double *vectors, size_t p, size_t q)
     row_q[q] = at_q + t * off;
     row_p[q] = 0;
     row_q[p] = 0;
-    turn_rows(n, vectors + p * n, vectors + q * n, c, s);
+    rotate_rows(n, vectors + p * n, vectors + q * n, c, s);
 }
 
 /* What is beside the diagonal no longer changes what is on it. */
@@ -55,19 +53,19 @@ static bool is_small(double off, double at_p, double at_q)
     return fabs(off) <= 0.5 * DBL_EPSILON * sqrt(fabs(at_p)) * sqrt(fabs(at_q));
 }
 
-/* Turns every plane once; false when none needed it. */
-static bool turn_all(size_t n, double *a, double *vectors)
+/* One sweep of rotations; false if none was needed. */
+static bool rotate_all(size_t n, double *a, double *vectors)
 {
-    bool turned = false;
+    bool rotated = false;
     for (size_t p = 0; p + 1 < n; p++) {
         for (size_t q = p + 1; q < n; q++) {
             if (!is_small(a[p * n + q], a[p * n + p], a[q * n + q])) {
-                turn(n, a, vectors, p, q);
-                turned = true;
+                rotate(n, a, vectors, p, q);
+                rotated = true;
             }
         }
     }
-    return turned;
+    return rotated;
 }
 
 void eigen_symmetric(size_t n, double *a, double *values, double *vectors)
@@ -77,7 +75,7 @@ void eigen_symmetric(size_t n, double *a, double *values, double *vectors)
         vectors[i * n + i] = 1;
     }
     size_t left = SWEEPS_MAX;
-    while (left > 0 && turn_all(n, a, vectors)) {
+    while (left > 0 && rotate_all(n, a, vectors)) {
         left--;
     }
     for (size_t i = 0; i < n; i++) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* eigen.h – eigenvalues and eigenvectors of a symmetric matrix, the same bits on every
- * machine: no library of linear algebra promises that. */
+/* eigen.h – eigendecomposition of a symmetric matrix. Unlike LAPACK, it gives the same
+ * bits on every machine. */
 #ifndef SAMPLERS_CMA_EIGEN_H
 #define SAMPLERS_CMA_EIGEN_H
 

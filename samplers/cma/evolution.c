@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* evolution.c – mean, step size and covariance.
- * Owns the distribution. Knows how a generation changes it. Does not know parameters,
- * values or when to begin again.
+/* evolution.c – the CMA-ES update of mean, step size and covariance.
  *
  * Names in the literature: population lambda, parents mu, mass mu_eff, rank_one c_1,
- * rank_mu c_mu, path_c c_c, path_sigma c_sigma, damping d_sigma. Points that were worse
- * than half of their generation count against their direction. */
+ * rank_mu c_mu, path_c c_c, path_sigma c_sigma, damping d_sigma. The worse half of a
+ * generation has negative weights (active CMA). */
 #include "samplers/cma/evolution.h"
 
 #include <math.h>
@@ -248,9 +246,9 @@ void evolution_draw(const struct evolution *evolution, struct rng *rng, double *
 
 /* ---- learning ---- */
 
-/* Where the covariance is a ball: y along each axis in units of its width. Returns the
- * squared length. */
-static double straighten(const struct evolution *e, const double *y, double *out)
+/* Writes y along each principal axis, in units of its width. Returns the squared
+ * length. */
+static double whiten(const struct evolution *e, const double *y, double *out)
 {
     size_t n = e->dims;
     double squares = 0;
@@ -271,7 +269,7 @@ static double straighten(const struct evolution *e, const double *y, double *out
 }
 
 /* Back to the coordinates' directions. */
-static void turn_back(const struct evolution *e, const double *straight, double *out)
+static void rotate_back(const struct evolution *e, const double *straight, double *out)
 {
     size_t n = e->dims;
     if (e->separable) {
@@ -312,8 +310,8 @@ static bool follow_sigma(struct evolution *e, const double *step, double *work)
     double *straight = work;
     double *back = work + e->dims;
     double squares = 0;
-    (void)straighten(e, step, straight);
-    turn_back(e, straight, back);
+    (void)whiten(e, step, straight);
+    rotate_back(e, straight, back);
     for (size_t i = 0; i < e->dims; i++) {
         e->path_sigma[i] = keep * e->path_sigma[i] + gain * back[i];
         squares += e->path_sigma[i] * e->path_sigma[i];
@@ -346,7 +344,7 @@ learn_covariance(struct evolution *e, const double *steps, bool steady, double *
         const double *y = steps + i * e->dims;
         double weight = rates->weight[i];
         if (weight < 0) {
-            weight *= n / (straighten(e, y, work) + 1e-8);
+            weight *= n / (whiten(e, y, work) + 1e-8);
         }
         if (weight != 0) {
             add_product(e, rates->rank_mu * weight, y);

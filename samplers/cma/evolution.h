@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* evolution.h – the normal distribution that CMA-ES draws points from, and how the best
- * of them move and shape it (Hansen, "The CMA evolution strategy: a tutorial", 2016).
+/* evolution.h – the search distribution of CMA-ES and its update (Hansen, "The CMA
+ * evolution strategy: a tutorial", 2016).
  *
- * It knows coordinates only, in which the space is about a unit cube, and of results
- * only which point is better than which.
- */
+ * It works in the unit cube, and uses only the ranking of points. */
 #ifndef SAMPLERS_CMA_EVOLUTION_H
 #define SAMPLERS_CMA_EVOLUTION_H
 
@@ -14,7 +12,7 @@
 
 #include "base/rng.h"
 
-/* How fast what is learned; follows from dimensions and population. */
+/* Learning rates; they follow from the dimensions and the population. */
 struct evolution_rates {
     double *weight; /* of each point of a generation, the best first; owned */
     size_t parents; /* the first so many of them move the mean */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* learning_rate.c – how much of a step is signal.
- * Owns the memory of steps. Knows their mean against their spread. Does not know where
- * they come from (evolution.c). */
+/* learning_rate.c – estimates the signal-to-noise ratio of updates and adapts their
+ * rates. */
 #include "samplers/cma/learning_rate.h"
 
 #include <math.h>
@@ -16,35 +15,35 @@
 #define SIGNAL     1.4 /* times the rate: the signal that keeps it */
 #define CHANGE     0.1 /* of the rate, at most */
 
-static void steps_init(struct calm_steps *steps, size_t len, double fade)
+static void steps_init(struct lra_steps *steps, size_t len, double fade)
 {
-    *steps = (struct calm_steps){ .len = len, .fade = fade, .rate = 1 };
+    *steps = (struct lra_steps){ .len = len, .fade = fade, .rate = 1 };
     steps->mean = mem_alloc_array(len, sizeof *steps->mean);
 }
 
-static void steps_reset(struct calm_steps *steps)
+static void steps_reset(struct lra_steps *steps)
 {
     memset(steps->mean, 0, steps->len * sizeof *steps->mean);
     steps->power = 0;
     steps->rate = 1;
 }
 
-void calm_init(struct calm *calm, size_t dims)
+void lra_init(struct lra *lra, size_t dims)
 {
-    steps_init(&calm->place, dims, PLACE_FADE);
-    steps_init(&calm->shape, dims * dims, SHAPE_FADE);
+    steps_init(&lra->place, dims, PLACE_FADE);
+    steps_init(&lra->shape, dims * dims, SHAPE_FADE);
 }
 
-void calm_fini(struct calm *calm)
+void lra_fini(struct lra *lra)
 {
-    mem_free(calm->place.mean);
-    mem_free(calm->shape.mean);
+    mem_free(lra->place.mean);
+    mem_free(lra->shape.mean);
 }
 
-void calm_reset(struct calm *calm)
+void lra_reset(struct lra *lra)
 {
-    steps_reset(&calm->place);
-    steps_reset(&calm->shape);
+    steps_reset(&lra->place);
+    steps_reset(&lra->shape);
 }
 
 static double smaller(double a, double b)
@@ -53,7 +52,7 @@ static double smaller(double a, double b)
 }
 
 /* Adds a step, measured as the old distribution sees it, and adapts the rate. */
-static void add_step(struct calm_steps *steps, const double *step)
+static void add_step(struct lra_steps *steps, const double *step)
 {
     double b = steps->fade;
     double length = 0;
@@ -113,31 +112,32 @@ static double *state_of(const struct evolution *e)
     return state;
 }
 
-/* Measures a step as the old distribution sees it; `seen` has room for the same. */
-static void see(size_t n, const double *root, const double *step, double *seen)
+/* Whitens a step with the old distribution; `whitened` has the same size. */
+static void
+whiten_step(size_t n, const double *root, const double *step, double *whitened)
 {
     double *AUTO_FREE half = mem_alloc_array(n * n, sizeof *half);
     for (size_t i = 0; i < n; i++) {
-        seen[i] = 0;
+        whitened[i] = 0;
         for (size_t j = 0; j < n; j++) {
-            seen[i] += root[i * n + j] * step[j];
+            whitened[i] += root[i * n + j] * step[j];
         }
     }
     multiply(n, root, step + n, half);
-    multiply(n, half, root, seen + n);
+    multiply(n, half, root, whitened + n);
     for (size_t i = 0; i < n * n; i++) {
-        seen[n + i] /= sqrt(2);
+        whitened[n + i] /= sqrt(2);
     }
 }
 
-void calm_learn(struct calm *calm, struct evolution *evolution, const double *points)
+void lra_learn(struct lra *lra, struct evolution *evolution, const double *points)
 {
     size_t n = evolution->dims;
     size_t len = n + n * n;
-    double before = calm->place.rate;
+    double before = lra->place.rate;
     ASSERT(!evolution->separable);
     double *AUTO_FREE root = mem_alloc_array(n * n, sizeof *root);
-    double *AUTO_FREE seen = mem_alloc_array(len, sizeof *seen);
+    double *AUTO_FREE whitened = mem_alloc_array(len, sizeof *whitened);
     double *AUTO_FREE old = state_of(evolution);
     inverse_root(evolution, root);
     evolution_learn(evolution, points);
@@ -145,12 +145,12 @@ void calm_learn(struct calm *calm, struct evolution *evolution, const double *po
     for (size_t i = 0; i < len; i++) {
         step[i] -= old[i];
     }
-    see(n, root, step, seen);
-    add_step(&calm->place, seen);
-    add_step(&calm->shape, seen + n);
+    whiten_step(n, root, step, whitened);
+    add_step(&lra->place, whitened);
+    add_step(&lra->shape, whitened + n);
     for (size_t i = 0; i < len; i++) {
-        old[i] += (i < n ? calm->place.rate : calm->shape.rate) * step[i];
+        old[i] += (i < n ? lra->place.rate : lra->shape.rate) * step[i];
     }
     evolution_move(evolution, old, old + n);
-    evolution->sigma *= before / calm->place.rate;
+    evolution->sigma *= before / lra->place.rate;
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* learning_rate.h – smaller steps where chance decides which point is better (Nomura,
+/* learning_rate.h – learning rate adaptation (LRA) for noisy objectives (Nomura,
  * Akimoto and Ono, "CMA-ES with learning rate adaptation", 2023).
  *
- * If generation after generation moves the distribution in the same direction, it
- * follows them in full; the more they contradict each other, the less. */
+ * Updates that agree from one generation to the next are applied in full. The more they
+ * contradict each other, the lower the rate. */
 #ifndef SAMPLERS_CMA_LEARNING_RATE_H
 #define SAMPLERS_CMA_LEARNING_RATE_H
 
@@ -12,7 +12,7 @@
 #include "samplers/cma/evolution.h"
 
 /* The recent steps of something, of len numbers. */
-struct calm_steps {
+struct lra_steps {
     size_t len;
     double *mean; /* faded; owned */
     double power; /* faded mean of their squared lengths */
@@ -20,18 +20,18 @@ struct calm_steps {
     double rate; /* how much of a step is taken, at most 1 */
 };
 
-struct calm {
-    struct calm_steps place, shape;
+struct lra {
+    struct lra_steps place, shape;
 };
 
 /* For distributions of so many dimensions whose covariance is no diagonal. */
-void calm_init(struct calm *calm, size_t dims);
-void calm_fini(struct calm *calm);
+void lra_init(struct lra *lra, size_t dims);
+void lra_fini(struct lra *lra);
 
 /* Forgets all steps. */
-void calm_reset(struct calm *calm);
+void lra_reset(struct lra *lra);
 
 /* As evolution_learn. */
-void calm_learn(struct calm *calm, struct evolution *evolution, const double *points);
+void lra_learn(struct lra *lra, struct evolution *evolution, const double *points);
 
 #endif

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* margin.c – chances on both sides of a cell.
- * Owns nothing. Knows normal distributions. Does not know which values the cells are
- * of.
- */
+/* margin.c – corrects the mean and the stretch of a stepped coordinate. */
 #include "samplers/cma/margin.h"
 
 #include "samplers/tpe/score.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* margin.h – the distribution keeps a chance to leave the cell of a stepped value
- * (Hamano and others, "CMA-ES with margin", 2022). Otherwise it may shrink within one
- * and never try the next. */
+/* margin.h – keeps a minimum probability of leaving the cell of a stepped value (Hamano
+ * and others, "CMA-ES with margin", 2022). Otherwise the distribution may shrink into
+ * one cell and never try its neighbours. */
 #ifndef SAMPLERS_CMA_MARGIN_H
 #define SAMPLERS_CMA_MARGIN_H
 

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* order.c – the order of trials.
- * Owns nothing. Knows states, losses and constraints. Does not know points, nor how
- * results with several objectives compare (core/pareto.h). */
+/* order.c – sorts trials by outcome, constraint violation and loss or Pareto rank. */
 #include "samplers/cma/order.h"
 
 #include <math.h>
@@ -93,7 +91,7 @@ static int compare(const void *a, const void *b)
 
 /* Finished trials with several objectives stand by fronts instead of the first loss. */
 static void
-place_fronts(const struct history *history, struct place *places, size_t len)
+rank_by_pareto(const struct history *history, struct place *places, size_t len)
 {
     size_t dims = 1 + history->more.objectives;
     double *AUTO_FREE values = mem_alloc_array(len * dims, sizeof *values);
@@ -126,7 +124,7 @@ void order_rows(const struct history *history, uint32_t *rows, size_t len)
         places[i] = place_of(history, rows[i]);
     }
     if (history->more.objectives > 0) {
-        place_fronts(history, places, len);
+        rank_by_pareto(history, places, len);
     }
     qsort(places, len, sizeof *places, compare);
     for (size_t i = 0; i < len; i++) {

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* runs.c – populations of runs.
- * Owns nothing. Knows the two rules. Does not know when a run is over (course.c). */
+/* runs.c – population size and step size after a restart. */
 #include "samplers/cma/runs.h"
 
 #include <math.h>

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* runs.h – where CMA-ES begins again when a run has found all that it can, and with how
- * many points a generation. */
+/* runs.h – the restart strategies of CMA-ES: IPOP and BIPOP. */
 #ifndef SAMPLERS_CMA_RUNS_H
 #define SAMPLERS_CMA_RUNS_H
 

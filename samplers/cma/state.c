@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* state.c – the pool, and when the distribution learns or begins.
- * Owns pool and distribution. Knows rows of a history. Does not know how a point is
- * learned from (evolution.c), guessed (guess.c) or ranked (order.c). */
+/* state.c – replays a history into CMA-ES: generations, restarts and noise detection.
+ */
 #include "samplers/cma/state.h"
 
 #include <math.h>
@@ -13,81 +12,81 @@
 #include "samplers/cma/order.h"
 
 enum {
-    /* More have a diagonal covariance: their number of trials would not do to learn a
-     * full one, and its cost grows with the cube. */
+    /* With more dimensions the covariance is diagonal: a full one needs too many
+     * trials, and cubic time. */
     FULL_MAX = 60,
     INSIDE_TIMES = 10, /* draws for each coordinate to find a place in the cube */
     KNOWN_SHARE = 10,  /* the best one in so many known trials tells where to begin */
     CHOICES = 3,       /* drawn for each trial, times the population */
-    CALM_FROM = 400,   /* trials of a run before smaller steps pay under noise */
-    LEVEL_TIMES = 2    /* generations that tell that the land is level */
+    LRA_FROM = 400,    /* trials of a run before smaller steps pay under noise */
+    LEVEL_TIMES = 2    /* generations of equal values that indicate a plateau */
 };
 
-/* Ranges, and how much longer than wide, no distribution needs to be. */
+/* Limits of the distribution's width, in ranges, and of the ratio of its axes. */
 #define WIDEST 1e4
 #define NEEDLE 1e7
 
 /* Spread around where it begins. */
 #define KNOWN_SIGMA 0.1
-/* With that much trust one trial makes a generation, below the other only a full one.
- */
+/* From TRUST_ENOUGH on, one real trial makes a generation; below TRUST_LEAST all must
+ * be real. */
 #define TRUST_ENOUGH 0.7
 #define TRUST_LEAST  0.2
 
 /* ---- places ---- */
 
 /* Beyond the first and the last of some steps there is still their cell. */
-static bool is_inside(const struct places *places, const double *at)
+static bool is_inside(const struct coords *coords, const double *at)
 {
-    for (size_t k = 0; k < places->dims; k++) {
-        if (!(at[k] >= 0 && at[k] <= 1) && places->axes[k].kind != AXIS_STEPPED) {
+    for (size_t k = 0; k < coords->dims; k++) {
+        if (!(at[k] >= 0 && at[k] <= 1) && coords->axes[k].kind != AXIS_STEPPED) {
             return false;
         }
     }
     return true;
 }
 
-void course_draw(const struct course *course,
-                 double wider,
-                 struct rng *rng,
-                 double *at_out)
+void cma_draw(const struct cma_state *cma,
+              double wider,
+              struct rng *rng,
+              double *at_out)
 {
-    size_t n = course->places.dims;
-    const double *mean = course->evolution.mean;
+    size_t n = cma->coords.dims;
+    const double *mean = cma->evolution.mean;
     size_t left = INSIDE_TIMES * n;
     do {
-        evolution_draw(&course->evolution, rng, at_out);
+        evolution_draw(&cma->evolution, rng, at_out);
         for (size_t k = 0; k < n; k++) {
             at_out[k] = mean[k] + wider * (at_out[k] - mean[k]);
         }
-    } while (!is_inside(&course->places, at_out) && left-- > 0);
+    } while (!is_inside(&cma->coords, at_out) && left-- > 0);
     for (size_t k = 0; k < n; k++) {
-        if (course->places.axes[k].kind != AXIS_STEPPED) {
+        if (cma->coords.axes[k].kind != AXIS_STEPPED) {
             at_out[k] = at_out[k] > 0 ? at_out[k] : 0;
             at_out[k] = at_out[k] < 1 ? at_out[k] : 1;
         }
     }
 }
 
-/* What it will be worth where it is really tried. */
-static double guess_at(struct course *course, const double *at, double *work)
+/* The prediction at the point that would be run, after rounding to steps. */
+static double predict_at(struct cma_state *cma, const double *at, double *work)
 {
-    memcpy(work, at, course->places.dims * sizeof *work);
-    places_snap(&course->places, &course->evolution, work);
-    return guess_value(&course->advice.guess, work, NULL);
+    memcpy(work, at, cma->coords.dims * sizeof *work);
+    coords_snap(&cma->coords, &cma->evolution, work);
+    return quadratic_value(&cma->surrogate.model, work, NULL);
 }
 
-void course_choose(struct course *course, double wider, struct rng *rng, double *at_out)
+void cma_choose(struct cma_state *cma, double wider, struct rng *rng, double *at_out)
 {
-    size_t n = course->places.dims;
-    bool guesses = course->advice.guess.kind != GUESS_NONE;
-    size_t draws = guesses ? CHOICES * course->evolution.population : 1;
+    size_t n = cma->coords.dims;
+    bool predicts = cma->surrogate.model.kind != QUADRATIC_NONE;
+    size_t draws = predicts ? CHOICES * cma->evolution.population : 1;
     double least = HUGE_VAL;
     double *AUTO_FREE at = mem_alloc_array(n, sizeof *at);
     for (size_t i = 0; i < draws; i++) {
-        course_draw(course, wider, rng, at);
-        places_snap(&course->places, &course->evolution, at);
-        double value = guesses ? guess_value(&course->advice.guess, at, NULL) : 0;
+        cma_draw(cma, wider, rng, at);
+        coords_snap(&cma->coords, &cma->evolution, at);
+        double value = predicts ? quadratic_value(&cma->surrogate.model, at, NULL) : 0;
         if (value < least || i == 0) {
             least = value;
             memcpy(at_out, at, n * sizeof *at);
@@ -104,49 +103,48 @@ static double value_of(const struct history *history, size_t row)
     return counts && isfinite(history->loss[row]) ? history->loss[row] : (double)NAN;
 }
 
-static void locate(const struct course *course,
+static void locate(const struct cma_state *cma,
                    const struct history *history,
                    uint32_t row,
                    double *at)
 {
     uint64_t trial = history->trial[row];
     trial += trial == HISTORY_PRIOR ? 1 + (uint64_t)row : 0;
-    places_of(&course->places, history, row, at);
-    places_spread(&course->places, &course->evolution, course->settings.seed, trial,
-                  at);
+    coords_of(&cma->coords, history, row, at);
+    coords_spread(&cma->coords, &cma->evolution, cma->settings.seed, trial, at);
 }
 
-struct guessed {
+struct predicted {
     double value;
     size_t place;
 };
 
 static int by_value(const void *a, const void *b)
 {
-    const struct guessed *x = a;
-    const struct guessed *y = b;
+    const struct predicted *x = a;
+    const struct predicted *y = b;
     if (x->value != y->value) {
         return x->value < y->value ? -1 : 1;
     }
     return x->place < y->place ? -1 : 1;
 }
 
-/* Adds drawn points to the `real` first, until they are a generation, and sorts all by
- * what they promise. */
-static void fill(struct course *course, size_t real, uint32_t row, double *points)
+/* Fills the generation after its `real` points with samples, and sorts all by their
+ * predictions. */
+static void fill(struct cma_state *cma, size_t real, uint32_t row, double *points)
 {
-    size_t n = course->places.dims;
-    size_t len = course->evolution.population;
-    struct guessed *AUTO_FREE order = mem_alloc_array(len, sizeof *order);
+    size_t n = cma->coords.dims;
+    size_t len = cma->evolution.population;
+    struct predicted *AUTO_FREE order = mem_alloc_array(len, sizeof *order);
     double *AUTO_FREE sorted = mem_alloc_array((len + 1) * n, sizeof *sorted);
     struct rng rng =
-        rng_stream(course->settings.seed, row, STR_LIT("generation"), RNG_CANDIDATES);
+        rng_stream(cma->settings.seed, row, STR_LIT("generation"), RNG_CANDIDATES);
     for (size_t i = 0; i < len; i++) {
         double *at = points + i * n;
         if (i >= real) {
-            course_draw(course, 1, &rng, at);
+            cma_draw(cma, 1, &rng, at);
         }
-        order[i] = (struct guessed){ guess_at(course, at, sorted), i };
+        order[i] = (struct predicted){ predict_at(cma, at, sorted), i };
     }
     qsort(order, len, sizeof *order, by_value);
     for (size_t i = 0; i < len; i++) {
@@ -155,73 +153,74 @@ static void fill(struct course *course, size_t real, uint32_t row, double *point
     memcpy(points, sorted, len * n * sizeof *points);
 }
 
-/* Values are hardly ranked by where the points lie, after as many trials as smaller
- * steps need to pay. */
-static bool is_lost(const struct course *course)
+/* The run is long enough for LRA, and the surrogate still cannot rank the trials. */
+static bool is_lost(const struct cma_state *cma)
 {
-    return !course->evolution.separable && course->run_trials >= CALM_FROM
-           && course->advice.trust < TRUST_LEAST;
+    return !cma->evolution.separable && cma->run_trials >= LRA_FROM
+           && cma->surrogate.trust < TRUST_LEAST;
 }
 
-static bool is_calm(const struct course *course)
+static bool uses_lra(const struct cma_state *cma)
 {
-    return course->noise == NOISE_FOUND && is_lost(course);
+    return cma->noise == NOISE_FOUND && is_lost(cma);
 }
 
-bool course_rests(const struct course *course, uint32_t trial, double *at_out)
+bool cma_sample_mean(const struct cma_state *cma, uint32_t trial, double *at_out)
 {
-    if (!is_calm(course) || trial % course->evolution.population != 0) {
+    if (!uses_lra(cma) || trial % cma->evolution.population != 0) {
         return false;
     }
-    for (size_t k = 0; k < course->places.dims; k++) {
-        double mean = course->evolution.mean[k];
+    for (size_t k = 0; k < cma->coords.dims; k++) {
+        double mean = cma->evolution.mean[k];
         at_out[k] = mean < 0 ? 0 : mean > 1 ? 1 : mean;
     }
     return true;
 }
 
-static void learn(struct course *course, const struct history *history, uint32_t row)
+static void learn(struct cma_state *cma, const struct history *history, uint32_t row)
 {
-    size_t n = course->places.dims;
-    size_t len = course->evolution.population;
+    size_t n = cma->coords.dims;
+    size_t len = cma->evolution.population;
     double *AUTO_FREE points = mem_alloc_array(len * n, sizeof *points);
-    order_rows(history, course->pool, course->pool_len);
-    for (size_t i = 0; i < course->pool_len; i++) {
-        locate(course, history, course->pool[i], points + i * n);
+    order_rows(history, cma->pool, cma->pool_len);
+    for (size_t i = 0; i < cma->pool_len; i++) {
+        locate(cma, history, cma->pool[i], points + i * n);
     }
-    if (course->pool_len < len) {
-        fill(course, course->pool_len, row, points);
+    if (cma->pool_len < len) {
+        fill(cma, cma->pool_len, row, points);
     }
-    if (is_calm(course)) {
-        calm_learn(&course->calm, &course->evolution, points);
+    if (uses_lra(cma)) {
+        lra_learn(&cma->lra, &cma->evolution, points);
     } else {
-        evolution_learn(&course->evolution, points);
+        evolution_learn(&cma->evolution, points);
     }
-    places_keep_margins(&course->places, &course->evolution);
+    coords_keep_margins(&cma->coords, &cma->evolution);
 }
 
 /* Trials that make a generation. */
-static size_t generation_of(const struct course *course)
+static size_t generation_of(const struct cma_state *cma)
 {
-    size_t all = course->evolution.population;
-    double doubt = (TRUST_ENOUGH - course->advice.trust) / (TRUST_ENOUGH - TRUST_LEAST);
-    if (course->advice.guess.kind == GUESS_NONE || doubt >= 1) {
+    size_t all = cma->evolution.population;
+    double distrust =
+        (TRUST_ENOUGH - cma->surrogate.trust) / (TRUST_ENOUGH - TRUST_LEAST);
+    if (cma->surrogate.model.kind == QUADRATIC_NONE || distrust >= 1) {
         return all;
     }
-    return doubt <= 0 ? 1 : 1 + (size_t)((double)(all - 1) * doubt);
+    return distrust <= 0 ? 1 : 1 + (size_t)((double)(all - 1) * distrust);
 }
 
-/* Of several objectives there is no one value to guess. */
-static void advise(struct course *course, const struct history *history, uint32_t row)
+/* The surrogate is only used with a single objective. */
+static void
+train_surrogate(struct cma_state *cma, const struct history *history, uint32_t row)
 {
     if (history->more.objectives > 0) {
         return;
     }
     double *AUTO_FREE at =
-        mem_alloc_array(course->places.dims + course->places.marks, sizeof *at);
-    places_of(&course->places, history, row, at);
-    places_mark(&course->places, history, row, at + course->places.dims);
-    advice_add(&course->advice, &course->evolution, at, value_of(history, row));
+        mem_alloc_array(cma->coords.dims + cma->coords.marks, sizeof *at);
+    coords_of(&cma->coords, history, row, at);
+    coords_one_hot(&cma->coords, history, row, at + cma->coords.dims);
+    cma_surrogate_add(&cma->surrogate, &cma->evolution, at, value_of(history, row));
 }
 
 /* ---- noise ---- */
@@ -244,16 +243,16 @@ static void point_of(const struct history *history, size_t row, double *x_out)
     }
 }
 
-bool course_doubts(const struct course *course,
-                   const struct suggest_request *request,
-                   double *x)
+bool cma_retest_point(const struct cma_state *cma,
+                      const struct suggest_request *request,
+                      double *x)
 {
-    if (course->doubted == NO_ROW || course->noise != NOISE_UNKNOWN) {
+    if (cma->retested == NO_ROW || cma->noise != NOISE_UNKNOWN) {
         return false;
     }
-    point_of(request->history, course->doubted, x);
+    point_of(request->history, cma->retested, x);
     for (size_t i = 0; i < request->open_len; i++) {
-        if (is_same(request->history, course->doubted,
+        if (is_same(request->history, cma->retested,
                     request->open + i * request->space->len)) {
             return false;
         }
@@ -261,67 +260,67 @@ bool course_doubts(const struct course *course,
     return true;
 }
 
-/* Once in a search a point is tried twice: rough land looks like noise, but there
- * smaller steps only cost time. */
+/* One point is run twice, because a rugged objective looks like noise, and LRA would
+ * only slow the search there. */
 static void
-look_for_noise(struct course *course, const struct history *history, uint32_t row)
+look_for_noise(struct cma_state *cma, const struct history *history, uint32_t row)
 {
-    if (course->noise != NOISE_UNKNOWN) {
+    if (cma->noise != NOISE_UNKNOWN) {
         return;
     }
-    if (course->doubted == NO_ROW) {
+    if (cma->retested == NO_ROW) {
         bool known = !isnan(value_of(history, row));
-        course->doubted = known && is_lost(course) ? row : NO_ROW;
+        cma->retested = known && is_lost(cma) ? row : NO_ROW;
         return;
     }
     double *AUTO_FREE x = mem_alloc_array(history->dims, sizeof *x);
     point_of(history, row, x);
-    if (is_same(history, course->doubted, x)) {
-        double again = value_of(history, row);
-        bool differs = !isnan(again) && again != history->loss[course->doubted];
-        course->noise = differs ? NOISE_FOUND : NOISE_NONE;
+    if (is_same(history, cma->retested, x)) {
+        double repeated = value_of(history, row);
+        bool differs = !isnan(repeated) && repeated != history->loss[cma->retested];
+        cma->noise = differs ? NOISE_FOUND : NOISE_NONE;
     }
 }
 
 /* ---- where to begin ---- */
 
 /* In the middle of the best of what is known, or of the cube. */
-static void begin(struct course *course, const struct history *history)
+static void begin(struct cma_state *cma, const struct history *history)
 {
-    size_t n = course->places.dims;
-    size_t len = course->known_len;
-    evolution_begin(&course->evolution, NULL, course->settings.sigma);
-    places_reset(&course->places);
-    advice_reset(&course->advice);
-    calm_reset(&course->calm);
+    size_t n = cma->coords.dims;
+    size_t len = cma->known_len;
+    evolution_begin(&cma->evolution, NULL, cma->settings.sigma);
+    coords_reset(&cma->coords);
+    cma_surrogate_reset(&cma->surrogate);
+    lra_reset(&cma->lra);
     if (len == 0) {
         return;
     }
     size_t best = len / KNOWN_SHARE < 2 ? 1 : len / KNOWN_SHARE;
-    uint32_t *AUTO_FREE rows = mem_dup(course->known, len * sizeof *rows);
+    uint32_t *AUTO_FREE rows = mem_dup(cma->known, len * sizeof *rows);
     double *AUTO_FREE at = mem_alloc_array(2 * n, sizeof *at);
     double *mean = at + n;
     order_rows(history, rows, len);
     for (size_t i = 0; i < best; i++) {
-        locate(course, history, rows[i], at);
+        locate(cma, history, rows[i], at);
         for (size_t k = 0; k < n; k++) {
             mean[k] += at[k] / (double)best;
         }
     }
-    evolution_begin(&course->evolution, mean, KNOWN_SIGMA);
-    size_t newest = course->advice.cap < len ? len - course->advice.cap : 0;
+    evolution_begin(&cma->evolution, mean, KNOWN_SIGMA);
+    size_t newest = cma->surrogate.cap < len ? len - cma->surrogate.cap : 0;
     for (size_t i = newest; i < len; i++) {
-        advise(course, history, course->known[i]);
+        train_surrogate(cma, history, cma->known[i]);
     }
 }
 
 /* ---- runs ---- */
 
 /* The points of a generation no longer differ where it matters. */
-static bool is_narrow(const struct course *course)
+static bool is_narrow(const struct cma_state *cma)
 {
-    for (size_t k = 0; k < course->places.dims; k++) {
-        if (evolution_width(&course->evolution, k) > course->places.least[k]) {
+    for (size_t k = 0; k < cma->coords.dims; k++) {
+        if (evolution_width(&cma->evolution, k) > cma->coords.least[k]) {
             return false;
         }
     }
@@ -341,72 +340,70 @@ static bool is_degenerate(const struct evolution *evolution)
     return !(evolution->sigma * widest < WIDEST) || !(widest < NEEDLE * narrowest);
 }
 
-/* The newest trials, more than a generation, are all worth the same. */
-static bool is_level(const struct course *course)
+/* The newest trials, more than a generation, have equal values. */
+static bool is_level(const struct cma_state *cma)
 {
-    return course->alike >= LEVEL_TIMES * course->evolution.population;
+    return cma->alike >= LEVEL_TIMES * cma->evolution.population;
 }
 
 /* All trials of the run failed. */
-static bool is_hopeless(const struct course *course)
+static bool is_hopeless(const struct cma_state *cma)
 {
-    return course->run_ended == 0
-           && course->run_trials >= course->evolution.population / 2;
+    return cma->run_ended == 0 && cma->run_trials >= cma->evolution.population / 2;
 }
 
-static void count(struct course *course, double value)
+static void count(struct cma_state *cma, double value)
 {
-    bool same = isnan(value) ? isnan(course->last) : value == course->last;
-    course->alike = same ? course->alike + 1 : 1;
-    course->last = value;
-    course->run_trials++;
-    course->run_ended += isnan(value) ? 0 : 1;
+    bool same = isnan(value) ? isnan(cma->last) : value == cma->last;
+    cma->alike = same ? cma->alike + 1 : 1;
+    cma->last = value;
+    cma->run_trials++;
+    cma->run_ended += isnan(value) ? 0 : 1;
 }
 
-/* Anywhere, with nothing learned. */
-static void begin_at_random(struct course *course, struct run run, struct rng *rng)
+/* Restarts from a random mean. */
+static void begin_at_random(struct cma_state *cma, struct run run, struct rng *rng)
 {
-    size_t n = course->places.dims;
+    size_t n = cma->coords.dims;
     double *AUTO_FREE mean = mem_alloc_array(n, sizeof *mean);
     for (size_t k = 0; k < n; k++) {
         mean[k] = rng_uniform(rng);
     }
-    evolution_fini(&course->evolution);
-    evolution_init(&course->evolution, n, run.population, n > FULL_MAX);
-    evolution_begin(&course->evolution, mean, run.sigma);
-    places_reset(&course->places);
-    advice_reset(&course->advice);
-    calm_reset(&course->calm);
-    course->pool =
-        mem_realloc_array(course->pool, run.population, sizeof *course->pool);
-    course->pool_len = 0;
-    course->run_trials = 0;
-    course->run_ended = 0;
-    course->alike = 0;
+    evolution_fini(&cma->evolution);
+    evolution_init(&cma->evolution, n, run.population, n > FULL_MAX);
+    evolution_begin(&cma->evolution, mean, run.sigma);
+    coords_reset(&cma->coords);
+    cma_surrogate_reset(&cma->surrogate);
+    lra_reset(&cma->lra);
+    cma->pool = mem_realloc_array(cma->pool, run.population, sizeof *cma->pool);
+    cma->pool_len = 0;
+    cma->run_trials = 0;
+    cma->run_ended = 0;
+    cma->alike = 0;
 }
 
 /* After the row that was added last. */
-static void go_on(struct course *course, const struct history *history, uint32_t row)
+static void advance(struct cma_state *cma, const struct history *history, uint32_t row)
 {
-    struct rng rng = rng_stream(course->settings.seed, row, STR_LIT("run"), RNG_SHIFT);
-    if (is_hopeless(course)) {
-        const struct run same = { .population = course->evolution.population,
-                                  .sigma = course->settings.sigma };
-        begin_at_random(course, same, &rng);
+    struct rng rng = rng_stream(cma->settings.seed, row, STR_LIT("run"), RNG_SHIFT);
+    if (is_hopeless(cma)) {
+        const struct run same = { .population = cma->evolution.population,
+                                  .sigma = cma->settings.sigma };
+        begin_at_random(cma, same, &rng);
         return;
     }
-    if (course->pool_len < generation_of(course)) {
+    if (cma->pool_len < generation_of(cma)) {
         return;
     }
-    bool over = is_narrow(course) || is_level(course);
+    bool over = is_narrow(cma) || is_level(cma);
     if (!over) {
-        learn(course, history, row);
-        over = is_degenerate(&course->evolution);
+        learn(cma, history, row);
+        over = is_degenerate(&cma->evolution);
     }
-    course->pool_len = 0;
-    if (over && course->settings.restarts != RUNS_NONE) {
-        uint64_t trials = course->run_trials;
-        begin_at_random(course, runs_next(&course->runs, trials, &rng), &rng);
+    cma->pool_len = 0;
+    if (over && cma->settings.restarts != RUNS_NONE) {
+        uint64_t trials = cma->run_trials;
+        begin_at_random(cma, runs_next(&cma->runs, trials, &rng), &rng);
     }
 }
 
@@ -426,113 +423,112 @@ forget(const struct history *history, uint32_t trial, uint32_t *rows, size_t *le
     }
 }
 
-static void remember(struct course *course, uint32_t row)
+static void remember(struct cma_state *cma, uint32_t row)
 {
-    if (course->known_len == course->known_cap) {
-        course->known_cap = course->known_cap < 16 ? 16 : 2 * course->known_cap;
-        course->known =
-            mem_realloc_array(course->known, course->known_cap, sizeof *course->known);
+    if (cma->known_len == cma->known_cap) {
+        cma->known_cap = cma->known_cap < 16 ? 16 : 2 * cma->known_cap;
+        cma->known = mem_realloc_array(cma->known, cma->known_cap, sizeof *cma->known);
     }
-    course->known[course->known_len++] = row;
+    cma->known[cma->known_len++] = row;
 }
 
-static void work_in(struct course *course, const struct history *history, uint32_t row)
+static void add_row(struct cma_state *cma, const struct history *history, uint32_t row)
 {
     uint32_t trial = history->trial[row];
-    bool early = trial == HISTORY_PRIOR || trial < course->settings.first;
-    forget(history, trial, course->pool, &course->pool_len);
-    if (!course->begun) {
-        forget(history, trial, course->known, &course->known_len);
+    bool early = trial == HISTORY_PRIOR || trial < cma->settings.first;
+    forget(history, trial, cma->pool, &cma->pool_len);
+    if (!cma->begun) {
+        forget(history, trial, cma->known, &cma->known_len);
     }
-    if (!order_counts(history, row) || !places_know(&course->places, history, row)) {
+    if (!order_counts(history, row) || !coords_defined(&cma->coords, history, row)) {
         return;
     }
-    if (early && !course->begun) {
-        remember(course, row);
+    if (early && !cma->begun) {
+        remember(cma, row);
         return;
     }
-    if (!course->begun) {
-        begin(course, history);
-        course->begun = true;
+    if (!cma->begun) {
+        begin(cma, history);
+        cma->begun = true;
     }
-    advise(course, history, row);
-    count(course, value_of(history, row));
-    look_for_noise(course, history, row);
-    course->pool[course->pool_len++] = row;
-    go_on(course, history, row);
+    train_surrogate(cma, history, row);
+    count(cma, value_of(history, row));
+    look_for_noise(cma, history, row);
+    cma->pool[cma->pool_len++] = row;
+    advance(cma, history, row);
 }
 
 /* ---- life ---- */
 
-static struct course *course_create(const struct space *space,
-                                    const struct course_settings *settings)
+static struct cma_state *state_create(const struct space *space,
+                                      const struct cma_settings *settings)
 {
-    struct course *course = mem_alloc(sizeof *course);
-    course->settings = *settings;
-    course->space = space;
-    course->doubted = NO_ROW;
-    places_init(&course->places, space);
-    size_t dims = course->places.dims;
+    struct cma_state *cma = mem_alloc(sizeof *cma);
+    cma->settings = *settings;
+    cma->space = space;
+    cma->retested = NO_ROW;
+    coords_init(&cma->coords, space);
+    size_t dims = cma->coords.dims;
     size_t population = settings->population;
     population = population == 0 ? evolution_population(dims) : population;
     population = population < 4 ? 4 : population;
-    evolution_init(&course->evolution, dims, population, dims > FULL_MAX);
-    advice_init(&course->advice, &course->evolution, course->places.marks);
-    calm_init(&course->calm, dims > FULL_MAX ? 0 : dims);
-    course->pool = mem_alloc_array(population, sizeof *course->pool);
-    course->runs = (struct runs){ .kind = settings->restarts,
-                                  .population = population,
-                                  .sigma = settings->sigma };
-    return course;
+    evolution_init(&cma->evolution, dims, population, dims > FULL_MAX);
+    cma_surrogate_init(&cma->surrogate, &cma->evolution, cma->coords.marks);
+    lra_init(&cma->lra, dims > FULL_MAX ? 0 : dims);
+    cma->pool = mem_alloc_array(population, sizeof *cma->pool);
+    cma->runs = (struct runs){ .kind = settings->restarts,
+                               .population = population,
+                               .sigma = settings->sigma };
+    return cma;
 }
 
-static void course_destroy(void *course)
+static void state_destroy(void *cma)
 {
-    struct course *c = course;
-    places_fini(&c->places);
+    struct cma_state *c = cma;
+    coords_fini(&c->coords);
     evolution_fini(&c->evolution);
-    calm_fini(&c->calm);
-    advice_fini(&c->advice);
+    lra_fini(&c->lra);
+    cma_surrogate_fini(&c->surrogate);
     mem_free(c->pool);
     mem_free(c->known);
     mem_free(c);
 }
 
-static bool is_of(const struct course *course,
+static bool is_of(const struct cma_state *cma,
                   const struct space *space,
-                  const struct course_settings *settings)
+                  const struct cma_settings *settings)
 {
-    const struct course_settings *own = &course->settings;
-    return course->space == space && own->seed == settings->seed
+    const struct cma_settings *own = &cma->settings;
+    return cma->space == space && own->seed == settings->seed
            && own->population == settings->population && own->sigma == settings->sigma
            && own->first == settings->first && own->restarts == settings->restarts;
 }
 
-struct course *course_follow(const struct suggest_request *request,
-                             const struct course_settings *settings)
+struct cma_state *cma_state_for(const struct suggest_request *request,
+                                const struct cma_settings *settings)
 {
     static const char owner;
     const struct history *history = request->history;
     ASSERT(history != NULL);
-    void **memo = history_memo(history, &owner, course_destroy);
-    struct course *course = *memo;
-    if (course != NULL
-        && (course->rows > request->history_len
-            || !is_of(course, request->space, settings))) {
-        course_destroy(course);
-        course = NULL;
+    void **memo = history_memo(history, &owner, state_destroy);
+    struct cma_state *cma = *memo;
+    if (cma != NULL
+        && (cma->rows > request->history_len
+            || !is_of(cma, request->space, settings))) {
+        state_destroy(cma);
+        cma = NULL;
     }
-    bool changed = course == NULL;
-    if (course == NULL) {
-        course = course_create(request->space, settings);
-        *memo = course;
+    bool changed = cma == NULL;
+    if (cma == NULL) {
+        cma = state_create(request->space, settings);
+        *memo = cma;
     }
-    while (course->rows < request->history_len) {
-        work_in(course, history, (uint32_t)course->rows++);
+    while (cma->rows < request->history_len) {
+        add_row(cma, history, (uint32_t)cma->rows++);
         changed = true;
     }
-    if (!course->begun && changed) {
-        begin(course, history);
+    if (!cma->begun && changed) {
+        begin(cma, history);
     }
-    return course;
+    return cma;
 }

@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* state.h – how far CMA-ES has come after the first rows of a history.
+/* state.h – the state of asynchronous CMA-ES after a prefix of a history.
  *
- * There is one distribution. Every trial that ends goes into a pool, from whatever
- * state of it the trial was drawn, and the distribution learns from the pool. So any
- * number of trials may be open, and none is wasted. A generation need not be full: the
- * better the values of points can be guessed, the fewer of them have to be tried.
+ * Each trial that ends joins a pool, whichever generation it was drawn from, and the
+ * distribution is updated from the pool. So any number of trials may be open, and none
+ * is wasted. The more accurate the surrogate, the fewer real trials a generation needs.
  *
- * The course follows from the rows in their order alone. It is kept with the history
- * (history_memo), so that only new rows are worked in.
- */
+ * The state depends only on the rows and their order. It is cached with the history
+ * (history_memo), so only new rows are processed. */
 #ifndef SAMPLERS_CMA_STATE_H
 #define SAMPLERS_CMA_STATE_H
 
@@ -25,7 +23,7 @@
 
 #define NO_ROW UINT32_MAX
 
-struct course_settings {
+struct cma_settings {
     uint64_t seed;
     size_t population; /* 0: what suits the number of dimensions */
     double sigma;      /* at first */
@@ -34,21 +32,21 @@ struct course_settings {
 };
 
 /* Whether the same point gives another value each time. */
-enum course_noise {
+enum cma_noise {
     NOISE_UNKNOWN,
     NOISE_NONE,
     NOISE_FOUND
 };
 
-struct course {
-    struct course_settings settings;
+struct cma_state {
+    struct cma_settings settings;
     const struct space *space;
     size_t rows; /* of the history that are worked in */
-    struct places places;
+    struct coords coords;
     struct evolution evolution;
-    struct advice advice;
-    struct calm calm; /* unless the covariance is a diagonal */
-    uint32_t *pool;   /* rows of the trials to learn from next; owned */
+    struct cma_surrogate surrogate;
+    struct lra lra; /* unless the covariance is a diagonal */
+    uint32_t *pool; /* rows of the trials to learn from next; owned */
     size_t pool_len;
     uint32_t *known; /* rows that tell where to begin; owned */
     size_t known_len, known_cap;
@@ -58,36 +56,32 @@ struct course {
     double last;         /* value of the newest trial; NaN: it has none */
     size_t alike;        /* so many of the newest have the same */
     bool begun;          /* a trial has ended that was drawn from the distribution */
-    uint32_t doubted; /* row of a trial whose point is to be tried again, to tell noise
-                         from rough land; NO_ROW: none */
-    enum course_noise noise;
+    uint32_t retested;   /* row whose point is rerun to detect noise; NO_ROW: none */
+    enum cma_noise noise;
 };
 
-/* The course after the rows that the request knows; belongs to the request's history,
- * which must be there, and is valid until the next call. There must be a coordinate. */
-struct course *course_follow(const struct suggest_request *request,
-                             const struct course_settings *settings);
+/* The state after the request's rows. It belongs to the request's history, which must
+ * not be NULL, and is valid until the next call. The space must have a coordinate. */
+struct cma_state *cma_state_for(const struct suggest_request *request,
+                                const struct cma_settings *settings);
 
 /* Whether the next trial should have the point of an earlier one, which is written to
  * x: a value for each parameter. */
-bool course_doubts(const struct course *course,
-                   const struct suggest_request *request,
-                   double *x);
+bool cma_retest_point(const struct cma_state *cma,
+                      const struct suggest_request *request,
+                      double *x);
 
 /* Draws a place in the unit cube, that much wider than the distribution is. */
-void course_draw(const struct course *course,
-                 double wider,
-                 struct rng *rng,
-                 double *at_out);
+void cma_draw(const struct cma_state *cma,
+              double wider,
+              struct rng *rng,
+              double *at_out);
 
-/* Where results are noisy, some trials are to be at the mean itself: no other place is
- * so likely to be good. Writes it then. */
-bool course_rests(const struct course *course, uint32_t trial, double *at_out);
+/* With noisy results, some trials run at the mean, the best estimate of the optimum.
+ * Writes it and returns true for those. */
+bool cma_sample_mean(const struct cma_state *cma, uint32_t trial, double *at_out);
 
-/* Draws some places and writes that which promises most. */
-void course_choose(struct course *course,
-                   double wider,
-                   struct rng *rng,
-                   double *at_out);
+/* Draws several points and writes the one with the best prediction. */
+void cma_choose(struct cma_state *cma, double wider, struct rng *rng, double *at_out);
 
 #endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* surrogate.c – the newest trials and what was guessed of them.
- * Owns both. Knows how guesses are judged. Does not know how they are made (guess.c).
- */
+/* surrogate.c – trains the quadratic model on the newest trials and measures its
+ * accuracy. */
 #include "samplers/cma/surrogate.h"
 
 #include <math.h>
@@ -10,32 +9,34 @@
 #include "base/mem.h"
 
 enum {
-    JUDGED_LEAST = 5 /* fewer pairs say nothing */
+    CHECKS_MIN = 5 /* fewer pairs say nothing */
 };
 
-void advice_init(struct advice *advice, const struct evolution *evolution, size_t marks)
+void cma_surrogate_init(struct cma_surrogate *surrogate,
+                        const struct evolution *evolution,
+                        size_t marks)
 {
-    *advice = (struct advice){ .len = 0 };
-    guess_init(&advice->guess, evolution, marks);
-    advice->cap = guess_trials(&advice->guess);
-    advice->points =
-        mem_alloc_array(advice->cap * (evolution->dims + marks), sizeof(double));
-    advice->values = mem_alloc_array(advice->cap, sizeof(double));
+    *surrogate = (struct cma_surrogate){ .len = 0 };
+    quadratic_init(&surrogate->model, evolution, marks);
+    surrogate->cap = quadratic_trials(&surrogate->model);
+    surrogate->points =
+        mem_alloc_array(surrogate->cap * (evolution->dims + marks), sizeof(double));
+    surrogate->values = mem_alloc_array(surrogate->cap, sizeof(double));
 }
 
-void advice_fini(struct advice *advice)
+void cma_surrogate_fini(struct cma_surrogate *surrogate)
 {
-    guess_fini(&advice->guess);
-    mem_free(advice->points);
-    mem_free(advice->values);
+    quadratic_fini(&surrogate->model);
+    mem_free(surrogate->points);
+    mem_free(surrogate->values);
 }
 
-void advice_reset(struct advice *advice)
+void cma_surrogate_reset(struct cma_surrogate *surrogate)
 {
-    advice->len = 0;
-    advice->judged_len = 0;
-    advice->trust = 0;
-    advice->guess.kind = GUESS_NONE;
+    surrogate->len = 0;
+    surrogate->checks_len = 0;
+    surrogate->trust = 0;
+    surrogate->model.kind = QUADRATIC_NONE;
 }
 
 static double sign(double v)
@@ -43,64 +44,68 @@ static double sign(double v)
     return (double)((v > 0) - (v < 0));
 }
 
-static double correlation(const struct judged *judged, size_t len)
+static double correlation(const struct check *checks, size_t len)
 {
     double sum = 0;
     for (size_t i = 0; i < len; i++) {
         for (size_t j = 0; j < i; j++) {
-            sum += sign(judged[i].guessed - judged[j].guessed)
-                   * sign(judged[i].was - judged[j].was);
+            sum += sign(checks[i].predicted - checks[j].predicted)
+                   * sign(checks[i].actual - checks[j].actual);
         }
     }
     return 2 * sum / (double)(len * (len - 1));
 }
 
-static void judge(struct advice *advice, const double *at, double value)
+static void
+check_prediction(struct cma_surrogate *surrogate, const double *at, double value)
 {
-    if (isnan(value) || advice->guess.kind == GUESS_NONE) {
+    if (isnan(value) || surrogate->model.kind == QUADRATIC_NONE) {
         return;
     }
-    if (advice->judged_len == ADVICE_JUDGED) {
-        advice->judged_len--;
-        memmove(advice->judged, advice->judged + 1,
-                advice->judged_len * sizeof(struct judged));
+    if (surrogate->checks_len == SURROGATE_CHECKS) {
+        surrogate->checks_len--;
+        memmove(surrogate->checks, surrogate->checks + 1,
+                surrogate->checks_len * sizeof(struct check));
     }
-    advice->judged[advice->judged_len++] =
-        (struct judged){ .guessed =
-                             guess_value(&advice->guess, at, at + advice->guess.dims),
-                         .was = value };
-    if (advice->judged_len >= JUDGED_LEAST) {
-        advice->trust = correlation(advice->judged, advice->judged_len);
+    surrogate->checks[surrogate->checks_len++] =
+        (struct check){ .predicted = quadratic_value(&surrogate->model, at,
+                                                     at + surrogate->model.dims),
+                        .actual = value };
+    if (surrogate->checks_len >= CHECKS_MIN) {
+        surrogate->trust = correlation(surrogate->checks, surrogate->checks_len);
     }
 }
 
-static void keep(struct advice *advice, size_t dims, const double *at, double value)
+static void
+keep(struct cma_surrogate *surrogate, size_t dims, const double *at, double value)
 {
-    if (advice->len == advice->cap) {
-        advice->len--;
-        memmove(advice->points, advice->points + dims,
-                advice->len * dims * sizeof(double));
-        memmove(advice->values, advice->values + 1, advice->len * sizeof(double));
+    if (surrogate->len == surrogate->cap) {
+        surrogate->len--;
+        memmove(surrogate->points, surrogate->points + dims,
+                surrogate->len * dims * sizeof(double));
+        memmove(surrogate->values, surrogate->values + 1,
+                surrogate->len * sizeof(double));
     }
-    memcpy(advice->points + advice->len * dims, at, dims * sizeof *at);
-    advice->values[advice->len++] = value;
+    memcpy(surrogate->points + surrogate->len * dims, at, dims * sizeof *at);
+    surrogate->values[surrogate->len++] = value;
 }
 
-void advice_add(struct advice *advice,
-                const struct evolution *evolution,
-                const double *at,
-                double value)
+void cma_surrogate_add(struct cma_surrogate *surrogate,
+                       const struct evolution *evolution,
+                       const double *at,
+                       double value)
 {
-    judge(advice, at, value);
-    keep(advice, evolution->dims + advice->guess.marks, at, value);
+    check_prediction(surrogate, at, value);
+    keep(surrogate, evolution->dims + surrogate->model.marks, at, value);
     double *AUTO_FREE values =
-        mem_dup(advice->values, advice->len * sizeof *advice->values);
+        mem_dup(surrogate->values, surrogate->len * sizeof *surrogate->values);
     double worst = -HUGE_VAL;
-    for (size_t i = 0; i < advice->len; i++) {
+    for (size_t i = 0; i < surrogate->len; i++) {
         worst = values[i] > worst ? values[i] : worst;
     }
-    for (size_t i = 0; i < advice->len; i++) {
+    for (size_t i = 0; i < surrogate->len; i++) {
         values[i] = isnan(values[i]) ? worst : values[i];
     }
-    guess_learn(&advice->guess, evolution, advice->points, values, advice->len);
+    quadratic_fit(&surrogate->model, evolution, surrogate->points, values,
+                  surrogate->len);
 }

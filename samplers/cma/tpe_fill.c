@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tpe_fill.c – TPE over a space in which every coordinate has one value.
- * Owns that space for a call. Knows how a parameter is tied to a value. Does not know
- * how TPE works.
+/* tpe_fill.c – runs TPE on a copy of the space in which each coordinate is fixed.
  *
- * So conditions see the coordinates as they will be, and TPE learns from all trials
- * which of the others go together. */
+ * Conditions thus see the final values of the coordinates, and TPE still learns from
+ * all trials. */
 #include "samplers/cma/tpe_fill.h"
 
 #include "base/mem.h"
@@ -26,10 +24,10 @@ static void tie(struct param *param, double v)
     }
 }
 
-enum err_code rest_suggest(const struct suggest_request *request,
-                           uint64_t round,
-                           double *x,
-                           struct err *err)
+enum err_code tpe_fill(const struct suggest_request *request,
+                       uint64_t round,
+                       double *x,
+                       struct err *err)
 {
     const struct space *space = request->space;
     struct param *AUTO_FREE params =
@@ -47,7 +45,7 @@ enum err_code rest_suggest(const struct suggest_request *request,
     ask.tried = NULL;
     ask.batch = NULL;
     for (size_t i = 0; i < space->len; i++) {
-        if (places_has(space, i)) {
+        if (coords_include(space, i)) {
             tie(&params[i], x[i]);
         }
     }
@@ -57,7 +55,7 @@ enum err_code rest_suggest(const struct suggest_request *request,
         return code;
     }
     for (size_t i = 0; i < space->len; i++) {
-        x[i] = places_has(space, i) ? x[i] : rest[i];
+        x[i] = coords_include(space, i) ? x[i] : rest[i];
     }
     return ERR_OK;
 }

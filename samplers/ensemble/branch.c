@@ -10,25 +10,25 @@
 /* -HUGE_VAL unless that observation is the best of its branch. */
 static double upper_bound(const struct ensemble_model *model, size_t best)
 {
-    const struct observations *seen = model->seen;
+    const struct observations *data = model->data;
     double started = 0;
     double ended = 0;
     double sum = 0;
     double squares = 1; /* few results spread like those of all branches */
-    for (size_t i = 0; i < seen->len; i++) {
-        if (!observations_same_branch(seen, best, seen->x, i)) {
+    for (size_t i = 0; i < data->len; i++) {
+        if (!observations_same_branch(data, best, data->x, i)) {
             continue;
         }
         started++;
-        if (i >= seen->ended) {
+        if (i >= data->ended) {
             continue;
         }
         if (model->means[i] > model->means[best]) {
             return -HUGE_VAL;
         }
         ended++;
-        sum += seen->y[i];
-        squares += seen->y[i] * seen->y[i];
+        sum += data->y[i];
+        squares += data->y[i] * data->y[i];
     }
     double variance = (squares - sum * sum / ended) / ended;
     return model->means[best] + OPTIMISM * sqrt(variance / started);
@@ -38,7 +38,7 @@ size_t branch_most_promising(const struct ensemble_model *model)
 {
     size_t chosen = 0;
     double most = -HUGE_VAL;
-    for (size_t i = 0; i < model->seen->ended; i++) {
+    for (size_t i = 0; i < model->data->ended; i++) {
         double bound = upper_bound(model, i);
         chosen = bound > most ? i : chosen;
         most = fmax(most, bound);

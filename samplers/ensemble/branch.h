@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* branch.h – which branch of a conditional space deserves another trial. A branch is a
- * set of active parameters, such as one family of models.
+/* branch.h – chooses which branch of a conditional space gets another trial. A branch
+ * is a set of active parameters, such as one model family.
  *
- * One model over all branches takes a family that is poor at most settings for a poor
- * family, although the ones that need tuning often win once they are tuned. */
+ * A single model over all branches dismisses a family that is poor at most settings,
+ * although such families often win once they are tuned. */
 #ifndef SAMPLERS_ENSEMBLE_BRANCH_H
 #define SAMPLERS_ENSEMBLE_BRANCH_H
 

@@ -40,7 +40,7 @@ static const struct variation wide = { .step = 0.3, .changes = 4 };
 
 struct proposer {
     const struct ensemble_model *model;
-    struct judge judge;
+    struct scorer scorer;
     struct rng rng;
     size_t branch; /* an observation whose branch all candidates must have */
     double *raw;   /* the best candidate so far, also with inactive parameters … */
@@ -50,7 +50,7 @@ struct proposer {
 
 static void vary(struct proposer *proposer, struct variation how, double *raw)
 {
-    const struct layout *layout = proposer->judge.layout;
+    const struct layout *layout = proposer->scorer.layout;
     struct rng *rng = &proposer->rng;
     size_t certain = (size_t)rng_below(rng, layout->dims);
     for (size_t d = 0; d < layout->dims; d++) {
@@ -79,8 +79,8 @@ static double edge_of(double coordinate)
 static double
 early_penalty(const struct proposer *proposer, struct matrix points, size_t i)
 {
-    const struct layout *layout = proposer->judge.layout;
-    double share = fmin(1, EDGE_RESULTS / (double)proposer->model->seen->ended);
+    const struct layout *layout = proposer->scorer.layout;
+    double share = fmin(1, EDGE_RESULTS / (double)proposer->model->data->ended);
     double sum = 0;
     for (size_t d = 0; d < layout->numbers; d++) {
         bool continuous = space_cardinality(layout->space, layout->axis_of[d]) == 0;
@@ -92,54 +92,57 @@ early_penalty(const struct proposer *proposer, struct matrix points, size_t i)
 static double
 branch_penalty(const struct proposer *proposer, struct matrix points, size_t i)
 {
-    const struct observations *seen = proposer->model->seen;
+    const struct observations *data = proposer->model->data;
     double sum = 0;
-    for (size_t d = 0; d < seen->numbers; d++) {
-        double best = seen->x.at[d * seen->x.stride + proposer->branch];
+    for (size_t d = 0; d < data->numbers; d++) {
+        double best = data->x.at[d * data->x.stride + proposer->branch];
         sum += fmax(0, edge_of(points.at[d * points.stride + i]) - edge_of(best));
     }
-    return observations_same_branch(seen, proposer->branch, points, i)
+    return observations_same_branch(data, proposer->branch, points, i)
                ? BRANCH_EDGE_PENALTY * sum
                : HUGE_VAL;
 }
 
 static double penalty(const struct proposer *proposer, struct matrix points, size_t i)
 {
-    if (observations_contain(proposer->model->seen, points, i)) {
+    if (observations_contain(proposer->model->data, points, i)) {
         return HUGE_VAL;
     }
     return proposer->branch == ANY_BRANCH ? early_penalty(proposer, points, i)
                                           : branch_penalty(proposer, points, i);
 }
 
-static void keep_best(struct proposer *proposer, struct spots *spots)
+static void keep_best(struct proposer *proposer, struct candidates *candidates)
 {
-    const struct layout *layout = proposer->judge.layout;
-    double *AUTO_FREE room = mem_alloc_array(layout->dims * spots->len, sizeof *room);
-    struct matrix points = { room, spots->len };
-    spots_judge(spots, &proposer->judge);
-    for (size_t i = 0; i < spots->len; i++) {
-        observations_encode(layout, spots_point(spots, i), points, i);
-        spots->worth[i] -= penalty(proposer, points, i);
+    const struct layout *layout = proposer->scorer.layout;
+    double *AUTO_FREE room =
+        mem_alloc_array(layout->dims * candidates->len, sizeof *room);
+    struct matrix points = { room, candidates->len };
+    candidates_score(candidates, &proposer->scorer);
+    for (size_t i = 0; i < candidates->len; i++) {
+        observations_encode(layout, candidates_point(candidates, i), points, i);
+        candidates->score[i] -= penalty(proposer, points, i);
     }
-    ensemble_model_rate(proposer->model, points, spots->worth);
-    size_t best = spots_best(spots);
-    if (spots->worth[best] > proposer->rating) {
-        proposer->rating = spots->worth[best];
-        memcpy(proposer->raw, spots_raw(spots, best), spots->width * sizeof(double));
-        memcpy(proposer->x, spots_point(spots, best), spots->width * sizeof(double));
+    ensemble_model_rate(proposer->model, points, candidates->score);
+    size_t best = candidates_best(candidates);
+    if (candidates->score[best] > proposer->rating) {
+        proposer->rating = candidates->score[best];
+        memcpy(proposer->raw, candidates_raw(candidates, best),
+               candidates->width * sizeof(double));
+        memcpy(proposer->x, candidates_point(candidates, best),
+               candidates->width * sizeof(double));
     }
 }
 
 /* The best observations of the branch, best first; gives their number. */
 static size_t choose_parents(const struct proposer *proposer, size_t out[PARENTS])
 {
-    const struct observations *seen = proposer->model->seen;
+    const struct observations *data = proposer->model->data;
     const double *means = proposer->model->means;
     size_t len = 0;
-    for (size_t i = 0; i < seen->ended; i++) {
+    for (size_t i = 0; i < data->ended; i++) {
         bool fits = proposer->branch == ANY_BRANCH
-                    || observations_same_branch(seen, proposer->branch, seen->x, i);
+                    || observations_same_branch(data, proposer->branch, data->x, i);
         if (!fits || (len == PARENTS && means[i] <= means[out[len - 1]])) {
             continue;
         }
@@ -152,17 +155,17 @@ static size_t choose_parents(const struct proposer *proposer, size_t out[PARENTS
     return len;
 }
 
-static void try_first(struct proposer *proposer, struct spots *spots)
+static void try_first(struct proposer *proposer, struct candidates *candidates)
 {
-    const struct suggest_request *request = proposer->judge.request;
+    const struct suggest_request *request = proposer->scorer.request;
     size_t parents[PARENTS];
     size_t len = choose_parents(proposer, parents);
-    for (spots->len = 0; spots->len < FIRST_CANDIDATES; spots->len++) {
-        double *raw = spots_raw(spots, spots->len);
-        bool inherits = spots->len >= RANDOM_CANDIDATES && len > 0;
+    for (candidates->len = 0; candidates->len < FIRST_CANDIDATES; candidates->len++) {
+        double *raw = candidates_raw(candidates, candidates->len);
+        bool inherits = candidates->len >= RANDOM_CANDIDATES && len > 0;
         size_t row =
-            inherits ? proposer->model->seen->rows[parents[spots->len % len]] : 0;
-        for (size_t p = 0; p < spots->width; p++) {
+            inherits ? proposer->model->data->rows[parents[candidates->len % len]] : 0;
+        for (size_t p = 0; p < candidates->width; p++) {
             double v = inherits ? request->history->x[p][row] : (double)NAN;
             raw[p] = isnan(v)
                          ? fresh_value(request->space, p, rng_uniform(&proposer->rng))
@@ -172,31 +175,31 @@ static void try_first(struct proposer *proposer, struct spots *spots)
             vary(proposer, wide, raw);
         }
     }
-    keep_best(proposer, spots);
+    keep_best(proposer, candidates);
 }
 
-static void refine(struct proposer *proposer, struct spots *spots)
+static void refine(struct proposer *proposer, struct candidates *candidates)
 {
-    for (spots->len = 0; spots->len < ROUND_CANDIDATES; spots->len++) {
-        double *raw = spots_raw(spots, spots->len);
+    for (candidates->len = 0; candidates->len < ROUND_CANDIDATES; candidates->len++) {
+        double *raw = candidates_raw(candidates, candidates->len);
         double step = 0.25 * logscale_exp(-2 * rng_uniform(&proposer->rng));
-        memcpy(raw, proposer->raw, spots->width * sizeof *raw);
+        memcpy(raw, proposer->raw, candidates->width * sizeof *raw);
         vary(proposer, (struct variation){ .step = step, .changes = 1 }, raw);
     }
-    keep_best(proposer, spots);
+    keep_best(proposer, candidates);
 }
 
 /* Every second trial goes to the most promising branch, if that is not the best one. */
 static size_t branch_for(const struct proposer *proposer)
 {
     size_t best[PARENTS] = { 0 };
-    if (proposer->judge.request->trial % 2 != 0) {
+    if (proposer->scorer.request->trial % 2 != 0) {
         return ANY_BRANCH;
     }
     size_t promising = branch_most_promising(proposer->model);
-    const struct observations *seen = proposer->model->seen;
+    const struct observations *data = proposer->model->data;
     (void)choose_parents(proposer, best);
-    return observations_same_branch(seen, promising, seen->x, best[0]) ? ANY_BRANCH
+    return observations_same_branch(data, promising, data->x, best[0]) ? ANY_BRANCH
                                                                        : promising;
 }
 
@@ -205,12 +208,12 @@ static bool propose(const struct suggest_request *request,
                     const struct ensemble_model *model,
                     double *x_out)
 {
-    struct chance chance;
-    struct spots spots;
+    struct success_model success;
+    struct candidates candidates;
     double *AUTO_FREE raw = mem_alloc_array(request->space->len, sizeof *raw);
     struct proposer proposer = {
         .model = model,
-        .judge = judge_of(request, layout, &chance),
+        .scorer = scorer_of(request, layout, &success),
         .rng = rng_stream(request->seed, request->trial, STR_LIT(""), RNG_CANDIDATES),
         .branch = ANY_BRANCH,
         .raw = raw,
@@ -218,34 +221,34 @@ static bool propose(const struct suggest_request *request,
     };
     proposer.x = x_out;
     proposer.branch = branch_for(&proposer);
-    spots_init(&spots, FIRST_CANDIDATES, request->space->len);
-    try_first(&proposer, &spots);
-    if (proposer.rating < -SPOTS_HOPELESS / 2 && proposer.branch != ANY_BRANCH) {
+    candidates_init(&candidates, FIRST_CANDIDATES, request->space->len);
+    try_first(&proposer, &candidates);
+    if (proposer.rating < -FAILURE_PENALTY / 2 && proposer.branch != ANY_BRANCH) {
         proposer.branch = ANY_BRANCH; /* all of that one was tried, or fails */
-        try_first(&proposer, &spots);
+        try_first(&proposer, &candidates);
     }
     for (size_t round = 0; round < ROUNDS && proposer.rating > -HUGE_VAL; round++) {
-        refine(&proposer, &spots);
+        refine(&proposer, &candidates);
     }
-    spots_fini(&spots);
+    candidates_fini(&candidates);
     return proposer.rating > -HUGE_VAL;
 }
 
 bool ensemble_suggest(const struct suggest_request *request, double *x_out)
 {
     struct layout layout;
-    struct observations seen;
+    struct observations data;
     bool found = false;
     layout_init(&layout, request->space);
-    observations_init(&seen, request, &layout, request->history_len, true);
-    if (seen.ended > 0 && layout.dims > 0) {
+    observations_init(&data, request, &layout, request->history_len, true);
+    if (data.ended > 0 && layout.dims > 0) {
         struct ensemble_model model;
-        ensemble_model_init(&model, &seen, posterior_kernels(request, &layout));
-        bool useful = seen.ended < SKILL_FROM || ensemble_model_skill(&model) > 0;
+        ensemble_model_init(&model, &data, posterior_kernels(request, &layout));
+        bool useful = data.ended < SKILL_FROM || ensemble_model_skill(&model) > 0;
         found = useful && model.len > 0 && propose(request, &layout, &model, x_out);
         ensemble_model_fini(&model);
     }
-    observations_fini(&seen);
+    observations_fini(&data);
     layout_fini(&layout);
     return found;
 }

@@ -20,18 +20,18 @@ static struct term term_of(const struct kernel *kernel, size_t d)
 }
 
 void kernel_between(const struct kernel *kernel,
-                    const struct observations *seen,
+                    const struct observations *data,
                     struct matrix points,
                     struct matrix out)
 {
-    for (size_t i = 0; i < seen->len * out.stride; i++) {
+    for (size_t i = 0; i < data->len * out.stride; i++) {
         out.at[i] = 1;
     }
-    for (size_t d = 0; d < seen->dims; d++) {
+    for (size_t d = 0; d < data->dims; d++) {
         struct term term = term_of(kernel, d);
         const double *restrict others = points.at + d * points.stride;
-        for (size_t i = 0; i < seen->len; i++) {
-            double here = seen->x.at[d * seen->x.stride + i];
+        for (size_t i = 0; i < data->len; i++) {
+            double here = data->x.at[d * data->x.stride + i];
             double *restrict row = out.at + i * out.stride;
             for (size_t j = 0; j < out.stride; j++) {
                 double q = (here - others[j]) * (here - others[j]);
@@ -42,15 +42,15 @@ void kernel_between(const struct kernel *kernel,
 }
 
 void kernel_update(struct kernel_change change,
-                   const struct observations *seen,
+                   const struct observations *data,
                    const double *before,
                    double *after_out)
 {
-    size_t n = seen->x.stride;
+    size_t n = data->x.stride;
     struct term from = term_of(change.from, change.d);
     struct term to = term_of(change.to, change.d);
-    const double *restrict x = seen->x.at + change.d * n;
-    for (size_t i = 0; i < seen->len; i++) {
+    const double *restrict x = data->x.at + change.d * n;
+    for (size_t i = 0; i < data->len; i++) {
         const double *restrict old = before + i * n;
         double *restrict row = after_out + i * n;
         for (size_t j = i / DENSE_TILE * DENSE_TILE; j < n; j++) {
@@ -62,31 +62,31 @@ void kernel_update(struct kernel_change change,
 }
 
 bool kernel_factor(const struct kernel *kernel,
-                   const struct observations *seen,
+                   const struct observations *data,
                    const double *correlations,
                    struct matrix factor_out,
                    double *z_out)
 {
-    size_t n = seen->x.stride;
+    size_t n = data->x.stride;
     double variance = logscale_exp(kernel->variance);
     double noise = logscale_exp(kernel->noise) + JITTER * variance;
     for (size_t i = 0; i < n; i++) {
         double *row = factor_out.at + i * n;
-        size_t end = i < seen->len ? seen->len : 0;
+        size_t end = i < data->len ? data->len : 0;
         for (size_t j = i / DENSE_TILE * DENSE_TILE; j < n; j++) {
             row[j] = j < end ? variance * correlations[i * n + j] : 0;
         }
-        row[i] = i < seen->len ? variance + noise + seen->noise[i] : 1;
-        z_out[i] = seen->y[i];
+        row[i] = i < data->len ? variance + noise + data->noise[i] : 1;
+        z_out[i] = data->y[i];
     }
     if (!dense_factor(dense_best(), n, factor_out)) {
         return false;
     }
-    for (size_t i = 0; i < seen->ended; i++) {
+    for (size_t i = 0; i < data->ended; i++) {
         const double *row = factor_out.at + i * n;
         double z = z_out[i] / row[i];
         z_out[i] = z;
-        for (size_t j = i + 1; j < seen->ended; j++) {
+        for (size_t j = i + 1; j < data->ended; j++) {
             z_out[j] -= z * row[j];
         }
     }

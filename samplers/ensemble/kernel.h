@@ -27,7 +27,7 @@ struct kernel {
 /* The correlation of each observation (rows of `out`) with each of the `points`, which
  * are as many columns as `out` has. */
 void kernel_between(const struct kernel *kernel,
-                    const struct observations *seen,
+                    const struct observations *data,
                     struct matrix points,
                     struct matrix out);
 
@@ -38,7 +38,7 @@ struct kernel_change {
     size_t d;
 };
 void kernel_update(struct kernel_change change,
-                   const struct observations *seen,
+                   const struct observations *data,
                    const double *before,
                    double *after_out);
 
@@ -46,7 +46,7 @@ void kernel_update(struct kernel_change change,
  * solution z of U'z = y, with 0 for those that have no target. False: rounding has made
  * the matrix singular. */
 bool kernel_factor(const struct kernel *kernel,
-                   const struct observations *seen,
+                   const struct observations *data,
                    const double *correlations,
                    struct matrix factor_out,
                    double *z_out);

@@ -20,33 +20,33 @@ static struct matrix matrix_alloc(size_t rows, size_t stride)
  * has the leave-one-out formula. */
 static void add_means(struct ensemble_model *model, struct member *member)
 {
-    const struct observations *seen = model->seen;
+    const struct observations *data = model->data;
     double noise = logscale_exp(member->kernel->noise);
-    for (size_t i = 0; i < seen->ended; i++) {
+    for (size_t i = 0; i < data->ended; i++) {
         const double *row = member->inverse.at + i * member->inverse.stride;
         double weight = 0;
         double precision = 0;
-        for (size_t j = i; j < seen->ended; j++) {
+        for (size_t j = i; j < data->ended; j++) {
             weight += row[j] * member->z[j];
             precision += row[j] * row[j];
         }
-        double mean = seen->y[i] - (noise + seen->noise[i]) * weight;
+        double mean = data->y[i] - (noise + data->noise[i]) * weight;
         member->best = fmax(member->best, mean);
         model->means[i] += mean / POSTERIOR_KERNELS;
-        model->held_out[i] += (seen->y[i] - weight / precision) / POSTERIOR_KERNELS;
+        model->held_out[i] += (data->y[i] - weight / precision) / POSTERIOR_KERNELS;
     }
 }
 
 static void add_member(struct ensemble_model *model, const struct kernel *kernel)
 {
-    const struct observations *seen = model->seen;
-    size_t n = seen->x.stride;
+    const struct observations *data = model->data;
+    size_t n = data->x.stride;
     double *AUTO_FREE room = mem_alloc_array(2 * n * n, sizeof *room);
     struct matrix square = { room, n };
     struct matrix factor = { room + n * n, n };
     double *z = mem_alloc_array(n, sizeof *z);
-    kernel_between(kernel, seen, seen->x, square);
-    if (!kernel_factor(kernel, seen, square.at, factor, z)) {
+    kernel_between(kernel, data, data->x, square);
+    if (!kernel_factor(kernel, data, square.at, factor, z)) {
         mem_free(z);
         return;
     }
@@ -58,13 +58,13 @@ static void add_member(struct ensemble_model *model, const struct kernel *kernel
 }
 
 void ensemble_model_init(struct ensemble_model *model,
-                         const struct observations *seen,
+                         const struct observations *data,
                          const struct kernel *kernels)
 {
     *model = (struct ensemble_model){
-        .seen = seen,
-        .means = mem_alloc_array(seen->ended, sizeof(double)),
-        .held_out = mem_alloc_array(seen->ended, sizeof(double)),
+        .data = data,
+        .means = mem_alloc_array(data->ended, sizeof(double)),
+        .held_out = mem_alloc_array(data->ended, sizeof(double)),
     };
     for (size_t k = 0; k < POSTERIOR_KERNELS; k++) {
         add_member(model, &kernels[k]);
@@ -83,32 +83,32 @@ void ensemble_model_fini(struct ensemble_model *model)
 
 double ensemble_model_skill(const struct ensemble_model *model)
 {
-    double len = (double)model->seen->ended;
+    double len = (double)model->data->ended;
     double mean = 0;
     double squares = 0;
     double covariance = 0;
-    for (size_t i = 0; i < model->seen->ended; i++) {
+    for (size_t i = 0; i < model->data->ended; i++) {
         mean += model->held_out[i] / len;
         squares += model->held_out[i] * model->held_out[i] / len;
-        covariance += model->held_out[i] * model->seen->y[i] / len;
+        covariance += model->held_out[i] * model->data->y[i] / len;
     }
     double variance = squares - mean * mean;
     return variance > 1e-12 ? covariance / sqrt(variance) : 0;
 }
 
-/* The factor that gp/news.h describes keeps the search from measuring noise. */
+/* The factor of gp/augmented_ei.h keeps the search from resampling noise. */
 static double improvement(const struct member *member, double mean, double variance)
 {
     double noise = logscale_exp(member->kernel->noise);
     variance = fmax(variance, 1e-12);
     double deviation = EXPLORATION * sqrt(variance);
-    return deviation * logscale_exp(excess_at((mean - member->best) / deviation).log)
+    return deviation * logscale_exp(log_ei_at((mean - member->best) / deviation).log)
            * (1 - sqrt(noise / (noise + variance)));
 }
 
-/* For DENSE_TILE points, whose correlations with the observations are `near`. */
+/* For DENSE_TILE points, given their correlations with the observations. */
 static void
-add_improvements(const struct member *member, struct matrix near, double *sums)
+add_improvements(const struct member *member, struct matrix correlations, double *sums)
 {
     const struct dense_ops *ops = dense_best();
     double size = logscale_exp(member->kernel->variance);
@@ -116,7 +116,7 @@ add_improvements(const struct member *member, struct matrix near, double *sums)
     double explained[DENSE_TILE] = { 0 };
     for (size_t i = 0; i < member->inverse.stride; i += DENSE_TILE) {
         double negated[DENSE_TILE][DENSE_TILE] = { { 0 } };
-        ops->tile(i + DENSE_TILE, matrix_from(member->inverse, 0, i), near,
+        ops->tile(i + DENSE_TILE, matrix_from(member->inverse, 0, i), correlations,
                   (struct matrix){ (double *)negated, DENSE_TILE });
         for (size_t r = 0; r < DENSE_TILE; r++) {
             for (size_t p = 0; p < DENSE_TILE; p++) {
@@ -137,15 +137,16 @@ void ensemble_model_rate(const struct ensemble_model *model,
 {
     size_t n = points.stride;
     double *AUTO_FREE sums = mem_alloc_array(n, sizeof *sums);
-    struct matrix near = matrix_alloc(model->seen->x.stride, n);
+    struct matrix correlations = matrix_alloc(model->data->x.stride, n);
     for (size_t k = 0; k < model->len; k++) {
-        kernel_between(model->members[k].kernel, model->seen, points, near);
+        kernel_between(model->members[k].kernel, model->data, points, correlations);
         for (size_t p = 0; p < n; p += DENSE_TILE) {
-            add_improvements(&model->members[k], matrix_from(near, 0, p), sums + p);
+            add_improvements(&model->members[k], matrix_from(correlations, 0, p),
+                             sums + p);
         }
     }
     for (size_t p = 0; p < n; p++) {
         ratings[p] += logscale_log(fmax(sums[p], 1e-300));
     }
-    mem_free(near.at);
+    mem_free(correlations.at);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* model.h – one Gaussian process for each kernel, and the improvement that they expect
- * on average. Open trials change no mean, but lower the variance around them. */
+/* model.h – one Gaussian process for each kernel, and their mean expected improvement.
+ * Open trials change no mean, but lower the variance around them. */
 #ifndef SAMPLERS_ENSEMBLE_MODEL_H
 #define SAMPLERS_ENSEMBLE_MODEL_H
 
@@ -14,7 +14,7 @@ struct member {
 };
 
 struct ensemble_model {
-    const struct observations *seen;
+    const struct observations *data;
     struct member members[POSTERIOR_KERNELS];
     size_t len;
     double *means;    /* by trial that has ended, averaged over the members */
@@ -23,7 +23,7 @@ struct ensemble_model {
 
 /* Members whose matrix is singular are left out, so there may be none. */
 void ensemble_model_init(struct ensemble_model *model,
-                         const struct observations *seen,
+                         const struct observations *data,
                          const struct kernel *kernels);
 void ensemble_model_fini(struct ensemble_model *model);
 

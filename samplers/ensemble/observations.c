@@ -42,33 +42,33 @@ void observations_encode(const struct layout *layout,
     }
 }
 
-bool observations_same_branch(const struct observations *seen,
+bool observations_same_branch(const struct observations *data,
                               size_t i,
                               struct matrix points,
                               size_t column)
 {
-    for (size_t d = 0; d < seen->dims; d++) {
+    for (size_t d = 0; d < data->dims; d++) {
         if ((points.at[d * points.stride + column] > -OBSERVATIONS_FAR)
-            != (seen->x.at[d * seen->x.stride + i] > -OBSERVATIONS_FAR)) {
+            != (data->x.at[d * data->x.stride + i] > -OBSERVATIONS_FAR)) {
             return false;
         }
     }
     return true;
 }
 
-bool observations_contain(const struct observations *seen,
+bool observations_contain(const struct observations *data,
                           struct matrix points,
                           size_t column)
 {
-    for (size_t i = 0; i < seen->len; i++) {
+    for (size_t i = 0; i < data->len; i++) {
         size_t d = 0;
-        while (d < seen->dims
+        while (d < data->dims
                && fabs(points.at[d * points.stride + column]
-                       - seen->x.at[d * seen->x.stride + i])
+                       - data->x.at[d * data->x.stride + i])
                       < RESOLUTION) {
             d++;
         }
-        if (d == seen->dims) {
+        if (d == data->dims) {
             return true;
         }
     }
@@ -151,21 +151,21 @@ static double gap_of(const double *sorted, size_t len)
     return gap;
 }
 
-static void set_targets(struct observations *seen, const struct history *history)
+static void set_targets(struct observations *data, const struct history *history)
 {
     double sorted[BEST_MAX + LATEST_MAX] = { 0 }; /* halved: differences may overflow */
     size_t len = 0;
-    for (size_t i = 0; i < seen->ended; i++) {
-        sorted[len] = history->loss[seen->rows[i]] / 2;
-        len += has_result(history, seen->rows[i]) && isfinite(sorted[len]) ? 1 : 0;
+    for (size_t i = 0; i < data->ended; i++) {
+        sorted[len] = history->loss[data->rows[i]] / 2;
+        len += has_result(history, data->rows[i]) && isfinite(sorted[len]) ? 1 : 0;
     }
     if (len == 0) {
         return;
     }
     sort_doubles(sorted, len);
     double gap = gap_of(sorted, len);
-    for (size_t i = 0; i < seen->ended; i++) {
-        size_t row = seen->rows[i];
+    for (size_t i = 0; i < data->ended; i++) {
+        size_t row = data->rows[i];
         bool known = has_result(history, row);
         double loss =
             known ? fmax(sorted[0], fmin(history->loss[row] / 2, sorted[len - 1]))
@@ -173,15 +173,15 @@ static void set_targets(struct observations *seen, const struct history *history
         double gaps = gap > 0 ? fmin((loss - sorted[0]) / gap, GAPS_MAX)
                       : known ? 0
                               : 1;
-        seen->y[i] = -logscale_log(1 + gaps / GAP_FACTOR);
-        seen->noise[i] = !known                                   ? MISSING_NOISE
+        data->y[i] = -logscale_log(1 + gaps / GAP_FACTOR);
+        data->noise[i] = !known                                   ? MISSING_NOISE
                          : history->step[row] == HISTORY_FORECAST ? FORECAST_NOISE
                                                                   : 0;
     }
-    standardize(seen->y, seen->ended);
+    standardize(data->y, data->ended);
 }
 
-void observations_init(struct observations *seen,
+void observations_init(struct observations *data,
                        const struct suggest_request *request,
                        const struct layout *layout,
                        size_t rows,
@@ -191,34 +191,34 @@ void observations_init(struct observations *seen,
     size_t open = !with_open                     ? 0
                   : request->open_len < OPEN_MAX ? request->open_len
                                                  : OPEN_MAX;
-    *seen = (struct observations){ .dims = layout->dims, .numbers = layout->numbers };
-    seen->rows = mem_alloc_array(BEST_MAX + LATEST_MAX, sizeof *seen->rows);
-    seen->ended = select_rows(history, rows, seen->rows);
-    seen->len = seen->ended + open;
-    size_t padded = dense_pad(seen->len);
-    seen->x =
-        (struct matrix){ mem_alloc_array(seen->dims * padded, sizeof(double)), padded };
-    seen->y = mem_alloc_array(padded, sizeof *seen->y);
-    seen->noise = mem_alloc_array(padded, sizeof *seen->noise);
+    *data = (struct observations){ .dims = layout->dims, .numbers = layout->numbers };
+    data->rows = mem_alloc_array(BEST_MAX + LATEST_MAX, sizeof *data->rows);
+    data->ended = select_rows(history, rows, data->rows);
+    data->len = data->ended + open;
+    size_t padded = dense_pad(data->len);
+    data->x =
+        (struct matrix){ mem_alloc_array(data->dims * padded, sizeof(double)), padded };
+    data->y = mem_alloc_array(padded, sizeof *data->y);
+    data->noise = mem_alloc_array(padded, sizeof *data->noise);
     double *AUTO_FREE x = mem_alloc_array(history->dims, sizeof *x);
-    for (size_t i = 0; i < seen->ended; i++) {
+    for (size_t i = 0; i < data->ended; i++) {
         for (size_t p = 0; p < history->dims; p++) {
-            x[p] = history->x[p][seen->rows[i]];
+            x[p] = history->x[p][data->rows[i]];
         }
-        observations_encode(layout, x, seen->x, i);
+        observations_encode(layout, x, data->x, i);
     }
     for (size_t i = 0; i < open; i++) {
         size_t at = request->open_len - open + i;
-        observations_encode(layout, request->open + at * history->dims, seen->x,
-                            seen->ended + i);
+        observations_encode(layout, request->open + at * history->dims, data->x,
+                            data->ended + i);
     }
-    set_targets(seen, history);
+    set_targets(data, history);
 }
 
-void observations_fini(struct observations *seen)
+void observations_fini(struct observations *data)
 {
-    mem_free(seen->x.at);
-    mem_free(seen->y);
-    mem_free(seen->noise);
-    mem_free(seen->rows);
+    mem_free(data->x.at);
+    mem_free(data->y);
+    mem_free(data->noise);
+    mem_free(data->rows);
 }

@@ -28,12 +28,12 @@ struct observations {
 
 /* Takes the best and the latest of the first `rows` rows of the request's history, at
  * least one of which has a result, and the latest open trials if `with_open`. */
-void observations_init(struct observations *seen,
+void observations_init(struct observations *data,
                        const struct suggest_request *request,
                        const struct layout *layout,
                        size_t rows,
                        bool with_open);
-void observations_fini(struct observations *seen);
+void observations_fini(struct observations *data);
 
 /* Writes the coordinates of the point x into a column of `out`. */
 void observations_encode(const struct layout *layout,
@@ -42,13 +42,13 @@ void observations_encode(const struct layout *layout,
                          size_t column);
 
 /* Whether a column of `points` has the same active parameters as observation i. */
-bool observations_same_branch(const struct observations *seen,
+bool observations_same_branch(const struct observations *data,
                               size_t i,
                               struct matrix points,
                               size_t column);
 
 /* Whether a column of `points` is practically one of the observations. */
-bool observations_contain(const struct observations *seen,
+bool observations_contain(const struct observations *data,
                           struct matrix points,
                           size_t column);
 

@@ -25,7 +25,7 @@ enum {
 #define NOISE_SLOPE 0.3
 
 struct chain {
-    const struct observations *seen;
+    const struct observations *data;
     struct rng rng;
     struct kernel kernel;
     double density;                  /* the log posterior there */
@@ -39,19 +39,19 @@ static double normal_log(double x, double mean, double sd)
     return -0.5 * (x - mean) * (x - mean) / (sd * sd);
 }
 
-static double strength_mean(const struct observations *seen)
+static double strength_mean(const struct observations *data)
 {
-    return -logscale_log((double)seen->dims);
+    return -logscale_log((double)data->dims);
 }
 
-static double log_prior(const struct observations *seen, const struct kernel *kernel)
+static double log_prior(const struct observations *data, const struct kernel *kernel)
 {
-    double mean = strength_mean(seen);
+    double mean = strength_mean(data);
     double over = kernel->noise - NOISE_MODE;
     double sum = normal_log(kernel->variance, VARIANCE_MEAN, VARIANCE_SD);
     sum += over > 0 ? normal_log(over, 0, NOISE_SD)
                     : -NOISE_SLOPE * (sqrt(1 + over * over) - 1);
-    for (size_t d = 0; d < seen->dims; d++) {
+    for (size_t d = 0; d < data->dims; d++) {
         sum += normal_log(kernel->strength[d], mean, STRENGTH_SD)
                + normal_log(kernel->length[d], LENGTH_MEAN, LENGTH_SD);
     }
@@ -62,11 +62,11 @@ static double log_posterior(struct chain *chain,
                             const struct kernel *kernel,
                             const double *correlations)
 {
-    const struct observations *seen = chain->seen;
-    if (!kernel_factor(kernel, seen, correlations, chain->factor, chain->z)) {
+    const struct observations *data = chain->data;
+    if (!kernel_factor(kernel, data, correlations, chain->factor, chain->z)) {
         return -HUGE_VAL;
     }
-    double sum = log_prior(seen, kernel);
+    double sum = log_prior(data, kernel);
     double product = 1; /* of a tile's diagonal, which saves logarithms */
     for (size_t i = 0; i < chain->factor.stride; i++) {
         sum -= 0.5 * chain->z[i] * chain->z[i];
@@ -101,7 +101,7 @@ move_dimension(struct chain *chain, size_t d, double strength, double length)
     struct kernel next = chain->kernel;
     next.strength[d] += strength;
     next.length[d] += length;
-    kernel_update((struct kernel_change){ &chain->kernel, &next, d }, chain->seen,
+    kernel_update((struct kernel_change){ &chain->kernel, &next, d }, chain->data,
                   chain->correlations, chain->proposed);
     consider(chain, &next, chain->proposed);
 }
@@ -109,14 +109,14 @@ move_dimension(struct chain *chain, size_t d, double strength, double length)
 /* More variance and less strength keep the main effects and weaken interactions. */
 static void move_interactions(struct chain *chain, double by)
 {
-    const struct observations *seen = chain->seen;
+    const struct observations *data = chain->data;
     struct kernel next = chain->kernel;
     next.variance += by;
-    for (size_t d = 0; d < seen->dims; d++) {
+    for (size_t d = 0; d < data->dims; d++) {
         next.strength[d] -= by;
     }
-    kernel_between(&next, seen, seen->x,
-                   (struct matrix){ chain->proposed, seen->x.stride });
+    kernel_between(&next, data, data->x,
+                   (struct matrix){ chain->proposed, data->x.stride });
     consider(chain, &next, chain->proposed);
 }
 
@@ -132,10 +132,10 @@ static void move_sizes(struct chain *chain, double variance, double noise)
 static void sweep(struct chain *chain)
 {
     struct rng *rng = &chain->rng;
-    for (size_t d = 0; d < chain->seen->dims; d++) {
+    for (size_t d = 0; d < chain->data->dims; d++) {
         move_dimension(chain, d, STRENGTH_SD * rng_normal(rng), 0);
     }
-    for (size_t d = 0; d < chain->seen->numbers; d++) {
+    for (size_t d = 0; d < chain->data->numbers; d++) {
         move_dimension(chain, d, 0, LENGTH_SD * rng_normal(rng));
     }
     move_sizes(chain, 0.6 * VARIANCE_SD * rng_normal(rng), 0);
@@ -144,22 +144,22 @@ static void sweep(struct chain *chain)
     move_sizes(chain, 0, NOISE_SD * rng_normal(rng));
 }
 
-static void draw(const struct observations *seen, struct rng rng, struct kernel *out)
+static void draw(const struct observations *data, struct rng rng, struct kernel *out)
 {
-    size_t n = seen->x.stride;
+    size_t n = data->x.stride;
     double *AUTO_FREE room = mem_alloc_array((3 * n + 1) * n, sizeof *room);
-    struct chain chain = { .seen = seen,
+    struct chain chain = { .data = data,
                            .rng = rng,
                            .kernel = { .variance = VARIANCE_MEAN, .noise = NOISE_MODE },
                            .correlations = room,
                            .proposed = room + n * n,
                            .factor = { room + 2 * n * n, n },
                            .z = room + 3 * n * n };
-    for (size_t d = 0; d < seen->dims; d++) {
-        chain.kernel.strength[d] = strength_mean(seen);
+    for (size_t d = 0; d < data->dims; d++) {
+        chain.kernel.strength[d] = strength_mean(data);
         chain.kernel.length[d] = LENGTH_MEAN;
     }
-    kernel_between(&chain.kernel, seen, seen->x,
+    kernel_between(&chain.kernel, data, data->x,
                    (struct matrix){ chain.correlations, n });
     chain.density = log_posterior(&chain, &chain.kernel, chain.correlations);
     for (size_t i = 0; i < BURN_IN + POSTERIOR_KERNELS; i++) {
@@ -203,11 +203,11 @@ const struct kernel *posterior_kernels(const struct suggest_request *request,
     struct cache *cache = *memo;
     size_t rows = rows_of_fit(request->history_len);
     if (cache->rows != rows || cache->seed != request->seed) {
-        struct observations seen;
-        observations_init(&seen, request, layout, rows, false);
-        draw(&seen, rng_stream(request->seed, rows, STR_LIT("kernel"), RNG_CANDIDATES),
+        struct observations data;
+        observations_init(&data, request, layout, rows, false);
+        draw(&data, rng_stream(request->seed, rows, STR_LIT("kernel"), RNG_CANDIDATES),
              cache->kernels);
-        observations_fini(&seen);
+        observations_fini(&data);
         cache->rows = rows;
         cache->seed = request->seed;
     }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* posterior.h – kernels drawn from their posterior. Fifty trials do not say which
- * parameters matter or how large the noise is, and a search that trusts one best fit
- * stops looking where that fit is wrong. */
+/* posterior.h – kernels sampled from their posterior. Fifty trials do not determine
+ * which parameters matter or how large the noise is, and a search that trusts a single
+ * fit stops exploring where that fit is wrong. */
 #ifndef SAMPLERS_ENSEMBLE_POSTERIOR_H
 #define SAMPLERS_ENSEMBLE_POSTERIOR_H
 

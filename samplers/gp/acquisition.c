@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* acquisition.c – expected improvements.
- * Owns nothing. Knows how expectations of several things join: their models are
- * independent, so they multiply. Does not know where points come from. */
+/* acquisition.c – combines expected improvement and feasibility. The models of the
+ * outputs are independent, so their factors multiply. */
 #include "samplers/gp/acquisition.h"
 
 #include <math.h>
@@ -13,51 +12,56 @@
 #include "samplers/gp/augmented_ei.h"
 #include "samplers/gp/log_ei.h"
 
-/* Of the means and deviations of all that is sought; `slopes` are by these. */
-static double promise_of(const struct promise *promise,
-                         const struct expected *expected,
-                         struct expected *slopes)
+/* The value for the predictions of all outputs; `slopes` are the derivatives by these.
+ */
+static double acquisition_of(const struct acquisition *acquisition,
+                             const struct gp_prediction *expected,
+                             struct gp_prediction *slopes)
 {
     double log = 0;
-    memset(slopes, 0, promise->objectives * sizeof *slopes);
-    if (promise->best > -HUGE_VAL && promise->objectives > 1) {
-        log = ray_gain(promise->ray, expected, slopes);
-    } else if (promise->best > -HUGE_VAL) {
+    memset(slopes, 0, acquisition->objectives * sizeof *slopes);
+    if (acquisition->best > -HUGE_VAL && acquisition->objectives > 1) {
+        log = ray_gain(acquisition->ray, expected, slopes);
+    } else if (acquisition->best > -HUGE_VAL) {
         double size = expected[0].deviation;
-        struct excess above = excess_at((expected[0].mean - promise->best) / size);
+        struct log_ei above = log_ei_at((expected[0].mean - acquisition->best) / size);
         double slope = 0;
         log = above.log + logscale_log(size)
-              + news_log(size, promise->processes->noise, &slope);
+              + augmented_ei_log_factor(size, acquisition->processes->noise, &slope);
         slopes[0].mean = above.by_mean / size;
         slopes[0].deviation = above.by_deviation / size + slope;
     }
-    expected += promise->objectives;
-    slopes += promise->objectives;
-    for (size_t k = 0; k < promise->constraints; k++) {
+    expected += acquisition->objectives;
+    slopes += acquisition->objectives;
+    for (size_t k = 0; k < acquisition->constraints; k++) {
         double slope = 0;
-        double z = (expected[k].mean - promise->holds[k]) / expected[k].deviation;
-        log += excess_log_below(z, &slope);
+        double z =
+            (expected[k].mean - acquisition->thresholds[k]) / expected[k].deviation;
+        log += log_normal_cdf(z, &slope);
         slopes[k].mean = slope / expected[k].deviation;
         slopes[k].deviation = -z * slope / expected[k].deviation;
     }
     return log;
 }
 
-double promise_at(const struct promise *promise, const double *place, double *slope_out)
+double acquisition_at(const struct acquisition *acquisition,
+                      const double *place,
+                      double *slope_out)
 {
-    struct expected expected[RESULTS_MAX] = { { 0 } };
-    struct expected by[RESULTS_MAX];
-    size_t sought = promise->objectives + promise->constraints;
-    size_t dims = promise->processes->dims;
-    size_t numbers = promise->processes->points.numbers;
-    double *AUTO_FREE slopes = mem_alloc_array(2 * sought * dims, sizeof *slopes);
-    for (size_t k = 0; k < sought; k++) {
+    struct gp_prediction expected[RESULTS_MAX] = { { 0 } };
+    struct gp_prediction by[RESULTS_MAX];
+    size_t output = acquisition->objectives + acquisition->constraints;
+    size_t dims = acquisition->processes->dims;
+    size_t numbers = acquisition->processes->points.numbers;
+    double *AUTO_FREE slopes = mem_alloc_array(2 * output * dims, sizeof *slopes);
+    for (size_t k = 0; k < output; k++) {
         double *slope = slopes + 2 * k * dims;
-        expected[k] = process_at(&promise->processes[k], place, slope, slope + dims);
+        expected[k] =
+            process_at(&acquisition->processes[k], place, slope, slope + dims);
     }
-    double log = promise_of(promise, expected, by);
+    double log = acquisition_of(acquisition, expected, by);
     memset(slope_out, 0, numbers * sizeof *slope_out);
-    for (size_t k = 0; k < sought; k++) {
+    for (size_t k = 0; k < output; k++) {
         const double *slope = slopes + 2 * k * dims;
         for (size_t d = 0; d < numbers; d++) {
             slope_out[d] += by[k].mean * slope[d] + by[k].deviation * slope[dims + d];
@@ -66,22 +70,22 @@ double promise_at(const struct promise *promise, const double *place, double *sl
     return log;
 }
 
-void promise_at_many(const struct promise *promise,
-                     size_t n,
-                     struct matrix places,
-                     double *out)
+void acquisition_at_many(const struct acquisition *acquisition,
+                         size_t n,
+                         struct matrix places,
+                         double *out)
 {
-    struct expected expected[RESULTS_MAX] = { { 0 } };
-    struct expected by[RESULTS_MAX];
-    size_t sought = promise->objectives + promise->constraints;
-    struct expected *AUTO_FREE all = mem_alloc_array(sought * n, sizeof *all);
-    for (size_t k = 0; k < sought; k++) {
-        process_at_many(&promise->processes[k], n, places, all + k * n);
+    struct gp_prediction expected[RESULTS_MAX] = { { 0 } };
+    struct gp_prediction by[RESULTS_MAX];
+    size_t output = acquisition->objectives + acquisition->constraints;
+    struct gp_prediction *AUTO_FREE all = mem_alloc_array(output * n, sizeof *all);
+    for (size_t k = 0; k < output; k++) {
+        process_at_many(&acquisition->processes[k], n, places, all + k * n);
     }
     for (size_t i = 0; i < n; i++) {
-        for (size_t k = 0; k < sought; k++) {
+        for (size_t k = 0; k < output; k++) {
             expected[k] = all[k * n + i];
         }
-        out[i] = promise_of(promise, expected, by);
+        out[i] = acquisition_of(acquisition, expected, by);
     }
 }

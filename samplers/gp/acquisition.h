@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* acquisition.h – how much is to be gained at a point: the logarithm of the expected
- * improvement, times the probability that every constraint holds.
- */
+/* acquisition.h – the acquisition function: the logarithm of the expected improvement
+ * times the probability that all constraints are satisfied. */
 #ifndef SAMPLERS_GP_ACQUISITION_H
 #define SAMPLERS_GP_ACQUISITION_H
 
@@ -10,23 +9,23 @@
 #include "samplers/gp/process.h"
 #include "samplers/gp/ray.h"
 
-struct promise {
+struct acquisition {
     const struct process *processes; /* of each objective, then of each constraint */
     size_t objectives, constraints;
-    const double *holds;   /* by constraint: from which worth on it holds */
-    double best;           /* what is to be improved on; -infinite: no trial kept all
-                              constraints, so any that does will be an improvement */
-    const struct ray *ray; /* the same for several objectives, beside `best` */
+    const double *thresholds; /* by constraint: the least target that satisfies it */
+    double best;              /* the incumbent; -infinity: no trial is feasible yet */
+    const struct ray *ray;    /* the same for several objectives, beside `best` */
 };
 
 /* At one place; its derivatives by the place's numbers are written, too. */
-double
-promise_at(const struct promise *promise, const double *place, double *slope_out);
+double acquisition_at(const struct acquisition *acquisition,
+                      const double *place,
+                      double *slope_out);
 
 /* At each of n places, n padded: one row a dimension, one column a place. */
-void promise_at_many(const struct promise *promise,
-                     size_t n,
-                     struct matrix places,
-                     double *out);
+void acquisition_at_many(const struct acquisition *acquisition,
+                         size_t n,
+                         struct matrix places,
+                         double *out);
 
 #endif

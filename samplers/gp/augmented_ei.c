@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* augmented_ei.c – see news.h.
- * Owns nothing. Knows one formula. */
+/* augmented_ei.c – the noise factor of the augmented expected improvement. */
 #include "samplers/gp/augmented_ei.h"
 
 #include <math.h>
 
 #include "core/spec/logscale.h"
 
-/* Of values with variance 1. Less than this is what the model misses of an exact
- * function: there it is right to look ever closer to the best. */
+/* For targets with variance 1. Less noise than this is misfit of a deterministic
+ * function, where sampling ever closer to the best point is right. */
 #define NOISE_LEAST 0.05
 
-double news_log(double deviation, double noise, double *slope_out)
+double augmented_ei_log_factor(double deviation, double noise, double *slope_out)
 {
     if (noise < NOISE_LEAST) {
         *slope_out = 0;
@@ -19,8 +18,8 @@ double news_log(double deviation, double noise, double *slope_out)
     }
     double ratio = deviation * deviation / noise;
     double root = sqrt(1 + ratio);
-    double news =
+    double factor =
         ratio / (root * (1 + root)); /* 1 - 1 / root, also where that is tiny */
-    *slope_out = deviation / (noise * root * root * root * news);
-    return logscale_log(news);
+    *slope_out = deviation / (noise * root * root * root * factor);
+    return logscale_log(factor);
 }

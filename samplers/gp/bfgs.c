@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* bfgs.c – Broyden, Fletcher, Goldfarb and Shanno's method in a box.
- * Owns the estimate of the inverse curvature. Knows slopes. Does not know the function.
+/* bfgs.c – BFGS with bound constraints and a backtracking line search.
  *
- * A coordinate at a bound that the slope pushes outwards stands still for a step. A
- * step that does not help is halved; when none helps, the next one goes straight
- * downhill, once. */
+ * A coordinate at a bound is held for a step if the gradient points outwards. If the
+ * line search fails, steepest descent is tried once. */
 #include "samplers/gp/bfgs.h"
 
 #include <math.h>
@@ -17,19 +15,20 @@ enum {
     HALVES_MAX = 20
 };
 
-/* A gain below this share of the value is none. */
+/* Stop when the relative improvement is below this. */
 #define GAIN_LEAST 2.2e-9
-/* So much of what the slope promises must come true. */
-#define PROMISE_KEPT 1e-4
+/* Sufficient decrease: the share of the predicted improvement that a step must achieve.
+ */
+#define ARMIJO 1e-4
 
-struct hike {
-    const struct descent *descent;
+struct bfgs {
+    const struct bfgs_problem *problem;
     double *x, *slope;           /* here */
     double *next_x, *next_slope; /* where the step leads */
     double *step;
-    double *bend;  /* the inverse curvature, len * len … */
-    double *along; /* … and room for its product with a vector */
-    bool fresh;    /* nothing is known of it */
+    double *inverse_hessian; /* len * len */
+    double *along;           /* scratch: its product with a vector */
+    bool fresh;              /* there is no estimate of the Hessian yet */
 };
 
 static double dot(size_t n, const double *a, const double *b)
@@ -41,65 +40,65 @@ static double dot(size_t n, const double *a, const double *b)
     return sum;
 }
 
-static double clip(const struct descent *descent, size_t i, double x)
+static double clip(const struct bfgs_problem *problem, size_t i, double x)
 {
-    x = x > descent->low[i] ? x : descent->low[i];
-    return x < descent->high[i] ? x : descent->high[i];
+    x = x > problem->low[i] ? x : problem->low[i];
+    return x < problem->high[i] ? x : problem->high[i];
 }
 
-static bool is_level(const struct hike *hike)
+static bool has_converged(const struct bfgs *bfgs)
 {
-    for (size_t i = 0; i < hike->descent->len; i++) {
-        double there = clip(hike->descent, i, hike->x[i] - hike->slope[i]);
-        if (fabs(there - hike->x[i]) > hike->descent->level) {
+    for (size_t i = 0; i < bfgs->problem->len; i++) {
+        double there = clip(bfgs->problem, i, bfgs->x[i] - bfgs->slope[i]);
+        if (fabs(there - bfgs->x[i]) > bfgs->problem->tolerance) {
             return false;
         }
     }
     return true;
 }
 
-static bool is_held(const struct hike *hike, size_t i)
+static bool is_at_bound(const struct bfgs *bfgs, size_t i)
 {
-    const struct descent *descent = hike->descent;
-    return (hike->x[i] <= descent->low[i] && hike->slope[i] > 0)
-           || (hike->x[i] >= descent->high[i] && hike->slope[i] < 0);
+    const struct bfgs_problem *problem = bfgs->problem;
+    return (bfgs->x[i] <= problem->low[i] && bfgs->slope[i] > 0)
+           || (bfgs->x[i] >= problem->high[i] && bfgs->slope[i] < 0);
 }
 
-/* Where to go and, for the first step, how far: 1. */
-static void aim(struct hike *hike)
+/* Computes the step. The first one has a length of at most 1. */
+static void choose_direction(struct bfgs *bfgs)
 {
-    size_t len = hike->descent->len;
-    double *free = hike->next_slope;
+    size_t len = bfgs->problem->len;
+    double *free = bfgs->next_slope;
     for (size_t i = 0; i < len; i++) {
-        free[i] = is_held(hike, i) ? 0 : hike->slope[i];
+        free[i] = is_at_bound(bfgs, i) ? 0 : bfgs->slope[i];
     }
-    if (hike->fresh) {
+    if (bfgs->fresh) {
         double size = sqrt(dot(len, free, free));
         double by = size > 1 ? 1 / size : 1;
         for (size_t i = 0; i < len; i++) {
-            hike->step[i] = -by * free[i];
+            bfgs->step[i] = -by * free[i];
         }
         return;
     }
     for (size_t i = 0; i < len; i++) {
-        double sum = dot(len, hike->bend + i * len, free);
-        hike->step[i] = is_held(hike, i) ? 0 : -sum;
+        double sum = dot(len, bfgs->inverse_hessian + i * len, free);
+        bfgs->step[i] = is_at_bound(bfgs, i) ? 0 : -sum;
     }
 }
 
-/* Writes where the step, or a part of it, leads; false when no part helps. */
-static bool go(struct hike *hike, double *value)
+/* Halves the step until it satisfies the Armijo condition; false if it never does. */
+static bool line_search(struct bfgs *bfgs, double *value)
 {
-    const struct descent *descent = hike->descent;
+    const struct bfgs_problem *problem = bfgs->problem;
     double part = 1;
     for (size_t half = 0; half < HALVES_MAX; half++) {
-        double promised = 0;
-        for (size_t i = 0; i < descent->len; i++) {
-            hike->next_x[i] = clip(descent, i, hike->x[i] + part * hike->step[i]);
-            promised += hike->slope[i] * (hike->next_x[i] - hike->x[i]);
+        double predicted = 0;
+        for (size_t i = 0; i < problem->len; i++) {
+            bfgs->next_x[i] = clip(problem, i, bfgs->x[i] + part * bfgs->step[i]);
+            predicted += bfgs->slope[i] * (bfgs->next_x[i] - bfgs->x[i]);
         }
-        double next = descent->value(descent->data, hike->next_x, hike->next_slope);
-        if (next <= *value + PROMISE_KEPT * promised) {
+        double next = problem->value(problem->data, bfgs->next_x, bfgs->next_slope);
+        if (next <= *value + ARMIJO * predicted) {
             *value = next;
             return true;
         }
@@ -108,81 +107,82 @@ static bool go(struct hike *hike, double *value)
     return false;
 }
 
-/* How the slope changed along the last step tells of the curvature. */
-static void learn(struct hike *hike)
+/* The BFGS update, from the change of the gradient along the last step. */
+static void update_hessian(struct bfgs *bfgs)
 {
-    size_t len = hike->descent->len;
-    double *step = hike->step;
-    double *turn = hike->slope;
+    size_t len = bfgs->problem->len;
+    double *step = bfgs->step;
+    double *change = bfgs->slope;
     for (size_t i = 0; i < len; i++) {
-        step[i] = hike->next_x[i] - hike->x[i];
-        turn[i] = hike->next_slope[i] - hike->slope[i];
+        step[i] = bfgs->next_x[i] - bfgs->x[i];
+        change[i] = bfgs->next_slope[i] - bfgs->slope[i];
     }
-    double both = dot(len, step, turn);
-    if (!(both > 1e-12)) {
+    double curvature = dot(len, step, change);
+    if (!(curvature > 1e-12)) {
         return;
     }
-    if (hike->fresh) {
-        memset(hike->bend, 0, len * len * sizeof *hike->bend);
+    if (bfgs->fresh) {
+        memset(bfgs->inverse_hessian, 0, len * len * sizeof *bfgs->inverse_hessian);
         for (size_t i = 0; i < len; i++) {
-            hike->bend[i * len + i] = both / dot(len, turn, turn);
+            bfgs->inverse_hessian[i * len + i] = curvature / dot(len, change, change);
         }
-        hike->fresh = false;
+        bfgs->fresh = false;
     }
     for (size_t i = 0; i < len; i++) {
-        hike->along[i] = dot(len, hike->bend + i * len, turn);
+        bfgs->along[i] = dot(len, bfgs->inverse_hessian + i * len, change);
     }
-    double most = (1 + dot(len, hike->along, turn) / both) / both;
+    double most = (1 + dot(len, bfgs->along, change) / curvature) / curvature;
     for (size_t i = 0; i < len; i++) {
-        double *row = hike->bend + i * len;
+        double *row = bfgs->inverse_hessian + i * len;
         for (size_t j = 0; j < len; j++) {
-            row[j] += most * step[i] * step[j]
-                      - (step[i] * hike->along[j] + hike->along[i] * step[j]) / both;
+            row[j] +=
+                most * step[i] * step[j]
+                - (step[i] * bfgs->along[j] + bfgs->along[i] * step[j]) / curvature;
         }
     }
 }
 
-static double walk_down(struct hike *hike)
+static double iterate(struct bfgs *bfgs)
 {
-    const struct descent *descent = hike->descent;
-    size_t bytes = descent->len * sizeof(double);
-    double value = descent->value(descent->data, hike->x, hike->slope);
+    const struct bfgs_problem *problem = bfgs->problem;
+    size_t bytes = problem->len * sizeof(double);
+    double value = problem->value(problem->data, bfgs->x, bfgs->slope);
     bool small = false;
-    for (size_t k = 0; k < descent->steps_max && !small && isfinite(value); k++) {
-        if (is_level(hike)) {
+    for (size_t k = 0; k < problem->steps_max && !small && isfinite(value); k++) {
+        if (has_converged(bfgs)) {
             break;
         }
         double before = value;
-        aim(hike);
-        if (!go(hike, &value)) {
-            small = hike->fresh;
-            hike->fresh = true;
+        choose_direction(bfgs);
+        if (!line_search(bfgs, &value)) {
+            small = bfgs->fresh;
+            bfgs->fresh = true;
             continue;
         }
         double size = fabs(before) > fabs(value) ? fabs(before) : fabs(value);
         small = before - value <= GAIN_LEAST * (size > 1 ? size : 1);
-        learn(hike);
-        memcpy(hike->x, hike->next_x, bytes);
-        memcpy(hike->slope, hike->next_slope, bytes);
+        update_hessian(bfgs);
+        memcpy(bfgs->x, bfgs->next_x, bytes);
+        memcpy(bfgs->slope, bfgs->next_slope, bytes);
     }
     return value;
 }
 
-double descend(const struct descent *descent, double *x)
+double bfgs_minimize(const struct bfgs_problem *problem, double *x)
 {
-    size_t len = descent->len;
-    double *AUTO_FREE room = mem_alloc_array(len * (len + 6), sizeof *room);
-    struct hike hike = { .descent = descent,
-                         .x = room,
-                         .slope = room + len,
-                         .next_x = room + 2 * len,
-                         .next_slope = room + 3 * len,
-                         .step = room + 4 * len,
-                         .along = room + 5 * len,
-                         .bend = room + 6 * len,
+    size_t len = problem->len;
+    double *AUTO_FREE work = mem_alloc_array(len * (len + 6), sizeof *work);
+    struct bfgs bfgs = { .problem = problem,
+                         .x = work,
+                         .slope = work + len,
+                         .next_x = work + 2 * len,
+                         .next_slope = work + 3 * len,
+                         .step = work + 4 * len,
+                         .along = work + 5 * len,
+                         .inverse_hessian = work + 6 * len,
                          .fresh = true };
-    memcpy(hike.x, x, len * sizeof *x);
-    double value = walk_down(&hike);
-    memcpy(x, hike.x, len * sizeof *x);
+    memcpy(bfgs.x, x, len * sizeof *x);
+    double value = iterate(&bfgs);
+    memcpy(x, bfgs.x, len * sizeof *x);
     return value;
 }

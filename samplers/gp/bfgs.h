@@ -1,24 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* bfgs.h – the bottom of a valley: a local minimum of a smooth function in a box. */
+/* bfgs.h – finds a local minimum of a smooth function within bounds. */
 #ifndef SAMPLERS_GP_BFGS_H
 #define SAMPLERS_GP_BFGS_H
 
 #include <stddef.h>
 
-/* The value at x, and its derivative by each coordinate. Infinite where there is none;
- * the derivative does not matter then. */
-typedef double (*descend_fn)(void *data, const double *x, double *slope_out);
+/* Returns the value at x and writes the gradient. Where the function is undefined it
+ * returns infinity, and the gradient is ignored. */
+typedef double (*bfgs_objective_fn)(void *data, const double *x, double *slope_out);
 
-struct descent {
+struct bfgs_problem {
     size_t len; /* coordinates */
     const double *low, *high;
-    descend_fn value;
+    bfgs_objective_fn value;
     void *data;
-    double level; /* a derivative that small is none */
+    double tolerance; /* of the projected gradient */
     size_t steps_max;
 };
 
-/* Moves x, which is in the box, downhill; gives the value there. */
-double descend(const struct descent *descent, double *x);
+/* Moves x, which must be within the bounds, to a local minimum and returns its value.
+ */
+double bfgs_minimize(const struct bfgs_problem *problem, double *x);
 
 #endif

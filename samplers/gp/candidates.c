@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* candidates.c – what points are worth.
- * Owns their values. Knows what may be suggested. Does not know how they were found. */
+/* candidates.c – scores candidates by acquisition value and probability of success. */
 #include "samplers/gp/candidates.h"
 
 #include <math.h>
@@ -11,97 +10,98 @@
 #include "samplers/relate.h"
 
 enum {
-    DOUBT_EVERY = 8 /* one trial in so many may go where others failed */
+    RETEST_EVERY = 8 /* one trial in so many may go where others failed */
 };
 
-/* Beside where trials end well, a share of that chance. What is uncertain promises
- * much, so a low chance alone would not keep the search away from where trials fail. */
-#define CHANCE_SHARE 0.8
+/* Minimum probability of success, relative to the safest region. Unexplored regions
+ * have a high acquisition value, so multiplying by a low probability would not keep the
+ * search out of them. */
+#define SUCCESS_SHARE 0.8
 
-static double least_chance(const struct chance *chance)
+static double min_log_success(const struct success_model *success)
 {
     double most = 0;
-    for (size_t i = 0; i < chance->len; i++) {
-        const struct chance_node *node = &chance->nodes[i];
+    for (size_t i = 0; i < success->len; i++) {
+        const struct success_node *node = &success->nodes[i];
         most = node->left == 0 && node->share > most ? node->share : most;
     }
-    return logscale_log(CHANCE_SHARE * most);
+    return logscale_log(SUCCESS_SHARE * most);
 }
 
-/* Where trials fail, of those that are known. */
-static void chance_for(struct chance *chance,
-                       const struct suggest_request *request,
-                       const struct layout *layout)
+/* Fits the model of where trials fail. */
+static void fit_success_model(struct success_model *success,
+                              const struct suggest_request *request,
+                              const struct layout *layout)
 {
-    *chance = (struct chance){ .len = 1, .nodes = { { .share = 1 } } };
+    *success = (struct success_model){ .len = 1, .nodes = { { .share = 1 } } };
     if (!request->failures_teach) {
         return;
     }
     struct split split;
     split_init(&split, request->history, request->history_len, 0.5);
-    chance_init(chance, layout->axes, request->history, &split);
-    if (request->trial % DOUBT_EVERY == 0) {
-        chance_doubt(chance);
+    success_model_init(success, layout->axes, request->history, &split);
+    if (request->trial % RETEST_EVERY == 0) {
+        success_model_retest(success);
     }
     split_fini(&split);
 }
 
-struct judge judge_of(const struct suggest_request *request,
-                      const struct layout *layout,
-                      struct chance *chance_out)
+struct scorer scorer_of(const struct suggest_request *request,
+                        const struct layout *layout,
+                        struct success_model *success_out)
 {
-    chance_for(chance_out, request, layout);
-    return (struct judge){ .request = request,
-                           .layout = layout,
-                           .chance = chance_out,
-                           .chance_least = least_chance(chance_out) };
+    fit_success_model(success_out, request, layout);
+    return (struct scorer){ .request = request,
+                            .layout = layout,
+                            .success = success_out,
+                            .log_success_min = min_log_success(success_out) };
 }
 
-void spots_init(struct spots *spots, size_t room, size_t width)
+void candidates_init(struct candidates *candidates, size_t capacity, size_t width)
 {
-    *spots = (struct spots){ .room = room, .width = width };
-    spots->raw = mem_alloc_array(room * width, sizeof(double));
-    spots->x = mem_alloc_array(room * width, sizeof(double));
-    spots->worth = mem_alloc_array(room, sizeof(double));
+    *candidates = (struct candidates){ .capacity = capacity, .width = width };
+    candidates->raw = mem_alloc_array(capacity * width, sizeof(double));
+    candidates->x = mem_alloc_array(capacity * width, sizeof(double));
+    candidates->score = mem_alloc_array(capacity, sizeof(double));
 }
 
-void spots_fini(struct spots *spots)
+void candidates_fini(struct candidates *candidates)
 {
-    mem_free(spots->raw);
-    mem_free(spots->x);
-    mem_free(spots->worth);
+    mem_free(candidates->raw);
+    mem_free(candidates->x);
+    mem_free(candidates->score);
 }
 
-void spots_keep(struct spots *spots, size_t i, const double *x)
+void candidates_keep(struct candidates *candidates, size_t i, const double *x)
 {
-    double *raw = spots_raw(spots, i);
-    for (size_t p = 0; p < spots->width; p++) {
+    double *raw = candidates_raw(candidates, i);
+    for (size_t p = 0; p < candidates->width; p++) {
         raw[p] = isnan(x[p]) ? raw[p] : x[p];
     }
 }
 
-static bool may_be(const struct judge *judge, const double *x)
+static bool may_be(const struct scorer *scorer, const double *x)
 {
-    return !space_is_forbidden(judge->request->space, x)
-           && !suggest_is_tried(judge->request, x);
+    return !space_is_forbidden(scorer->request->space, x)
+           && !suggest_is_tried(scorer->request, x);
 }
 
-void spots_judge(struct spots *spots, const struct judge *judge)
+void candidates_score(struct candidates *candidates, const struct scorer *scorer)
 {
-    const struct space *space = judge->request->space;
-    const struct layout *layout = judge->layout;
-    size_t n = dense_pad(spots->len);
+    const struct space *space = scorer->request->space;
+    const struct layout *layout = scorer->layout;
+    size_t n = dense_pad(candidates->len);
     double *AUTO_FREE place = mem_alloc_array(layout->dims, sizeof *place);
-    double *AUTO_FREE promise = mem_alloc_array(n, sizeof *promise);
+    double *AUTO_FREE acquisition = mem_alloc_array(n, sizeof *acquisition);
     struct matrix places = { mem_alloc_array(layout->dims * n, sizeof(double)), n };
-    for (size_t i = 0; i < spots->len; i++) {
-        double *x = spots_point(spots, i);
-        memcpy(x, spots_raw(spots, i), spots->width * sizeof *x);
+    for (size_t i = 0; i < candidates->len; i++) {
+        double *x = candidates_point(candidates, i);
+        memcpy(x, candidates_raw(candidates, i), candidates->width * sizeof *x);
         space_prune(space, x);
         if (relate_can(space) && relate_repair(space, x)) {
-            spots_keep(spots, i, x);
+            candidates_keep(candidates, i, x);
         }
-        if (judge->promise == NULL) {
+        if (scorer->acquisition == NULL) {
             continue;
         }
         layout_of(layout, x, place);
@@ -109,25 +109,26 @@ void spots_judge(struct spots *spots, const struct judge *judge)
             places.at[d * n + i] = place[d];
         }
     }
-    if (judge->promise != NULL) {
-        promise_at_many(judge->promise, n, places, promise);
+    if (scorer->acquisition != NULL) {
+        acquisition_at_many(scorer->acquisition, n, places, acquisition);
     }
-    chance_of(judge->chance, layout->axes, spots->width, spots->len, spots->x,
-              spots->worth);
-    for (size_t i = 0; i < spots->len; i++) {
-        promise[i] -= spots->worth[i] < judge->chance_least ? SPOTS_HOPELESS : 0;
-        spots->worth[i] = may_be(judge, spots_point(spots, i))
-                              ? spots->worth[i] + promise[i]
-                              : -HUGE_VAL;
+    success_log_probability(scorer->success, layout->axes, candidates->width,
+                            candidates->len, candidates->x, candidates->score);
+    for (size_t i = 0; i < candidates->len; i++) {
+        acquisition[i] -=
+            candidates->score[i] < scorer->log_success_min ? FAILURE_PENALTY : 0;
+        candidates->score[i] = may_be(scorer, candidates_point(candidates, i))
+                                   ? candidates->score[i] + acquisition[i]
+                                   : -HUGE_VAL;
     }
     mem_free(places.at);
 }
 
-size_t spots_best(const struct spots *spots)
+size_t candidates_best(const struct candidates *candidates)
 {
     size_t best = 0;
-    for (size_t i = 1; i < spots->len; i++) {
-        best = spots->worth[i] > spots->worth[best] ? i : best;
+    for (size_t i = 1; i < candidates->len; i++) {
+        best = candidates->score[i] > candidates->score[best] ? i : best;
     }
     return best;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* candidates.h – points of a space that are compared by what they promise.
+/* candidates.h – a batch of candidate points and their scores.
  *
- * A spot has a value for every parameter, so that those that a move makes active have
- * one. */
+ * A candidate also has values for its inactive parameters, since a move may activate
+ * them. */
 #ifndef SAMPLERS_GP_CANDIDATES_H
 #define SAMPLERS_GP_CANDIDATES_H
 
@@ -13,52 +13,53 @@
 #include "samplers/gp/layout.h"
 #include "samplers/tpe/success_model.h"
 
-/* What a spot is judged by. */
-struct judge {
+/* Inputs for scoring a candidate. */
+struct scorer {
     const struct suggest_request *request;
     const struct layout *layout;
-    const struct promise *promise; /* NULL: all promise the same */
-    const struct chance *chance;   /* to end well */
-    double chance_least; /* its logarithm: with less a point is the last resort */
+    const struct acquisition *acquisition; /* NULL: the same everywhere */
+    const struct success_model *success;
+    double log_success_min; /* below it a point is the last resort */
 };
 
-/* What a spot is worth less where trials fail; more than promises differ. */
-#define SPOTS_HOPELESS 1e9
+/* Subtracted from the score where trials fail; exceeds any difference of acquisition
+ * values. */
+#define FAILURE_PENALTY 1e9
 
-/* A judge without a promise, which borrows *chance_out. */
-struct judge judge_of(const struct suggest_request *request,
-                      const struct layout *layout,
-                      struct chance *chance_out);
+/* A scorer without an acquisition function, which borrows *success_out. */
+struct scorer scorer_of(const struct suggest_request *request,
+                        const struct layout *layout,
+                        struct success_model *success_out);
 
-struct spots {
-    size_t len, room;
+struct candidates {
+    size_t len, capacity;
     size_t width;  /* parameters */
     double *raw;   /* rows of points … */
     double *x;     /* … the same, pruned */
-    double *worth; /* -infinite: may not be suggested */
+    double *score; /* -infinite: may not be suggested */
 };
 
-void spots_init(struct spots *spots, size_t room, size_t width);
-void spots_fini(struct spots *spots);
+void candidates_init(struct candidates *candidates, size_t capacity, size_t width);
+void candidates_fini(struct candidates *candidates);
 
-static inline double *spots_raw(const struct spots *spots, size_t i)
+static inline double *candidates_raw(const struct candidates *candidates, size_t i)
 {
-    return spots->raw + i * spots->width;
+    return candidates->raw + i * candidates->width;
 }
 
-static inline double *spots_point(const struct spots *spots, size_t i)
+static inline double *candidates_point(const struct candidates *candidates, size_t i)
 {
-    return spots->x + i * spots->width;
+    return candidates->x + i * candidates->width;
 }
 
-/* Spot i takes over the values of a pruned point. */
-void spots_keep(struct spots *spots, size_t i, const double *x);
+/* Copies the active values of a pruned point to candidate i. */
+void candidates_keep(struct candidates *candidates, size_t i, const double *x);
 
-/* Fills in x and worth of all from their raw values, which change if parameters are
- * related and that does not hold. */
-void spots_judge(struct spots *spots, const struct judge *judge);
+/* Computes x and the score of all candidates from their raw values, which are repaired
+ * if they violate a relation. */
+void candidates_score(struct candidates *candidates, const struct scorer *scorer);
 
 /* The best one, the first of equals; len > 0. */
-size_t spots_best(const struct spots *spots);
+size_t candidates_best(const struct candidates *candidates);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* dataset.h – trials as the points that a Gaussian process sees. */
+/* dataset.h – builds the inputs of a Gaussian process from trials. */
 #ifndef SAMPLERS_GP_DATASET_H
 #define SAMPLERS_GP_DATASET_H
 
@@ -7,14 +7,14 @@
 #include "samplers/gp/process.h"
 #include "samplers/gp/training_set.h"
 
-/* The trials of `lessons`, then the open ones: rows of points, open_len of them. What
- * they are worth, `y`, is left to the caller. */
-void seen_init(struct sightings *seen,
-               const struct layout *layout,
-               const struct history *history,
-               const struct lessons *lessons,
-               const double *open,
-               size_t open_len);
-void seen_fini(struct sightings *seen);
+/* The trials of the training set, then open_len rows of open points. The caller sets
+ * the targets, `y`. */
+void dataset_init(struct dataset *data,
+                  const struct layout *layout,
+                  const struct history *history,
+                  const struct training_set *training,
+                  const double *open,
+                  size_t open_len);
+void dataset_fini(struct dataset *data);
 
 #endif

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* dense.c – factors and inverses of matrices, tile by tile.
- * Owns nothing. Knows in which order tiles depend on each other, and which variants of
- * the arithmetic this processor can run. Does not know what the matrices mean.
+/* dense.c – tiled Cholesky decomposition, inversion and matrix products.
  *
- * With a matrix u above the diagonal all products have the form of dense_ops.tile, in
- * which every element has a sum of its own. */
+ * With the upper triangular factor, all products have the form of dense_ops.tile, in
+ * which each element has its own sum. */
 #include "samplers/gp/dense.h"
 
 #include <math.h>
@@ -46,7 +44,7 @@ const struct dense_ops *dense_best(void)
 
 /* row[j] -= by * other[j], j from `from` on. */
 static void
-take_away(size_t from, size_t n, double by, const double *other, double *row)
+subtract_row(size_t from, size_t n, double by, const double *other, double *row)
 {
     for (size_t j = from; j < n; j++) {
         row[j] -= by * other[j];
@@ -65,7 +63,7 @@ bool dense_factor(const struct dense_ops *ops, size_t n, struct matrix c)
             double *row = c.at + i * c.stride;
             for (size_t k = top; k < i; k++) {
                 const double *above = c.at + k * c.stride;
-                take_away(i, n, above[i], above, row);
+                subtract_row(i, n, above[i], above, row);
             }
             if (!(row[i] > 0)) {
                 return false;
@@ -94,7 +92,8 @@ void dense_invert(const struct dense_ops *ops,
             double *row = w.at + i * w.stride;
             row[i] = 1;
             for (size_t k = top; k < i; k++) {
-                take_away(0, k + 1, u.at[k * u.stride + i], w.at + k * w.stride, row);
+                subtract_row(0, k + 1, u.at[k * u.stride + i], w.at + k * w.stride,
+                             row);
             }
             double inverse = 1 / u.at[i * u.stride + i];
             for (size_t j = 0; j <= i; j++) {

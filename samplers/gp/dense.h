@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* dense.h – the arithmetic of Gaussian processes on matrices, in variants for what
- * processors offer.
+/* dense.h – dense linear algebra for Gaussian processes, with SIMD variants.
  *
- * Every variant gives the same bits: they are one source (dense_body.inc) compiled for
- * wider registers. Each element of a result is summed up in one order, whatever is
- * computed beside it. Pure, thread-safe.
+ * All variants give the same bits: they are one source (dense_body.inc) compiled for
+ * different register widths, and each element of a result is summed in a fixed order.
+ * Pure, thread-safe.
  *
  * Matrices have rows of `stride` doubles. Their sizes are padded to multiples of
- * DENSE_TILE.
- */
+ * DENSE_TILE. */
 #ifndef SAMPLERS_GP_DENSE_H
 #define SAMPLERS_GP_DENSE_H
 
@@ -57,8 +55,8 @@ struct dense_ops {
                 size_t columns,
                 double *out);
 
-    /* The sum of a[i] * b[i]. This and the following have DENSE_TILE sums, of every so
-     * manieth i, which are added up in the end. */
+    /* The sum of a[i] * b[i]. This and the following functions keep DENSE_TILE
+     * interleaved partial sums, and add them at the end. */
     double (*dot)(size_t n, const double *a, const double *b);
 
     /* With q the squared distance of point i from x (one value a dimension): k[i] =

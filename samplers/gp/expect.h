@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* expect.h – which trials are good, and not only lucky: where results are noisy, what a
- * model of all trials expects of one tells more than its own value. */
+/* expect.h – ranks noisy trials by a model of all results, which separates good points
+ * from lucky runs. */
 #ifndef SAMPLERS_GP_EXPECT_H
 #define SAMPLERS_GP_EXPECT_H
 
@@ -12,17 +12,16 @@
 
 struct expected_trial {
     uint32_t row; /* of the history */
-    double loss;  /* that is expected */
-    double doubt; /* the loss that is hardly worse than it is */
+    double loss;  /* posterior mean */
+    double bound; /* pessimistic: one standard deviation worse */
 };
 
-/* Finished trials of a history whose results are noisy, or as rough as noise, the best
- * first: those come early that are expected to be good and are known well. Gives how
- * many; 0 when the model finds no noise, or there are too few trials. The caller frees
- * *out.
+/* Ranks the finished trials by `bound`, the best first, and returns their number.
+ * Returns 0 if the model finds no noise (or roughness that looks like it), or if there
+ * are too few trials. The caller frees *out.
  *
- * Of more than LESSONS_BEST + LESSONS_LATEST trials (lessons.h) the model learns from
- * the best, which are the luckiest: better tell it fewer. */
+ * Pass at most TRAINING_BEST + TRAINING_LATEST trials (training_set.h): of more, the
+ * model is trained on the best, which are also the luckiest. */
 size_t expect_trials(const struct space *space,
                      const struct history *history,
                      struct expected_trial **out);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* fit.c – the likelihood of values, and its top.
- * Owns the matrices of a fit. Knows what is likely beforehand. Does not know where the
- * values come from. */
+/* fit.c – the marginal likelihood of a Gaussian process, its priors and their
+ * gradients. */
 #include "samplers/gp/fit.h"
 
 #include <math.h>
@@ -19,10 +18,10 @@ enum {
 
 /* ---- likelihood ---- */
 
-/* The places that vectors of a calculation have behind the matrices. */
+/* Scratch vectors, stored after the matrices. */
 struct scratch {
-    double *white, *pull, *weights, *y; /* by point */
-    double *place, *sizes;              /* by dimension */
+    double *white, *alpha, *weights, *y; /* by point */
+    double *place, *sizes;               /* by dimension */
 };
 
 static struct scratch scratch_of(const struct fit *fit)
@@ -30,50 +29,48 @@ static struct scratch scratch_of(const struct fit *fit)
     double *at = matrix_from(fit->x, fit->dims, 0).at;
     double *behind = at + 4 * fit->len;
     return (struct scratch){ .white = at,
-                             .pull = at + fit->len,
+                             .alpha = at + fit->len,
                              .weights = at + 2 * fit->len,
                              .y = at + 3 * fit->len,
                              .place = behind,
                              .sizes = behind + fit->dims };
 }
 
-void fit_init(struct fit *fit,
-              const struct dense_ops *ops,
-              const struct sightings *seen)
+void fit_init(struct fit *fit, const struct dense_ops *ops, const struct dataset *data)
 {
-    size_t len = dense_pad(seen->len);
-    size_t dims = sightings_dims(seen);
-    *fit = (struct fit){ .ops = ops, .seen = seen, .len = len, .dims = dims };
-    fit->room = mem_alloc_array((4 * len + dims + 4) * len + 2 * dims, sizeof(double));
-    fit->c = (struct matrix){ fit->room, len };
+    size_t len = dense_pad(data->len);
+    size_t dims = dataset_dims(data);
+    *fit = (struct fit){ .ops = ops, .data = data, .len = len, .dims = dims };
+    fit->work = mem_alloc_array((4 * len + dims + 4) * len + 2 * dims, sizeof(double));
+    fit->c = (struct matrix){ fit->work, len };
     fit->slopes = matrix_from(fit->c, len, 0);
     fit->inverse = matrix_from(fit->slopes, len, 0);
     fit->square = matrix_from(fit->inverse, len, 0);
     fit->x = matrix_from(fit->square, len, 0);
-    memcpy(scratch_of(fit).y, seen->y, seen->len * sizeof *seen->y);
+    memcpy(scratch_of(fit).y, data->y, data->len * sizeof *data->y);
 }
 
 void fit_fini(struct fit *fit)
 {
-    mem_free(fit->room);
+    mem_free(fit->work);
 }
 
 static struct dense_points scale_places(const struct fit *fit, const double *logs)
 {
-    const struct sightings *seen = fit->seen;
+    const struct dataset *data = fit->data;
     double *sizes = scratch_of(fit).sizes;
     for (size_t d = 0; d < fit->dims; d++) {
         sizes[d] = logscale_exp(logs[d]);
-        double by = d < seen->numbers ? sqrt(sizes[d]) : 1;
+        double by = d < data->numbers ? sqrt(sizes[d]) : 1;
         for (size_t i = 0; i < fit->len; i++) {
-            fit->x.at[d * fit->len + i] = by * seen->x.at[d * seen->x.stride + i];
+            fit->x.at[d * fit->len + i] = by * data->x.at[d * data->x.stride + i];
         }
     }
     return (struct dense_points){ .x = fit->x,
                                   .len = fit->len,
-                                  .numbers = seen->numbers,
-                                  .choices = seen->choices,
-                                  .differs = sizes + seen->numbers };
+                                  .numbers = data->numbers,
+                                  .choices = data->choices,
+                                  .differs = sizes + data->numbers };
 }
 
 static void take_place(const struct fit *fit, size_t i, double *place)
@@ -88,7 +85,7 @@ static void covariance(struct fit *fit,
                        double size,
                        double noise)
 {
-    size_t len = fit->seen->len;
+    size_t len = fit->data->len;
     double *place = scratch_of(fit).place;
     for (size_t i = 0; i < fit->len; i++) {
         double *row = fit->c.at + i * fit->len;
@@ -112,31 +109,32 @@ static void slope_by_dimension(struct fit *fit,
 {
     struct scratch scratch = scratch_of(fit);
     memset(slope_out, 0, fit->dims * sizeof *slope_out);
-    for (size_t i = 0; i < fit->seen->len; i++) {
+    for (size_t i = 0; i < fit->data->len; i++) {
         const double *square = fit->square.at + i * fit->len;
         const double *slope = fit->slopes.at + i * fit->len;
         size_t from = i / DENSE_TILE * DENSE_TILE;
-        double pull = scratch.pull[i];
+        double alpha = scratch.alpha[i];
         for (size_t j = from; j < fit->len; j++) {
             scratch.weights[j] =
-                -(square[j] + pull * scratch.pull[j]) * size * slope[j];
+                -(square[j] + alpha * scratch.alpha[j]) * size * slope[j];
         }
         memset(scratch.weights + from, 0, (i + 1 - from) * sizeof(double));
-        for (size_t j = fit->seen->len; j < fit->len; j++) {
+        for (size_t j = fit->data->len; j < fit->len; j++) {
             scratch.weights[j] = 0;
         }
         take_place(fit, i, scratch.place);
         fit->ops->spread(points, scratch.place, from, scratch.weights, slope_out);
     }
     for (size_t d = 0; d < fit->dims; d++) {
-        slope_out[d] *= d < fit->seen->numbers ? 1 : scratch.sizes[d];
+        slope_out[d] *= d < fit->data->numbers ? 1 : scratch.sizes[d];
     }
 }
 
-double fit_surprise(struct fit *fit, const double *logs, double *slope_out)
+double
+fit_negative_log_likelihood(struct fit *fit, const double *logs, double *slope_out)
 {
     struct scratch scratch = scratch_of(fit);
-    size_t len = fit->seen->len;
+    size_t len = fit->data->len;
     double size = logscale_exp(logs[fit->dims]);
     double free_noise = logscale_exp(logs[fit->dims + 1]);
     double noise = free_noise + PROCESS_NOISE_LEAST;
@@ -152,14 +150,14 @@ double fit_surprise(struct fit *fit, const double *logs, double *slope_out)
         const double *row = fit->inverse.at + i * fit->len;
         scratch.white[i] = fit->ops->dot(fit->len, row, scratch.y);
     }
-    dense_upper_times(fit->ops, fit->len, fit->inverse, scratch.white, scratch.pull);
+    dense_upper_times(fit->ops, fit->len, fit->inverse, scratch.white, scratch.alpha);
     double misfit = fit->ops->dot(fit->len, scratch.white, scratch.white);
     double trace = 0;
     double volume = 0;
     for (size_t i = 0; i < len; i++) {
         trace -=
             0.5
-            * (fit->square.at[i * fit->len + i] + scratch.pull[i] * scratch.pull[i]);
+            * (fit->square.at[i * fit->len + i] + scratch.alpha[i] * scratch.alpha[i]);
         volume += logscale_log(fit->c.at[i * fit->len + i]);
     }
     slope_by_dimension(fit, &points, size, slope_out);
@@ -168,11 +166,11 @@ double fit_surprise(struct fit *fit, const double *logs, double *slope_out)
     return 0.5 * misfit + volume + (double)len * HALF_LOG_2_PI;
 }
 
-/* ---- with what is known beforehand ---- */
+/* ---- posterior ---- */
 
 double fit_loss(struct fit *fit, const double *logs, double *slope_out)
 {
-    double loss = fit_surprise(fit, logs, slope_out);
+    double loss = fit_negative_log_likelihood(fit, logs, slope_out);
     for (size_t d = 0; d < fit->dims; d++) {
         double weight = logscale_exp(logs[d]);
         loss += 0.1 / weight + 0.1 * weight;
@@ -200,12 +198,12 @@ void fit_find(struct fit *fit, double *logs_out)
         low[len + i] = PROCESS_LOG_MAX;
         logs_out[i] = 0;
     }
-    const struct descent descent = { .len = len,
-                                     .low = low,
-                                     .high = low + len,
-                                     .value = loss_of,
-                                     .data = fit,
-                                     .level = 1e-2,
-                                     .steps_max = STEPS_MAX };
-    (void)descend(&descent, logs_out);
+    const struct bfgs_problem problem = { .len = len,
+                                          .low = low,
+                                          .high = low + len,
+                                          .value = loss_of,
+                                          .data = fit,
+                                          .tolerance = 1e-2,
+                                          .steps_max = STEPS_MAX };
+    (void)bfgs_minimize(&problem, logs_out);
 }

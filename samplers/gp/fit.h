@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* fit.h – how a Gaussian process varies, such that what was seen is likely. */
+/* fit.h – maximum a posteriori estimation of a Gaussian process's hyperparameters. */
 #ifndef SAMPLERS_GP_FIT_H
 #define SAMPLERS_GP_FIT_H
 
@@ -7,28 +7,27 @@
 
 struct fit {
     const struct dense_ops *ops;
-    const struct sightings *seen;
+    const struct dataset *data;
     size_t len, dims;     /* as padded */
     struct matrix x;      /* places, scaled */
     struct matrix c;      /* the covariance, then its factor */
     struct matrix slopes; /* of the kernel */
     struct matrix inverse, square;
-    double *room;
+    double *work;
 };
 
-void fit_init(struct fit *fit,
-              const struct dense_ops *ops,
-              const struct sightings *seen);
+void fit_init(struct fit *fit, const struct dense_ops *ops, const struct dataset *data);
 void fit_fini(struct fit *fit);
 
-/* How unlikely the values are with these logarithms (process.h), and its derivatives:
- * the negative logarithm of the likelihood. Infinite where it cannot be calculated. */
-double fit_surprise(struct fit *fit, const double *logs, double *slope_out);
+/* The negative log likelihood of the log hyperparameters (process.h), and its gradient.
+ * Infinite if the covariance is singular. */
+double
+fit_negative_log_likelihood(struct fit *fit, const double *logs, double *slope_out);
 
-/* The same with what is known beforehand. */
+/* The same with the priors added. */
 double fit_loss(struct fit *fit, const double *logs, double *slope_out);
 
-/* Writes the logarithms, dims + 2 of them, that make it least. */
+/* Writes the dims + 2 log hyperparameters that minimize fit_loss. */
 void fit_find(struct fit *fit, double *logs_out);
 
 #endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* fit_cache.c – when a model is fitted anew.
- * Owns the fits of a history. Knows which rows each may know. Does not know what is
- * done with them. */
+/* fit_cache.c – refits hyperparameters at geometrically growing numbers of trials, and
+ * caches them with the history. */
 #include "samplers/gp/fit_cache.h"
 
 #include <string.h>
@@ -13,8 +12,8 @@
 #include "samplers/gp/training_set.h"
 
 enum {
-    FIRST = 2, /* trials that the first fit knows */
-    SHARE = 6  /* one more trial for so many calls for a new fit */
+    FIRST = 2, /* trials in the first fit */
+    SHARE = 6  /* refit when the number of trials has grown by 1/SHARE */
 };
 
 struct known_fit {
@@ -36,7 +35,7 @@ static void forget(void *data)
     mem_free(fits);
 }
 
-/* How many rows the fit for the first `rows` knows. */
+/* The number of rows on which the fit for the first `rows` is based. */
 static size_t rows_of_fit(const struct history *history, size_t rows)
 {
     size_t ended = 0;
@@ -55,26 +54,26 @@ static size_t rows_of_fit(const struct history *history, size_t rows)
 static double *
 find(const struct suggest_request *request, const struct layout *layout, size_t rows)
 {
-    struct lessons lessons;
-    struct sightings seen;
-    lessons_init(&lessons, request->history, rows);
-    seen_init(&seen, layout, request->history, &lessons, NULL, 0);
-    size_t sought = lessons_sought(&lessons);
-    double *logs = mem_alloc_array(sought * (layout->dims + 2), sizeof *logs);
-    for (size_t k = 0; k < sought; k++) {
+    struct training_set training;
+    struct dataset data;
+    training_set_init(&training, request->history, rows);
+    dataset_init(&data, layout, request->history, &training, NULL, 0);
+    size_t output = training_outputs(&training);
+    double *logs = mem_alloc_array(output * (layout->dims + 2), sizeof *logs);
+    for (size_t k = 0; k < output; k++) {
         struct fit fit;
-        seen.y = lessons_worth(&lessons, k);
-        fit_init(&fit, dense_best(), &seen);
+        data.y = training_targets(&training, k);
+        fit_init(&fit, dense_best(), &data);
         fit_find(&fit, logs + k * (layout->dims + 2));
         fit_fini(&fit);
     }
-    seen_fini(&seen);
-    lessons_fini(&lessons);
+    dataset_fini(&data);
+    training_set_fini(&training);
     return logs;
 }
 
-const double *fits_for(const struct suggest_request *request,
-                       const struct layout *layout)
+const double *fit_cache_get(const struct suggest_request *request,
+                            const struct layout *layout)
 {
     static const char owner;
     void **memo = history_memo(request->history, &owner, forget);

@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* gp.c – the sampler that models the objective by a Gaussian process and suggests where
- * it expects the greatest improvement (Jones, Schonlau and Welch, "Efficient global
- * optimization of expensive black-box functions", 1998).
- * Owns what is kept from one suggestion to the next. Knows the options and when to use
- * the model. Does not know its arithmetic. docs/reference/samplers.md tells it in full.
- */
+/* gp.c – the `gp` sampler: Bayesian optimization with a Gaussian process and expected
+ * improvement (Jones, Schonlau and Welch, "Efficient global optimization of expensive
+ * black-box functions", 1998). See docs/reference/samplers.md. */
 #include <math.h>
 #include <string.h>
 
@@ -41,51 +38,52 @@ enum {
 };
 
 /* The best trial of those that keep all constraints, if any does. */
-static size_t best_trial(const struct lessons *lessons)
+static size_t best_trial(const struct training_set *training)
 {
     size_t best = 0;
-    for (size_t i = 1; i < lessons->len; i++) {
-        bool like = lessons->allowed[i] == lessons->allowed[best];
-        bool better = lessons->worth[i] > lessons->worth[best];
-        best = (like ? better : lessons->allowed[i]) ? i : best;
+    for (size_t i = 1; i < training->len; i++) {
+        bool like = training->allowed[i] == training->allowed[best];
+        bool better = training->targets[i] > training->targets[best];
+        best = (like ? better : training->allowed[i]) ? i : best;
     }
     return best;
 }
 
-/* The value to improve on: the most that the objective's model expects of a trial that
- * keeps the constraints. With noise the best value itself is mostly luck. */
-static double expected_of_told(const struct process *process,
-                               const struct lessons *lessons)
+/* The incumbent: the highest posterior mean of a feasible trial. With noise, the best
+ * observed value is mostly luck. */
+static double best_observed_mean(const struct process *process,
+                                 const struct training_set *training)
 {
     double most = -HUGE_VAL;
-    for (size_t i = 0; i < lessons->len; i++) {
-        /* What the model expects where it was told something needs no new look. */
-        double mean = lessons->worth[i] - process->noise * process->pull[i];
-        bool counts = lessons->allowed[i] || lessons->constraints == 0;
+    for (size_t i = 0; i < training->len; i++) {
+        /* The posterior mean at a training point follows from alpha. */
+        double mean = training->targets[i] - process->noise * process->alpha[i];
+        bool counts = training->allowed[i] || training->constraints == 0;
         most = counts && mean > most ? mean : most;
     }
     return most;
 }
 
-/* The most that the objective's model expects of an open trial. What others will reach
- * is no improvement: without this all would go where one already is. */
-static double expected_of_open(const struct process *process,
-                               const struct sightings *seen)
+/* The highest posterior mean of an open trial. It raises the incumbent, or parallel
+ * trials would all get the same point. */
+static double best_pending_mean(const struct process *process,
+                                const struct dataset *data)
 {
     double most = -HUGE_VAL;
-    size_t open_len = seen->len - seen->told;
-    size_t room = dense_pad(open_len);
+    size_t open_len = data->len - data->observed;
+    size_t padded = dense_pad(open_len);
     if (open_len == 0) {
         return most;
     }
-    struct matrix places = { mem_alloc_array(process->dims * room, sizeof(double)),
-                             room };
-    struct expected *AUTO_FREE expected = mem_alloc_array(room, sizeof *expected);
+    struct matrix places = { mem_alloc_array(process->dims * padded, sizeof(double)),
+                             padded };
+    struct gp_prediction *AUTO_FREE expected =
+        mem_alloc_array(padded, sizeof *expected);
     for (size_t d = 0; d < process->dims; d++) {
-        memcpy(places.at + d * room, seen->x.at + d * seen->x.stride + seen->told,
+        memcpy(places.at + d * padded, data->x.at + d * data->x.stride + data->observed,
                open_len * sizeof(double));
     }
-    process_at_many(process, room, places, expected);
+    process_at_many(process, padded, places, expected);
     for (size_t i = 0; i < open_len; i++) {
         most = expected[i].mean > most ? expected[i].mean : most;
     }
@@ -93,131 +91,132 @@ static double expected_of_open(const struct process *process,
     return most;
 }
 
-static bool look_for_best(const struct suggest_request *request,
-                          const struct lessons *lessons,
-                          const struct layout *layout,
-                          const struct process *processes,
-                          const struct sightings *seen,
-                          size_t avoided,
-                          double *x_out)
+static bool maximize_acquisition(const struct suggest_request *request,
+                                 const struct training_set *training,
+                                 const struct layout *layout,
+                                 const struct process *processes,
+                                 const struct dataset *data,
+                                 size_t avoided,
+                                 double *x_out)
 {
-    struct chance chance;
+    struct success_model success;
     struct ray ray;
-    double worth = -HUGE_VAL;
-    size_t trial = best_trial(lessons);
-    bool reached = lessons->allowed[trial] || lessons->constraints == 0;
-    if (reached && lessons->objectives > 1) {
-        trial = aim_at(request, lessons, seen, processes, &ray);
-        worth = ray.reached;
+    double incumbent = -HUGE_VAL;
+    size_t trial = best_trial(training);
+    bool reached = training->allowed[trial] || training->constraints == 0;
+    if (reached && training->objectives > 1) {
+        trial = scalarize_objectives(request, training, data, processes, &ray);
+        incumbent = ray.reached;
     } else if (reached) {
-        double told = expected_of_told(&processes[0], lessons);
-        double open = expected_of_open(&processes[0], seen);
-        worth = open > told ? open : told;
+        double observed = best_observed_mean(&processes[0], training);
+        double open = best_pending_mean(&processes[0], data);
+        incumbent = open > observed ? open : observed;
     }
     double *AUTO_FREE best = mem_alloc_array(request->space->len, sizeof *best);
     for (size_t p = 0; p < request->space->len; p++) {
-        best[p] = request->history->x[p][lessons->rows[trial]];
+        best[p] = request->history->x[p][training->rows[trial]];
     }
-    const struct promise promise = {
+    const struct acquisition acquisition = {
         .processes = processes,
-        .objectives = lessons->objectives,
-        .constraints = lessons->constraints,
-        .holds = lessons->holds,
-        .best = worth,
+        .objectives = training->objectives,
+        .constraints = training->constraints,
+        .thresholds = training->thresholds,
+        .best = incumbent,
         .ray = &ray,
     };
-    struct search search = { .judge = judge_of(request, layout, &chance),
+    struct search search = { .scorer = scorer_of(request, layout, &success),
                              .known = best,
                              .known_len = 1,
-                             .seen = seen,
+                             .data = data,
                              .stopped = avoided };
-    search.judge.promise = &promise;
+    search.scorer.acquisition = &acquisition;
     return search_point(&search, x_out);
 }
 
-/* What is known of one thing that is sought: an objective or, behind them, a
- * constraint. */
-static void learn(const struct lessons *lessons,
-                  size_t sought,
-                  size_t stopped,
-                  bool previous,
-                  struct sightings *seen,
-                  const double *logs,
-                  struct process *process)
+/* Conditions the process of one output. Objectives come first, then constraints. */
+static void condition_output(const struct training_set *training,
+                             size_t output,
+                             size_t stopped,
+                             bool previous,
+                             struct dataset *data,
+                             const double *logs,
+                             struct process *process)
 {
-    double *AUTO_FREE worth = NULL;
-    seen->y = lessons_worth(lessons, sought);
-    seen->told = lessons->len;
-    if (sought < lessons->objectives && stopped > 0) {
-        worth = stopped_worth(seen, stopped, logs,
-                              previous ? HUGE_VAL : stopped_ceiling(lessons));
-        seen->y = worth;
-        seen->told += stopped;
+    double *AUTO_FREE targets = NULL;
+    data->y = training_targets(training, output);
+    data->observed = training->len;
+    if (output < training->objectives && stopped > 0) {
+        targets = stopped_targets(data, stopped, logs,
+                                  previous ? HUGE_VAL : stopped_ceiling(training));
+        data->y = targets;
+        data->observed += stopped;
     }
-    process_init(process, dense_best(), seen, logs);
+    process_init(process, dense_best(), data, logs);
 }
 
 static bool suggest_learned(const struct suggest_request *request,
-                            const struct lessons *lessons,
+                            const struct training_set *training,
                             bool previous,
                             double *x_out)
 {
     struct layout layout;
-    struct sightings seen;
-    size_t sought = lessons_sought(lessons);
-    struct beside beside = stopped_and_open(request);
-    struct process *AUTO_FREE processes = mem_alloc_array(sought, sizeof *processes);
+    struct dataset data;
+    size_t output = training_outputs(training);
+    struct unfinished unfinished = stopped_and_open(request);
+    struct process *AUTO_FREE processes = mem_alloc_array(output, sizeof *processes);
     layout_init(&layout, request->space);
-    seen_init(&seen, &layout, request->history, lessons, beside.points, beside.len);
-    const double *logs = fits_for(request, &layout);
-    for (size_t k = 0; k < sought; k++) {
-        learn(lessons, k, beside.stopped, previous, &seen, logs + k * (layout.dims + 2),
-              &processes[k]);
+    dataset_init(&data, &layout, request->history, training, unfinished.points,
+                 unfinished.len);
+    const double *logs = fit_cache_get(request, &layout);
+    for (size_t k = 0; k < output; k++) {
+        condition_output(training, k, unfinished.stopped, previous, &data,
+                         logs + k * (layout.dims + 2), &processes[k]);
     }
-    seen.told = lessons->len + beside.stopped;
-    bool found = look_for_best(request, lessons, &layout, processes, &seen,
-                               previous ? 0 : beside.stopped, x_out);
-    for (size_t k = 0; k < sought; k++) {
+    data.observed = training->len + unfinished.stopped;
+    bool found = maximize_acquisition(request, training, &layout, processes, &data,
+                                      previous ? 0 : unfinished.stopped, x_out);
+    for (size_t k = 0; k < output; k++) {
         process_fini(&processes[k]);
     }
-    mem_free(beside.points);
-    seen_fini(&seen);
+    mem_free(unfinished.points);
+    dataset_fini(&data);
     layout_fini(&layout);
     return found;
 }
 
 double gp_held_out_error(const struct suggest_request *request)
 {
-    struct lessons lessons;
+    struct training_set training;
     struct layout layout;
-    struct sightings seen;
+    struct dataset data;
     struct process process;
     double squares = 0;
     double count = 0;
     double least = HUGE_VAL;
     double most = 0;
-    lessons_init(&lessons, request->history, request->history_len);
-    if (lessons.len < LEARNED_MIN) {
-        lessons_fini(&lessons);
+    training_set_init(&training, request->history, request->history_len);
+    if (training.len < LEARNED_MIN) {
+        training_set_fini(&training);
         return HUGE_VAL;
     }
     layout_init(&layout, request->space);
-    seen_init(&seen, &layout, request->history, &lessons, NULL, 0);
-    learn(&lessons, 0, 0, false, &seen, fits_for(request, &layout), &process);
-    for (size_t i = 0; i < lessons.len; i++) {
+    dataset_init(&data, &layout, request->history, &training, NULL, 0);
+    condition_output(&training, 0, 0, false, &data, fit_cache_get(request, &layout),
+                     &process);
+    for (size_t i = 0; i < training.len; i++) {
         const double *row = process.transposed.at + i * process.len;
-        double error = process.pull[i] / process.ops->dot(process.len, row, row);
-        if (lessons.worth[i] > 0) {
+        double error = process.alpha[i] / process.ops->dot(process.len, row, row);
+        if (training.targets[i] > 0) {
             squares += error * error;
             count++;
-            least = fmin(least, lessons.worth[i]);
-            most = fmax(most, lessons.worth[i]);
+            least = fmin(least, training.targets[i]);
+            most = fmax(most, training.targets[i]);
         }
     }
     process_fini(&process);
-    seen_fini(&seen);
+    dataset_fini(&data);
     layout_fini(&layout);
-    lessons_fini(&lessons);
+    training_set_fini(&training);
     /* Beside huge penalties all other results look alike, and are easy to predict. */
     return most - least > 0.1 ? squares / count : HUGE_VAL;
 }
@@ -242,8 +241,8 @@ static bool is_failing(const struct suggest_request *request)
     return 2 * failed > count_ended(request);
 }
 
-/* At random; or, where most trials fail, by who is best at finding those that do not.
- */
+/* A random point; or one from TPE, which is better at avoiding failures, if many trials
+ * fail. */
 static enum err_code
 suggest_start(const struct suggest_request *request, double *x_out, struct err *err)
 {
@@ -267,15 +266,15 @@ static enum err_code suggest(const struct suggest_request *request,
         memcpy(values, request->options, sizeof values);
     }
     double *AUTO_FREE point = mem_alloc_array(request->space->len, sizeof *point);
-    struct lessons lessons;
-    lessons_init(&lessons, request->history, request->history_len);
-    bool starting = lessons.len < LEARNED_MIN
+    struct training_set training;
+    training_set_init(&training, request->history, request->history_len);
+    bool starting = training.len < LEARNED_MIN
                     || (double)(count_ended(request) + request->open_len)
                            < values[OPTION_STARTUP_TRIALS];
     bool found = !starting && !is_failing(request)
-                 && suggest_learned(request, &lessons, previous, point);
+                 && suggest_learned(request, &training, previous, point);
     enum err_code code = found ? ERR_OK : suggest_start(request, point, err);
-    lessons_fini(&lessons);
+    training_set_fini(&training);
     if (code == ERR_OK) {
         memcpy(x_out, point, request->space->len * sizeof *point);
         *cursor_out = request->cursor;

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* layout.c – from parameters to dimensions.
- * Owns the axes. Knows what is a number. Does not know the model. */
+/* layout.c – maps parameter values to the model's coordinates. */
 #include "samplers/gp/layout.h"
 
 #include <math.h>
@@ -8,10 +7,10 @@
 #include "base/mem.h"
 #include "core/spec/logscale.h"
 
-/* Values from before an edit may lie outside the range, but not so far that nothing
- * else counts. */
-#define BESIDE 1.0
-/* Inactive ones stand amid the others. */
+/* Values from before an edit may lie outside the range. They are clamped to this many
+ * ranges beyond it. */
+#define OVERHANG 1.0
+/* Coordinates of inactive parameters. */
 #define NUMBER_INACTIVE 0.5
 #define CHOICE_INACTIVE (-1.0)
 
@@ -53,8 +52,8 @@ static double share_of(const struct axis *axis, double v)
         scaled = scaled > 0 ? logscale_log(scaled) : -HUGE_VAL;
     }
     double share = (0.5 * scaled - axis->from) * axis->shrink;
-    share = share > -BESIDE ? share : -BESIDE;
-    return share < 1 + BESIDE ? share : 1 + BESIDE;
+    share = share > -OVERHANG ? share : -OVERHANG;
+    return share < 1 + OVERHANG ? share : 1 + OVERHANG;
 }
 
 double layout_from(const struct layout *layout, size_t d, double v)

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* layout.h – where points of a space stand in the model's one: every parameter that has
- * more than one value is a dimension, numbers first, then choices.
+/* layout.h – the input space of the model. Each parameter with more than one value is a
+ * dimension: numbers first, then choices.
  *
- * A number's place is its share of the range on its scale, a choice's the choice's
- * index. An inactive parameter stands at a fixed place, so that one model serves spaces
- * with conditions: points that differ in nothing else are equal. */
+ * A number's coordinate is its share of the range on its scale; a choice's is its
+ * index. An inactive parameter has a fixed coordinate, so one model covers a
+ * conditional space. */
 #ifndef SAMPLERS_GP_LAYOUT_H
 #define SAMPLERS_GP_LAYOUT_H
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* local_search.c – the way uphill.
- * Owns the points looked at on the way. Knows how to move in a space with steps,
- * choices and conditions. Does not know what makes a spot good. */
+/* local_search.c – local optimization of the acquisition function, in spaces with
+ * steps, choices and conditions. */
 #include "samplers/gp/local_search.h"
 
 #include <math.h>
@@ -25,18 +24,18 @@ enum {
     WORK_MAX = 5000000       /* points looked at, each times trials and dimensions */
 };
 
-/* A slope that small is none. */
+/* Gradient tolerance of BFGS. */
 #define LEVEL 1e-2
 /* A round that gains less is the last. */
 #define GAIN_LEAST 1e-6
 
-struct climb {
-    const struct judge *judge;
+struct local_search {
+    const struct scorer *scorer;
     double *raw; /* here … */
     double *x;
-    double worth;
-    struct spots others; /* … and where it may go */
-    size_t left;         /* points that may still be looked at */
+    double score;
+    struct candidates others; /* … and where it may go */
+    size_t left;              /* points that may still be looked at */
     /* what is moved along the slope */
     size_t *moved; /* dimensions */
     size_t moved_len;
@@ -45,107 +44,109 @@ struct climb {
     struct rng rng;
 };
 
-/* Goes to the best of the others if that is better. */
-static bool take_best(struct climb *climb)
+/* Moves to the best neighbour if it is an improvement. */
+static bool take_best(struct local_search *search)
 {
-    if (climb->others.len == 0) {
+    if (search->others.len == 0) {
         return false;
     }
-    size_t len = climb->others.len;
-    climb->left -= len < climb->left ? len : climb->left;
-    spots_judge(&climb->others, climb->judge);
-    size_t best = spots_best(&climb->others);
-    if (!(climb->others.worth[best] > climb->worth)) {
+    size_t len = search->others.len;
+    search->left -= len < search->left ? len : search->left;
+    candidates_score(&search->others, search->scorer);
+    size_t best = candidates_best(&search->others);
+    if (!(search->others.score[best] > search->score)) {
         return false;
     }
-    size_t bytes = climb->others.width * sizeof(double);
-    memcpy(climb->raw, spots_raw(&climb->others, best), bytes);
-    memcpy(climb->x, spots_point(&climb->others, best), bytes);
-    climb->worth = climb->others.worth[best];
+    size_t bytes = search->others.width * sizeof(double);
+    memcpy(search->raw, candidates_raw(&search->others, best), bytes);
+    memcpy(search->x, candidates_point(&search->others, best), bytes);
+    search->score = search->others.score[best];
     return true;
 }
 
-/* Another spot that is like this one. */
-static double *add_other(struct climb *climb)
+/* Adds a copy of the current point as a neighbour. */
+static double *add_other(struct local_search *search)
 {
-    double *raw = spots_raw(&climb->others, climb->others.len++);
-    memcpy(raw, climb->raw, climb->others.width * sizeof *raw);
+    double *raw = candidates_raw(&search->others, search->others.len++);
+    memcpy(raw, search->raw, search->others.width * sizeof *raw);
     return raw;
 }
 
-/* The negative promise at coordinates in units of the length scales. */
+/* The negated acquisition value, at coordinates in units of the length scales. */
 static double loss_at(void *data, const double *z, double *slope_out)
 {
-    struct climb *climb = data;
-    for (size_t k = 0; k < climb->moved_len; k++) {
-        size_t d = climb->moved[k];
-        climb->place[d] = z[k] / climb->widths[d];
+    struct local_search *search = data;
+    for (size_t k = 0; k < search->moved_len; k++) {
+        size_t d = search->moved[k];
+        search->place[d] = z[k] / search->widths[d];
     }
-    double promise = promise_at(climb->judge->promise, climb->place, climb->slope);
-    for (size_t k = 0; k < climb->moved_len; k++) {
-        size_t d = climb->moved[k];
-        slope_out[k] = -climb->slope[d] / climb->widths[d];
+    double acquisition =
+        acquisition_at(search->scorer->acquisition, search->place, search->slope);
+    for (size_t k = 0; k < search->moved_len; k++) {
+        size_t d = search->moved[k];
+        slope_out[k] = -search->slope[d] / search->widths[d];
     }
-    return -promise;
+    return -acquisition;
 }
 
-static void choose_moved(struct climb *climb)
+static void choose_moved(struct local_search *search)
 {
-    const struct layout *layout = climb->judge->layout;
-    climb->moved_len = 0;
+    const struct layout *layout = search->scorer->layout;
+    search->moved_len = 0;
     for (size_t d = 0; d < layout->numbers; d++) {
         size_t i = layout->axis_of[d];
-        if (layout->axes[i].kind == AXIS_REAL && !isnan(climb->x[i])) {
-            climb->moved[climb->moved_len++] = d;
+        if (layout->axes[i].kind == AXIS_REAL && !isnan(search->x[i])) {
+            search->moved[search->moved_len++] = d;
         }
     }
 }
 
-static void put_numbers(const struct climb *climb, const double *shares, double *raw)
+static void
+put_numbers(const struct local_search *search, const double *shares, double *raw)
 {
-    const struct layout *layout = climb->judge->layout;
-    for (size_t k = 0; k < climb->moved_len; k++) {
-        size_t i = layout->axis_of[climb->moved[k]];
+    const struct layout *layout = search->scorer->layout;
+    for (size_t k = 0; k < search->moved_len; k++) {
+        size_t i = layout->axis_of[search->moved[k]];
         raw[i] = axis_value(&layout->axes[i], shares[k]);
     }
 }
 
-/* What is allowed near the end of the way. */
-static void add_repaired(struct climb *climb, const double *end)
+/* Adds an allowed point near the end of the step. */
+static void add_repaired(struct local_search *search, const double *end)
 {
-    const struct suggest_request *request = climb->judge->request;
-    double *raw = add_other(climb);
-    put_numbers(climb, end, raw);
+    const struct suggest_request *request = search->scorer->request;
+    double *raw = add_other(search);
+    put_numbers(search, end, raw);
     double *AUTO_FREE x = mem_dup(raw, request->space->len * sizeof *x);
     space_prune(request->space, x);
     if (!space_is_forbidden(request->space, x) || !walk_repair(request, x)) {
-        climb->others.len--;
+        search->others.len--;
         return;
     }
-    spots_keep(&climb->others, climb->others.len - 1, x);
+    candidates_keep(&search->others, search->others.len - 1, x);
 }
 
-/* The end of the way and some points before it, for where the end is forbidden or
+/* Adds the end of the step and some points before it, in case the end is forbidden or
  * likely to fail. */
-static void add_way(struct climb *climb, const double *from, double *to)
+static void add_way(struct local_search *search, const double *from, double *to)
 {
-    put_numbers(climb, to, add_other(climb));
-    const struct space *space = climb->judge->request->space;
+    put_numbers(search, to, add_other(search));
+    const struct space *space = search->scorer->request->space;
     if (space->forbids_len > 0 && !relate_can(space)) {
-        add_repaired(climb, to);
+        add_repaired(search, to);
     }
     for (size_t half = 0; half < HALVES; half++) {
-        for (size_t k = 0; k < climb->moved_len; k++) {
+        for (size_t k = 0; k < search->moved_len; k++) {
             to[k] = 0.5 * (from[k] + to[k]);
         }
-        put_numbers(climb, to, add_other(climb));
+        put_numbers(search, to, add_other(search));
     }
 }
 
-static bool move_numbers(struct climb *climb)
+static bool move_numbers(struct local_search *search)
 {
-    choose_moved(climb);
-    size_t len = climb->moved_len;
+    choose_moved(search);
+    size_t len = search->moved_len;
     if (len == 0) {
         return false;
     }
@@ -153,27 +154,27 @@ static bool move_numbers(struct climb *climb)
     double *low = z + len;
     double *high = z + 2 * len;
     double *from = z + 3 * len;
-    layout_of(climb->judge->layout, climb->x, climb->place);
+    layout_of(search->scorer->layout, search->x, search->place);
     for (size_t k = 0; k < len; k++) {
-        size_t d = climb->moved[k];
-        from[k] = climb->place[d];
-        high[k] = climb->widths[d];
-        z[k] = from[k] * climb->widths[d];
+        size_t d = search->moved[k];
+        from[k] = search->place[d];
+        high[k] = search->widths[d];
+        z[k] = from[k] * search->widths[d];
     }
-    const struct descent descent = { .len = len,
-                                     .low = low,
-                                     .high = high,
-                                     .value = loss_at,
-                                     .data = climb,
-                                     .level = LEVEL,
-                                     .steps_max = STEPS_MAX };
-    (void)descend(&descent, z);
+    const struct bfgs_problem problem = { .len = len,
+                                          .low = low,
+                                          .high = high,
+                                          .value = loss_at,
+                                          .data = search,
+                                          .tolerance = LEVEL,
+                                          .steps_max = STEPS_MAX };
+    (void)bfgs_minimize(&problem, z);
     for (size_t k = 0; k < len; k++) {
         z[k] /= high[k];
     }
-    climb->others.len = 0;
-    add_way(climb, from, z);
-    return take_best(climb);
+    search->others.len = 0;
+    add_way(search, from, z);
+    return take_best(search);
 }
 
 /* By its number among the parameter's values, ascending. */
@@ -193,110 +194,113 @@ static uint64_t level_of(const struct axis *axis, double v)
 }
 
 /* Tries other values of one parameter. */
-static bool move_level(struct climb *climb, size_t i)
+static bool move_level(struct local_search *search, size_t i)
 {
-    const struct axis *axis = &climb->judge->layout->axes[i];
+    const struct axis *axis = &search->scorer->layout->axes[i];
     uint64_t levels = space_cardinality(axis->space, i);
-    uint64_t here = level_of(axis, climb->raw[i]);
-    climb->others.len = 0;
+    uint64_t here = level_of(axis, search->raw[i]);
+    search->others.len = 0;
     for (uint64_t k = 0; k < levels && levels <= LEVELS_MAX; k++) {
         if (k != here) {
-            add_other(climb)[i] = level_value(axis, k);
+            add_other(search)[i] = level_value(axis, k);
         }
     }
     for (unsigned power = 0; power < POWERS && levels > LEVELS_MAX; power++) {
         uint64_t by = UINT64_C(1) << power;
         if (here >= by) {
-            add_other(climb)[i] = level_value(axis, here - by);
+            add_other(search)[i] = level_value(axis, here - by);
         }
         if (here + by < levels) {
-            add_other(climb)[i] = level_value(axis, here + by);
+            add_other(search)[i] = level_value(axis, here + by);
         }
     }
-    return take_best(climb);
+    return take_best(search);
 }
 
-static bool move_levels(struct climb *climb)
+static bool move_levels(struct local_search *search)
 {
-    const struct layout *layout = climb->judge->layout;
+    const struct layout *layout = search->scorer->layout;
     bool moved = false;
     for (size_t i = 0; i < layout->space->len; i++) {
         bool level =
             layout->axes[i].kind == AXIS_STEPPED || layout->axes[i].kind == AXIS_CHOICE;
-        while (level && climb->left > 0 && !isnan(climb->x[i])
-               && move_level(climb, i)) {
+        while (level && search->left > 0 && !isnan(search->x[i])
+               && move_level(search, i)) {
             moved = true;
         }
     }
     return moved;
 }
 
-/* Moves two numbers against each other: where sums are given, no other way is open. */
-static bool move_pairs(struct climb *climb)
+/* Moves two numbers in opposite directions, the only move that keeps a fixed sum. */
+static bool move_pairs(struct local_search *search)
 {
-    const struct space *space = climb->judge->request->space;
-    climb->others.len = 0;
+    const struct space *space = search->scorer->request->space;
+    search->others.len = 0;
     for (size_t k = 0; k < PAIRS; k++) {
-        size_t i = (size_t)rng_below(&climb->rng, space->len);
-        size_t j = (size_t)rng_below(&climb->rng, space->len);
-        double far = 1.0 / (double)(1U << rng_below(&climb->rng, PAIR_HALVES));
+        size_t i = (size_t)rng_below(&search->rng, space->len);
+        size_t j = (size_t)rng_below(&search->rng, space->len);
+        double far = 1.0 / (double)(1U << rng_below(&search->rng, PAIR_HALVES));
         const struct param *param = &space->params[i];
         bool numbers =
             param->kind != PARAM_CHOICE && space->params[j].kind != PARAM_CHOICE;
         if (i != j && numbers) {
-            double *raw = add_other(climb);
+            double *raw = add_other(search);
             raw[i] = space_snap(space, i, raw[i] + far * (param->high - param->low));
-            raw[j] = space_snap(space, j, raw[j] + climb->raw[i] - raw[i]);
+            raw[j] = space_snap(space, j, raw[j] + search->raw[i] - raw[i]);
         }
     }
-    return take_best(climb);
+    return take_best(search);
 }
 
-static bool move_related(struct climb *climb)
+static bool move_related(struct local_search *search)
 {
     bool moved = false;
-    while (relate_can(climb->judge->request->space) && climb->left > 0
-           && move_pairs(climb)) {
+    while (relate_can(search->scorer->request->space) && search->left > 0
+           && move_pairs(search)) {
         moved = true;
     }
     return moved;
 }
 
-static void climb_rounds(struct climb *climb)
+static void search_rounds(struct local_search *search)
 {
     for (size_t round = 0; round < ROUNDS_MAX; round++) {
-        double before = climb->worth;
-        bool again = move_numbers(climb) && relate_can(climb->judge->request->space);
-        again = move_levels(climb) || again;
-        again = move_related(climb) || again;
-        if (!again || climb->worth < before + GAIN_LEAST) {
+        double before = search->score;
+        bool improved =
+            move_numbers(search) && relate_can(search->scorer->request->space);
+        improved = move_levels(search) || improved;
+        improved = move_related(search) || improved;
+        if (!improved || search->score < before + GAIN_LEAST) {
             break;
         }
     }
 }
 
-void climb_up(const struct judge *judge, struct spots *spots, size_t spot)
+void local_search_from(const struct scorer *scorer,
+                       struct candidates *candidates,
+                       size_t index)
 {
-    size_t dims = judge->layout->dims;
-    const struct process *process = judge->promise->processes;
-    const struct suggest_request *request = judge->request;
-    struct climb climb = {
-        .judge = judge,
-        .raw = spots_raw(spots, spot),
-        .x = spots_point(spots, spot),
-        .worth = spots->worth[spot],
+    size_t dims = scorer->layout->dims;
+    const struct process *process = scorer->acquisition->processes;
+    const struct suggest_request *request = scorer->request;
+    struct local_search search = {
+        .scorer = scorer,
+        .raw = candidates_raw(candidates, index),
+        .x = candidates_point(candidates, index),
+        .score = candidates->score[index],
         .left = 1 + WORK_MAX / (process->len * (dims + 1)),
-        .moved = mem_alloc_array(dims, sizeof *climb.moved),
-        .place = mem_alloc_array(dims, sizeof *climb.place),
-        .slope = mem_alloc_array(dims, sizeof *climb.slope),
+        .moved = mem_alloc_array(dims, sizeof *search.moved),
+        .place = mem_alloc_array(dims, sizeof *search.place),
+        .slope = mem_alloc_array(dims, sizeof *search.slope),
         .widths = process->widths,
         .rng = rng_stream(request->seed, request->trial, STR_LIT(""), RNG_ORDER),
     };
-    spots_init(&climb.others, OTHERS_MAX, spots->width);
-    climb_rounds(&climb);
-    spots->worth[spot] = climb.worth;
-    spots_fini(&climb.others);
-    mem_free(climb.moved);
-    mem_free(climb.place);
-    mem_free(climb.slope);
+    candidates_init(&search.others, OTHERS_MAX, candidates->width);
+    search_rounds(&search);
+    candidates->score[index] = search.score;
+    candidates_fini(&search.others);
+    mem_free(search.moved);
+    mem_free(search.place);
+    mem_free(search.slope);
 }

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* local_search.h – from a spot to a better one nearby. */
+/* local_search.h – improves a candidate by local search. */
 #ifndef SAMPLERS_GP_LOCAL_SEARCH_H
 #define SAMPLERS_GP_LOCAL_SEARCH_H
 
 #include "samplers/gp/candidates.h"
 
-/* Moves a judged spot uphill: in turn all continuous numbers at once along the slope,
- * then every other parameter by itself, until nothing helps. */
-void climb_up(const struct judge *judge, struct spots *spots, size_t spot);
+/* Improves a scored candidate. Alternates between BFGS on all continuous parameters and
+ * single moves of each other parameter, until neither helps. */
+void local_search_from(const struct scorer *scorer,
+                       struct candidates *candidates,
+                       size_t index);
 
 #endif

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* log_ei.c – the logarithm of the expected improvement (Ament, Daulton, Eriksson,
  * Balandat and Bakshy, "Unexpected improvements to expected improvement", 2023).
- * Owns nothing. Knows the normal distribution's tail. Does not know models.
  *
- * Far below the best the improvement is the difference of two nearly equal numbers, so
- * there an asymptotic series takes their place. */
+ * Far below the incumbent the direct formula cancels, so an asymptotic series replaces
+ * it. */
 #include "samplers/gp/log_ei.h"
 
 #include "core/spec/logscale.h"
@@ -25,13 +24,13 @@ static double below(double z)
     return out[0];
 }
 
-struct excess excess_at(double z)
+struct log_ei log_ei_at(double z)
 {
     if (z < TAIL_FROM) {
         double q = 1 / (z * z);
         double all = 1 - q * (3 - q * (15 - q * (105 - 945 * q)));
         double part = 1 - q * (1 - q * (3 - q * (15 - 105 * q)));
-        return (struct excess){
+        return (struct log_ei){
             .log = -0.5 * z * z + LOG_DENSITY_0 + logscale_log(all * q),
             .by_mean = -z * part / all,
             .by_deviation = 1 / (q * all),
@@ -40,7 +39,7 @@ struct excess excess_at(double z)
     double density = DENSITY_0 * logscale_exp(-0.5 * z * z);
     double mass = below(z);
     double h = density + z * mass;
-    return (struct excess){ .log = logscale_log(h),
+    return (struct log_ei){ .log = logscale_log(h),
                             .by_mean = mass / h,
                             .by_deviation = density / h };
 }
@@ -59,18 +58,19 @@ static double log_of_mass(double z, double mass, double *slope_out)
     return logscale_log(mass);
 }
 
-double excess_log_below(double z, double *slope_out)
+double log_normal_cdf(double z, double *slope_out)
 {
     return z < TAIL_FROM ? log_of_tail(z, slope_out)
                          : log_of_mass(z, below(z), slope_out);
 }
 
-void excess_logs_below(const double *z, double *logs_out, double *slopes_out)
+void log_normal_cdf_lanes(const double *z, double *logs_out, double *slopes_out)
 {
-    static_assert((int)EXCESS_LANES == (int)SCORE_LANES, "they are looked up together");
-    double masses[EXCESS_LANES];
-    score_best()->ndtr(EXCESS_LANES, z, masses);
-    for (size_t i = 0; i < EXCESS_LANES; i++) {
+    static_assert((int)LOG_CDF_LANES == (int)SCORE_LANES,
+                  "they are looked up together");
+    double masses[LOG_CDF_LANES];
+    score_best()->ndtr(LOG_CDF_LANES, z, masses);
+    for (size_t i = 0; i < LOG_CDF_LANES; i++) {
         logs_out[i] = z[i] < TAIL_FROM ? log_of_tail(z[i], &slopes_out[i])
                                        : log_of_mass(z[i], masses[i], &slopes_out[i]);
     }

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* process.c – means and deviations.
- * Owns the factor of the covariance. Knows the kernel's scales. Does not know how they
- * were found, nor what is sought. */
+/* process.c – posterior means and standard deviations of a Gaussian process. */
 #include "samplers/gp/process.h"
 
 #include <math.h>
@@ -41,7 +39,7 @@ static void column_of(struct matrix m, size_t rows, size_t column, double *out)
     }
 }
 
-/* The upper half of the covariance of what was seen. Padding knows nothing. */
+/* The upper triangle of the covariance of the data, padded with the identity. */
 static void
 covariance(const struct process *process, size_t len, double noise, struct matrix c)
 {
@@ -50,7 +48,7 @@ covariance(const struct process *process, size_t len, double noise, struct matri
         double *row = c.at + i * c.stride;
         size_t from = i / DENSE_TILE * DENSE_TILE;
         column_of(process->points.x, process->dims, i, place);
-        process->ops->kernel(&process->points, place, from, row, process->room);
+        process->ops->kernel(&process->points, place, from, row, process->work);
         for (size_t j = from; j < process->len; j++) {
             row[j] = i < len && j < len ? row[j] * process->variance : 0;
         }
@@ -62,7 +60,7 @@ static void factor(struct process *process, size_t len, double noise)
 {
     struct matrix c = process->transposed;
     covariance(process, len, noise, c);
-    /* Rounding may leave too little of the last ones: more noise then. */
+    /* If rounding makes the matrix indefinite, add jitter. */
     double more = 1e-8 * process->variance;
     while (!dense_factor(process->ops, process->len, c)) {
         ASSERT(more < HUGE_VAL);
@@ -78,39 +76,39 @@ static void factor(struct process *process, size_t len, double noise)
 
 void process_init(struct process *process,
                   const struct dense_ops *ops,
-                  const struct sightings *seen,
+                  const struct dataset *data,
                   const double *logs)
 {
-    size_t dims = sightings_dims(seen);
-    size_t len = dense_pad(seen->len);
+    size_t dims = dataset_dims(data);
+    size_t len = dense_pad(data->len);
     *process = (struct process){ .ops = ops, .len = len, .dims = dims };
     process->variance = logscale_exp(logs[dims]);
     process->weights = mem_alloc_array(dims, sizeof(double));
     process->widths = mem_alloc_array(dims, sizeof(double));
     for (size_t d = 0; d < dims; d++) {
         process->weights[d] = logscale_exp(logs[d]);
-        process->widths[d] = d < seen->numbers ? sqrt(process->weights[d]) : 1;
+        process->widths[d] = d < data->numbers ? sqrt(process->weights[d]) : 1;
     }
     process->points =
         (struct dense_points){ .x = matrix_alloc(dims, len),
                                .len = len,
-                               .numbers = seen->numbers,
-                               .choices = seen->choices,
-                               .differs = process->weights + seen->numbers };
-    scale_places(process, len, seen->x, process->points.x);
+                               .numbers = data->numbers,
+                               .choices = data->choices,
+                               .differs = process->weights + data->numbers };
+    scale_places(process, len, data->x, process->points.x);
     process->inverse = matrix_alloc(len, len);
     process->transposed = matrix_alloc(len, len);
-    process->pull = mem_alloc_array(len, sizeof(double));
-    process->room = mem_alloc_array(4 * len + dims, sizeof(double));
+    process->alpha = mem_alloc_array(len, sizeof(double));
+    process->work = mem_alloc_array(4 * len + dims, sizeof(double));
     process->noise = logscale_exp(logs[dims + 1]) + PROCESS_NOISE_LEAST;
-    factor(process, seen->len, process->noise);
-    double *white = process->room;
-    double *y = process->room + len;
-    memcpy(y, seen->y, seen->told * sizeof *y);
-    memset(y + seen->told, 0, (len - seen->told) * sizeof *y);
+    factor(process, data->len, process->noise);
+    double *white = process->work;
+    double *y = process->work + len;
+    memcpy(y, data->y, data->observed * sizeof *y);
+    memset(y + data->observed, 0, (len - data->observed) * sizeof *y);
     dense_lower_times(ops, len, process->transposed, y, white);
-    memset(white + seen->told, 0, (len - seen->told) * sizeof *white);
-    dense_upper_times(ops, len, process->inverse, white, process->pull);
+    memset(white + data->observed, 0, (len - data->observed) * sizeof *white);
+    dense_upper_times(ops, len, process->inverse, white, process->alpha);
 }
 
 void process_fini(struct process *process)
@@ -120,8 +118,8 @@ void process_fini(struct process *process)
     mem_free(process->points.x.at);
     mem_free(process->inverse.at);
     mem_free(process->transposed.at);
-    mem_free(process->pull);
-    mem_free(process->room);
+    mem_free(process->alpha);
+    mem_free(process->work);
 }
 
 static double deviation_of(double variance)
@@ -146,33 +144,33 @@ static void slope_by_place(const struct process *process,
     }
 }
 
-struct expected process_at(const struct process *process,
-                           const double *place,
-                           double *mean_slope_out,
-                           double *deviation_slope_out)
+struct gp_prediction process_at(const struct process *process,
+                                const double *place,
+                                double *mean_slope_out,
+                                double *deviation_slope_out)
 {
     const struct dense_ops *ops = process->ops;
     size_t len = process->len;
-    double *near = process->room;
-    double *slope = near + len;
+    double *correlations = process->work;
+    double *slope = correlations + len;
     double *white = slope + len;
     double *back = white + len;
     double *scaled = back + len;
     for (size_t d = 0; d < process->dims; d++) {
         scaled[d] = place[d] * process->widths[d];
     }
-    ops->kernel(&process->points, scaled, 0, near, slope);
+    ops->kernel(&process->points, scaled, 0, correlations, slope);
     for (size_t i = 0; i < len; i++) {
-        near[i] *= process->variance;
+        correlations[i] *= process->variance;
     }
-    dense_lower_times(ops, len, process->transposed, near, white);
-    struct expected expected = {
-        .mean = ops->dot(len, near, process->pull),
+    dense_lower_times(ops, len, process->transposed, correlations, white);
+    struct gp_prediction expected = {
+        .mean = ops->dot(len, correlations, process->alpha),
         .deviation = deviation_of(process->variance - ops->dot(len, white, white)),
     };
     dense_upper_times(ops, len, process->inverse, white, back);
     slope_by_place(process, scaled, slope, back, deviation_slope_out);
-    memcpy(back, process->pull, len * sizeof *back);
+    memcpy(back, process->alpha, len * sizeof *back);
     slope_by_place(process, scaled, slope, back, mean_slope_out);
     for (size_t d = 0; d < process->points.numbers; d++) {
         deviation_slope_out[d] /= -expected.deviation;
@@ -183,61 +181,61 @@ struct expected process_at(const struct process *process,
 /* DENSE_TILE places together: one row a dimension, one column a place. */
 static void expect_some(const struct process *process,
                         struct matrix places,
-                        struct matrix near,
-                        struct expected *out)
+                        struct matrix correlations,
+                        struct gp_prediction *out)
 {
     size_t len = process->len;
-    double *row = process->room;
-    double *place = process->room + 2 * len;
+    double *row = process->work;
+    double *place = process->work + 2 * len;
     for (size_t p = 0; p < DENSE_TILE; p++) {
         for (size_t d = 0; d < process->dims; d++) {
             place[d] = places.at[d * places.stride + p] * process->widths[d];
         }
         process->ops->kernel(&process->points, place, 0, row, row + len);
         for (size_t i = 0; i < len; i++) {
-            near.at[i * DENSE_TILE + p] = process->variance * row[i];
+            correlations.at[i * DENSE_TILE + p] = process->variance * row[i];
         }
     }
     double mean[DENSE_TILE];
     double variance[DENSE_TILE];
-    process->ops->sum(len, process->pull, near, DENSE_TILE, mean);
+    process->ops->sum(len, process->alpha, correlations, DENSE_TILE, mean);
     for (size_t p = 0; p < DENSE_TILE; p++) {
         variance[p] = process->variance;
     }
     for (size_t i = 0; i < len; i += DENSE_TILE) {
         double white[DENSE_TILE * DENSE_TILE] = { 0 };
-        process->ops->tile(i + DENSE_TILE, matrix_from(process->transposed, 0, i), near,
-                           (struct matrix){ white, DENSE_TILE });
+        process->ops->tile(i + DENSE_TILE, matrix_from(process->transposed, 0, i),
+                           correlations, (struct matrix){ white, DENSE_TILE });
         for (size_t k = 0; k < ARRAY_LEN(white); k++) {
             variance[k % DENSE_TILE] -= white[k] * white[k];
         }
     }
     for (size_t p = 0; p < DENSE_TILE; p++) {
-        out[p] = (struct expected){ mean[p], deviation_of(variance[p]) };
+        out[p] = (struct gp_prediction){ mean[p], deviation_of(variance[p]) };
     }
 }
 
 void process_at_many(const struct process *process,
                      size_t n,
                      struct matrix places,
-                     struct expected *out)
+                     struct gp_prediction *out)
 {
-    struct matrix near = matrix_alloc(process->len, DENSE_TILE);
+    struct matrix correlations = matrix_alloc(process->len, DENSE_TILE);
     for (size_t p = 0; p < n; p += DENSE_TILE) {
-        expect_some(process, matrix_from(places, 0, p), near, out + p);
+        expect_some(process, matrix_from(places, 0, p), correlations, out + p);
     }
-    mem_free(near.at);
+    mem_free(correlations.at);
 }
 
 double process_distance(const struct process *process,
-                        const struct sightings *seen,
+                        const struct dataset *data,
                         size_t a,
                         size_t b)
 {
     double sum = 0;
     for (size_t d = 0; d < process->dims; d++) {
-        const double *x = seen->x.at + d * seen->x.stride;
-        double differs = d < seen->numbers ? x[a] - x[b] : (double)(x[a] != x[b]);
+        const double *x = data->x.at + d * data->x.stride;
+        double differs = d < data->numbers ? x[a] - x[b] : (double)(x[a] != x[b]);
         sum += process->weights[d] * differs * differs;
     }
     return sum;

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ray.c – the expected improvement of the least of several normal variables.
- * Owns nothing. Knows that they are independent, so the chance to pass a place is a
- * product. Does not know what they stand for.
+/* ray.c – the expected improvement of the minimum of independent normal variables.
  *
- * The gain is the sum of that chance over all places further on. It falls from 1 to
- * nothing, each variable's share of it in a part of the way of its own; these parts are
- * added up one by one, by Gauss's rule, relative to the chance at the beginning, which
- * may be too small for a number. */
+ * It is the integral, along the ray, of the probability that all variables exceed a
+ * position. That probability falls from 1 to 0, each factor in its own interval. The
+ * intervals are integrated by Gauss-Legendre quadrature, relative to the probability at
+ * the start, which may underflow. */
 #include "samplers/gp/ray.h"
 
 #include <math.h>
@@ -16,7 +14,7 @@
 #include "samplers/gp/log_ei.h"
 
 enum {
-    NODES = EXCESS_LANES,
+    NODES = LOG_CDF_LANES,
     CUTS_MAX = 2 * OBJECTIVES_MAX + 2
 };
 
@@ -38,14 +36,14 @@ static const double node_weight[NODES] = { 0.05061426814518813, 0.11119051722668
 
 /* By how many deviations objective k is expected to be above a place. */
 static double
-above(const struct ray *ray, const struct expected *e, size_t k, double at)
+above(const struct ray *ray, const struct gp_prediction *e, size_t k, double at)
 {
     return (e[k].mean - ray->from[k] - at * ray->by[k]) / e[k].deviation;
 }
 
 /* Where it is that many. */
 static double
-place_of(const struct ray *ray, const struct expected *e, size_t k, double z)
+place_of(const struct ray *ray, const struct gp_prediction *e, size_t k, double z)
 {
     return (e[k].mean - ray->from[k] - z * e[k].deviation) / ray->by[k];
 }
@@ -60,7 +58,7 @@ static void add_cut(double *cuts, size_t *len, double cut)
 }
 
 /* Ascending places between which the chance is smooth. */
-static size_t cut(const struct ray *ray, const struct expected *e, double *cuts)
+static size_t cut(const struct ray *ray, const struct gp_prediction *e, double *cuts)
 {
     size_t len = 0;
     double end = HUGE_VAL;
@@ -92,7 +90,7 @@ struct nodes {
 };
 
 static void
-look(const struct ray *ray, const struct expected *expected, struct nodes *nodes)
+look(const struct ray *ray, const struct gp_prediction *expected, struct nodes *nodes)
 {
     memset(nodes->log, 0, sizeof nodes->log);
     for (size_t k = 0; k < ray->dims; k++) {
@@ -100,7 +98,7 @@ look(const struct ray *ray, const struct expected *expected, struct nodes *nodes
         for (size_t i = 0; i < NODES; i++) {
             nodes->z[k][i] = above(ray, expected, k, nodes->at[i]);
         }
-        excess_logs_below(nodes->z[k], logs, nodes->slope[k]);
+        log_normal_cdf_lanes(nodes->z[k], logs, nodes->slope[k]);
         for (size_t i = 0; i < NODES; i++) {
             nodes->log[i] += logs[i];
         }
@@ -108,8 +106,8 @@ look(const struct ray *ray, const struct expected *expected, struct nodes *nodes
 }
 
 double ray_gain(const struct ray *ray,
-                const struct expected *expected,
-                struct expected *slopes)
+                const struct gp_prediction *expected,
+                struct gp_prediction *slopes)
 {
     double cuts[CUTS_MAX];
     double slope = 0;
@@ -117,8 +115,8 @@ double ray_gain(const struct ray *ray,
     double sum = 0;
     size_t len = cut(ray, expected, cuts);
     for (size_t k = 0; k < ray->dims; k++) {
-        slopes[k] = (struct expected){ 0 };
-        first += excess_log_below(above(ray, expected, k, ray->reached), &slope);
+        slopes[k] = (struct gp_prediction){ 0 };
+        first += log_normal_cdf(above(ray, expected, k, ray->reached), &slope);
     }
     for (size_t part = 0; part + 1 < len; part++) {
         struct nodes nodes;

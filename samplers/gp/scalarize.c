@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* scalarize.c – places of a front.
- * Owns what the models expect of the trials. Knows directions. Does not know how a
- * place is reached.
+/* scalarize.c – random Chebyshev scalarization of several objectives.
  *
- * All that the trials beat together ends at a surface. A ray from a bad corner, in a
- * direction drawn by chance, meets it at one place, and that is to be pushed on. So
- * trials spread over the front, also over its hollow parts, and many objectives take no
- * more work than two. Some rays look for the best of one objective alone, and let the
- * others get worse than they are on the front: it may be wider than it seems. */
+ * A ray from a point beyond the worst corner, in a random direction, meets the boundary
+ * of the dominated region at one point, and the trial tries to push that point
+ * outwards. Trials thus spread over the whole Pareto front, including its concave
+ * parts, and many objectives cost no more than two. Some rays optimize one objective
+ * alone and let the others get worse, in case the front is wider than it seems. */
 #include "samplers/gp/scalarize.h"
 
 #include <math.h>
@@ -18,15 +16,15 @@
 #include "core/pareto.h"
 #include "core/spec/logscale.h"
 
-/* Such a share of the trials looks for one objective … */
+/* This share of the trials optimizes a single objective … */
 #define ALONE 0.2
-/* … and gives this much of the front's range for it. */
+/* … and gives up this multiple of the front's range in the others. */
 #define GIVEN 3.0
-/* The others begin so far beyond the front. */
+/* Other rays start this share of the range beyond the front. */
 #define MARGIN 0.1
-/* Its range is at least this share of all trials'. */
+/* The front's range counts as at least this share of the range of all trials. */
 #define RANGE_LEAST 0.3
-/* No objective has less of a direction, compared with the mean of all. */
+/* Minimum weight of an objective, relative to the mean weight. */
 #define SHARE_LEAST 1e-3
 
 /* ---- what trials are expected to reach ---- */
@@ -34,49 +32,51 @@
 struct expectations {
     struct results results; /* negated means: less is better */
     double *rows;
-    size_t told;      /* the first ones are trials with results, the others open ones */
-    uint32_t *trials; /* of `lessons`, told of them */
+    size_t observed;  /* the first ones are trials with results, the others open ones */
+    uint32_t *trials; /* indexes into the training set, `observed` of them */
 };
 
-static void add_told(struct expectations *all,
-                     const struct lessons *lessons,
-                     const struct process *processes)
+static void add_observed(struct expectations *all,
+                         const struct training_set *training,
+                         const struct process *processes)
 {
     size_t dims = all->results.dims;
-    for (size_t i = 0; i < lessons->len; i++) {
-        if (!lessons->allowed[i] && lessons->constraints > 0) {
+    for (size_t i = 0; i < training->len; i++) {
+        if (!training->allowed[i] && training->constraints > 0) {
             continue;
         }
         for (size_t k = 0; k < dims; k++) {
-            /* What a model expects where it was told something needs no new look. */
-            double luck = processes[k].noise * processes[k].pull[i];
-            all->rows[all->told * dims + k] = luck - lessons_worth(lessons, k)[i];
+            /* The posterior mean at a training point follows from alpha. */
+            double luck = processes[k].noise * processes[k].alpha[i];
+            all->rows[all->observed * dims + k] =
+                luck - training_targets(training, k)[i];
         }
-        all->trials[all->told++] = (uint32_t)i;
+        all->trials[all->observed++] = (uint32_t)i;
     }
-    all->results.len = all->told;
+    all->results.len = all->observed;
 }
 
 static void add_open(struct expectations *all,
-                     const struct sightings *seen,
+                     const struct dataset *data,
                      const struct process *processes)
 {
-    size_t len = seen->len - seen->told;
-    size_t room = dense_pad(len);
+    size_t len = data->len - data->observed;
+    size_t padded = dense_pad(len);
     if (len == 0) {
         return;
     }
-    struct matrix places = { mem_alloc_array(processes->dims * room, sizeof(double)),
-                             room };
-    struct expected *AUTO_FREE expected = mem_alloc_array(room, sizeof *expected);
+    struct matrix places = { mem_alloc_array(processes->dims * padded, sizeof(double)),
+                             padded };
+    struct gp_prediction *AUTO_FREE expected =
+        mem_alloc_array(padded, sizeof *expected);
     for (size_t d = 0; d < processes->dims; d++) {
-        memcpy(places.at + d * room, seen->x.at + d * seen->x.stride + seen->told,
+        memcpy(places.at + d * padded, data->x.at + d * data->x.stride + data->observed,
                len * sizeof(double));
     }
     for (size_t k = 0; k < all->results.dims; k++) {
-        process_at_many(&processes[k], room, places, expected);
+        process_at_many(&processes[k], padded, places, expected);
         for (size_t i = 0; i < len; i++) {
-            all->rows[(all->told + i) * all->results.dims + k] = -expected[i].mean;
+            all->rows[(all->observed + i) * all->results.dims + k] = -expected[i].mean;
         }
     }
     all->results.len += len;
@@ -93,9 +93,9 @@ struct extent {
     double worst[OBJECTIVES_MAX];
 };
 
-/* The end at which objective k has its worst: all others are near their best there. It
- * is not the worst of the front, on which trials may stand that gain next to nothing in
- * one objective and are terrible in another. */
+/* The extreme point for objective k: all other objectives are near their best there.
+ * The worst point of the front would not do, since it may gain almost nothing in one
+ * objective and be terrible in another. */
 static size_t find_end(const struct results *results,
                        const uint32_t *ranks,
                        const struct extent *extent,
@@ -154,13 +154,13 @@ static void draw_ray(const struct suggest_request *request,
     struct rng rng =
         rng_stream(request->seed, request->trial, STR_LIT("weights"), RNG_ORDER);
     bool alone = rng_uniform(&rng) < ALONE;
-    size_t sought = (size_t)rng_below(&rng, ray->dims);
+    size_t output = (size_t)rng_below(&rng, ray->dims);
     for (size_t k = 0; k < ray->dims; k++) {
         double range = extent->worst[k] - extent->best[k];
         double least = RANGE_LEAST * extent->spread[k];
         range = range > least ? range : least;
         double share =
-            alone ? (double)(k == sought) : -logscale_log(1 - rng_uniform(&rng));
+            alone ? (double)(k == output) : -logscale_log(1 - rng_uniform(&rng));
         ray->from[k] = -extent->worst[k] - (alone ? GIVEN : MARGIN) * range;
         ray->by[k] = range * (share > SHARE_LEAST ? share : SHARE_LEAST);
     }
@@ -177,21 +177,21 @@ static double steps_of(const struct ray *ray, const double *row)
     return least;
 }
 
-size_t aim_at(const struct suggest_request *request,
-              const struct lessons *lessons,
-              const struct sightings *seen,
-              const struct process *processes,
-              struct ray *ray_out)
+size_t scalarize_objectives(const struct suggest_request *request,
+                            const struct training_set *training,
+                            const struct dataset *data,
+                            const struct process *processes,
+                            struct ray *ray_out)
 {
-    size_t dims = lessons->objectives;
-    double *AUTO_FREE rows = mem_alloc_array(seen->len, dims * sizeof *rows);
-    uint32_t *AUTO_FREE trials = mem_alloc_array(lessons->len, sizeof *trials);
+    size_t dims = training->objectives;
+    double *AUTO_FREE rows = mem_alloc_array(data->len, dims * sizeof *rows);
+    uint32_t *AUTO_FREE trials = mem_alloc_array(training->len, sizeof *trials);
     struct expectations all = { .results = { .rows = rows, .dims = dims },
                                 .rows = rows,
                                 .trials = trials };
     struct extent extent = { .best = { 0 } };
-    add_told(&all, lessons, processes);
-    add_open(&all, seen, processes);
+    add_observed(&all, training, processes);
+    add_open(&all, data, processes);
     measure(&all.results, &extent);
     *ray_out = (struct ray){ .dims = dims, .reached = -HUGE_VAL };
     draw_ray(request, &extent, ray_out);
@@ -200,7 +200,7 @@ size_t aim_at(const struct suggest_request *request,
         double steps = steps_of(ray_out, rows + i * dims);
         if (steps > ray_out->reached) {
             ray_out->reached = steps;
-            furthest = i < all.told ? trials[i] : furthest;
+            furthest = i < all.observed ? trials[i] : furthest;
         }
     }
     return furthest;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* scalarize.h – what a trial has to improve on when several objectives are sought. */
+/* scalarize.h – chooses the direction in which a multi-objective trial should improve.
+ */
 #ifndef SAMPLERS_GP_SCALARIZE_H
 #define SAMPLERS_GP_SCALARIZE_H
 
@@ -8,14 +9,14 @@
 #include "samplers/gp/ray.h"
 #include "samplers/gp/training_set.h"
 
-/* Writes a direction and how far the others are expected to be there; each trial gets
- * another one. `seen` has the trials of `lessons`, of which those that keep all
- * constraints count if there are any, and the open ones. At least one counts. Returns
- * which of the first is furthest. */
-size_t aim_at(const struct suggest_request *request,
-              const struct lessons *lessons,
-              const struct sightings *seen,
-              const struct process *processes,
-              struct ray *ray_out);
+/* Writes a ray, different for each trial, and how far along it the other trials are
+ * predicted to be. `data` has the training set, of which only feasible trials count if
+ * there are any, and the open trials. At least one must count. Returns the index of the
+ * training trial that is furthest. */
+size_t scalarize_objectives(const struct suggest_request *request,
+                            const struct training_set *training,
+                            const struct dataset *data,
+                            const struct process *processes,
+                            struct ray *ray_out);
 
 #endif

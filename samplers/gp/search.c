@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* search.c – random points, and uphill from the most promising ones.
- * Owns the points to begin from. Knows how they are drawn. Does not know what makes
- * them good. */
+/* search.c – draws random candidates and runs a local search from the best of them. */
 #include "samplers/gp/search.h"
 
 #include <math.h>
@@ -40,56 +38,59 @@ fill_raw(const struct space *space, struct rng *rng, const double *x, double *ra
 }
 
 /* All points of a space that has no more than candidates. */
-static bool list_all(const struct space *space, struct spots *spots)
+static bool list_all(const struct space *space, struct candidates *candidates)
 {
     uint64_t size = space_size(space);
     if (size == 0 || size > CANDIDATES) {
         return false;
     }
-    for (; spots->len < size; spots->len++) {
-        uint64_t rest = spots->len;
+    for (; candidates->len < size; candidates->len++) {
+        uint64_t rest = candidates->len;
         for (size_t i = 0; i < space->len; i++) {
             uint64_t levels = space_cardinality(space, i);
-            spots_raw(spots, spots->len)[i] = space_grid_at(space, i, rest % levels);
+            candidates_raw(candidates, candidates->len)[i] =
+                space_grid_at(space, i, rest % levels);
             rest /= levels;
         }
     }
     return true;
 }
 
-static void
-draw_candidates(const struct search *search, struct rng *rng, struct spots *spots)
+static void draw_candidates(const struct search *search,
+                            struct rng *rng,
+                            struct candidates *candidates)
 {
-    const struct space *space = search->judge.request->space;
+    const struct space *space = search->scorer.request->space;
     double *AUTO_FREE x = mem_alloc_array(space->len, sizeof *x);
-    for (size_t draw = 0; draw < DRAWS && spots->len < CANDIDATES; draw++) {
-        double *raw = spots_raw(spots, spots->len);
+    for (size_t draw = 0; draw < DRAWS && candidates->len < CANDIDATES; draw++) {
+        double *raw = candidates_raw(candidates, candidates->len);
         draw_raw(space, rng, raw);
         memcpy(x, raw, space->len * sizeof *x);
         space_prune(space, x);
         if (relate_can(space) && relate_draw(space, rng, x)) {
-            spots_keep(spots, spots->len, x);
+            candidates_keep(candidates, candidates->len, x);
         }
         if (!space_is_forbidden(space, x)) {
-            spots->len++;
-        } else if (draw < REPAIRS && walk_repair(search->judge.request, x)) {
-            spots_keep(spots, spots->len++, x);
+            candidates->len++;
+        } else if (draw < REPAIRS && walk_repair(search->scorer.request, x)) {
+            candidates_keep(candidates, candidates->len++, x);
         }
     }
     for (size_t k = 0; k < search->known_len; k++) {
         fill_raw(space, rng, search->known + k * space->len,
-                 spots_raw(spots, spots->len++));
+                 candidates_raw(candidates, candidates->len++));
     }
 }
 
-/* Adds noise so that a start is drawn by what it promises, the best one always. */
-static void shuffle(struct rng *rng, const struct spots *spots, double *order)
+/* Adds Gumbel noise, so that starts are drawn in proportion to their acquisition value.
+ * The best candidate always comes first. */
+static void shuffle(struct rng *rng, const struct candidates *candidates, double *order)
 {
-    size_t best = spots_best(spots);
-    for (size_t i = 0; i < spots->len; i++) {
+    size_t best = candidates_best(candidates);
+    for (size_t i = 0; i < candidates->len; i++) {
         double u = rng_uniform(rng);
         double noise = -logscale_log(-logscale_log(u > 0 ? u : 0x1p-54));
-        order[i] = i == best ? HUGE_VAL : spots->worth[i] + noise;
+        order[i] = i == best ? HUGE_VAL : candidates->score[i] + noise;
     }
 }
 
@@ -103,56 +104,62 @@ static size_t take_next(size_t len, double *order)
     return next;
 }
 
-/* Goes uphill from the most promising spots and the known ones, which stand last. */
-static void climb_all(const struct search *search, struct rng *rng, struct spots *spots)
+/* Runs a local search from the best candidates and from the known points, which come
+ * last. */
+static void optimize_starts(const struct search *search,
+                            struct rng *rng,
+                            struct candidates *candidates)
 {
-    double *AUTO_FREE order = mem_alloc_array(spots->len, sizeof *order);
-    shuffle(rng, spots, order);
+    double *AUTO_FREE order = mem_alloc_array(candidates->len, sizeof *order);
+    shuffle(rng, candidates, order);
     /* With several objectives each step costs as many times more. */
-    size_t starts = STARTS / search->judge.promise->objectives;
+    size_t starts = STARTS / search->scorer.acquisition->objectives;
     for (size_t k = 0; k == 0 || k < starts; k++) {
-        climb_up(&search->judge, spots, take_next(spots->len, order));
+        local_search_from(&search->scorer, candidates,
+                          take_next(candidates->len, order));
     }
     for (size_t k = 0; k < search->known_len; k++) {
-        climb_up(&search->judge, spots, spots->len - search->known_len + k);
+        local_search_from(&search->scorer, candidates,
+                          candidates->len - search->known_len + k);
     }
 }
 
-/* The best spot, passing over those where stopped trials crowd. */
-static size_t best_open(const struct search *search, struct spots *spots)
+/* The best candidate outside regions with many pruned trials. */
+static size_t best_open(const struct search *search, struct candidates *candidates)
 {
-    const struct layout *layout = search->judge.layout;
+    const struct layout *layout = search->scorer.layout;
     double *AUTO_FREE place = mem_alloc_array(layout->dims, sizeof *place);
-    size_t best = spots_best(spots);
-    while (search->stopped > 0 && spots->worth[best] > -HUGE_VAL) {
-        layout_of(layout, spots_point(spots, best), place);
-        if (!stopped_crowd(search->seen, search->stopped, place)) {
+    size_t best = candidates_best(candidates);
+    while (search->stopped > 0 && candidates->score[best] > -HUGE_VAL) {
+        layout_of(layout, candidates_point(candidates, best), place);
+        if (!stopped_crowd(search->data, search->stopped, place)) {
             break;
         }
-        spots->worth[best] = -HUGE_VAL;
-        best = spots_best(spots);
+        candidates->score[best] = -HUGE_VAL;
+        best = candidates_best(candidates);
     }
     return best;
 }
 
 bool search_point(const struct search *search, double *x_out)
 {
-    const struct suggest_request *request = search->judge.request;
+    const struct suggest_request *request = search->scorer.request;
     struct rng rng =
         rng_stream(request->seed, request->trial, STR_LIT(""), RNG_CANDIDATES);
-    struct spots spots;
-    spots_init(&spots, CANDIDATES + search->known_len, request->space->len);
-    bool all = list_all(request->space, &spots);
+    struct candidates candidates;
+    candidates_init(&candidates, CANDIDATES + search->known_len, request->space->len);
+    bool all = list_all(request->space, &candidates);
     if (!all) {
-        draw_candidates(search, &rng, &spots);
+        draw_candidates(search, &rng, &candidates);
     }
-    spots_judge(&spots, &search->judge);
+    candidates_score(&candidates, &search->scorer);
     if (!all) {
-        climb_all(search, &rng, &spots);
+        optimize_starts(search, &rng, &candidates);
     }
-    size_t best = best_open(search, &spots);
-    bool found = spots.worth[best] > -HUGE_VAL;
-    memcpy(x_out, spots_point(&spots, best), request->space->len * sizeof *x_out);
-    spots_fini(&spots);
+    size_t best = best_open(search, &candidates);
+    bool found = candidates.score[best] > -HUGE_VAL;
+    memcpy(x_out, candidates_point(&candidates, best),
+           request->space->len * sizeof *x_out);
+    candidates_fini(&candidates);
     return found;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* search.h – the point of a space that promises most. */
+/* search.h – maximizes the acquisition function over a search space. */
 #ifndef SAMPLERS_GP_SEARCH_H
 #define SAMPLERS_GP_SEARCH_H
 
@@ -8,11 +8,11 @@
 #include "samplers/gp/candidates.h"
 
 struct search {
-    struct judge judge;
+    struct scorer scorer;
     const double *known; /* points to begin from, beside random ones: rows, which may be
                             of an older space */
     size_t known_len;
-    const struct sightings *seen;
+    const struct dataset *data;
     size_t stopped; /* see stopped_crowd; 0: no place is closed */
 };
 

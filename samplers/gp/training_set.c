@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* training_set.c – the trials that count.
- * Owns the list of trials. Knows what their ends say. Does not know points. */
+/* training_set.c – selects the trials for training and turns their results into
+ * targets. */
 #include "samplers/gp/training_set.h"
 
 #include <math.h>
@@ -25,7 +25,7 @@ static bool has_point(const struct history *history, size_t row)
     return false;
 }
 
-int64_t lessons_last_step(const struct history *history, size_t rows)
+int64_t training_last_step(const struct history *history, size_t rows)
 {
     int64_t last = 0;
     for (size_t row = 0; row < rows; row++) {
@@ -36,20 +36,20 @@ int64_t lessons_last_step(const struct history *history, size_t rows)
     return last;
 }
 
-enum lesson
-lesson_of(const struct history *history, size_t row, size_t rows, int64_t last_step)
+enum row_outcome
+row_outcome(const struct history *history, size_t row, size_t rows, int64_t last_step)
 {
     bool finished = history->state[row] == TRIAL_FINISHED;
     bool stopped = history->state[row] == TRIAL_PRUNED;
     if (!(finished || stopped) || !history_is_newest(history, row, rows)
         || !has_point(history, row)) {
-        return LESSON_NONE;
+        return ROW_NONE;
     }
     bool whole = finished || (last_step > 0 && history->step[row] >= last_step);
     if (!whole) {
-        return LESSON_STOPPED;
+        return ROW_STOPPED;
     }
-    return isnan(history->loss[row]) ? LESSON_NONE : LESSON_RESULT;
+    return isnan(history->loss[row]) ? ROW_NONE : ROW_RESULT;
 }
 
 /* Rows among which to choose. */
@@ -61,8 +61,8 @@ struct among {
 
 static bool counts(const struct among *among, size_t row)
 {
-    return lesson_of(among->history, row, among->rows, among->last_step)
-           == LESSON_RESULT;
+    return row_outcome(among->history, row, among->rows, among->last_step)
+           == ROW_RESULT;
 }
 
 /* The best of the first `end` rows by one objective. */
@@ -72,11 +72,11 @@ static size_t choose_best(const struct among *among, size_t end, uint32_t *best)
     size_t best_len = 0;
     for (size_t i = 0; i < end; i++) {
         if (!counts(among, i)
-            || (best_len == LESSONS_BEST
+            || (best_len == TRAINING_BEST
                 && history->loss[i] >= history->loss[best[best_len - 1]])) {
             continue;
         }
-        size_t at = best_len < LESSONS_BEST ? best_len++ : best_len - 1;
+        size_t at = best_len < TRAINING_BEST ? best_len++ : best_len - 1;
         while (at > 0 && history->loss[i] < history->loss[best[at - 1]]) {
             best[at] = best[at - 1];
             at--;
@@ -86,8 +86,8 @@ static size_t choose_best(const struct among *among, size_t end, uint32_t *best)
     return best_len;
 }
 
-/* By several: front after front, of each the latest first. */
-static size_t choose_fronts(const struct among *among, size_t end, uint32_t *best)
+/* The same for several objectives: by Pareto rank, the latest first within a rank. */
+static size_t choose_pareto(const struct among *among, size_t end, uint32_t *best)
 {
     const struct history *history = among->history;
     size_t len = 0;
@@ -105,8 +105,8 @@ static size_t choose_fronts(const struct among *among, size_t end, uint32_t *bes
         missed[i] = archive_missed(history, archive[i]);
     }
     pareto_ranks_constrained((struct results){ losses, len, dims }, missed, ranks);
-    for (uint32_t rank = 0; rank < len && best_len < LESSONS_BEST; rank++) {
-        for (size_t i = len; i > 0 && best_len < LESSONS_BEST; i--) {
+    for (uint32_t rank = 0; rank < len && best_len < TRAINING_BEST; rank++) {
+        for (size_t i = len; i > 0 && best_len < TRAINING_BEST; i--) {
             best[best_len] = archive[i - 1];
             best_len += ranks[i - 1] == rank && counts(among, archive[i - 1]);
         }
@@ -117,106 +117,109 @@ static size_t choose_fronts(const struct among *among, size_t end, uint32_t *bes
 /* The latest, then the best of those before them. */
 static size_t choose(const struct history *history, size_t rows, uint32_t *chosen)
 {
-    const struct among among = { history, rows, lessons_last_step(history, rows) };
+    const struct among among = { history, rows, training_last_step(history, rows) };
     size_t len = 0;
     size_t row = rows;
-    while (row > 0 && len < LESSONS_LATEST) {
+    while (row > 0 && len < TRAINING_LATEST) {
         chosen[len] = (uint32_t)--row;
         len += counts(&among, row);
     }
-    len += (history->more.objectives > 0 ? choose_fronts : choose_best)(&among, row,
+    len += (history->more.objectives > 0 ? choose_pareto : choose_best)(&among, row,
                                                                         chosen + len);
     sort_u32(chosen, len);
     return len;
 }
 
-/* ---- what they are worth ---- */
+/* ---- targets ---- */
 
-/* A number of which less is better, negated and halved, because differences may
+/* The result, negated so that more is better, and halved so that differences cannot
  * overflow. */
-static double result_of(const struct history *history, size_t sought, size_t row)
+static double result_of(const struct history *history, size_t output, size_t row)
 {
     /* The columns behind the point's are further objectives, then constraints. */
     return -0.5
-           * (sought == 0 ? history->loss[row]
-                          : history->x[history->dims + sought - 1][row]);
+           * (output == 0 ? history->loss[row]
+                          : history->x[history->dims + output - 1][row]);
 }
 
-/* Infinite ones are as far as the finite ones go, unknown ones as bad as the worst. */
-static void take_results(const struct lessons *lessons,
+/* Infinite results are clamped to the finite range; missing ones count as the worst. */
+static void take_results(const struct training_set *training,
                          const struct history *history,
-                         size_t sought,
+                         size_t output,
                          double *out)
 {
     double low = HUGE_VAL;
     double high = -HUGE_VAL;
-    for (size_t i = 0; i < lessons->len; i++) {
-        double v = result_of(history, sought, lessons->rows[i]);
+    for (size_t i = 0; i < training->len; i++) {
+        double v = result_of(history, output, training->rows[i]);
         out[i] = v;
         low = isfinite(v) && v < low ? v : low;
         high = isfinite(v) && v > high ? v : high;
     }
-    for (size_t i = 0; i < lessons->len; i++) {
+    for (size_t i = 0; i < training->len; i++) {
         double v = out[i] > low ? out[i] : low;
         v = v < high ? v : high;
         out[i] = low <= high ? v : 0;
     }
 }
 
-static void take_constraint(struct lessons *lessons,
+static void take_constraint(struct training_set *training,
                             const struct history *history,
                             size_t constraint)
 {
-    size_t sought = lessons->objectives + constraint;
-    double *kept = lessons->worth + sought * lessons->len;
-    for (size_t i = 0; i < lessons->len; i++) {
-        /* What is not known does not hold. */
-        double missed = history_missed(history, constraint, lessons->rows[i]);
-        lessons->allowed[i] = lessons->allowed[i] && missed <= 0;
+    size_t output = training->objectives + constraint;
+    double *slack = training->targets + output * training->len;
+    for (size_t i = 0; i < training->len; i++) {
+        /* A missing value violates the constraint. */
+        double missed = history_missed(history, constraint, training->rows[i]);
+        training->allowed[i] = training->allowed[i] && missed <= 0;
     }
-    take_results(lessons, history, sought, kept);
-    lessons->holds[constraint] = warp_missed(lessons->len, kept);
+    take_results(training, history, output, slack);
+    training->thresholds[constraint] = warp_constraint(training->len, slack);
 }
 
-static void judge(struct lessons *lessons, const struct history *history)
+static void set_targets(struct training_set *training, const struct history *history)
 {
-    for (size_t k = 0; k < lessons->objectives; k++) {
-        double *worth = lessons->worth + k * lessons->len;
-        take_results(lessons, history, k, worth);
-        (lessons->objectives > 1 ? warp_front : warp_worth)(lessons->len, worth);
+    for (size_t k = 0; k < training->objectives; k++) {
+        double *targets = training->targets + k * training->len;
+        take_results(training, history, k, targets);
+        (training->objectives > 1 ? warp_pareto : warp_objective)(training->len,
+                                                                  targets);
     }
-    for (size_t k = 0; k < lessons->constraints; k++) {
-        take_constraint(lessons, history, k);
+    for (size_t k = 0; k < training->constraints; k++) {
+        take_constraint(training, history, k);
     }
 }
 
-void lessons_init(struct lessons *lessons, const struct history *history, size_t rows)
+void training_set_init(struct training_set *training,
+                       const struct history *history,
+                       size_t rows)
 {
-    *lessons = (struct lessons){ 0 };
+    *training = (struct training_set){ 0 };
     if (rows == 0) {
         return;
     }
-    lessons->objectives = 1 + history->more.objectives;
-    lessons->constraints = history->more.constraints;
-    lessons->rows =
-        mem_alloc_array(LESSONS_BEST + LESSONS_LATEST, sizeof *lessons->rows);
-    lessons->len = choose(history, rows, lessons->rows);
-    lessons->worth =
-        mem_alloc_array(lessons_sought(lessons) * lessons->len, sizeof(double));
-    lessons->holds = mem_alloc_array(lessons->constraints, sizeof(double));
-    lessons->allowed = mem_alloc_array(lessons->len, sizeof(bool));
-    for (size_t i = 0; i < lessons->len; i++) {
-        lessons->allowed[i] = true;
+    training->objectives = 1 + history->more.objectives;
+    training->constraints = history->more.constraints;
+    training->rows =
+        mem_alloc_array(TRAINING_BEST + TRAINING_LATEST, sizeof *training->rows);
+    training->len = choose(history, rows, training->rows);
+    training->targets =
+        mem_alloc_array(training_outputs(training) * training->len, sizeof(double));
+    training->thresholds = mem_alloc_array(training->constraints, sizeof(double));
+    training->allowed = mem_alloc_array(training->len, sizeof(bool));
+    for (size_t i = 0; i < training->len; i++) {
+        training->allowed[i] = true;
     }
-    if (lessons->len > 0) {
-        judge(lessons, history);
+    if (training->len > 0) {
+        set_targets(training, history);
     }
 }
 
-void lessons_fini(struct lessons *lessons)
+void training_set_fini(struct training_set *training)
 {
-    mem_free(lessons->rows);
-    mem_free(lessons->worth);
-    mem_free(lessons->holds);
-    mem_free(lessons->allowed);
+    mem_free(training->rows);
+    mem_free(training->targets);
+    mem_free(training->thresholds);
+    mem_free(training->allowed);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* training_set.h – which trials the model learns from, and what each of them is worth.
+/* training_set.h – the trials that a Gaussian process is trained on, and their targets.
  */
 #ifndef SAMPLERS_GP_TRAINING_SET_H
 #define SAMPLERS_GP_TRAINING_SET_H
@@ -11,48 +11,50 @@
 #include "core/history.h"
 
 enum {
-    LESSONS_BEST = 100,  /* of longer histories so many of the best … */
-    LESSONS_LATEST = 200 /* … and of the latest count */
+    TRAINING_BEST = 100,  /* of longer histories so many of the best … */
+    TRAINING_LATEST = 200 /* … and of the latest count */
 };
 
-struct lessons {
+struct training_set {
     size_t len;
     uint32_t *rows; /* of the history, ascending */
     size_t objectives;
     size_t constraints; /* on results */
-    double *worth; /* by each objective, then by each constraint, one for each trial:
+    double *targets; /* by each objective, then by each constraint, one for each trial:
                       more is better; mean 0 and variance 1 */
-    double *holds; /* by constraint: from which worth on it holds */
-    bool *allowed; /* by trial: all of them hold */
+    double *thresholds; /* by constraint: the least target that satisfies it */
+    bool *allowed;      /* by trial: all constraints are satisfied */
 };
 
-static inline size_t lessons_sought(const struct lessons *lessons)
+static inline size_t training_outputs(const struct training_set *training)
 {
-    return lessons->objectives + lessons->constraints;
+    return training->objectives + training->constraints;
 }
 
-/* What all trials are worth by an objective, from 0 on, or by a constraint after them.
- */
-static inline const double *lessons_worth(const struct lessons *lessons, size_t sought)
+/* The targets of one output. Objectives come first, then constraints. */
+static inline const double *training_targets(const struct training_set *training,
+                                             size_t output)
 {
-    return lessons->worth + sought * lessons->len;
+    return training->targets + output * training->len;
 }
 
 /* The last step of the longest of the first `rows` rows that finished; 0: none. */
-int64_t lessons_last_step(const struct history *history, size_t rows);
+int64_t training_last_step(const struct history *history, size_t rows);
 
-enum lesson {
-    LESSON_NONE,   /* nothing about the point */
-    LESSON_RESULT, /* how good it is: the trial went on to its end */
-    LESSON_STOPPED /* that it was not worth going on */
+enum row_outcome {
+    ROW_NONE,   /* no information about the point */
+    ROW_RESULT, /* the trial ran to its end */
+    ROW_STOPPED /* the trial was pruned */
 };
 
-/* What the row tells. A quick program may reach its end although it was stopped. */
-enum lesson
-lesson_of(const struct history *history, size_t row, size_t rows, int64_t last_step);
+/* Classifies a row. A fast program may reach its last step although it was pruned. */
+enum row_outcome
+row_outcome(const struct history *history, size_t row, size_t rows, int64_t last_step);
 
 /* Of the first `rows` rows. history may be NULL. */
-void lessons_init(struct lessons *lessons, const struct history *history, size_t rows);
-void lessons_fini(struct lessons *lessons);
+void training_set_init(struct training_set *training,
+                       const struct history *history,
+                       size_t rows);
+void training_set_fini(struct training_set *training);
 
 #endif

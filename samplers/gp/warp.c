@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* warp.c – changes of scale.
- * Owns nothing. Knows how results are distributed. Does not know trials.
+/* warp.c – output warping.
  *
- * Losses are often skewed: a few terrible ones would make all others look alike. So
- * what is worse than the median is pressed together by a logarithm, and then a power
- * transform, chosen by its likelihood, makes the values as normal as it can (Yeo and
- * Johnson, "A new family of power transformations to improve normality or symmetry",
- * 2000). */
+ * Losses are often skewed, and a few terrible ones would make all others look alike.
+ * Values worse than the median are compressed by a logarithm. A power transform, chosen
+ * by maximum likelihood, then makes them closer to normal (Yeo and Johnson, "A new
+ * family of power transformations to improve normality or symmetry", 2000). */
 #include "samplers/gp/warp.h"
 
 #include <math.h>
@@ -46,18 +44,18 @@ static struct shift standardise(size_t len, double *values)
     return shift;
 }
 
-static void press_worse(size_t len, double *worth)
+static void press_worse(size_t len, double *targets)
 {
-    double middle = median_of(worth, len);
-    double most = worth[0];
+    double middle = median_of(targets, len);
+    double most = targets[0];
     for (size_t i = 1; i < len; i++) {
-        most = worth[i] > most ? worth[i] : most;
+        most = targets[i] > most ? targets[i] : most;
     }
     double size = most - middle > 0 ? most - middle : 1;
     for (size_t i = 0; i < len; i++) {
-        double z = (worth[i] - middle) / size;
+        double z = (targets[i] - middle) / size;
         z = z < -1e300 ? -1e300 : z;
-        worth[i] = z < 0 ? -logscale_log(1 - z) : z;
+        targets[i] = z < 0 ? -logscale_log(1 - z) : z;
     }
 }
 
@@ -134,52 +132,52 @@ static void make_normal(size_t len, double *values)
 
 /* ---- the whole ---- */
 
-/* Medians of the ways from the best. */
+/* Where compression starts, in median distances from the best value. */
 #define FAR 3.0
 
-void warp_worth(size_t len, double *worth)
+void warp_objective(size_t len, double *targets)
 {
-    press_worse(len, worth);
-    if (standardise(len, worth).size > 0) {
-        make_normal(len, worth);
-        (void)standardise(len, worth);
+    press_worse(len, targets);
+    if (standardise(len, targets).size > 0) {
+        make_normal(len, targets);
+        (void)standardise(len, targets);
     }
 }
 
-/* Where objectives are weighed against each other, a change of scale changes how much
- * of the front each trial seems to add. So this one is linear nearly everywhere. */
-void warp_front(size_t len, double *worth)
+/* Warping would distort the trade-off between objectives, so this is linear except for
+ * outliers. */
+void warp_pareto(size_t len, double *targets)
 {
-    double most = worth[0];
+    double most = targets[0];
     for (size_t i = 1; i < len; i++) {
-        most = worth[i] > most ? worth[i] : most;
+        most = targets[i] > most ? targets[i] : most;
     }
     double *AUTO_FREE far = mem_alloc_array(len, sizeof *far);
     size_t far_len = 0;
     for (size_t i = 0; i < len; i++) {
-        far[far_len] = most - worth[i];
-        far_len += worth[i] < most;
+        far[far_len] = most - targets[i];
+        far_len += targets[i] < most;
     }
     double size = far_len > 0 ? median_of(far, far_len) : 1;
     for (size_t i = 0; i < len; i++) {
-        double z = (most - worth[i]) / size / FAR;
-        worth[i] = z > 1 ? -1 - logscale_log(z < 1e300 ? z : 1e300) : -z;
+        double z = (most - targets[i]) / size / FAR;
+        targets[i] = z > 1 ? -1 - logscale_log(z < 1e300 ? z : 1e300) : -z;
     }
-    (void)standardise(len, worth);
+    (void)standardise(len, targets);
 }
 
-double warp_missed(size_t len, double *kept)
+double warp_constraint(size_t len, double *slack)
 {
     double *AUTO_FREE sizes = mem_alloc_array(len, sizeof *sizes);
     for (size_t i = 0; i < len; i++) {
-        sizes[i] = fabs(kept[i]);
+        sizes[i] = fabs(slack[i]);
     }
     double size = median_of(sizes, len);
     size = size > 0 ? size : 1;
     for (size_t i = 0; i < len; i++) {
         double far = sizes[i] / size < 1e300 ? sizes[i] / size : 1e300;
-        kept[i] = kept[i] < 0 ? -logscale_log(1 + far) : logscale_log(1 + far);
+        slack[i] = slack[i] < 0 ? -logscale_log(1 + far) : logscale_log(1 + far);
     }
-    struct shift shift = standardise(len, kept);
+    struct shift shift = standardise(len, slack);
     return shift.size > 1e-10 ? -shift.mean / shift.size : -shift.mean;
 }

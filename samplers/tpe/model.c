@@ -63,7 +63,7 @@ static void classes(const struct suggest_request *request,
                     uint64_t *class_of)
 {
     bool apart = settings->group && has_conditions(request->space);
-    const uint64_t *activity = kept_activity(request->history);
+    const uint64_t *activity = split_cache_activity(request->history);
     for (size_t i = 0; i < request->space->len; i++) {
         if (!settings->multivariate) {
             class_of[i] = i;
@@ -306,11 +306,11 @@ void model_init(struct model *model,
     }
     model->good =
         (double)split->below_len / (double)(split->below_len + split->above_len);
-    model->chance.len = 1;
+    model->success.len = 1;
     if (request->failures_teach) {
-        chance_init(&model->chance, model->axes, request->history, split);
+        success_model_init(&model->success, model->axes, request->history, split);
         if (request->trial % DOUBT_EVERY == 0) {
-            chance_doubt(&model->chance);
+            success_model_retest(&model->success);
         }
     }
     make_groups(model, split, settings);
@@ -456,16 +456,16 @@ static void put_likely(const struct model *model, double *x_out)
     size_t n = model->candidates;
     size_t *AUTO_FREE chosen = mem_alloc_array(model->groups_len, sizeof *chosen);
     double *AUTO_FREE points = mem_alloc_array(n * len, sizeof *points);
-    double *AUTO_FREE chance = mem_alloc_array(n, sizeof *chance);
+    double *AUTO_FREE success = mem_alloc_array(n, sizeof *success);
     for (size_t g = 0; g < model->groups_len; g++) {
         chosen[g] = best_of(&model->groups[g], n);
     }
     for (size_t g = 0; g < model->groups_len; g++) {
         double most = -HUGE_VAL;
         vary(model, g, chosen, points);
-        chance_of(&model->chance, model->axes, len, n, points, chance);
+        success_log_probability(&model->success, model->axes, len, n, points, success);
         for (size_t i = 0; i < n; i++) {
-            double worth = promise(model, model->groups[g].score[i]) + chance[i];
+            double worth = promise(model, model->groups[g].score[i]) + success[i];
             if (worth > most) {
                 most = worth;
                 chosen[g] = i;
@@ -495,7 +495,7 @@ bool model_suggest(struct model *model, double *x_out)
         return is_allowed(model, x_out);
     }
     draw_and_score(model);
-    bool alike = model->chance.len == 1;
+    bool alike = model->success.len == 1;
     if (alike) {
         put_best(model, x_out);
     } else {
@@ -506,15 +506,15 @@ bool model_suggest(struct model *model, double *x_out)
     }
     const double *best = NULL;
     double most = -HUGE_VAL;
-    double *AUTO_FREE chance = mem_alloc_array(model->candidates, sizeof *chance);
+    double *AUTO_FREE success = mem_alloc_array(model->candidates, sizeof *success);
     if (!alike) {
-        chance_of(&model->chance, model->axes, len, model->candidates, model->points,
-                  chance);
+        success_log_probability(&model->success, model->axes, len, model->candidates,
+                                model->points, success);
     }
     for (size_t i = 0; i < model->candidates; i++) {
         const double *x = model->points + i * len;
         double score = total_score(model, i);
-        score = alike ? score : promise(model, score) + chance[i];
+        score = alike ? score : promise(model, score) + success[i];
         if (score > most && is_allowed(model, x)) {
             most = score;
             best = x;

@@ -46,7 +46,7 @@ struct model {
     unsigned char *memory; /* the densities' arrays lie here; owned */
     void *work;            /* for parzen_score, at its beginning */
     double good;           /* share of the trials that count as good */
-    struct chance chance;  /* that a trial ends well */
+    struct success_model success; /* that a trial ends well */
 };
 
 /* The request must outlive it; split->below has rows. */

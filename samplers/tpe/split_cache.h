@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* split_cache.h – what TPE knows of a history, kept with it from one suggestion to the
- * next, so that the next one only looks at the rows that came since.
+/* split_cache.h – TPE's split, cached with the history so that a suggestion only
+ * processes new rows.
  *
- * It follows from the rows alone: whoever asks for fewer rows than before, or asks for
- * the first time, gets the same after a look at all of them.
- */
+ * The result depends only on the rows: a request for fewer rows than before recomputes
+ * it. */
 #ifndef SAMPLERS_TPE_SPLIT_CACHE_H
 #define SAMPLERS_TPE_SPLIT_CACHE_H
 
@@ -13,10 +12,10 @@
 
 /* What split_init gives for the first `rows` rows. Borrowed until the next call. */
 const struct split *
-kept_split(const struct history *history, size_t rows, double gamma);
+split_cache_get(const struct history *history, size_t rows, double gamma);
 
 /* One number for each parameter, equal for those that were always active together in
- * the trials that ended, among the rows of the last kept_split. */
-const uint64_t *kept_activity(const struct history *history);
+ * the trials that ended, among the rows of the last split_cache_get. */
+const uint64_t *split_cache_activity(const struct history *history);
 
 #endif

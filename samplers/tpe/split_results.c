@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* split_results.c – the good trials of a sweep that asks for more than one number.
- * Owns nothing. Knows the order of trials by all their results. Does not know what
- * becomes of the good ones (split.c).
+/* split_results.c – selects TPE's good trials with several objectives or with
+ * constraints.
  *
- * First come those that hold all constraints: front by front, and of the one that has
- * more than are wanted those that have most volume together. Then pruned ones, then
- * those that miss a constraint, by how much; then those of which that is not known. Who
- * misses as much as the worst is not good at all: if all do, nothing tells where
- * constraints hold, and the search goes where nobody was. */
+ * Feasible trials come first, by Pareto rank; the last rank that fits is cut by
+ * hypervolume. Then come pruned trials, infeasible ones by violation, and those whose
+ * constraints are unknown. A trial with the largest violation is never good: if all
+ * violate equally, the search explores instead. */
 #include "samplers/tpe/split_results.h"
 
 #include <math.h>

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* split_results.h – which trials are the good ones when a sweep has several objectives,
- * or constraints on results. */
+/* split_results.h – TPE's good trials in a multi-objective or constrained sweep. */
 #ifndef SAMPLERS_TPE_SPLIT_RESULTS_H
 #define SAMPLERS_TPE_SPLIT_RESULTS_H
 

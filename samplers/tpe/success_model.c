@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* success_model.c – a tree that tells failed trials from those that ended.
- * Owns the sample of trials that it grows from, and the cuts. Knows when a difference
- * is more than chance. Does not know losses or densities.
+/* success_model.c – grows a decision tree that separates failed trials from successful
+ * ones.
  *
- * A cut gains what it saves in describing which trials failed, in nats, and costs what
- * it takes to name it: one of so many cuts, and one more share. To find the best one,
- * places are counted in bins first, and only those of the best parameter are sorted. */
+ * Cuts are chosen by minimum description length. A cut gains the entropy that it
+ * removes, in nats, and costs the description of the cut and of one more rate.
+ * Histograms find the best parameter, and only its values are sorted. */
 #include "samplers/tpe/success_model.h"
 
 #include <math.h>
@@ -20,15 +19,15 @@ enum {
     SAMPLE = 512, /* so many trials are looked at, spread over all */
     ROWS_MAX = SAMPLE + SPLIT_BELOW_MAX + 2,
     BINS = 64,
-    DOUBT_FROM = 4, /* trials, times two for each in a part, until that is doubted */
-    DOUBT_MAX = 16, /* more trials in it leave no doubt */
-    TOGETHER = 32   /* points that are asked about at once */
+    RETEST_FROM = 4, /* trials, times two for each in a part, until that is doubted */
+    RETEST_MAX = 16, /* more trials in it leave no doubt */
+    TOGETHER = 32    /* points that are asked about at once */
 };
 
 /* A chance that nothing outweighs. */
 #define HOPELESS 1e-9
 /* Trials that all fail by chance are that unlikely at most. */
-#define CHANCE_DOUBTED 0.1
+#define SIGNIFICANCE 0.1
 /* Where an inactive parameter stands: below every number and choice. */
 #define NOWHERE (-2.0 * SCORE_FAR)
 
@@ -67,7 +66,7 @@ static uint8_t bin_of(const struct axis *axis, double place)
 /* ---- trials ---- */
 
 struct growth {
-    struct chance *chance;
+    struct success_model *success;
     const struct axis *axes;
     size_t axes_len;
     size_t len;     /* trials looked at */
@@ -124,7 +123,7 @@ static size_t sample(struct growth *growth,
 }
 
 static void
-look(struct growth *growth, const struct history *history, const uint32_t *rows)
+bin_trials(struct growth *growth, const struct history *history, const uint32_t *rows)
 {
     double in[ROWS_MAX + SCORE_LANES];
     for (size_t p = 0; p < growth->axes_len; p++) {
@@ -179,8 +178,8 @@ static struct tally count(const struct growth *growth, const struct part *part)
     return tally;
 }
 
-/* Nats that it takes to say which of them failed. */
-static double surprise(const struct growth *growth, struct tally t)
+/* The entropy of the outcomes, in nats, times their number. */
+static double entropy(const struct growth *growth, struct tally t)
 {
     return growth->n_log_n[t.all] - growth->n_log_n[t.failed]
            - growth->n_log_n[t.all - t.failed];
@@ -188,16 +187,16 @@ static double surprise(const struct growth *growth, struct tally t)
 
 /* The same when it is known which of them are on the left. */
 static double
-surprise_cut(const struct growth *growth, struct tally whole, struct tally left)
+entropy_after_cut(const struct growth *growth, struct tally total, struct tally left)
 {
-    const struct tally right = { whole.all - left.all, whole.failed - left.failed };
-    return surprise(growth, left) + surprise(growth, right);
+    const struct tally right = { total.all - left.all, total.failed - left.failed };
+    return entropy(growth, left) + entropy(growth, right);
 }
 
 /* The most that a cut of this parameter gains, as far as bins tell. */
 static double gain_by_bins(const struct growth *growth,
                            const struct part *part,
-                           struct tally whole,
+                           struct tally total,
                            size_t param)
 {
     uint32_t all[BINS] = { 0 };
@@ -209,7 +208,7 @@ static double gain_by_bins(const struct growth *growth,
         failed[bin[row]] += growth->failed[row];
     }
     bool choice = growth->axes[param].kind == AXIS_CHOICE;
-    double least = surprise(growth, whole);
+    double least = entropy(growth, total);
     struct tally left = { 0 };
     for (size_t b = 0; b < BINS; b++) {
         if (all[b] == 0) {
@@ -217,10 +216,10 @@ static double gain_by_bins(const struct growth *growth,
         }
         left.all = choice ? all[b] : left.all + all[b];
         left.failed = choice ? failed[b] : left.failed + failed[b];
-        double rest = surprise_cut(growth, whole, left);
+        double rest = entropy_after_cut(growth, total, left);
         least = rest < least ? rest : least;
     }
-    return surprise(growth, whole) - least;
+    return entropy(growth, total) - least;
 }
 
 struct placed {
@@ -240,17 +239,17 @@ static int by_place(const void *a, const void *b)
 static void mix(struct cut *cut,
                 const struct placed *rows,
                 size_t at,
-                struct tally whole,
+                struct tally total,
                 struct tally left)
 {
-    const struct tally right = { whole.all - left.all, whole.failed - left.failed };
+    const struct tally right = { total.all - left.all, total.failed - left.failed };
     double left_fails = (double)left.failed / (double)left.all;
     double right_fails = (double)right.failed / (double)right.all;
     bool left_better = left_fails < right_fails;
     double by_chance = left_better ? left_fails : right_fails;
     double all = by_chance;
     size_t further = 0;
-    while (all > CHANCE_DOUBTED && further + 1 < (left_better ? right.all : left.all)) {
+    while (all > SIGNIFICANCE && further + 1 < (left_better ? right.all : left.all)) {
         further++;
         all *= by_chance;
     }
@@ -271,7 +270,7 @@ cut_of(const struct growth *growth, const struct part *part, size_t param)
         rows[i] = (struct placed){ places[row], growth->failed[row] };
     }
     qsort(rows, len, sizeof *rows, by_place);
-    const struct tally whole = count(growth, part);
+    const struct tally total = count(growth, part);
     bool choice = growth->axes[param].kind == AXIS_CHOICE;
     struct cut best = { .param = param };
     struct tally left = { 0 };
@@ -284,7 +283,7 @@ cut_of(const struct growth *growth, const struct part *part, size_t param)
             continue;
         }
         best.choices++;
-        double gain = surprise(growth, whole) - surprise_cut(growth, whole, left);
+        double gain = entropy(growth, total) - entropy_after_cut(growth, total, left);
         if (left.all < len && gain > best.gain) {
             best.gain = gain;
             best.last = rows[i].place;
@@ -294,12 +293,12 @@ cut_of(const struct growth *growth, const struct part *part, size_t param)
         left = choice ? (struct tally){ 0 } : left;
     }
     if (best.gain > 0 && !choice) {
-        mix(&best, rows, at, whole, left_of);
+        mix(&best, rows, at, total, left_of);
     }
     return best;
 }
 
-/* What it takes to name a cut and the share behind it. */
+/* The description length of a cut. */
 static double price(const struct growth *growth, size_t len, size_t choices)
 {
     double ways = (double)growth->axes_len * (double)choices;
@@ -313,13 +312,13 @@ find_cut(const struct growth *growth, const struct part *part, struct cut *cut_o
     size_t len = part->to - part->from;
     double most = price(growth, len, 1);
     size_t best = growth->axes_len;
-    const struct tally whole = count(growth, part);
-    if (surprise(growth, whole) <= most) {
+    const struct tally total = count(growth, part);
+    if (entropy(growth, total) <= most) {
         return false;
     }
     for (size_t p = 0; p < growth->axes_len; p++) {
         if (growth->axes[p].kind != AXIS_FIXED) {
-            double gain = gain_by_bins(growth, part, whole, p);
+            double gain = gain_by_bins(growth, part, total, p);
             best = gain > most ? p : best;
             most = gain > most ? gain : most;
         }
@@ -356,9 +355,9 @@ add_leaf(struct growth *growth, const struct part *part, double share_around)
 {
     struct tally tally = count(growth, part);
     double well = (double)(tally.all - tally.failed);
-    growth->chance->nodes[part->node] =
-        (struct chance_node){ .share = (well + share_around) / ((double)tally.all + 1),
-                              .tried = (uint32_t)tally.all };
+    growth->success->nodes[part->node] =
+        (struct success_node){ .share = (well + share_around) / ((double)tally.all + 1),
+                               .tried = (uint32_t)tally.all };
 }
 
 static uint64_t seen_in(const struct growth *growth, const struct part *part, size_t p)
@@ -372,48 +371,48 @@ static uint64_t seen_in(const struct growth *growth, const struct part *part, si
 
 static void grow(struct growth *growth)
 {
-    struct chance *chance = growth->chance;
-    struct part parts[CHANCE_NODES_MAX] = { { .to = growth->len } };
+    struct success_model *success = growth->success;
+    struct part parts[SUCCESS_NODES_MAX] = { { .to = growth->len } };
     add_leaf(growth, &parts[0], 0.5);
-    chance->len = 1;
-    for (size_t i = 0; i < chance->len && chance->len + 2 <= CHANCE_NODES_MAX; i++) {
+    success->len = 1;
+    for (size_t i = 0; i < success->len && success->len + 2 <= SUCCESS_NODES_MAX; i++) {
         struct cut cut = { 0 };
-        if (parts[i].depth == CHANCE_DEPTH_MAX || !find_cut(growth, &parts[i], &cut)) {
+        if (parts[i].depth == SUCCESS_DEPTH_MAX || !find_cut(growth, &parts[i], &cut)) {
             continue;
         }
-        struct chance_node *node = &chance->nodes[i];
+        struct success_node *node = &success->nodes[i];
         node->param = (uint32_t)cut.param;
         node->choice = growth->axes[cut.param].kind == AXIS_CHOICE;
         node->from = node->choice ? cut.last : cut.from;
         node->to = cut.to;
-        node->left = (uint32_t)chance->len;
+        node->left = (uint32_t)success->len;
         node->seen = seen_in(growth, &parts[i], cut.param);
         size_t middle = part_rows(growth, &parts[i], &cut);
         for (uint32_t side = 0; side < 2; side++) {
-            parts[chance->len] =
+            parts[success->len] =
                 (struct part){ .node = node->left + side,
                                .from = side == 0 ? parts[i].from : middle,
                                .to = side == 0 ? middle : parts[i].to,
                                .depth = parts[i].depth + 1 };
-            add_leaf(growth, &parts[chance->len], node->share);
-            chance->len++;
+            add_leaf(growth, &parts[success->len], node->share);
+            success->len++;
         }
     }
 }
 
-void chance_init(struct chance *chance,
-                 const struct axis *axes,
-                 const struct history *history,
-                 const struct split *split)
+void success_model_init(struct success_model *success,
+                        const struct axis *axes,
+                        const struct history *history,
+                        const struct split *split)
 {
-    *chance = (struct chance){ .len = 1 };
-    chance->nodes[0].share = 1;
+    *success = (struct success_model){ .len = 1 };
+    success->nodes[0].share = 1;
     if (split->failed_len == 0 && history->more.constraints == 0) {
         return;
     }
     uint32_t rows[ROWS_MAX];
     struct growth *AUTO_FREE growth = mem_alloc(sizeof *growth);
-    growth->chance = chance;
+    growth->success = success;
     growth->axes = axes;
     growth->axes_len = history->dims;
     growth->len = sample(growth, history, split, rows);
@@ -424,7 +423,7 @@ void chance_init(struct chance *chance,
         mem_alloc_array(history->dims * growth->stride, sizeof *bins);
     growth->places = places;
     growth->bins = bins;
-    look(growth, history, rows);
+    bin_trials(growth, history, rows);
     for (size_t i = 0; i < growth->len; i++) {
         growth->order[i] = (uint16_t)i;
     }
@@ -434,31 +433,31 @@ void chance_init(struct chance *chance,
     }
 }
 
-/* ---- doubt ---- */
+/* ---- retesting ---- */
 
-void chance_doubt(struct chance *chance)
+void success_model_retest(struct success_model *success)
 {
-    size_t doubted = 0; /* the leaf where the fewest were tried */
-    for (size_t i = 1; i < chance->len; i++) {
-        const struct chance_node *node = &chance->nodes[i];
-        bool fewer = doubted == 0 || node->tried < chance->nodes[doubted].tried;
+    size_t retested = 0; /* the leaf where the fewest were tried */
+    for (size_t i = 1; i < success->len; i++) {
+        const struct success_node *node = &success->nodes[i];
+        bool fewer = retested == 0 || node->tried < success->nodes[retested].tried;
         if (node->left == 0 && node->share < 0.5 && fewer) {
-            doubted = i;
+            retested = i;
         }
     }
-    uint32_t tried = chance->nodes[doubted].tried;
-    if (doubted == 0 || tried > DOUBT_MAX
-        || chance->nodes[0].tried >> tried < DOUBT_FROM) {
+    uint32_t tried = success->nodes[retested].tried;
+    if (retested == 0 || tried > RETEST_MAX
+        || success->nodes[0].tried >> tried < RETEST_FROM) {
         return;
     }
-    for (size_t i = 0; i < chance->len; i++) {
-        chance->nodes[i].share = i == doubted ? 1 : HOPELESS;
+    for (size_t i = 0; i < success->len; i++) {
+        success->nodes[i].share = i == retested ? 1 : HOPELESS;
     }
 }
 
-/* ---- asking ---- */
+/* ---- prediction ---- */
 
-static double share_right(const struct chance_node *node, double place)
+static double share_right(const struct success_node *node, double place)
 {
     if (node->choice) {
         return place == node->from ? 0 : 1;
@@ -471,26 +470,26 @@ static double share_right(const struct chance_node *node, double place)
 
 /* Nothing like it was tried there. */
 static bool
-is_new(const struct chance_node *node, const struct axis *axis, double place)
+is_new(const struct success_node *node, const struct axis *axis, double place)
 {
     return node->choice && (node->seen >> bin_of(axis, place) & 1) == 0;
 }
 
 /* The points part at each cut; `part` says how much of each is in a node. */
-static void chance_of_some(const struct chance *chance,
-                           const struct axis *axes,
-                           size_t dims,
-                           size_t n,
-                           const double *points,
-                           double *out)
+static void predict_batch(const struct success_model *success,
+                          const struct axis *axes,
+                          size_t dims,
+                          size_t n,
+                          const double *points,
+                          double *out)
 {
-    double part[CHANCE_NODES_MAX][TOGETHER] = { { 0 } };
+    double part[SUCCESS_NODES_MAX][TOGETHER] = { { 0 } };
     double sum[TOGETHER] = { 0 };
     for (size_t i = 0; i < n; i++) {
         part[0][i] = 1;
     }
-    for (size_t k = 0; k < chance->len; k++) {
-        const struct chance_node *node = &chance->nodes[k];
+    for (size_t k = 0; k < success->len; k++) {
+        const struct success_node *node = &success->nodes[k];
         if (node->left == 0) {
             for (size_t i = 0; i < n; i++) {
                 sum[i] += part[k][i] * node->share;
@@ -518,15 +517,15 @@ static void chance_of_some(const struct chance *chance,
     }
 }
 
-void chance_of(const struct chance *chance,
-               const struct axis *axes,
-               size_t dims,
-               size_t n,
-               const double *points,
-               double *out)
+void success_log_probability(const struct success_model *success,
+                             const struct axis *axes,
+                             size_t dims,
+                             size_t n,
+                             const double *points,
+                             double *out)
 {
     for (size_t i = 0; i < n; i += TOGETHER) {
         size_t some = n - i < TOGETHER ? n - i : TOGETHER;
-        chance_of_some(chance, axes, dims, some, points + i * dims, out + i);
+        predict_batch(success, axes, dims, some, points + i * dims, out + i);
     }
 }

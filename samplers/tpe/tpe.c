@@ -213,7 +213,7 @@ static enum err_code tpe_suggest(const struct suggest_request *request,
     }
     double *AUTO_FREE point = mem_alloc_array(request->space->len, sizeof *point);
     const struct split *split =
-        kept_split(request->history, request->history_len, values[OPTION_GAMMA]);
+        split_cache_get(request->history, request->history_len, values[OPTION_GAMMA]);
     bool found = !is_starting(request, split, values[OPTION_STARTUP_TRIALS])
                  && suggest_learned(request, split, values, point);
     enum err_code code = found ? ERR_OK : start_point(request, split, point, err);

@@ -27,8 +27,8 @@ static void want_told(void *ctx, const struct columns *columns, bool *wanted_out
             rows[len++] = row;
         }
     }
-    size_t early = len > LESSONS_LATEST ? len - LESSONS_LATEST : 0;
-    size_t some = early < LESSONS_BEST ? early : LESSONS_BEST;
+    size_t early = len > TRAINING_LATEST ? len - TRAINING_LATEST : 0;
+    size_t some = early < TRAINING_BEST ? early : TRAINING_BEST;
     for (size_t i = 0; i < some; i++) {
         wanted_out[rows[i * early / some]] = true;
     }

@@ -223,7 +223,7 @@ insert(double *points, double *values, size_t len, const double *at, double v)
 }
 
 /* One generation; the least value in it. */
-static double generation(const struct places *places,
+static double generation(const struct coords *coords,
                          struct evolution *e,
                          uint64_t seed,
                          uint64_t first,
@@ -237,9 +237,9 @@ static double generation(const struct places *places,
         struct rng rng = rng_stream(seed, first + i, STR_LIT("draw"), RNG_TEST);
         evolution_draw(e, &rng, at);
         memcpy(cell, at, sizeof cell);
-        places_snap(places, e, cell);
+        coords_snap(coords, e, cell);
         double value = stepped(cell);
-        places_spread(places, e, seed, first + i, cell);
+        coords_spread(coords, e, seed, first + i, cell);
         insert(points, values, i, only_cells ? cell : at, value);
     }
     evolution_learn(e, points);
@@ -248,7 +248,7 @@ static double generation(const struct places *places,
 
 /* How often the best level of all is found when the distribution is told where points
  * were drawn, or only their cells. */
-static size_t found(const struct places *places, bool only_cells)
+static size_t found(const struct coords *coords, bool only_cells)
 {
     size_t count = 0;
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
@@ -257,7 +257,7 @@ static size_t found(const struct places *places, bool only_cells)
         evolution_init(&e, STEPPED, POPULATION, false);
         evolution_begin(&e, NULL, 0.2);
         for (uint64_t round = 0; round < ROUNDS; round++) {
-            double value = generation(places, &e, seed, round * POPULATION, only_cells);
+            double value = generation(coords, &e, seed, round * POPULATION, only_cells);
             least = value < least ? value : least;
         }
         count += least == 0;
@@ -273,12 +273,12 @@ static void cells_tell_enough(void **state)
         spec_rig_space("  a: {int: [0, 10]}\n  b: {int: [0, 10]}\n"
                        "  c: {int: [0, 10]}\n  d: {int: [0, 10]}\n",
                        "");
-    struct places places;
-    places_init(&places, spec->space);
-    size_t raw = found(&places, false);
-    size_t cells = found(&places, true);
+    struct coords coords;
+    coords_init(&coords, spec->space);
+    size_t raw = found(&coords, false);
+    size_t cells = found(&coords, true);
     assert_true(cells + SEEDS / 10 >= raw);
-    places_fini(&places);
+    coords_fini(&coords);
     sweep_spec_destroy(spec);
 }
 
@@ -324,13 +324,13 @@ static void remembers_nothing_else(void **state)
     history_init(&history, spec->space->len);
     for (uint32_t trial = 0; trial < 160; trial++) {
         double x[4];
-        double again[4];
+        double repeated[4];
         suggest(spec, &history, trial, x);
         if (trial % 20 == 7) {
             struct history copy;
             copy_history(&history, &copy);
-            suggest(spec, &copy, trial, again);
-            assert_memory_equal(x, again, sizeof x);
+            suggest(spec, &copy, trial, repeated);
+            assert_memory_equal(x, repeated, sizeof x);
             history_fini(&copy);
         }
         for (size_t i = 0; i < 4; i++) {
@@ -379,7 +379,7 @@ static void rough_land_is_no_noise(void **state)
     static const struct {
         double (*value)(const double *x, struct rng *rng);
         bool doubts;
-        enum course_noise noise;
+        enum cma_noise noise;
     } cases[] = { { noisy, true, NOISE_FOUND },
                   { rough, true, NOISE_NONE },
                   { smooth, false, NOISE_UNKNOWN } };
@@ -401,13 +401,13 @@ static void rough_land_is_no_noise(void **state)
         const struct suggest_request request = { .space = spec->space,
                                                  .history = &history,
                                                  .history_len = history.len };
-        const struct course_settings settings = { .seed = spec->seed,
-                                                  .sigma = 0.2,
-                                                  .restarts = RUNS_NONE };
-        const struct course *course = course_follow(&request, &settings);
-        assert_int_equal(course->noise, cases[i].noise);
-        assert_int_equal(course->doubted != NO_ROW, cases[i].doubts);
-        assert_int_equal(course->calm.place.rate < 1, cases[i].noise == NOISE_FOUND);
+        const struct cma_settings settings = { .seed = spec->seed,
+                                               .sigma = 0.2,
+                                               .restarts = RUNS_NONE };
+        const struct cma_state *cma = cma_state_for(&request, &settings);
+        assert_int_equal(cma->noise, cases[i].noise);
+        assert_int_equal(cma->retested != NO_ROW, cases[i].doubts);
+        assert_int_equal(cma->lra.place.rate < 1, cases[i].noise == NOISE_FOUND);
         history_fini(&history);
     }
     sweep_spec_destroy(spec);

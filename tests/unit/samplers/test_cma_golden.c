@@ -116,9 +116,9 @@ static void check_run(const json_t *run)
     size_t dims = (size_t)json_integer_value(json_object_get(run, "n"));
     size_t population = (size_t)json_integer_value(json_object_get(run, "population"));
     struct evolution e;
-    struct calm calm;
+    struct lra lra;
     evolution_init(&e, dims, population, strcmp(kind, "sep") == 0);
-    calm_init(&calm, dims);
+    lra_init(&lra, dims);
     double *AUTO_FREE points = mem_alloc_array(population * dims, sizeof *points);
     double *AUTO_FREE stretch = mem_alloc_array(dims, sizeof *stretch);
     for (size_t k = 0; k < dims; k++) {
@@ -132,8 +132,8 @@ static void check_run(const json_t *run)
         const json_t *after = json_object_get(told, "after");
         sort_points(&e, told, points);
         if (strcmp(kind, "lr") == 0) {
-            calm_learn(&calm, &e, points);
-            const double rates[] = { calm.place.rate, calm.shape.rate };
+            lra_learn(&lra, &e, points);
+            const double rates[] = { lra.place.rate, lra.shape.rate };
             check_array(rates, json_object_get(after, "eta"), id, "eta");
         } else {
             evolution_learn(&e, points);
@@ -144,7 +144,7 @@ static void check_run(const json_t *run)
         }
         check_state(&e, after, id);
     }
-    calm_fini(&calm);
+    lra_fini(&lra);
     evolution_fini(&e);
 }
 
@@ -178,23 +178,23 @@ static struct sweep_spec *space_of(const json_t *param)
 static void check_param(const json_t *param)
 {
     struct sweep_spec *spec = space_of(param);
-    struct places places;
+    struct coords coords;
     struct history history;
-    places_init(&places, spec->space);
+    coords_init(&coords, spec->space);
     history_init(&history, 1);
     const json_t *units = json_object_get(param, "unit");
     for (size_t i = 0; i < json_array_size(units); i++) {
         double at = number_at(units, i);
         double value = 0;
-        places_put(&places, &at, &value);
+        coords_put(&coords, &at, &value);
         check(value, number_at(json_object_get(param, "value"), i), "encode", "value");
         history_add(&history, (struct history_row){ .state = TRIAL_FINISHED }, &value);
-        places_of(&places, &history, i, &at);
+        coords_of(&coords, &history, i, &at);
         check(at, number_at(json_object_get(param, "unit_of_value"), i), "encode",
               "unit");
     }
     history_fini(&history);
-    places_fini(&places);
+    coords_fini(&coords);
     sweep_spec_destroy(spec);
 }
 

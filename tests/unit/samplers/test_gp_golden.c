@@ -19,7 +19,7 @@
 struct seen_case {
     const json_t *golden;
     const char *id;
-    struct sightings seen;
+    struct dataset data;
     double *y;
     double *logs;
 };
@@ -44,14 +44,14 @@ check(const struct seen_case *c, const char *what, double got, double wanted)
 }
 
 /* Rows of points as columns, behind those that are there. */
-static void add_points(struct sightings *seen, const json_t *points)
+static void add_points(struct dataset *data, const json_t *points)
 {
     for (size_t i = 0; i < json_array_size(points); i++) {
         const json_t *point = json_array_get(points, i);
         for (size_t d = 0; d < json_array_size(point); d++) {
-            seen->x.at[d * seen->x.stride + seen->len] = at(point, d);
+            data->x.at[d * data->x.stride + data->len] = at(point, d);
         }
-        seen->len++;
+        data->len++;
     }
 }
 
@@ -63,21 +63,21 @@ static void case_init(struct seen_case *c, const json_t *golden)
     size_t dims = json_array_size(categorical);
     for (size_t d = 0; d < dims; d++) {
         bool choice = json_is_true(json_array_get(categorical, d));
-        assert_true(choice || c->seen.choices == 0);
-        *(choice ? &c->seen.choices : &c->seen.numbers) += 1;
+        assert_true(choice || c->data.choices == 0);
+        *(choice ? &c->data.choices : &c->data.numbers) += 1;
     }
     const json_t *running = json_object_get(field(c, "liar"), "running");
-    size_t told = json_array_size(field(c, "y"));
-    size_t room = dense_pad(told + json_array_size(running));
-    c->seen.x.stride = room;
-    c->seen.x.at = mem_alloc_array(dims * room, sizeof(double));
+    size_t observed = json_array_size(field(c, "y"));
+    size_t room = dense_pad(observed + json_array_size(running));
+    c->data.x.stride = room;
+    c->data.x.at = mem_alloc_array(dims * room, sizeof(double));
     c->y = mem_alloc_array(room, sizeof(double));
-    c->seen.y = c->y;
-    for (size_t i = 0; i < told; i++) {
+    c->data.y = c->y;
+    for (size_t i = 0; i < observed; i++) {
         c->y[i] = at(field(c, "y"), i);
     }
-    add_points(&c->seen, field(c, "X"));
-    c->seen.told = told;
+    add_points(&c->data, field(c, "X"));
+    c->data.observed = observed;
     const json_t *theta = field(c, "theta");
     c->logs = mem_alloc_array(dims + 2, sizeof(double));
     for (size_t d = 0; d < dims; d++) {
@@ -90,7 +90,7 @@ static void case_init(struct seen_case *c, const json_t *golden)
 
 static void case_fini(struct seen_case *c)
 {
-    mem_free(c->seen.x.at);
+    mem_free(c->data.x.at);
     mem_free(c->y);
     mem_free(c->logs);
 }
@@ -113,10 +113,10 @@ static void for_all(void (*check_case)(struct seen_case *c))
 static void check_likelihood(struct seen_case *c)
 {
     struct fit fit;
-    size_t dims = sightings_dims(&c->seen);
+    size_t dims = dataset_dims(&c->data);
     double *AUTO_FREE slope = mem_alloc_array(dims + 2, sizeof *slope);
-    fit_init(&fit, dense_best(), &c->seen);
-    check(c, "likelihood", -fit_surprise(&fit, c->logs, slope),
+    fit_init(&fit, dense_best(), &c->data);
+    check(c, "likelihood", -fit_negative_log_likelihood(&fit, c->logs, slope),
           json_number_value(field(c, "lml")));
     /* Theirs is by the logarithm of all noise, ours of what is beyond the least. */
     for (size_t d = 0; d < dims + 1; d++) {
@@ -143,13 +143,13 @@ static void likelihoods_agree(void **state)
 static void check_fit(struct seen_case *c)
 {
     struct fit fit;
-    size_t dims = sightings_dims(&c->seen);
+    size_t dims = dataset_dims(&c->data);
     double *AUTO_FREE logs = mem_alloc_array(2 * (dims + 2), sizeof *logs);
     const json_t *tight = json_object_get(field(c, "fit"), "tight");
     if (tight == NULL) {
         return;
     }
-    fit_init(&fit, dense_best(), &c->seen);
+    fit_init(&fit, dense_best(), &c->data);
     fit_find(&fit, logs);
     double loss = fit_loss(&fit, logs, logs + dims + 2);
     double wanted = json_number_value(json_object_get(tight, "loss"));
@@ -170,26 +170,27 @@ static void fits_agree(void **state)
 static void check_predictions(struct seen_case *c, const json_t *wanted)
 {
     struct process process;
-    size_t dims = sightings_dims(&c->seen);
+    size_t dims = dataset_dims(&c->data);
     double best = json_number_value(field(c, "threshold"));
     double *AUTO_FREE place = mem_alloc_array(3 * dims, sizeof *place);
     double *mean_slope = place + dims;
     double *deviation_slope = place + 2 * dims;
     const json_t *points = field(c, "points");
-    process_init(&process, dense_best(), &c->seen, c->logs);
+    process_init(&process, dense_best(), &c->data, c->logs);
     for (size_t i = 0; i < json_array_size(points); i++) {
         for (size_t d = 0; d < dims; d++) {
             place[d] = at(json_array_get(points, i), d);
         }
-        struct expected e = process_at(&process, place, mean_slope, deviation_slope);
-        struct excess gain = excess_at((e.mean - best) / e.deviation);
+        struct gp_prediction e =
+            process_at(&process, place, mean_slope, deviation_slope);
+        struct log_ei gain = log_ei_at((e.mean - best) / e.deviation);
         check(c, "mean", e.mean, at(json_object_get(wanted, "mean"), i));
         check(c, "variance", e.deviation * e.deviation,
               at(json_object_get(wanted, "var"), i));
         check(c, "improvement", gain.log + logscale_log(e.deviation),
               at(json_object_get(wanted, "logei"), i));
         const json_t *slope = json_array_get(json_object_get(wanted, "logei_grad"), i);
-        for (size_t d = 0; d < c->seen.numbers; d++) {
+        for (size_t d = 0; d < c->data.numbers; d++) {
             double up =
                 gain.by_mean * mean_slope[d] + gain.by_deviation * deviation_slope[d];
             assert_true(isfinite(up));
@@ -206,9 +207,9 @@ static void check_model(struct seen_case *c)
     check_predictions(c, c->golden);
     const json_t *liar = field(c, "liar");
     for (size_t i = 0; i < json_array_size(json_object_get(liar, "running")); i++) {
-        c->y[c->seen.told++] = json_number_value(field(c, "threshold"));
+        c->y[c->data.observed++] = json_number_value(field(c, "threshold"));
     }
-    add_points(&c->seen, json_object_get(liar, "running"));
+    add_points(&c->data, json_object_get(liar, "running"));
     check_predictions(c, liar);
 }
 
@@ -227,14 +228,14 @@ static void tails_agree(void **state)
     const struct seen_case c = { .golden = golden, .id = "tails" };
     for (size_t i = 0; i < json_array_size(field(&c, "log_h")); i++) {
         const json_t *row = json_array_get(field(&c, "log_h"), i);
-        struct excess gain = excess_at(at(row, 0));
+        struct log_ei gain = log_ei_at(at(row, 0));
         check(&c, "improvement", gain.log, at(row, 1));
         if (json_is_number(json_array_get(row, 2))) {
             check(&c, "its slope", gain.by_mean, at(row, 2));
         }
         row = json_array_get(field(&c, "log_Phi"), i);
         double slope = 0;
-        check(&c, "mass", excess_log_below(at(row, 0), &slope), at(row, 1));
+        check(&c, "mass", log_normal_cdf(at(row, 0), &slope), at(row, 1));
         /* Theirs is off by 7e-7 far out. */
         assert_true(fabs(slope - at(row, 2)) <= 1e-6 * (1 + slope));
     }

@@ -91,10 +91,10 @@ static void known_places_bring_no_news(void **state)
         double slope = 0;
         double ignored = 0;
         double step = 1e-4 * deviation;
-        double log = news_log(deviation, noise, &slope);
+        double log = augmented_ei_log_factor(deviation, noise, &slope);
         assert_true(fabs(log - logscale_log(cases[i].share)) < 1e-12);
-        double rise = news_log(deviation + step, noise, &ignored)
-                      - news_log(deviation - step, noise, &ignored);
+        double rise = augmented_ei_log_factor(deviation + step, noise, &ignored)
+                      - augmented_ei_log_factor(deviation - step, noise, &ignored);
         assert_true(fabs(slope * 2 * step - rise) < 1e-11);
     }
 }

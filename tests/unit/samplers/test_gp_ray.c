@@ -13,7 +13,7 @@ enum {
 };
 
 /* The chance that all objectives pass a place, added up from `reached` on. */
-static double plain_gain(const struct ray *ray, const struct expected *expected)
+static double plain_gain(const struct ray *ray, const struct gp_prediction *expected)
 {
     double sum = 0;
     double step = 40.0 / PLACES;
@@ -23,14 +23,14 @@ static double plain_gain(const struct ray *ray, const struct expected *expected)
         for (size_t k = 0; k < ray->dims; k++) {
             double mean = expected[k].mean - ray->from[k] - at * ray->by[k];
             double slope = 0;
-            log += excess_log_below(mean / expected[k].deviation, &slope);
+            log += log_normal_cdf(mean / expected[k].deviation, &slope);
         }
         sum += step * exp(log);
     }
     return log(sum);
 }
 
-static const struct expected cases[][3] = {
+static const struct gp_prediction cases[][3] = {
     { { 1, 1 }, { 1, 1 }, { 1, 1 } },
     { { 3, 0.01 }, { 1, 2 }, { 5, 0.5 } },     /* one is known, another hardly */
     { { -2, 0.5 }, { 4, 0.1 }, { 0, 1 } },     /* one is far from getting there */
@@ -45,7 +45,7 @@ static void the_gain_is_the_sum_of_chances(void **state)
             .dims = dims, .from = { -1, 0, -0.5 }, .by = { 0.5, 1, 0.8 }, .reached = 0.5
         };
         for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-            struct expected slopes[3];
+            struct gp_prediction slopes[3];
             assert_near(ray_gain(&ray, cases[i], slopes), plain_gain(&ray, cases[i]),
                         2e-4);
         }
@@ -58,10 +58,10 @@ static void alone_it_is_the_expected_improvement(void **state)
     const struct ray ray = { .dims = 1, .from = { 0 }, .by = { 1 }, .reached = 2 };
     for (int half = -120; half < 20; half += 7) {
         double mean = 0.5 * half;
-        const struct expected expected = { mean, 1.5 };
-        struct expected slope;
+        const struct gp_prediction expected = { mean, 1.5 };
+        struct gp_prediction slope;
         double gain = ray_gain(&ray, &expected, &slope);
-        struct excess excess = excess_at((mean - 2) / 1.5);
+        struct log_ei excess = log_ei_at((mean - 2) / 1.5);
         assert_near(gain, excess.log + log(1.5), 1e-4 * (1 + fabs(gain)));
         assert_near(slope.mean, excess.by_mean / 1.5, 1e-3 * (1 + slope.mean));
     }
@@ -75,11 +75,11 @@ static void slopes_are_derivatives(void **state)
         .dims = 3, .from = { -1, 0, -0.5 }, .by = { 0.5, 1, 0.8 }, .reached = 0.5
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        struct expected slopes[3];
-        struct expected other[3];
+        struct gp_prediction slopes[3];
+        struct gp_prediction other[3];
         (void)ray_gain(&ray, cases[i], slopes);
         for (size_t k = 0; k < 3; k++) {
-            struct expected here[3] = { cases[i][0], cases[i][1], cases[i][2] };
+            struct gp_prediction here[3] = { cases[i][0], cases[i][1], cases[i][2] };
             double size = by * here[k].deviation;
             here[k].mean += size;
             double more = ray_gain(&ray, here, other);

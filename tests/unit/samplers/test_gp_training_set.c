@@ -32,16 +32,15 @@ static void fill(struct history *history)
 static void only_whole_trials_have_results(void **state)
 {
     UNUSED(state);
-    static const enum lesson expected[] = { LESSON_RESULT, LESSON_STOPPED,
-                                            LESSON_RESULT, LESSON_NONE,
-                                            LESSON_NONE,   LESSON_NONE,
-                                            LESSON_RESULT };
+    static const enum row_outcome expected[] = { ROW_RESULT, ROW_STOPPED, ROW_RESULT,
+                                                 ROW_NONE,   ROW_NONE,    ROW_NONE,
+                                                 ROW_RESULT };
     struct history history;
     fill(&history);
-    int64_t last_step = lessons_last_step(&history, history.len);
+    int64_t last_step = training_last_step(&history, history.len);
     assert_int_equal(last_step, 4);
     for (size_t i = 0; i < history.len; i++) {
-        assert_int_equal(lesson_of(&history, i, history.len, last_step), expected[i]);
+        assert_int_equal(row_outcome(&history, i, history.len, last_step), expected[i]);
     }
     history_fini(&history);
 }
@@ -50,13 +49,13 @@ static void the_best_of_them_is_worth_most(void **state)
 {
     UNUSED(state);
     struct history history;
-    struct lessons lessons;
+    struct training_set training;
     fill(&history);
-    lessons_init(&lessons, &history, 5); /* before trial 5 */
-    assert_int_equal(lessons.len, 2);
-    assert_int_equal(lessons.rows[1], 2);
-    assert_true(lessons.worth[1] > lessons.worth[0]);
-    lessons_fini(&lessons);
+    training_set_init(&training, &history, 5); /* before trial 5 */
+    assert_int_equal(training.len, 2);
+    assert_int_equal(training.rows[1], 2);
+    assert_true(training.targets[1] > training.targets[0]);
+    training_set_fini(&training);
     history_fini(&history);
 }
 

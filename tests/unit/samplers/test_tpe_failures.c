@@ -152,7 +152,7 @@ static size_t nodes_after(size_t trials, bool (*at)(const double *x, uint32_t tr
 {
     struct tpe_rig rig;
     struct split split;
-    struct chance chance;
+    struct success_model success;
     struct axis axes[2];
     tpe_rig_init(&rig, "  x: {float: [0, 1]}\n  y: {float: [0, 1]}\n",
                  "startup_trials: 100000");
@@ -166,12 +166,12 @@ static size_t nodes_after(size_t trials, bool (*at)(const double *x, uint32_t tr
         axis_init(&axes[i], rig.spec->space, i);
     }
     split_init(&split, &rig.history, rig.history.len, 0.1);
-    chance_init(&chance, axes, &rig.history, &split);
-    size_t nodes = chance.len;
+    success_model_init(&success, axes, &rig.history, &split);
+    size_t nodes = success.len;
     if (nodes > 1) {
         const double points[] = { 0.2, 0.5, 0.9, 0.5 };
         double ln[2];
-        chance_of(&chance, axes, 2, 2, points, ln);
+        success_log_probability(&success, axes, 2, 2, points, ln);
         assert_true(ln[0] > -0.1 && ln[1] < -3);
     }
     split_fini(&split);

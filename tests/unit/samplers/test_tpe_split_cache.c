@@ -24,7 +24,7 @@ static void check(const struct history *history, size_t rows, double gamma)
 {
     struct split plain;
     split_init(&plain, history, rows, gamma);
-    const struct split *kept = kept_split(history, rows, gamma);
+    const struct split *kept = split_cache_get(history, rows, gamma);
     assert_int_equal(kept->below_len, plain.below_len);
     assert_int_equal(kept->above_len, plain.above_len);
     assert_int_equal(kept->failed_len, plain.failed_len);
@@ -82,7 +82,7 @@ static void follows_every_row(void **state)
 static void nothing_is_known(void **state)
 {
     UNUSED(state);
-    const struct split *split = kept_split(NULL, 0, 0.1);
+    const struct split *split = split_cache_get(NULL, 0, 0.1);
     assert_int_equal(split->below_len + split->above_len + split->failed_len, 0);
 }
 
@@ -101,8 +101,8 @@ static void activity_tells_parameters_apart(void **state)
         history_add(&history, row, rows[i]);
     }
     for (size_t len = 3; len >= 2; len--) {
-        (void)kept_split(&history, len, 0.1);
-        const uint64_t *seen = kept_activity(&history);
+        (void)split_cache_get(&history, len, 0.1);
+        const uint64_t *seen = split_cache_activity(&history);
         assert_true(seen[1] == seen[3]);
         assert_true(seen[0] != seen[1]);
         assert_int_equal(seen[0] == seen[2], len == 2);
