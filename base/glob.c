@@ -185,10 +185,10 @@ bool glob_reaches(struct str pattern, struct str folder)
 static enum err_code part_check(struct str part, struct err *err)
 {
     if (part.len == 0) {
-        return err_set(err, ERR_INVALID, "a part of it is empty");
+        return err_set(err, ERR_INVALID, "it has an empty component");
     }
     if (str_eq_c(part, ".") || str_eq_c(part, "..")) {
-        return err_set(err, ERR_INVALID, "it must not have '%.*s'", STR_ARG(part));
+        return err_set(err, ERR_INVALID, "it must not contain '%.*s'", STR_ARG(part));
     }
     for (size_t i = 0; i < part.len; i++) {
         if (part.ptr[i] == '\\') {
@@ -211,7 +211,7 @@ enum err_code glob_check(struct str pattern, struct err *err)
         return err_set(err, ERR_INVALID, "it must be relative");
     }
     if (!parts_split(pattern, &parts)) {
-        return err_set(err, ERR_INVALID, "more than %d parts", GLOB_PARTS_MAX);
+        return err_set(err, ERR_INVALID, "more than %d components", GLOB_PARTS_MAX);
     }
     enum err_code code = ERR_OK;
     for (size_t i = 0; i < parts.len && code == ERR_OK; i++) {

@@ -130,7 +130,7 @@ void json_read_opt_u32(struct json_reader *r, const char *key, uint32_t *out)
     int64_t value = *out;
     json_read_opt_i64(r, key, &value);
     if (u32_from_i64(value, out) != ERR_OK) {
-        json_reader_fail(r, ERR_INVALID, "%s: expected a number from 0", key);
+        json_reader_fail(r, ERR_INVALID, "%s: expected a non-negative number", key);
     }
 }
 

@@ -86,7 +86,7 @@ static const char *read_escape(struct scanner *s)
     size_t len = 2;
     if (c == 'u' ? escaped_char(s->text, s->at, &len) < 0
                  : c == '\0' || strchr("\"\\/bfnrt", c) == NULL) {
-        return "no such escape";
+        return "invalid escape sequence";
     }
     s->at += len;
     return NULL;
@@ -118,7 +118,7 @@ static const char *read_string(struct scanner *s)
             s->at += len;
         }
     }
-    return "a string without its end";
+    return "unterminated string";
 }
 
 static bool read_digits(struct scanner *s)
@@ -165,7 +165,7 @@ static const char *read_word(struct scanner *s)
             return NULL;
         }
     }
-    return s->at < s->text.len ? "no value of JSON" : "ends too early";
+    return s->at < s->text.len ? "invalid JSON value" : "unexpected end of input";
 }
 
 static const char *read_scalar(struct scanner *s)
@@ -175,7 +175,7 @@ static const char *read_scalar(struct scanner *s)
         return read_string(s);
     }
     if (is_digit(c) || (c == '-' && char_at(s, s->at + 1) != 'I')) {
-        return read_number(s) ? NULL : "no number of JSON";
+        return read_number(s) ? NULL : "invalid JSON number";
     }
     return read_word(s);
 }
@@ -261,7 +261,7 @@ enum err_code json_view_check(struct str text, struct str *value_out, struct err
     size_t end = s.at;
     if (problem == NULL) {
         skip_space(&s);
-        problem = s.at < text.len ? "text behind the value" : NULL;
+        problem = s.at < text.len ? "unexpected text after the value" : NULL;
     }
     if (problem == NULL) {
         *value_out = str_sub(text, begin, end - begin);

@@ -105,13 +105,13 @@ static const char *strange_sign(struct str text, size_t line)
             continue;
         }
         if (str_find(one, STR_LIT("\xc2\xa0")) < one.len) {
-            return "; there is a no-break space, which must be an ordinary one";
+            return "; replace the no-break space with an ordinary space";
         }
         if (str_starts(plain, STR_LIT("```"))) {
-            return "; the lines with ``` are Markdown's and must go";
+            return "; remove the Markdown code fences (```)";
         }
         if (i == line && str_chr(one, '\t') < (size_t)(plain.ptr - one.ptr)) {
-            return "; a tab indents the line, which must be blanks";
+            return "; the line is indented with a tab, but YAML needs spaces";
         }
     }
     return "";
@@ -285,7 +285,7 @@ static enum err_code on_scalar(struct builder *b, const yaml_event_t *event)
         return code;
     }
     if (memchr(text, '\0', len) != NULL) {
-        return fail_at(b, event->start_mark, "text holds a NUL character");
+        return fail_at(b, event->start_mark, "string contains a NUL character");
     }
     struct yaml_node *node = node_create(b, YAML_SCALAR, event->start_mark);
     if (node == NULL) {
@@ -442,12 +442,11 @@ static enum err_code on_alias(struct builder *b, const yaml_event_t *event)
     }
     const struct yaml_node *node = map_str_get(&b->anchors, str_from(name));
     if (node == NULL) {
-        return fail_at(b, event->start_mark, "nothing before is called '&%.100s'",
-                       name);
+        return fail_at(b, event->start_mark, "undefined anchor '&%.100s'", name);
     }
     for (size_t i = 0; i < b->depth; i++) {
         if (b->frames[i].node == node) {
-            return fail_at(b, event->start_mark, "'*%.100s' stands in what it names",
+            return fail_at(b, event->start_mark, "alias '*%.100s' refers to itself",
                            name);
         }
     }

@@ -282,35 +282,37 @@ static const struct option_def asha_options[] = {
       .preset = 1,
       .low = 0,
       .high = STEP_MAX,
-      .summary = "step of the first rung; 0: a hundredth of the first finished trial" },
+      .summary =
+          "step of the first rung; 0: 1/100 of the first finished trial's steps" },
     { .name = "max",
       .kind = OPTION_INT,
       .low = 0,
       .high = STEP_MAX,
-      .summary = "no rung from this step on; 0: no such bound" },
+      .summary = "step from which there are no more rungs; 0: no limit" },
     { .name = "eta",
       .kind = OPTION_INT,
       .preset = 3,
       .low = 2,
       .high = 1e6,
-      .summary = "one in eta goes on; each rung is eta times as far" },
+      .summary =
+          "reduction factor: 1 in eta trials continues, for eta times as many steps" },
     { .name = "early",
       .kind = OPTION_INT,
       .low = 0,
       .high = 60,
-      .summary = "rungs left out at the beginning" },
+      .summary = "number of initial rungs to skip" },
     { .name = "bootstrap",
       .kind = OPTION_INT,
       .low = 0,
       .high = 1e6,
-      .summary = "trials that stop at a rung before any goes on" },
+      .summary = "trials that must reach a rung before any continues" },
     { .name = "mode",
       .kind = OPTION_WORD,
       .preset = MODE_STOP,
       .words = modes,
       .words_len = ARRAY_LEN(modes),
-      .summary = "promote: a stopped trial goes on from its checkpoint when it ranks "
-                 "high enough later" },
+      .summary = "promote: resume a pruned trial from its checkpoint if it later ranks "
+                 "high enough" },
 };
 
 static enum err_code asha_check(const double *values, struct err *err)
@@ -391,7 +393,8 @@ static size_t asha_passes(const struct prune_view *view,
 
 const struct pruner_ops pruner_asha = {
     .name = "asha",
-    .summary = "at each rung the best 1/eta of the trials so far go on",
+    .summary = "asynchronous successive halving: the best 1/eta of the trials continue "
+               "at each rung",
     .options = asha_options,
     .options_len = ARRAY_LEN(asha_options),
     .check = asha_check,
@@ -410,23 +413,24 @@ static const struct option_def hyperband_options[] = {
       .preset = 1,
       .low = 1,
       .high = STEP_MAX,
-      .summary = "step of the first rung of the most eager bracket" },
+      .summary = "step of the first rung in the most aggressive bracket" },
     { .name = "max",
       .kind = OPTION_INT,
       .low = 0,
       .high = STEP_MAX,
-      .summary = "steps of a whole trial; 0: as the first finished trial" },
+      .summary = "steps of a full trial; 0: taken from the first finished trial" },
     { .name = "eta",
       .kind = OPTION_INT,
       .preset = 3,
       .low = 2,
       .high = 1e6,
-      .summary = "one in eta goes on; each rung is eta times as far" },
+      .summary =
+          "reduction factor: 1 in eta trials continues, for eta times as many steps" },
     { .name = "bootstrap",
       .kind = OPTION_INT,
       .low = 0,
       .high = 1e6,
-      .summary = "trials that stop at a rung before any goes on" },
+      .summary = "trials that must reach a rung before any continues" },
 };
 
 static enum err_code hyperband_check(const double *values, struct err *err)
@@ -533,7 +537,7 @@ hyperband_limits(const struct prune_view *view, struct limit *out, size_t max)
 
 const struct pruner_ops pruner_hyperband = {
     .name = "hyperband",
-    .summary = "asha in brackets that begin to stop at different steps",
+    .summary = "several brackets of asha that start pruning at different steps",
     .options = hyperband_options,
     .options_len = ARRAY_LEN(hyperband_options),
     .check = hyperband_check,

@@ -66,13 +66,13 @@ static const struct option_def options[] = {
       .kind = OPTION_INT,
       .low = 0,
       .high = STEP_MAX,
-      .summary = "steps of a whole trial; 0: learned from those that finish" },
+      .summary = "steps of a full trial; 0: learned from finished trials" },
     { .name = "explore",
       .kind = OPTION_FLOAT,
       .preset = 0.02,
       .low = 0,
       .high = 1,
-      .summary = "share of the trials that are never stopped" },
+      .summary = "fraction of trials that are never pruned" },
 };
 
 /* ---- lengths and values ---- */
@@ -445,7 +445,8 @@ limits(const struct prune_view *view, struct limit *limits_out, size_t max)
 
 const struct pruner_ops pruner_auto = {
     .name = "auto",
-    .summary = "stops trials that finished ones show to be unlikely to end well",
+    .summary =
+        "prunes trials that are unlikely to end well, judging by the finished trials",
     .options = options,
     .options_len = ARRAY_LEN(options),
     .decide = decide,

@@ -34,7 +34,7 @@ static size_t any_limits(const struct prune_view *view, struct limit *out, size_
 
 const struct pruner_ops pruner_any = {
     .name = "any",
-    .summary = "stops when one of several rules does",
+    .summary = "prunes a trial when any of several pruners does",
     .children_min = 1,
     .children_max = 8,
     .decide = any_decide,

@@ -24,22 +24,22 @@ enum {
       .preset = 5,                                                                     \
       .low = 0,                                                                        \
       .high = 1e6,                                                                     \
-      .summary = "finished trials before it acts" },                                   \
+      .summary = "trials that must finish before pruning starts" },                    \
         { .name = "warmup",                                                            \
           .kind = OPTION_INT,                                                          \
           .preset = 0,                                                                 \
           .low = 0,                                                                    \
           .high = 1e15,                                                                \
-          .summary = "steps of each trial before it acts" },                           \
+          .summary = "steps before a trial can be pruned" },                           \
         { .name = "interval",                                                          \
           .kind = OPTION_INT,                                                          \
           .preset = 1,                                                                 \
           .low = 1,                                                                    \
           .high = 1e15,                                                                \
-          .summary = "steps between two looks" },                                      \
+          .summary = "steps between checks" },                                         \
     {                                                                                  \
         .name = "min_trials", .kind = OPTION_INT, .preset = 1, .low = 1, .high = 1e6,  \
-        .summary = "finished trials with a value at the step"                          \
+        .summary = "minimum number of finished trials with a value at the step"        \
     }
 
 static const struct option_def median_options[] = { COMMON_OPTIONS };
@@ -50,7 +50,8 @@ static const struct option_def percentile_options[] = {
       .preset = 25,
       .low = 0,
       .high = 100,
-      .summary = "keep trials as good as this share of the finished ones" },
+      .summary =
+          "keep trials that are within this best percentage of the finished trials" },
 };
 
 /* The reference at the step; NaN: too few values. */
@@ -113,8 +114,8 @@ static void percentile_decide(const struct prune_view *view,
 
 const struct pruner_ops pruner_median = {
     .name = "median",
-    .summary = "stops a trial whose best is worse than the finished trials' median at "
-               "the same step",
+    .summary = "prunes a trial whose best value is worse than the finished trials' "
+               "median at the same step",
     .options = median_options,
     .options_len = ARRAY_LEN(median_options),
     .decide = median_decide,
@@ -122,7 +123,7 @@ const struct pruner_ops pruner_median = {
 
 const struct pruner_ops pruner_percentile = {
     .name = "percentile",
-    .summary = "as median, with a percentile of your choice",
+    .summary = "like median, with a configurable percentile",
     .options = percentile_options,
     .options_len = ARRAY_LEN(percentile_options),
     .decide = percentile_decide,

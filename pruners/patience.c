@@ -16,12 +16,12 @@ static const struct option_def options[] = {
       .preset = 5,
       .low = 0,
       .high = 1e6,
-      .summary = "reports without improvement that are borne" },
+      .summary = "number of reports without improvement to tolerate" },
     { .name = "min_delta",
       .kind = OPTION_FLOAT,
       .low = 0,
       .high = 1e300,
-      .summary = "an improvement must be greater than this" },
+      .summary = "only a larger change counts as an improvement" },
 };
 
 static void decide(const struct prune_view *view, struct prune_verdict *verdict)
@@ -61,9 +61,8 @@ static size_t limits(const struct prune_view *view, struct limit *out, size_t ma
 
 const struct pruner_ops pruner_patience = {
     .name = "patience",
-    .summary =
-        "stops a trial that has not improved for some reports; with `then`, only "
-        "if that rule agrees",
+    .summary = "prunes a trial that has stopped improving; with `then`, only if that "
+               "pruner agrees",
     .options = options,
     .options_len = ARRAY_LEN(options),
     .children_max = 1,

@@ -19,24 +19,24 @@ static const struct option_def options[] = {
       .preset = -HUGE_VAL,
       .low = -HUGE_VAL,
       .high = HUGE_VAL,
-      .summary = "stop below this value of the metric" },
+      .summary = "prune when the metric is below this value" },
     { .name = "upper",
       .kind = OPTION_FLOAT,
       .preset = HUGE_VAL,
       .low = -HUGE_VAL,
       .high = HUGE_VAL,
-      .summary = "stop above this value of the metric" },
+      .summary = "prune when the metric is above this value" },
     { .name = "warmup",
       .kind = OPTION_INT,
       .low = 0,
       .high = 1e15,
-      .summary = "steps of each trial before it acts" },
+      .summary = "steps before a trial can be pruned" },
     { .name = "interval",
       .kind = OPTION_INT,
       .preset = 1,
       .low = 1,
       .high = 1e15,
-      .summary = "steps between two looks" },
+      .summary = "steps between checks" },
 };
 
 static enum err_code check(const double *values, struct err *err)
@@ -83,7 +83,7 @@ static size_t limits(const struct prune_view *view, struct limit *out, size_t ma
 
 const struct pruner_ops pruner_threshold = {
     .name = "threshold",
-    .summary = "stops a trial whose metric leaves fixed limits or is not a number",
+    .summary = "prunes a trial whose metric is outside fixed limits or is NaN",
     .judges_nan = true,
     .options = options,
     .options_len = ARRAY_LEN(options),

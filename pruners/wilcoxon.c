@@ -28,13 +28,13 @@ static const struct option_def options[] = {
       .preset = 0.1,
       .low = 0,
       .high = 1,
-      .summary = "stop when the chance of such differences is below this" },
+      .summary = "prune when the p-value is below this" },
     { .name = "startup_steps",
       .kind = OPTION_INT,
       .preset = 2,
       .low = 0,
       .high = 1e6,
-      .summary = "pairs before it acts, at least 2" },
+      .summary = "paired steps before a trial can be pruned, at least 2" },
 };
 
 /* The finished trial with the least objective, the first of equals. */
@@ -166,8 +166,8 @@ static void decide(const struct prune_view *view, struct prune_verdict *verdict)
 
 const struct pruner_ops pruner_wilcoxon = {
     .name = "wilcoxon",
-    .summary = "for folds or seeds as steps: stops a trial that is worse than the best "
-               "with significance",
+    .summary = "for steps that are folds or seeds: prunes a trial that is "
+               "significantly worse than the best",
     .judges_nan = true,
     .options = options,
     .options_len = ARRAY_LEN(options),

@@ -14,7 +14,7 @@ static enum err_code grid_check(const struct space *space, struct err *err)
     for (size_t i = 0; i < space->len; i++) {
         if (space_grid_len(space, i) == 0) {
             return err_set(err, ERR_INVALID,
-                           "'%s' is continuous, give it 'step: S' or 'grid: N'",
+                           "'%s' is continuous; give it 'step: S' or 'grid: N'",
                            space->params[i].name);
         }
     }
@@ -60,7 +60,7 @@ static enum err_code grid_suggest(const struct suggest_request *request,
 
 const struct sampler_ops sampler_grid = {
     .name = "grid",
-    .summary = "every cell of a finite space once, in file order, the last parameter "
+    .summary = "tries every combination once, in file order; the last parameter varies "
                "fastest",
     .learns = false,
     .immediate = true,

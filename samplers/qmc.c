@@ -33,12 +33,12 @@ static const struct option_def options[OPTIONS_NR] = {
                    .preset = SOBOL,
                    .words = sequences,
                    .words_len = ARRAY_LEN(sequences),
-                   .summary = "which sequence of points" },
+                   .summary = "low-discrepancy sequence" },
     [SCRAMBLE] = { .name = "scramble",
                    .kind = OPTION_BOOL,
                    .preset = 1,
-                   .summary = "randomise it by the seed; without, every seed gives the "
-                              "same points, the first of them the lower bounds" },
+                   .summary = "randomize the sequence with the seed; if false, it is "
+                              "fixed and starts at the lower bounds" },
 };
 
 enum {

@@ -297,10 +297,10 @@ static enum err_code end(struct study *study,
                          struct err *err)
 {
     if (trial >= study->states.len) {
-        return err_set(err, ERR_NOTFOUND, "no trial %u was asked", trial);
+        return err_set(err, ERR_NOTFOUND, "the study has no trial %u", trial);
     }
     if (study->states.ptr[trial] != TRIAL_RUNNING) {
-        return err_set(err, ERR_STATE, "trial %u has ended already", trial);
+        return err_set(err, ERR_STATE, "trial %u has already ended", trial);
     }
     size_t objectives = row.state == TRIAL_FINISHED ? 1 + study->spec->more_len : 1;
     for (size_t i = 0; i < objectives; i++) {
@@ -389,7 +389,7 @@ check_point(const struct space *space, const double *x, struct err *err)
                            active ? "missing" : "not active");
         }
         if (active && space_snap(space, i, x[i]) != x[i]) {
-            return err_set(err, ERR_INVALID, "%.17g is no value of '%s'", x[i],
+            return err_set(err, ERR_INVALID, "%.17g is not a valid value of '%s'", x[i],
                            param->name);
         }
     }

@@ -88,10 +88,10 @@ static enum err_code make_dir(const char *path, mode_t mode, struct err *err)
         return ERR_OK;
     }
     if (why == EEXIST) {
-        return err_set(err, ERR_EXISTS, "cannot make folder '%s': a file is in the way",
-                       path);
+        return err_set(err, ERR_EXISTS,
+                       "cannot create directory '%s': a file is in the way", path);
     }
-    return err_set_errno(err, why, "cannot make folder '%s'", path);
+    return err_set_errno(err, why, "cannot create directory '%s'", path);
 }
 
 enum err_code fsx_mkdirs(const char *path, mode_t mode, struct err *err)
@@ -137,7 +137,7 @@ enum err_code fsx_sync_parent(const char *path, struct err *err)
                       : mem_strndup(path, slash == path ? 1 : (size_t)(slash - path));
     AUTO_FD int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0 || fsync(fd) != 0) {
-        return err_set_errno(err, errno, "cannot sync folder '%s'", dir);
+        return err_set_errno(err, errno, "cannot sync directory '%s'", dir);
     }
     return ERR_OK;
 }
@@ -245,10 +245,11 @@ fsx_read_text_fd(int fd, const char *path, struct strbuf *buf, struct err *err)
         return err_set(err, code, "'%s' is too big, at most %zu bytes are allowed",
                        path, buf->max);
     }
-    return code == ERR_OK
-               ? ERR_OK
-               : err_set(err, code,
-                         "'%s' begins as UTF-16 but is not: save it as UTF-8", path);
+    return code == ERR_OK ? ERR_OK
+                          : err_set(err, code,
+                                    "'%s' has a UTF-16 byte-order mark but is not "
+                                    "valid UTF-16: save it as UTF-8",
+                                    path);
 }
 
 enum err_code fsx_read_text(const char *path, struct strbuf *buf, struct err *err)
@@ -330,7 +331,8 @@ fsx_lock(const char *path, int *fd_out, pid_t *holder_pid_out, struct err *err)
     if (!lock_alone(fd)) {
         if (fsx_lacks_locks(errno)) {
             return err_set(err, ERR_UNSUPPORTED,
-                           "cannot lock '%s': its file system has no locks", path);
+                           "cannot lock '%s': its file system does not support locks",
+                           path);
         }
         if (errno != EWOULDBLOCK) {
             return err_set_errno(err, errno, "cannot lock '%s'", path);
@@ -360,7 +362,7 @@ enum err_code fsx_lock_note(int fd, const char *note, struct err *err)
     ASSERT(n > 0 && (size_t)n < sizeof text);
     /* The block that the pid is in has room. */
     if (pwrite(fd, text, (size_t)n, 0) != n || ftruncate(fd, n) != 0) {
-        return err_set_errno(err, errno, "cannot write a note into the lock");
+        return err_set_errno(err, errno, "cannot write to the lock file");
     }
     return ERR_OK;
 }
@@ -378,8 +380,7 @@ enum err_code fsx_free_bytes(const char *path, uint64_t *bytes_out, struct err *
 {
     struct statvfs st;
     if (statvfs(path, &st) != 0) {
-        return err_set_errno(err, errno, "cannot look at the file system of '%s'",
-                             path);
+        return err_set_errno(err, errno, "cannot query the file system of '%s'", path);
     }
     *bytes_out = num_mul_sat_u64(st.f_bavail, st.f_frsize);
     return ERR_OK;

@@ -119,8 +119,8 @@ static enum err_code ascend(struct remover *r)
         return remover_fail(r, errno);
     }
     if (here.st_dev != level.dev || here.st_ino != level.ino) {
-        return err_set(r->err, ERR_STATE, "cannot remove '%s': it was moved meanwhile",
-                       r->path);
+        return err_set(r->err, ERR_STATE,
+                       "cannot remove '%s': it was moved during the removal", r->path);
     }
     int at = dirfd(r->dir);
     bool gone = unlinkat(at, name, AT_REMOVEDIR) == 0
@@ -345,7 +345,7 @@ static enum err_code copy_dir(struct copier *c, const char *name, mode_t mode)
 {
     if (c->depth == COPY_DEPTH_MAX) {
         return err_set(c->err, ERR_TOOBIG,
-                       "cannot copy '%s': more than %d folders deep", c->from_path,
+                       "cannot copy '%s': more than %d directories deep", c->from_path,
                        COPY_DEPTH_MAX);
     }
     const struct pair *top = &c->pairs[c->depth - 1];
@@ -383,7 +383,7 @@ static enum err_code copy_entry(struct copier *c, const char *name)
         return copy_dir(c, name, st.st_mode);
     }
     return err_set(c->err, ERR_UNSUPPORTED,
-                   "cannot copy '%s' of '%s': not a file, folder or link", name,
+                   "cannot copy '%s' of '%s': not a file, directory or link", name,
                    c->from_path);
 }
 
@@ -454,7 +454,7 @@ enum err_code fsx_copy_tree(const char *from,
         .from_path = from, .skip = skip, .skip_len = skip_len, .err = err
     };
     if (mkdir(to, 0700) != 0) {
-        return err_set_errno(err, errno, "cannot make folder '%s'", to);
+        return err_set_errno(err, errno, "cannot create directory '%s'", to);
     }
     enum err_code code = open_roots(&c, from, to);
     if (code == ERR_OK) {

@@ -104,8 +104,8 @@ static enum err_code add_value(struct builder *b, struct piece piece, struct str
     vec_push(&b->command->pieces, piece);
     if (piece.place == SHELL_DOLLAR) {
         return err_set(b->err, ERR_INVALID,
-                       "'$' before '{%.*s}' is for a shell: write '{%.*s}' for the "
-                       "parameter, or '${{%.*s}}' for a variable",
+                       "'$' before '{%.*s}' is ambiguous: write '{%.*s}' for the "
+                       "parameter, or '${{%.*s}}' for a shell variable",
                        STR_ARG(name), STR_ARG(name), STR_ARG(name));
     }
     const char *code =
@@ -113,8 +113,8 @@ static enum err_code add_value(struct builder *b, struct piece piece, struct str
     if (code != NULL) {
         return err_set(b->err, ERR_INVALID,
                        "a shell could read the value '%.60s' of '{%.*s}' as code here: "
-                       "it stands behind a nested shell, a backquote, arithmetic or a "
-                       "here-document",
+                       "it cannot be quoted after a nested shell, a backquote, "
+                       "arithmetic or a here-document",
                        code, STR_ARG(name));
     }
     return ERR_OK;
@@ -129,8 +129,8 @@ static enum err_code add_space_param(struct builder *b, struct str name)
         }
         if (param->when != NULL && b->group < 0) {
             return err_set(b->err, ERR_INVALID,
-                           "'{%s}' is not always active (when: %s), so it must stand "
-                           "in brackets: [ … {%s} … ]",
+                           "'{%s}' is not always active (when: %s); put it in an "
+                           "optional group: [ … {%s} … ]",
                            param->name, expr_text(param->when), param->name);
         }
         return add_value(b, (struct piece){ .param = (int32_t)i }, name);
@@ -189,7 +189,7 @@ static enum err_code add_pieces(struct builder *b, struct str text)
         }
         if (c == '}') {
             return err_set(b->err, ERR_INVALID,
-                           "'}' closes nothing (a literal brace is written '}}')");
+                           "unmatched '}' (a literal brace is written '}}')");
         }
         size_t used = 0;
         flush_literal(b);

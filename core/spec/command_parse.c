@@ -48,8 +48,8 @@ static bool read_words(struct command_source *source)
         return read_list(source);
     }
     if (item.node->kind == YAML_MAP) {
-        return spec_fail(item,
-                         "'command' must be a text or a list of words, not a map");
+        return spec_fail(
+            item, "'command' must be a string or a list of arguments, not a map");
     }
     return spec_text(item, &text)
            && (split_command(str_from(text), &source->words, &at, &problem) == ERR_OK
@@ -102,12 +102,12 @@ static bool take_word(const struct command_source *source,
     }
     if (strcmp(text, "]") == 0) {
         if (group->current < 0) {
-            return fail_word(source, i, "']' closes nothing");
+            return fail_word(source, i, "unmatched ']'");
         }
         if (!group_has_param(command, group->opened)) {
             return fail_word(source, group->opened,
-                             "no parameter stands in these brackets, so they could "
-                             "never drop out");
+                             "this optional group contains no parameter; remove the "
+                             "brackets, or quote them to pass them literally");
         }
         group->current = -1;
         add_bracket(command, text);

@@ -61,8 +61,8 @@ static enum err_code check_shell(const struct splitter *s, bool quoted)
         return ERR_OK;
     }
     return err_set(s->err, ERR_INVALID,
-                   "'%c' is for a shell, but commands run without one; quote it, or "
-                   "write bash -c '…'",
+                   "'%c' is shell syntax, but commands run without a shell; quote it, "
+                   "or write bash -c '…'",
                    c);
 }
 

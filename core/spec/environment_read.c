@@ -137,7 +137,7 @@ static void read_mount_options(struct spec_item item, struct env_mount *mount)
         if (!read_only && !str_eq_c(option, "rw") && !str_eq_c(option, "cached")
             && !str_eq_c(option, "delegated") && !str_eq_c(option, "consistent")) {
             spec_fail(item,
-                      "the volume '%s' has the option '%.*s', known are ro and rw",
+                      "the volume '%s' has the unknown option '%.*s'; use ro or rw",
                       item.node->text, STR_ARG(option));
             return;
         }
@@ -181,11 +181,10 @@ static void read_variable(struct spec_item item, struct env_docker *out)
         return;
     }
     if (strchr(name, '=') != NULL) {
-        spec_fail(
-            item,
-            "a variable is written NAME (the agent's value) or [NAME, value], not "
-            "'%s'",
-            name);
+        spec_fail(item,
+                  "an environment variable must be NAME (copied from the agent) or "
+                  "[NAME, value], not '%s'",
+                  name);
         return;
     }
     out->variables[out->variables_len++] =
@@ -204,7 +203,7 @@ static void read_docker(struct spec_item item, struct env_docker *out)
     }
     if (read_line(image_item, &image)) {
         if (image[0] == '-' || strpbrk(image, " \t") != NULL) {
-            spec_fail(image_item, "'%s' is not the name of an image", image);
+            spec_fail(image_item, "'%s' is not a valid image name", image);
         }
         out->image = mem_strdup(image);
     }
@@ -237,8 +236,7 @@ static void read_source(struct spec_map *map, bool inner, struct env_source *out
         struct spec_item item = spec_key(map, name);
         if (item.node != NULL && found.node != NULL) {
             spec_fail(spec_at(item, node->keys[yaml_find(node, name)]),
-                      "both '%s' and '%s' are given, but a program runs in one "
-                      "environment",
+                      "both '%s' and '%s' are given; specify only one environment",
                       found.name, name);
         } else if (item.node != NULL) {
             found = spec_item(item.r, item.node, name);
@@ -275,8 +273,8 @@ read_options(struct spec_map *map, enum env_kind kind, struct env_options *optio
     struct spec_item only_python = system.node != NULL ? system : links;
     if (only_python.node != NULL && kind != ENV_AUTO && kind != ENV_PYTHON) {
         spec_fail(only_python,
-                  "'system_packages' and 'find_links' are for 'python_env', not for "
-                  "'%s'",
+                  "'system_packages' and 'find_links' apply only to 'python_env', not "
+                  "to '%s'",
                   env_kind_name(kind));
     }
     read_texts(links, &options->find_links);

@@ -242,8 +242,7 @@ check_choice(struct parser *p, const struct operand *word, const struct operand 
     const struct param *param = &p->space->params[other->param];
     if ((other->mask & MASK_STRING) == 0) {
         return parse_fail(p, word->at,
-                          "'%s' is %s, it cannot be compared with the "
-                          "string '%.*s'",
+                          "'%s' is %s and cannot be compared with the string '%.*s'",
                           param->name, mask_text(other->mask), STR_ARG(word->text));
     }
     if (has_choice(param, word->text)) {
@@ -293,7 +292,7 @@ check_equal(struct parser *p, const struct operand *a, const struct operand *b)
                           STR_ARG(b->text), STR_ARG(a->text));
     }
     return parse_fail(
-        p, a->at, "'%.*s' is %s and '%.*s' is %s, they cannot be compared",
+        p, a->at, "'%.*s' is %s and '%.*s' is %s, so they cannot be compared",
         STR_ARG(a->text), mask_text(a->mask), STR_ARG(b->text), mask_text(b->mask));
 }
 
@@ -340,8 +339,7 @@ static enum err_code reduce(struct parser *p, int level)
         }
         if (level == precedence[OP_EQ] && precedence[top.op] == level) {
             return parse_fail(p, p->token.at,
-                              "comparisons cannot be chained, join two "
-                              "of them with 'and'");
+                              "comparisons cannot be chained; join them with 'and'");
         }
         (void)vec_pop(&p->ops);
         enum err_code code = apply(p, top.op);
@@ -489,7 +487,7 @@ check_item(struct parser *p, const struct operand *item, const struct operand *l
 {
     if (item->is_string && !item->quoted && find_param(p->space, item->text) >= 0) {
         return parse_fail(p, item->at,
-                          "'%.*s' is a parameter; a list holds values only, "
+                          "'%.*s' is a parameter, but a list can only contain values; "
                           "quote it to mean the choice",
                           STR_ARG(item->text));
     }
@@ -588,7 +586,7 @@ static enum err_code close_paren(struct parser *p)
         return code;
     }
     if (p->ops.len == 0) {
-        return parse_fail(p, p->token.at, "this ')' closes nothing");
+        return parse_fail(p, p->token.at, "unmatched ')'");
     }
     (void)vec_pop(&p->ops);
     p->parens--;
@@ -648,7 +646,7 @@ static enum err_code finish(struct parser *p)
     }
     if (result->mask != MASK_BOOL) {
         return parse_fail(p, result->at,
-                          "the expression is %s, a condition must be true or false",
+                          "the expression is %s, but a condition must be true or false",
                           mask_text(result->mask));
     }
     return ERR_OK;

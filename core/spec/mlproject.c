@@ -174,7 +174,7 @@ read_declared(const struct entry *e, struct spec_item item, struct declared *dec
     if (declared->param >= 0 && !param_fits(type, &e->space->params[declared->param])) {
         spec_fail(item,
                   "parameter '%s' of entry point '%s' has type %s, but its values in "
-                  "'space' do not fit that",
+                  "'space' have a different type",
                   declared->name, e->item.name, type_names[type]);
     }
 }

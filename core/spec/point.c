@@ -80,9 +80,9 @@ static enum err_code value_from_json(const char *name,
     case JSON_OBJECT:
         break;
     }
-    return err_set(err, ERR_INVALID,
-                   "'%s' must be a number, text a boolean, null or a list, not a map",
-                   name);
+    return err_set(
+        err, ERR_INVALID,
+        "'%s' must be a number, a string, a boolean, null or a list, not a map", name);
 }
 
 static enum err_code

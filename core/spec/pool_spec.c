@@ -71,7 +71,7 @@ read_name(struct spec_item item, struct spec_item kind, struct pool_spec *spec)
     }
     if (!good) {
         spec_fail(item.node != NULL ? item : kind,
-                  "a pool's name has letters, digits, '-', '_' and '.' only%s",
+                  "a pool name may contain only letters, digits, '-', '_' and '.'%s",
                   item.node != NULL ? "" : ": give it a 'name'");
     }
     spec->name = mem_strdup(text);
@@ -135,7 +135,7 @@ static void add_option(struct pool_spec *spec, const char *name, struct spec_ite
 {
     struct pool_option option = { .name = mem_strdup(name), .value = read_words(item) };
     if (!raise_name(option.name)) {
-        spec_fail(item, "names of options have letters, digits and '_' only");
+        spec_fail(item, "an option name may contain only letters, digits and '_'");
     }
     spec->options[spec->options_len++] = option;
 }
@@ -286,8 +286,10 @@ void spec_read_pools(struct spec_item item, struct sweep_spec *spec)
         struct pool_spec *pool = pool_spec_read(given);
         for (size_t k = 0; pool != NULL && k < spec->pools_len; k++) {
             if (strcmp(spec->pools[k]->name, pool->name) == 0) {
-                spec_fail(given, "two pools are called '%s': give one another 'name'",
-                          pool->name);
+                spec_fail(
+                    given,
+                    "two pools are called '%s'; give one of them a different 'name'",
+                    pool->name);
             }
         }
         if (pool != NULL) {

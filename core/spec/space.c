@@ -301,13 +301,13 @@ enum err_code space_encode(const struct space *space,
     if (v < param->low || v > param->high) {
         (void)num_format_f64(param->low, low);
         (void)num_format_f64(param->high, high);
-        return err_set(err, ERR_INVALID, "'%s' must lie in [%s, %s], not %s",
+        return err_set(err, ERR_INVALID, "'%s' must be in [%s, %s], not %s",
                        param->name, low, high, strbuf_cstr(&text));
     }
     if (!point_value_is_legal(space, i, v)) {
         (void)num_format_f64(space_snap(space, i, v), low);
         return err_set(err, ERR_INVALID,
-                       "%s is not on the steps of '%s', nearest is %s",
+                       "%s is not on a step of '%s'; the nearest value is %s",
                        strbuf_cstr(&text), param->name, low);
     }
     *v_out = param->kind == PARAM_INT ? v + 0.0 : space_snap(space, i, v); /* no -0 */

@@ -20,11 +20,11 @@ static void read_path(struct spec_item item, struct artifact_rule *rule)
         return;
     }
     if (item.node->text_len >= PATH_BYTES_MAX) {
-        spec_fail(item, "a path of 1 to %d bytes is expected", PATH_BYTES_MAX - 1);
+        spec_fail(item, "expected a path of 1 to %d bytes", PATH_BYTES_MAX - 1);
         return;
     }
     if (glob_check(str_from(text), &problem) != ERR_OK) {
-        spec_fail(item, "the path is wrong: %s", problem.msg);
+        spec_fail(item, "invalid path: %s", problem.msg);
         return;
     }
     rule->path = mem_strdup(text);
@@ -49,8 +49,8 @@ static void read_keep(struct spec_item item, struct artifact_rule *rule)
         return;
     }
     spec_fail(item,
-              "'artifacts.keep' is all, 'last N' or 'best N' with N from 1 to %d, not "
-              "%s",
+              "'artifacts.keep' must be all, 'last N' or 'best N' with N from 1 to %d, "
+              "not %s",
               ARTIFACT_KEEP_MAX, spec_describe(item.node, found));
 }
 

@@ -75,8 +75,8 @@ fail_cycle(struct spec_item item, const struct space *space, const bool *placed)
         strbuf_addf(&path, " -> %s", space->params[at].name);
     } while (at != first && !path.toobig);
     spec_fail(spec_at(item, item.node->items[first]),
-              "the bounds of '%s' depend on themselves: %s", space->params[first].name,
-              strbuf_cstr(&path));
+              "the bounds of '%s' have a circular dependency: %s",
+              space->params[first].name, strbuf_cstr(&path));
 }
 
 bool spec_order_bounds(struct spec_item item,
@@ -129,8 +129,8 @@ static bool read_name(struct spec_item item,
     const struct param *other = &space->params[i];
     if (other->kind == PARAM_CHOICE) {
         return spec_fail(item,
-                         "a bound of '%s' must be a number or a range, and '%s' is "
-                         "a choice",
+                         "a bound of '%s' must be a number or an int or float "
+                         "parameter, but '%s' is a choice",
                          item.name, other->name);
     }
     *(side == LOW ? &param->low_name : &param->high_name) = other->name;
@@ -163,7 +163,7 @@ static bool read_bound(struct spec_item item,
                          item.name, found);
     }
     if (whole && fabs(value) > EXACT_MAX) {
-        return spec_fail(item, "a bound of the int '%s' must lie within ±2^53",
+        return spec_fail(item, "a bound of the int '%s' must be within ±2^53",
                          item.name);
     }
     *(side == LOW ? &param->low : &param->high) = value + 0.0;
@@ -176,14 +176,15 @@ static bool fail_empty(struct spec_item item, const struct param *param)
     char high[NUM_TEXT_SIZE];
     const struct yaml_node *node = item.node;
     if (param->low_name == NULL && param->high_name == NULL) {
-        return spec_fail(item, "the lower bound of '%s', %s, is above its upper, %s",
+        return spec_fail(item,
+                         "the lower bound of '%s', %s, is above its upper bound, %s",
                          item.name, node->items[LOW]->text, node->items[HIGH]->text);
     }
     (void)num_format_f64(param->low, low);
     (void)num_format_f64(param->high, high);
     return spec_fail(item,
-                     "nothing is left for '%s': its lower bound is at least %s, its "
-                     "upper at most %s",
+                     "the range of '%s' is empty: its lower bound is at least %s and "
+                     "its upper bound at most %s",
                      item.name, low, high);
 }
 

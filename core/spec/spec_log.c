@@ -20,7 +20,7 @@ static void check_match(struct spec_item item, enum log_action action)
     }
     if (action == LOG_TAG && pattern_groups_len(pattern) == 0) {
         spec_fail(item, "a pattern for 'tag' needs a named group, such as "
-                        "(?<device>.*): its name and text make the tag");
+                        "(?<device>.*), which sets the tag's key and value");
     }
     pattern_destroy(pattern);
 }
@@ -29,8 +29,8 @@ static void read_rule(struct spec_item item, struct log_rule *rule)
 {
     const char *text = NULL;
     if (yaml_get(item.node, "match") == NULL || yaml_get(item.node, "do") == NULL) {
-        spec_fail(item, "an item of 'on_log' is {match: PATTERN, do: ACTION}, the "
-                        "action no-retry, exclude-agent, fail-sweep or tag");
+        spec_fail(item, "an item of 'on_log' must be {match: PATTERN, do: ACTION}, "
+                        "where ACTION is no-retry, exclude-agent, fail-sweep or tag");
         return;
     }
     struct spec_map map = spec_map(item);

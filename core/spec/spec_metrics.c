@@ -59,19 +59,18 @@ static void read_path(struct source_item item, struct metric_source *source)
 {
     struct str path = str_from(source->text);
     if (path.len == 0 || path.len >= PATH_BYTES_MAX) {
-        spec_fail(item.value, "a path of 1 to %d bytes is expected",
-                  PATH_BYTES_MAX - 1);
+        spec_fail(item.value, "expected a path of 1 to %d bytes", PATH_BYTES_MAX - 1);
         return;
     }
     if (path.ptr[0] == '/' || spec_path_climbs(source->text)) {
-        spec_fail(item.value, "the path must stay below the trial's working directory, "
+        spec_fail(item.value, "the path must be inside the trial's working directory, "
                               "or begin with $WINNOW_TMP");
         return;
     }
     for (size_t at = str_chr(path, '$'); at < path.len;) {
         struct str rest = str_sub(path, at, path.len);
         if (!str_starts(rest, STR_LIT("$WINNOW_"))) {
-            spec_fail(item.value, "only variables of the trial can stand in the path, "
+            spec_fail(item.value, "the path can only use the trial's own variables, "
                                   "such as $WINNOW_TRIAL");
             return;
         }
@@ -112,9 +111,8 @@ static const struct source_kind *find_kind(struct spec_map *map,
         return NULL;
     }
     if (named != 1) {
-        spec_fail(map->item,
-                  "an item of 'metrics' is output, {pattern: …}, {preset: …}, "
-                  "{file: …}, {csv: …} or {tensorboard: …}");
+        spec_fail(map->item, "an item of 'metrics' must be output, {pattern: …}, "
+                             "{preset: …}, {file: …}, {csv: …} or {tensorboard: …}");
         return NULL;
     }
     /* Names the key that does not belong there. */
@@ -153,7 +151,8 @@ void spec_read_metrics(struct spec_item item, struct sweep_spec *spec)
         return;
     }
     if (item.node->len == 0) {
-        spec_fail(item, "'metrics' is empty, so no trial could have a value");
+        spec_fail(item,
+                  "'metrics' is empty; add a source such as output, or remove the key");
         return;
     }
     spec->metrics_len = item.node->len;
@@ -174,9 +173,10 @@ read_tag(struct spec_item item, const struct yaml_node *key, struct tag *tag)
     }
     if (key->text_len == 0 || str_chars(str_from(key->text)) > METRIC_NAME_CHARS_MAX
         || str_chars(str_from(value)) > TAG_VALUE_CHARS_MAX) {
-        spec_fail(spec_at(item, key),
-                  "a tag has a key of 1 to %d characters and a value of at most %d",
-                  METRIC_NAME_CHARS_MAX, TAG_VALUE_CHARS_MAX);
+        spec_fail(
+            spec_at(item, key),
+            "a tag must have a key of 1 to %d characters and a value of at most %d",
+            METRIC_NAME_CHARS_MAX, TAG_VALUE_CHARS_MAX);
         return;
     }
     *tag = (struct tag){ mem_strdup(key->text), mem_strdup(value) };

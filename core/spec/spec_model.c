@@ -25,12 +25,13 @@ static void read_path(struct spec_item item, struct model_rule *model)
         path.len--;
     }
     if (!str_is_inner_path(path) || path.len >= PATH_BYTES_MAX) {
-        spec_fail(item, "the model is a folder or file below the trial's working "
-                        "directory, such as out/model");
+        spec_fail(item, "the model path must be a directory or file inside the trial's "
+                        "working directory, such as out/model");
         return;
     }
     if (strpbrk(text, "*?[]\\") != NULL) {
-        spec_fail(item, "the model is one folder or file, not a pattern");
+        spec_fail(item,
+                  "the model path must name one directory or file, without wildcards");
         return;
     }
     model->path = mem_strndup(path.ptr, path.len);
@@ -44,7 +45,9 @@ static void read_name(struct spec_item item, struct model_rule *model)
         return;
     }
     if (str_trim(str_from(text)).len == 0 || strpbrk(text, "/:") != NULL) {
-        spec_fail(item, "a registered model has a name without '/' and ':'");
+        spec_fail(
+            item,
+            "the name of a registered model must not be empty or contain '/' or ':'");
         return;
     }
     mem_free(model->name);

@@ -57,12 +57,12 @@ static void read_url(struct spec_item item, struct notify_rule *rule)
     AUTO_FREE char *shown = url_without_secret(text);
     bool web = strncmp(text, "http://", 7) == 0 || strncmp(text, "https://", 8) == 0;
     if (!web && text[0] != '$') {
-        spec_fail(item, "'notify.url' begins with https:// or http://, not %s",
+        spec_fail(item, "'notify.url' must begin with https:// or http://, not %s",
                   spec_describe(item.node, found));
     } else if (strcmp(shown, text) != 0 && strchr(text, '$') == NULL) {
-        spec_fail(item,
-                  "'notify.url' has a password, and the file is kept: put it into "
-                  "a variable of the coordinator, as https://$NAME@host/");
+        spec_fail(item, "'notify.url' has a password, which would be stored with the "
+                        "sweep; put it in an environment variable of the coordinator "
+                        "and write https://$NAME@host/");
     } else {
         rule->url = mem_strdup(text);
     }
@@ -79,8 +79,8 @@ static void read_rule(struct spec_item item, struct notify_rule *rule)
     }
     read_url(url, rule);
     if (spec_map_end(&map) && (rule->command == NULL) == (rule->url == NULL)) {
-        spec_fail(item, "an item of 'notify' has a 'command' or a 'url', such as "
-                        "{on: [finished, best], url: 'https://…'}");
+        spec_fail(item, "an item of 'notify' needs either a 'command' or a 'url', such "
+                        "as {on: [finished, best], url: 'https://…'}");
     }
 }
 

@@ -62,12 +62,12 @@ static void refuse_pair(struct spec_item item, const struct param *param)
     const char *pair = strbuf_cstr(&text);
     if (a->kind == VALUE_INT && b->kind == VALUE_INT) {
         spec_fail(item,
-                  "[%s] could be a range or two choices, write {int: [%s]}, {float: "
+                  "[%s] could be a range or two choices; write {int: [%s]}, {float: "
                   "[%s]} or {choice: [%s]}",
                   pair, pair, pair, pair);
     } else {
         spec_fail(item,
-                  "[%s] could be a range or two choices, write {float: [%s]} or "
+                  "[%s] could be a range or two choices; write {float: [%s]} or "
                   "{choice: [%s]}",
                   pair, pair, pair);
     }
@@ -143,10 +143,9 @@ static bool read_scale(struct spec_item item, const char *name, struct param *pa
     param->log = spec_word(item, scales, ARRAY_LEN(scales), 0) == 1;
     if (param->log && param->low <= 0.0) {
         (void)num_format_f64(param->low, low);
-        return spec_fail(item,
-                         "a log range must lie above 0, but the lower bound of '%s' is "
-                         "%s",
-                         name, low);
+        return spec_fail(
+            item, "a log range must be above 0, but the lower bound of '%s' is %s",
+            name, low);
     }
     return true;
 }
@@ -185,7 +184,8 @@ static void check_step(struct spec_item item, const char *name, struct param *pa
     }
     if (param->step <= 0.0 || param->step > param->high - param->low) {
         spec_fail(item,
-                  "the step of '%s' must be above 0 and not above the range, not %s",
+                  "the step of '%s' must be above 0 and at most the width of the "
+                  "range, not %s",
                   name, found);
         return;
     }
@@ -197,10 +197,10 @@ static void check_step(struct spec_item item, const char *name, struct param *pa
                            max_int(decimals_of(param->low), decimals_of(param->high)));
     double largest = fmax(fabs(param->low), fabs(param->high));
     if (decimals > DECIMALS_MAX || largest * pow(10.0, decimals) > EXACT_MAX) {
-        spec_fail(item,
-                  "the step of '%s' is too fine: bounds and step together may have 15 "
-                  "digits",
-                  name);
+        spec_fail(
+            item,
+            "the step of '%s' is too small: its values would need more than 15 digits",
+            name);
     }
     param->step_decimals = decimals;
 }
@@ -219,7 +219,7 @@ read_range(struct spec_item item, const struct space *space, struct param *param
         check_step(step, item.name, param);
     }
     if (step.node != NULL && grid.node != NULL) {
-        spec_fail(grid, "'%s' has both 'step' and 'grid', give one of them", item.name);
+        spec_fail(grid, "'%s' has both 'step' and 'grid'; remove one", item.name);
     }
     spec_u32(grid, 2, GRID_CELLS_MAX, &param->grid);
 }
@@ -238,7 +238,7 @@ static bool read_kind(struct spec_item item, enum param_kind *kind_out)
     }
     if (given != 1) {
         return spec_fail(item, "'%s' needs %s of 'float', 'int' and 'choice'",
-                         item.name, given == 0 ? "one" : "just one");
+                         item.name, given == 0 ? "one" : "exactly one");
     }
     for (size_t i = 0; i < item.node->len; i++) {
         const struct yaml_node *key = item.node->keys[i];
@@ -248,8 +248,9 @@ static bool read_kind(struct spec_item item, enum param_kind *kind_out)
             fits = fits || (known != NULL && strcmp(known, key->text) == 0);
         }
         if (!fits) {
-            return spec_fail(spec_at(item, key), "'%s' does not go with '%s' in '%s'",
-                             key->text, kinds[*kind_out], item.name);
+            return spec_fail(spec_at(item, key),
+                             "'%s' cannot be combined with '%s' in '%s'", key->text,
+                             kinds[*kind_out], item.name);
         }
     }
     return true;

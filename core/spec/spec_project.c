@@ -35,7 +35,7 @@ static void check_argument(struct spec_item item, const char *text)
         good = (unsigned char)text[i] > ' ' && text[i] != 0x7f;
     }
     if (!good) {
-        spec_fail(item, "'%s' begins with '-' or has spaces in it",
+        spec_fail(item, "'%s' must not begin with '-' or contain spaces",
                   spec_name(item, name));
     }
 }
@@ -51,8 +51,8 @@ static void check_host(struct spec_item item, const char *url)
     bool good = str_chr(rest, '@') < len || str_chr(rest, '[') == 0 || colon + 1 >= len
                 || (rest.ptr[colon + 1] >= '0' && rest.ptr[colon + 1] <= '9');
     if (!good) {
-        spec_fail(item, "'project.git' has a port that is no number; a password in it "
-                        "needs %%23 for '#', %%2F for '/' and %%40 for '@'");
+        spec_fail(item, "'project.git' has an invalid port; in a password, write %%23 "
+                        "for '#', %%2F for '/' and %%40 for '@'");
     }
 }
 
@@ -64,7 +64,9 @@ static void split_subdir(struct spec_item item, char *uri, char **subdir)
         return;
     }
     if (*subdir != NULL || hash[1] == '\0' || hash == uri) {
-        spec_fail(item, "expected URL#FOLDER, or 'subdir' beside it, not both");
+        spec_fail(
+            item,
+            "specify the subdirectory either as URL#DIR or with 'subdir', not both");
         return;
     }
     *subdir = mem_strdup(hash + 1);
@@ -90,7 +92,7 @@ static void read_place(struct spec_map *map, struct project *project)
     if (project->subdir != NULL
         && (project->subdir[0] == '/' || spec_path_climbs(project->subdir))) {
         spec_fail(subdir.node != NULL ? subdir : map->item,
-                  "'project.subdir' must be a folder inside the project, not '%s'",
+                  "'project.subdir' must be a directory inside the project, not '%s'",
                   project->subdir);
     }
 }
@@ -106,12 +108,12 @@ static void check_together(struct spec_item item, const struct project *project)
         spec_fail(spec_get(item, "rev"), "'project.rev' needs 'project.git'");
     } else if (project->subdir != NULL && !elsewhere) {
         spec_fail(spec_get(item, "subdir"),
-                  "'project.subdir' needs 'project.git' or 'project.archive'; a folder "
-                  "is named by 'project.path'");
+                  "'project.subdir' needs 'project.git' or 'project.archive'; for a "
+                  "local directory, use 'project.path'");
     } else if (!project->package && elsewhere) {
         spec_fail(spec_get(item, "package"),
-                  "'project.package: false' needs 'project.path': agents see a folder, "
-                  "but no archive and no revision");
+                  "'project.package: false' needs 'project.path': archives and git "
+                  "revisions are always packaged");
     }
 }
 

@@ -388,7 +388,7 @@ bool spec_text(struct spec_item item, const char **out)
         return false;
     }
     if (item.node->kind != YAML_SCALAR || !spec_has_value(item)) {
-        return expected(item, "a text");
+        return expected(item, "a string");
     }
     *out = item.node->text;
     return true;
@@ -417,7 +417,7 @@ bool spec_pattern(struct spec_item item, struct pattern **out)
     struct err problem = { 0 };
     struct str text = str_from_n(item.node->text, item.node->text_len);
     return pattern_create(text, out, &problem) == ERR_OK
-           || spec_fail(item, "the pattern is wrong: %s", problem.msg);
+           || spec_fail(item, "invalid regular expression: %s", problem.msg);
 }
 
 bool spec_path_climbs(const char *path)
@@ -484,8 +484,9 @@ bool spec_duration(struct spec_item item, int64_t *ms_out)
     if (node->kind != YAML_SCALAR
         || num_parse_duration_ms(str_from_n(node->text, node->text_len), &ms) != ERR_OK
         || ms <= 0) {
-        return expected(item, "a duration above 0 with its unit, such as 500ms, 10s, "
-                              "30m, 12h or 2d");
+        return expected(
+            item,
+            "a positive duration with a unit, such as 500ms, 10s, 30m, 12h or 2d");
     }
     *ms_out = ms;
     return true;
@@ -550,8 +551,8 @@ bool spec_choice(struct spec_item item, struct strbuf *list, struct value *out)
         /* An empty place may be an empty text, and ~ the home folder. */
         return node->text_len > 1
                || spec_fail(item,
-                            "'%s' has the value '%s', write null for \"without\" or "
-                            "\"%s\" for the text",
+                            "'%s' has the ambiguous value '%s'; write null for no "
+                            "value, or \"%s\" for the string",
                             spec_name(item, name), node->text, node->text);
     }
     if (node == NULL || node->kind != YAML_SEQ) {

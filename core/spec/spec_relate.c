@@ -103,7 +103,9 @@ static bool check_sum(struct spec_item is,
     char to[NUM_TEXT_SIZE];
     num_format_f64(low, from);
     num_format_f64(high, to);
-    return spec_fail(is, "their sum is never that: it goes from %s to %s", from, to);
+    return spec_fail(is,
+                     "these parameters cannot reach that sum: it ranges from %s to %s",
+                     from, to);
 }
 
 static void read_sum(struct spec_item item, struct space *space)

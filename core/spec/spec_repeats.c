@@ -18,7 +18,7 @@ void spec_read_repeats(struct spec_item item, struct sweep_spec *spec)
         spec_u32(item, 1, RUNS_MAX, &rules->most);
     } else {
         struct spec_map map = spec_map(item);
-        spec_u32(spec_need(&map, "max", ": how often a point runs at most"), 1,
+        spec_u32(spec_need(&map, "max", ": the maximum number of runs per trial"), 1,
                  RUNS_MAX, &rules->most);
         rules->clear =
             spec_word(spec_key(&map, "stop"), stop_words, ARRAY_LEN(stop_words), 0)
@@ -29,7 +29,7 @@ void spec_read_repeats(struct spec_item item, struct sweep_spec *spec)
         spec_map_end(&map);
     }
     if (rules->most > 1 && spec->budget.trials > RUNS_TRIALS_MAX) {
-        spec_fail(item, "with 'repeats' a sweep has at most %u trials",
+        spec_fail(item, "a sweep with 'repeats' can have at most %u trials",
                   RUNS_TRIALS_MAX);
     }
 }

@@ -121,9 +121,9 @@ static bool is_objective(struct spec_item item, bool among_others)
     return spec_fail(
         item,
         item.node->kind == YAML_SEQ && !among_others
-            ? "several belong under 'objectives': [{metric: loss, goal: "
-              "min}, …], not %s"
-            : "an objective is a map such as {metric: loss, goal: min}, not %s",
+            ? "for several objectives, write 'objectives: [{metric: loss, goal: min}, "
+              "…]'; 'objective' must be a map, not %s"
+            : "an objective must be a map such as {metric: loss, goal: min}, not %s",
         spec_describe(item.node, found));
 }
 
@@ -154,7 +154,7 @@ static void check_metrics_differ(struct spec_item item, const struct sweep_spec 
             const char *before = results_at(spec, k)->metric;
             if (before != NULL && strcmp(metric, before) == 0) {
                 spec_fail(spec_at(item, item.node->items[i]),
-                          "'%s' is an objective already", metric);
+                          "'%s' is already an objective", metric);
                 return;
             }
         }
@@ -167,8 +167,9 @@ static void read_list(struct spec_item item, struct sweep_spec *spec)
         return;
     }
     if (item.node->len == 0) {
-        spec_fail(item, "'objectives' needs at least one, such as {metric: loss, goal: "
-                        "min}");
+        spec_fail(
+            item,
+            "'objectives' needs at least one item, such as {metric: loss, goal: min}");
         return;
     }
     spec->more_len = item.node->len - 1;
@@ -192,7 +193,7 @@ void spec_read_objectives(struct spec_map *file, struct sweep_spec *spec)
         return;
     }
     if (one.node != NULL) {
-        spec_fail(one, "give either 'objective' or 'objectives'");
+        spec_fail(one, "both 'objective' and 'objectives' are given; remove one");
     }
     read_list(list, spec);
 }

@@ -36,7 +36,9 @@ static void read_share(struct spec_item item, double *share_out)
         *share_out = share;
         return;
     }
-    spec_fail(item, "'budget.failures.max' must be a share such as 10%%, not %s",
+    spec_fail(item,
+              "'budget.failures.max' must be a percentage such as 10%%, or a number "
+              "from 0 to 1, not %s",
               spec_describe(item.node, found));
 }
 
@@ -61,8 +63,8 @@ static void read_gain(struct spec_item item, struct patience *patience)
     }
     if (!(gain > 0.0) || !isfinite(gain)) {
         spec_fail(item,
-                  "'budget.gain' must be a share such as 0.1%% or a number above 0, "
-                  "not %s",
+                  "'budget.gain' must be a percentage such as 0.1%% or a number above "
+                  "0, not %s",
                   spec_describe(item.node, found));
         return;
     }
@@ -102,7 +104,7 @@ static void read_memory(struct spec_item item, uint64_t *bytes)
             || num_parse_size_bytes(str_from_n(node->text, node->text_len), bytes)
                    != ERR_OK)) {
         spec_fail(item,
-                  "'run.resources.memory' must be a size with its unit, such as 512MiB "
+                  "'run.resources.memory' must be a size with a unit, such as 512MiB "
                   "or 2GiB, not %s",
                   spec_describe(node, found));
     }
@@ -128,11 +130,10 @@ static void read_backoff(struct spec_item item, int64_t *ms_out)
         && (node->kind != YAML_SCALAR
             || num_parse_duration_ms(str_from_n(node->text, node->text_len), ms_out)
                    != ERR_OK)) {
-        spec_fail(
-            item,
-            "'run.retry.backoff' must be a duration with its unit, such as 500ms, "
-            "5s or 0s, not %s",
-            spec_describe(node, found));
+        spec_fail(item,
+                  "'run.retry.backoff' must be a duration with a unit, such as 500ms, "
+                  "5s or 0s, not %s",
+                  spec_describe(node, found));
     }
 }
 
@@ -166,8 +167,8 @@ static void read_checkpoint_path(struct spec_item item, struct run_options *run)
         return;
     }
     if (spec_path_climbs(path)) { /* a relative one stays where the file is */
-        spec_fail(item, "'run.checkpoint.path' must be absolute or below the sweep "
-                        "file's folder, without '..'");
+        spec_fail(item, "'run.checkpoint.path' must be absolute or inside the sweep "
+                        "file's directory, without '..'");
         return;
     }
     run->checkpoint = CHECKPOINT_PATH;
@@ -185,8 +186,7 @@ static void read_checkpoint(struct spec_item item, struct run_options *run)
         return;
     }
     if (item.node->kind != YAML_MAP || item.node->len == 0) {
-        spec_fail(item,
-                  "'run.checkpoint' must be none, local or {path: FOLDER}, not %s",
+        spec_fail(item, "'run.checkpoint' must be none, local or {path: DIR}, not %s",
                   spec_describe(item.node, found));
         return;
     }
@@ -216,7 +216,7 @@ static void read_priority(struct spec_item item, int32_t *priority)
         return;
     }
     if (fabs(given) > RUN_PRIORITY_MAX || given != floor(given)) {
-        spec_fail(item, "'run.priority' must be a whole number from -%d to %d, not %s",
+        spec_fail(item, "'run.priority' must be an integer from -%d to %d, not %s",
                   RUN_PRIORITY_MAX, RUN_PRIORITY_MAX, spec_describe(item.node, found));
         return;
     }

@@ -177,9 +177,10 @@ static enum err_code split_key(struct change *change, struct err *err)
             *dot = '\0';
         }
         if (rest[0] == '\0' || change->len == SEGMENTS_MAX) {
-            return err_set(err, ERR_INVALID,
-                           "'%s' is not a key of a sweep file, such as budget.trials",
-                           change->key);
+            return err_set(
+                err, ERR_INVALID,
+                "'%s' is not a valid key; expected a dotted path such as budget.trials",
+                change->key);
         }
         change->segments[change->len++] = rest;
         rest = dot != NULL ? dot + 1 : NULL;

@@ -38,16 +38,15 @@ static bool check_name(struct spec_item key)
     }
     if (!name_is_valid(name)) {
         return spec_fail(key,
-                         "'%s' cannot name a parameter, expected a letter or '_', then "
+                         "invalid parameter name '%s': expected a letter or '_', then "
                          "letters, digits and _ . - /",
                          name);
     }
     for (size_t i = 0; i < ARRAY_LEN(reserved); i++) {
         if (strcmp(name, reserved[i]) == 0) {
-            return spec_fail(key,
-                             "'%s' is a word of expressions and cannot name a "
-                             "parameter",
-                             name);
+            return spec_fail(
+                key, "'%s' is a reserved word in expressions; rename the parameter",
+                name);
         }
     }
     return true;
@@ -75,7 +74,8 @@ static void check_env_name(struct spec_item key, struct map_str *seen)
     const char *other = map_str_set(seen, strbuf_str(&env), key.node->text);
     if (other != NULL) {
         spec_fail(key,
-                  "'%s' and '%s' would share the variable WINNOW_PARAM_%s, rename one",
+                  "'%s' and '%s' would share the environment variable WINNOW_PARAM_%s; "
+                  "rename one",
                   other, key.node->text, strbuf_cstr(&env));
     }
 }
@@ -171,7 +171,7 @@ fail_cycle(struct spec_item item, const struct space *space, const bool *placed)
         strbuf_addf(&path, " -> %s", space->params[at].name);
     } while (at != first && !path.toobig);
     spec_fail(spec_get(spec_at(item, item.node->items[first]), "when"),
-              "'when' of '%s' depends on itself: %s", space->params[first].name,
+              "'when' of '%s' has a circular dependency: %s", space->params[first].name,
               strbuf_cstr(&path));
 }
 

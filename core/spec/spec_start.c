@@ -106,10 +106,10 @@ static char *read_string(struct spec_item item)
 const char *import_source_problem(const struct import_source *source)
 {
     if (source->sweep != NULL && (source->metric != NULL || source->has_goal)) {
-        return "metric and goal are for a file; a sweep has its own objective";
+        return "metric and goal apply only to a file; a sweep has its own objective";
     }
     if (source->has_goal && !source->related) {
-        return "goal is for the results of a related task";
+        return "goal applies only to the results of a related task";
     }
     if (source->related && source->metric != NULL && !source->has_goal) {
         return "the metric of a related task needs a goal, min or max";

@@ -78,11 +78,12 @@ list_children(struct stop_reader *s, struct spec_map *map, struct stop_rule *rul
     }
     rule->children_len = (uint16_t)(s->nodes.len - rule->first_child);
     if (rule->children_len < ops->children_min) {
-        spec_fail(map->item, "pruner '%s' needs rules: '%s: [{pruner: asha}]'",
+        spec_fail(map->item,
+                  "pruner '%s' needs a list of pruners, such as '%s: [{pruner: asha}]'",
                   ops->name, key);
     }
     if (s->nodes.len > STOP_RULES_MAX) {
-        spec_fail(map->item, "more than %d rules", STOP_RULES_MAX);
+        spec_fail(map->item, "'stop' has more than %d pruners", STOP_RULES_MAX);
     }
 }
 
@@ -91,7 +92,7 @@ static void read_rule(struct stop_reader *s, struct spec_item item)
     char found[SPEC_DESCRIBE_SIZE];
     struct stop_rule rule = { .leaf = (uint16_t)s->rules.len };
     if (item.node->kind != YAML_MAP) {
-        spec_fail(item, "a rule must be a map with 'pruner', not %s",
+        spec_fail(item, "a pruner must be a map such as {pruner: asha}, not %s",
                   spec_describe(item.node, found));
         return;
     }
@@ -152,14 +153,15 @@ void spec_check_promotion(struct spec_item item, const struct sweep_spec *spec)
         return;
     }
     if (spec->run.checkpoint == CHECKPOINT_NONE) {
-        spec_fail(item, "'mode: promote' lets stopped trials go on from their "
-                        "checkpoints; it needs 'run: {checkpoint: local}' or a folder "
-                        "that all agents share");
+        spec_fail(
+            item,
+            "'mode: promote' resumes pruned trials from their checkpoints; add 'run: "
+            "{checkpoint: local}', or a checkpoint directory that all agents share");
     } else if (spec->command == NULL) {
-        spec_fail(item, "'mode: promote' needs a 'command', which it runs again to let "
-                        "a stopped trial go on");
+        spec_fail(item, "'mode: promote' needs a 'command', which it runs again to "
+                        "resume a pruned trial");
     } else if (alike != 1) {
-        spec_fail(item, "'mode: promote' needs to be the only rule '%s'",
+        spec_fail(item, "with 'mode: promote', 'stop' can have only one '%s' pruner",
                   rule->ops->name);
     }
 }

@@ -70,15 +70,16 @@ static const char *find_typography(struct str text, bool at_start)
         bool anywhere;
         const char *why;
     } table[] = {
-        { "“", false, "begins with a typographic quote, write \" or '" },
-        { "”", false, "begins with a typographic quote, write \" or '" },
-        { "„", false, "begins with a typographic quote, write \" or '" },
-        { "‘", false, "begins with a typographic quote, write \" or '" },
-        { "’", false, "begins with a typographic quote, write \" or '" },
-        { "–", false, "begins with a typographic dash, write - or --" },
-        { "—", false, "begins with a typographic dash, write - or --" },
-        { "−", false, "begins with a minus sign of typesetters, write - or --" },
-        { "\xC2\xA0", true, "begins with a no-break space, write a plain one" },
+        { "“", false, "begins with a typographic quote; write \" or '" },
+        { "”", false, "begins with a typographic quote; write \" or '" },
+        { "„", false, "begins with a typographic quote; write \" or '" },
+        { "‘", false, "begins with a typographic quote; write \" or '" },
+        { "’", false, "begins with a typographic quote; write \" or '" },
+        { "–", false, "begins with a typographic dash; write - or --" },
+        { "—", false, "begins with a typographic dash; write - or --" },
+        { "−", false, "begins with a Unicode minus sign; write - or --" },
+        { "\xC2\xA0", true,
+          "begins with a no-break space; replace it with an ordinary space" },
     };
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         if ((at_start || table[i].anywhere)
@@ -114,17 +115,16 @@ static void look_at_bare(struct scan *s)
     } else if (char_at(s, s->at) == '#'
                && (s->at == 0 || is_blank(char_at(s, s->at - 1)))) {
         struct str comment = rest_of(s, true);
-        add_warning(
-            s->slip, s->at, comment,
-            "is a comment for a shell, but the program would get it: take it away, or "
-            "quote the #");
+        add_warning(s->slip, s->at, comment,
+                    "looks like a shell comment, but would be passed to the program; "
+                    "remove it, or quote the #");
         while (char_at(s, s->at + 1) != '\n' && s->at + 1 < s->text.len) {
             s->at++;
         }
     } else if (s->at_start && is_home(s)) {
         add_warning(
             s->hint, s->at, rest_of(s, false),
-            "is passed as it is, only a shell knows ~: write the folder's full path");
+            "is passed literally, since no shell expands ~; write the full path");
     }
 }
 
@@ -132,10 +132,9 @@ static void look_at(struct scan *s)
 {
     char c = s->text.ptr[s->at];
     if (s->quote != '\'' && is_variable(s) && (s->quote == 0 || !s->has_shell)) {
-        add_warning(
-            s->hint, s->at, rest_of(s, false),
-            "is passed as it is, only a shell knows variables: write the value, or "
-            "bash -c '…'");
+        add_warning(s->hint, s->at, rest_of(s, false),
+                    "is passed literally, since no shell expands variables; write the "
+                    "value, or use bash -c '…'");
     }
     if (s->quote != '\'' && c == '\\') {
         s->at++;
@@ -180,9 +179,10 @@ static void look_at_braces(struct spec_item text, const struct yaml_node *space)
         struct str inside = str_trim(str_sub(rest, 2, close - 2));
         AUTO_FREE char *name = mem_strndup(inside.ptr, inside.len);
         if (!variable && yaml_get(space, name) != NULL) {
-            add_warning(
-                text, (size_t)(rest.ptr - text.node->text), str_head(rest, close + 2),
-                "is passed with braces around its name: the value is written {NAME}");
+            add_warning(text, (size_t)(rest.ptr - text.node->text),
+                        str_head(rest, close + 2),
+                        "is not substituted, since double braces are literal; write "
+                        "{NAME} for the value");
         }
         rest = str_sub(rest, close + 2, SIZE_MAX);
         open = str_find(rest, STR_LIT("{{"));
@@ -227,11 +227,10 @@ static void look_at_choice(struct spec_item slip, struct spec_item hint)
     if (typography != NULL) {
         add_warning(slip, 0, text, typography);
     } else if (value.kind == VALUE_INT) {
-        strbuf_adds(&why, "is the number ");
+        strbuf_adds(&why, "is passed as the number ");
         value_print(value, &why);
         if (!value_is_spelled(value, text)) {
-            strbuf_addf(&why, ", which is what programs get: write \"%.*s\" to keep it",
-                        STR_ARG(text));
+            strbuf_addf(&why, "; write \"%.*s\" to keep the spelling", STR_ARG(text));
             add_warning(hint, 0, text, strbuf_cstr(&why));
         }
     }

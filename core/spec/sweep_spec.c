@@ -25,7 +25,7 @@ static void check_version(struct spec_item item)
     const char *text = item.node != NULL ? item.node->text : NULL; /* maybe in quotes */
     if (item.node != NULL && (text == NULL || strcmp(text, "1") != 0)
         && (yaml_as_i64(item.node, &version) != ERR_OK || version != 1)) {
-        spec_fail(item, "'sweep' is the format's version and must be 1, not %s",
+        spec_fail(item, "'sweep' is the format version and must be 1, not %s",
                   spec_describe(item.node, found));
     }
 }
@@ -63,7 +63,8 @@ static void read_name(struct spec_item item, char **name)
         return;
     }
     if (strcmp(text, "last") == 0) {
-        spec_fail(item, "a sweep cannot be named 'last', which means the newest one");
+        spec_fail(item,
+                  "the name 'last' is reserved for the newest sweep; choose another");
         return;
     }
     *name = mem_strdup(text);
@@ -85,8 +86,8 @@ static void read_entry_command(struct spec_item item,
         spec->command = command_from_script(item.r, project->entry, spec->space);
     } else if (!input->command_optional) {
         spec_fail(item,
-                  "project '%s' has no MLproject file, so 'command' is needed, or a "
-                  "script as 'project.entry'",
+                  "project '%s' has no MLproject file; add a 'command', or name a "
+                  "script in 'project.entry'",
                   project->git != NULL       ? project->git
                   : project->archive != NULL ? project->archive
                                              : project->path);
@@ -128,15 +129,15 @@ static void read_program(struct spec_item root,
         return;
     }
     if (command.node != NULL && entry.node != NULL) {
-        spec_fail(entry, "both 'command' and 'project.entry' are given, remove one");
+        spec_fail(entry, "both 'command' and 'project.entry' are given; remove one");
     } else if (command.node != NULL) {
         spec->command = command_parse(command, spec->space);
     } else if (project.node != NULL) {
         read_entry_command(project, input, &mlproject, spec);
     } else if (!input->command_optional) {
-        spec_fail(root,
-                  "'command' is missing (or 'project', a folder with an MLproject "
-                  "file)");
+        spec_fail(
+            root,
+            "'command' is missing (or 'project', a directory with an MLproject file)");
     }
 }
 
@@ -151,7 +152,7 @@ static void check_bound(struct spec_item root,
         && spec->budget.time_ms == 0 && spec->budget.patience.trials == 0
         && spec->sampler->count == NULL) {
         spec_fail(budget.node != NULL ? budget : root,
-                  "the sweep has no bound: give 'budget.trials', 'budget.time', "
+                  "the sweep would never finish: add 'budget.trials', 'budget.time', "
                   "'budget.patience' or 'search: {sampler: grid}'");
     }
 }
@@ -163,14 +164,13 @@ static void check_one_value(struct spec_item budget, const struct sweep_spec *sp
     struct spec_item target = spec_get(budget, "target");
     struct spec_item gain = spec_get(budget, "gain");
     if (spec->more_len > 0 && target.node != NULL) {
-        spec_fail(target,
-                  "'budget.target' is for one objective: keep one, and give the "
-                  "others as 'constraints'");
+        spec_fail(target, "'budget.target' needs a single objective; remove it, or "
+                          "turn the other objectives into 'constraints'");
     }
     if (spec->more_len > 0 && gain.node != NULL && !spec->budget.patience.relative) {
-        spec_fail(gain,
-                  "with several objectives 'budget.gain' must be a share, such as "
-                  "1%%");
+        spec_fail(
+            gain,
+            "with several objectives 'budget.gain' must be a percentage, such as 1%%");
     }
 }
 
@@ -186,7 +186,7 @@ static void read_all(struct spec_item root,
     }
     struct spec_map file = spec_map(root);
     check_version(
-        spec_need(&file, "sweep", ", such as 'sweep: 1' (the format's version)"));
+        spec_need(&file, "sweep", ", such as 'sweep: 1' (the format version)"));
     read_name(spec_need(&file, "name", ", such as 'name: svm-digits'"), &spec->name);
     spec_key(&file, "project"); /* see read_program */
     spec_key(&file, "command");

@@ -182,7 +182,7 @@ static enum err_code make_key(const struct parser *parser,
                           filter_entity_names(parser->of));
     }
     if (words->name.text.len == 0) {
-        return filter_bad(&parser->lexer, words->at, "expected a name behind '%.*s.'",
+        return filter_bad(&parser->lexer, words->at, "expected a name after '%.*s.'",
                           STR_ARG(entity));
     }
     *out = (struct filter_key){ .entity = kind };
@@ -256,7 +256,7 @@ static enum err_code
 read_key(struct parser *parser, unsigned flags, struct filter_key *out)
 {
     if (parser->token.kind != FILTER_TOKEN_WORD && !is_quoted(&parser->token)) {
-        return expected(parser, "a key, as metrics.loss or status");
+        return expected(parser, "a key, such as metrics.loss or status");
     }
     struct key_words words;
     enum err_code code = read_words(parser, &words);
@@ -290,7 +290,7 @@ static enum err_code read_op(struct parser *parser, enum filter_op *op_out)
     }
     enum err_code code = advance(parser);
     if (code == ERR_OK && not ) {
-        return take(parser, "in", "IN behind NOT");
+        return take(parser, "in", "IN after NOT");
     }
     if (code == ERR_OK && is) {
         if (is_keyword(&parser->token, "not")) {
@@ -359,7 +359,7 @@ static bool has_upper(struct str text)
 static enum err_code read_list(struct parser *parser, struct filter_clause *clause)
 {
     if (parser->token.kind != FILTER_TOKEN_LPAREN) {
-        return expected(parser, "a list, as ('a', 'b')");
+        return expected(parser, "a list, such as ('a', 'b')");
     }
     enum err_code code = ERR_OK;
     bool first = true;
@@ -371,7 +371,7 @@ static enum err_code read_list(struct parser *parser, struct filter_clause *clau
         }
         first = false;
         if (code != ERR_OK || parser->token.kind != FILTER_TOKEN_TEXT) {
-            return code != ERR_OK ? code : expected(parser, "a quoted text");
+            return code != ERR_OK ? code : expected(parser, "a quoted string");
         }
         if (!lower || !has_upper(parser->token.text)) {
             vec_push(&clause->list, filter_token_text(&parser->token));
@@ -411,7 +411,7 @@ static enum err_code read_text(struct parser *parser, struct filter_clause *clau
         return advance(parser);
     }
     if (token->kind != FILTER_TOKEN_TEXT) {
-        return expected(parser, "a text in quotes");
+        return expected(parser, "a quoted string");
     }
     if ((TEXT_OPS >> clause->op & 1u) == 0) {
         return filter_bad(&parser->lexer, token->at,

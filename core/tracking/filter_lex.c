@@ -98,8 +98,7 @@ static enum err_code read_number(struct filter_lexer *lexer, struct filter_token
     }
     return code == ERR_OK ? ERR_OK
                           : filter_bad(lexer, lexer->at,
-                                       "'%.*s' is not a number; a text needs "
-                                       "quotes",
+                                       "'%.*s' is not a number; a string needs quotes",
                                        STR_ARG(token->text));
 }
 
@@ -168,7 +167,7 @@ static enum err_code read_mark(struct filter_lexer *lexer, struct filter_token *
         return ERR_OK;
     }
     if (c == ';') {
-        return filter_bad(lexer, lexer->at, "unexpected ';': join conditions by AND");
+        return filter_bad(lexer, lexer->at, "unexpected ';': join conditions with AND");
     }
     return filter_bad(lexer, lexer->at, "unexpected character '%c'", c > ' ' ? c : '?');
 }

@@ -272,7 +272,8 @@ static void auto_explain(const struct space *space, uint64_t cursor, struct strb
     auto_origin_print(auto_origin_unpack(cursor), space->len, out);
 }
 
-#define SUMMARY "asks for each point whichever sampler is best at this stage"
+#define SUMMARY                                                                        \
+    "chooses among quasi-random, Gaussian process and TPE sampling for each trial"
 
 static const struct sampler_ops previous_auto = {
     .name = "auto",

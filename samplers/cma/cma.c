@@ -41,25 +41,27 @@ static const struct option_def options[] = {
                             .preset = 0,
                             .low = 0,
                             .high = 10000,
-                            .summary = "trials to learn from at once; 0: 4 + 3 ln n" },
+                            .summary = "trials per generation; 0: 4 + 3 ln n" },
     [OPTION_SIGMA] = { .name = "sigma",
                        .kind = OPTION_FLOAT,
                        .preset = 0.2,
                        .low = 1e-6,
                        .high = 1,
-                       .summary = "spread at the start, as a share of the range" },
+                       .summary =
+                           "initial standard deviation, as a fraction of the range" },
     [OPTION_STARTUP_TRIALS] = { .name = "startup_trials",
                                 .kind = OPTION_INT,
                                 .preset = 0,
                                 .low = 0,
                                 .high = 1e6,
-                                .summary = "trials that tell where to begin" },
+                                .summary =
+                                    "random trials that determine the initial mean" },
     [OPTION_RESTARTS] = { .name = "restarts",
                           .kind = OPTION_WORD,
                           .preset = RUNS_IPOP,
                           .words = restarts,
                           .words_len = RUNS_KIND_NR,
-                          .summary = "how to go on when nothing near is better" },
+                          .summary = "restart strategy after convergence" },
 };
 
 static_assert(ARRAY_LEN(options) == OPTION_NR, "an option has no description");
@@ -188,7 +190,8 @@ static enum err_code cma_suggest(const struct suggest_request *request,
 
 const struct sampler_ops sampler_cma = {
     .name = "cmaes",
-    .summary = "learns place and shape of a normal distribution of good points",
+    .summary = "CMA-ES: adapts the mean and covariance of a normal distribution to the "
+               "best trials",
     .learns = true,
     .immediate = false,
     .options = options,

@@ -28,7 +28,7 @@ static const struct option_def options[] = {
                                 .preset = 10,
                                 .low = 2,
                                 .high = 1e6,
-                                .summary = "random trials to begin with" },
+                                .summary = "random trials before the model is used" },
 };
 
 static_assert(ARRAY_LEN(options) == OPTION_NR, "an option has no description");
@@ -298,7 +298,7 @@ static enum err_code gp_suggest(const struct suggest_request *request,
     return suggest(request, false, x_out, cursor_out, err);
 }
 
-#define SUMMARY "models the objective and goes where it expects most"
+#define SUMMARY "Bayesian optimization with a Gaussian process and expected improvement"
 
 static const struct sampler_ops previous_gp = {
     .name = "gp",

@@ -386,7 +386,7 @@ static void wrong_options_are_refused(void **state)
         { "auto, explore: 2", "stop.explore" },
         { "auto, max: -1", "stop.max" },
         { "median, mn: 1", "mn" },
-        { "any", "needs rules" },
+        { "any", "needs a list of pruners" },
     };
     UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(wrong); i++) {

@@ -289,7 +289,7 @@ with open("log-" + __import__("os").environ["WINNOW_TRIAL"] + ".csv", "w", 1) as
 
 def refused(lab):
     lab.fails("plan", sweep(lab, "r", "{csv: ../log.csv}", ""),
-              says=["below the trial's working directory"])
+              says=["inside the trial's working directory"])
 
 
 main(table, written_as_it_was, appended, many_lines_at_the_end, events, folders_of_runs,

@@ -13,9 +13,9 @@ GUESS = {"lr": 3e-4, "n": 4, "opt": "adam"}
 
 
 def invalid_guesses_are_refused(lab):
-    for param, says in (("{float: [0, 1], guess: 2}", "'x' must lie in [0, 1], not 2"),
+    for param, says in (("{float: [0, 1], guess: 2}", "'x' must be in [0, 1], not 2"),
                         ("{int: [0, 9], guess: 2.5}", "'x' must be an integer"),
-                        ("{int: [0, 9], step: 3, guess: 4}", "nearest is 3"),
+                        ("{int: [0, 9], step: 3, guess: 4}", "nearest value is 3"),
                         ("{choice: [adam, sgd], guess: adan}", "did you mean 'adam'?")):
         file = write_sweep(lab, "s", f"{{x: {param}}}")
         lab.fails("plan", file, says=["s.yaml:6:", "invalid guess", says])

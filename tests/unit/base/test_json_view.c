@@ -39,21 +39,21 @@ static void expect_wrong(const char *text, const char *message)
 static void says_where_it_is_wrong(void **state)
 {
     UNUSED(state);
-    expect_wrong("", "line 1 column 1: ends too early");
+    expect_wrong("", "line 1 column 1: unexpected end of input");
     expect_wrong("{\"a\": 1,}", "line 1 column 9: expected a key");
     expect_wrong("{\"a\" 1}", "line 1 column 6: expected ':'");
     expect_wrong("[1,\n 2", "line 2 column 3: expected ',' or ']'");
     expect_wrong("[1 2]", "line 1 column 4: expected ',' or ']'");
     expect_wrong("{\"a\": 1]", "line 1 column 8: expected ',' or '}'");
     expect_wrong("[01]", "line 1 column 3: expected ',' or ']'");
-    expect_wrong("[1.]", "line 1 column 4: no number of JSON");
-    expect_wrong("[nil]", "line 1 column 2: no value of JSON");
-    expect_wrong("1 2", "line 1 column 3: text behind the value");
+    expect_wrong("[1.]", "line 1 column 4: invalid JSON number");
+    expect_wrong("[nil]", "line 1 column 2: invalid JSON value");
+    expect_wrong("1 2", "line 1 column 3: unexpected text after the value");
     expect_wrong("\"\xC3\xBC\xFF\"", "line 1 column 3: not UTF-8");
     expect_wrong("\"a\nb\"", "line 1 column 3: a control character in a string");
-    expect_wrong("\"\\x\"", "line 1 column 2: no such escape");
-    expect_wrong("\"\\ud800\"", "line 1 column 2: no such escape");
-    expect_wrong("\"ab", "line 1 column 4: a string without its end");
+    expect_wrong("\"\\x\"", "line 1 column 2: invalid escape sequence");
+    expect_wrong("\"\\ud800\"", "line 1 column 2: invalid escape sequence");
+    expect_wrong("\"ab", "line 1 column 4: unterminated string");
 }
 
 static enum err_code check_depth(size_t depth)

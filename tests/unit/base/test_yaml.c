@@ -107,22 +107,20 @@ static void refusals_say_where(void **state)
     check_error("a: !!str 1\n", "f.yaml:1:4: tags (!) are not supported");
     check_error("a: [1, &y {}]\n", "f.yaml:1:8: anchors (&) are not supported");
     check_error("a: 1\n---\nb: 2\n", "f.yaml:2:1: more than one document");
-    check_error(
-        "a:\xc2\xa0"
-        "1\nb: 2\n",
-        "f.yaml:2:2: mapping values are not allowed in this context; there is a "
-        "no-break space, which must be an ordinary one");
-    check_error(
-        "```yaml\na: 1\n```\n",
-        "f.yaml:1:1: found character that cannot start any token (while scanning "
-        "for the next token); the lines with ``` are Markdown's and must go");
+    check_error("a:\xc2\xa0"
+                "1\nb: 2\n",
+                "f.yaml:2:2: mapping values are not allowed in this context; replace "
+                "the no-break space with an ordinary space");
+    check_error("```yaml\na: 1\n```\n",
+                "f.yaml:1:1: found character that cannot start any token (while "
+                "scanning for the next token); remove the Markdown code fences (```)");
     check_error(
         "a:\n\tb: 1\n",
-        "f.yaml:2:1: found character that cannot start any token (while scanning "
-        "for the next token); a tab indents the line, which must be blanks");
+        "f.yaml:2:1: found character that cannot start any token (while scanning for "
+        "the next token); the line is indented with a tab, but YAML needs spaces");
     check_error("? [a]\n: 1\n", "f.yaml:1:3: a key must be a plain word, not a list");
     check_error("\"\": 1\n", "f.yaml:1:1: empty key");
-    check_error("a: \"\\0\"\n", "f.yaml:1:4: text holds a NUL character");
+    check_error("a: \"\\0\"\n", "f.yaml:1:4: string contains a NUL character");
     check_error("", "f.yaml:1:1: empty document");
     check_error("# only a comment\n", "f.yaml:1:1: empty document");
     check_error("a: b: c\n",

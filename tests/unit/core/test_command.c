@@ -307,13 +307,13 @@ static void entry_point_errors(void **state)
           "1:35: 'parameters' must be a map of name: type" },
         { "entry_points: {main: {parameters: {c: uri}, command: r}}",
           "1:39: parameter 'c' of entry point 'main' has type uri, but its values in "
-          "'space' do not fit that" },
+          "'space' have a different type" },
         { "entry_points: {main: {parameters: {a: path}, command: r}}",
           "1:39: parameter 'a' of entry point 'main' has type path, but its values in "
-          "'space' do not fit that" },
+          "'space' have a different type" },
         { "entry_points: {main: {parameters: {a: int}, command: r}}",
           "1:39: parameter 'a' of entry point 'main' has type int, but its values in "
-          "'space' do not fit that" },
+          "'space' have a different type" },
         { "entry_points: {main: {parameters: {z: {type: uri, default: x}}, command: "
           "r}}",
           "1:60: the default of 'z' must be a URI, not 'x'" },
@@ -325,12 +325,13 @@ static void entry_point_errors(void **state)
         { "entry_points: {main: {parameters: {a: float}, command: 'r {a:.3f}'}}",
           "1:59: format specifications as in '{a:.3f}' are not supported" },
         { "entry_points: {main: {parameters: {a: float}, command: 'r ${a}; x'}}",
-          "1:57: '$' before '{a}' is for a shell: write '{a}' for the parameter, or "
-          "'${{a}}' for a variable" },
+          "1:57: '$' before '{a}' is ambiguous: write '{a}' for the parameter, or "
+          "'${{a}}' for a shell variable" },
         { "entry_points: {main: {parameters: {z: {default: x y}}, command: 'eval "
           "{z}'}}",
-          "1:66: a shell could read the value 'x y' of '{z}' as code here: it stands "
-          "behind a nested shell, a backquote, arithmetic or a here-document" },
+          "1:66: a shell could read the value 'x y' of '{z}' as code here: it cannot "
+          "be quoted after a nested shell, a backquote, arithmetic or a "
+          "here-document" },
         { "entry_points: {main: {command: \"r 'x; y\"}}",
           "1:35: the quote ' is not closed" },
         { "entry_points: {main: {command: \"r; 'x; y\"}}",

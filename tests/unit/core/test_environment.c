@@ -110,29 +110,26 @@ static void wrong_ones_are_named(void **state)
         { "{python_env: {dependencies: numpy}}", NULL,
           "t.yaml:7:44: 'dependencies' must be a list, not 'numpy'" },
         { "{python_env: a, conda_env: b}", NULL,
-          "t.yaml:7:32: both 'python_env' and 'conda_env' are given, but a program "
-          "runs "
-          "in one environment" },
+          "t.yaml:7:32: both 'python_env' and 'conda_env' are given; specify only one "
+          "environment" },
         { "{conda_env: a, find_links: [w]}", NULL,
-          "t.yaml:7:43: 'system_packages' and 'find_links' are for 'python_env', not "
-          "for "
-          "'conda_env'" },
+          "t.yaml:7:43: 'system_packages' and 'find_links' apply only to 'python_env', "
+          "not to 'conda_env'" },
         { "{docker_env: {}}", NULL, "t.yaml:7:29: 'docker_env' needs an 'image'" },
         { "{docker_env: {image: --rm}}", NULL,
-          "t.yaml:7:37: '--rm' is not the name of an image" },
+          "t.yaml:7:37: '--rm' is not a valid image name" },
         { "{docker_env: {image: i, volumes: [/a]}}", NULL,
           "t.yaml:7:50: a volume must be '/on/the/machine:/in/the/container', not "
           "'/a'" },
         { "{docker_env: {image: i, volumes: ['/a:/b:r0']}}", NULL,
-          "t.yaml:7:50: the volume '/a:/b:r0' has the option 'r0', known are ro and "
+          "t.yaml:7:50: the volume '/a:/b:r0' has the unknown option 'r0'; use ro or "
           "rw" },
         { "{docker_env: {image: i, environment: [A=1]}}", NULL,
-          "t.yaml:7:54: a variable is written NAME (the agent's value) or [NAME, "
-          "value], "
-          "not 'A=1'" },
+          "t.yaml:7:54: an environment variable must be NAME (copied from the agent) "
+          "or [NAME, value], not 'A=1'" },
         { "auto", "python_env: a\ndocker_env: {image: i}",
-          "MLproject:2:1: both 'python_env' and 'docker_env' are given, but a program "
-          "runs in one environment" },
+          "MLproject:2:1: both 'python_env' and 'docker_env' are given; specify only "
+          "one environment" },
         { "auto", "python_env: {python: 3}",
           "MLproject:1:13: 'python_env' must be a text, not a map" },
     };

@@ -193,7 +193,7 @@ static void errors_point_at_the_place(void **state)
         const char *msg;
     } table[] = {
         { "", 0, "ends where" },
-        { "n > 1 )", 6, "closes nothing" },
+        { "n > 1 )", 6, "unmatched ')'" },
         { "n > 1 2", 6, "expected an operator" },
         { "n in red", 5, "'['" },
         { "n in []", 6, "expected a value" },

@@ -31,7 +31,7 @@ static void commands(void **state)
         const char *command, *slip, *hint;
     } table[] = {
         { "run --lr {lr} a~b x$ 5$ it's'", NULL, NULL },
-        { "run ~/data", NULL, "f:1:14: '~/data' is passed as it is" },
+        { "run ~/data", NULL, "f:1:14: '~/data' is passed literally" },
         { "run --data=~/data", NULL, "'~/data'" },
         { "run $HOME/x", NULL, "f:1:14: '$HOME/x' is passed" },
         { "run \"${{HOME}}\"", NULL, "variables" },
@@ -43,7 +43,7 @@ static void commands(void **state)
         { "run a#b --color=#fff '# no'", NULL, NULL },
         { "[run, ~/x, $HOME, '#']", NULL, NULL },
         { "|\n  run --lr 1\n    # --epochs 5\n    --batch 2",
-          "f:3:5: '# --epochs 5' is a comment", NULL },
+          "f:3:5: '# --epochs 5' looks like a shell comment", NULL },
     };
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         char *AUTO_FREE text = mem_printf("command: %s\n", table[i].command);
@@ -56,17 +56,18 @@ static void braces(void **state)
     UNUSED(state);
     check("command: run {x} {{y}} ${{x}}\nspace: {x: [1, 2]}\n", NULL, "variables");
     check("command: run {{y}} {{x}}\nspace: {x: [1, 2]}\n", NULL,
-          "f:1:20: '{{x}}' is passed with braces");
+          "f:1:20: '{{x}}' is not substituted");
     check("command: [sh, -c, 'run {{ x }}']\nspace: {x: [1, 2]}\n", NULL,
-          "'{{ x }}' is passed with braces");
+          "'{{ x }}' is not substituted");
 }
 
 static void choices(void **state)
 {
     UNUSED(state);
     check("space: {s: [7, -8, 1.50, a, \"007\", 1e3, null, [1]]}\n", NULL, NULL);
-    check("space: {s: [1, 007]}\n", NULL, "f:1:16: '007' is the number 7");
-    check("space: {s: {choice: [0x1F, 1]}}\n", NULL, "'0x1F' is the number 31");
+    check("space: {s: [1, 007]}\n", NULL, "f:1:16: '007' is passed as the number 7");
+    check("space: {s: {choice: [0x1F, 1]}}\n", NULL,
+          "'0x1F' is passed as the number 31");
     check("space: {s: [a, “b”]}\n", "'“b”' begins with a typographic quote", NULL);
     check("space: {s: {float: [00, 1]}}\n", NULL, NULL);
 }

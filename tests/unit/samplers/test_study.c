@@ -186,7 +186,7 @@ static void bad_texts_are_refused(void **state)
         { "space: {a: {float: [0, 1]}}\nsearch: {sampler: qmc, sequence: faure}",
           "sequence" },
         { "space: {a: {float: [0, 1]}}\nsearch: {sampler: grid}", "'a' is continuous" },
-        { "space: {a: {float: [0, 1]}}\nenqueue: [{a: 2}]", "must lie in [0, 1]" },
+        { "space: {a: {float: [0, 1]}}\nenqueue: [{a: 2}]", "must be in [0, 1]" },
     };
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
         struct study *study = NULL;

@@ -294,11 +294,11 @@ static void what_it_needs_is_said(void **state)
 {
     UNUSED(state);
     static const char *const cases[][2] = {
-        { HEAD PROMOTE "budget: {trials: 3}\n", "needs 'run: {checkpoint: local}'" },
+        { HEAD PROMOTE "budget: {trials: 3}\n", "add 'run: {checkpoint: local}'" },
         { HEAD
           "stop: {pruner: any, of: [{pruner: asha, mode: promote}, {pruner: asha}]}\n"
           "run: {checkpoint: local}\nbudget: {trials: 3}\n",
-          "the only rule 'asha'" },
+          "only one 'asha' pruner" },
         { HEAD "stop: {pruner: asha, mode: promot}\nbudget: {trials: 3}\n", "promote" },
         { HEAD "stop: {pruner: hyperband, mode: promote}\nbudget: {trials: 3}\n",
           "mode" },

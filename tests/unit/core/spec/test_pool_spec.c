@@ -79,7 +79,7 @@ static void test_what_is_wrong(void **state)
         { "{kind: pbs, partition: x}", "partition" },
         { "{kind: slurm, max_jobs: 0}", "max_jobs" },
         { "{kind: slurm, time: 5}", "time" },
-        { "{kind: slurm, name: 'a b'}", "a pool's name has letters" },
+        { "{kind: slurm, name: 'a b'}", "a pool name may contain only letters" },
         { "{kind: slurm, args: --x}", "args" },
         { "'./our site'", "only: give it a 'name'" },
         { "{kind: './our site'}", "only: give it a 'name'" },
