@@ -129,7 +129,7 @@ static bool is_for_tpe(struct trial_counts known)
 static struct trial_counts known_of(const struct suggest_request *request)
 {
     return request->history != NULL
-               ? count_trials(request->history, request->history_len)
+               ? trial_counts_of(request->history, request->history_len)
                : (struct trial_counts){ 0 };
 }
 

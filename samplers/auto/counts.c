@@ -73,7 +73,7 @@ static void reset_cache(struct count_cache *cache)
     vec_reset(&cache->newest);
 }
 
-struct trial_counts count_trials(const struct history *history, size_t rows)
+struct trial_counts trial_counts_of(const struct history *history, size_t rows)
 {
     static const char owner;
     void **memo = history_memo(history, &owner, cache_destroy);

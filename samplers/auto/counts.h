@@ -15,6 +15,6 @@ struct trial_counts {
 
 /* Of the first `rows` rows. It only looks at those that came since the last call with
  * this history, so the history must be frozen. */
-struct trial_counts count_trials(const struct history *history, size_t rows);
+struct trial_counts trial_counts_of(const struct history *history, size_t rows);
 
 #endif

@@ -99,7 +99,7 @@ static double distance(const struct observations *data, const double *coordinate
 }
 
 static void take_farthest(const struct suggest_request *request,
-                          struct candidates *candidates,
+                          struct gp_candidates *candidates,
                           double *x_out)
 {
     struct layout layout;
@@ -109,15 +109,15 @@ static void take_farthest(const struct suggest_request *request,
     observations_init(&data, request, &layout, request->history_len, true);
     double *AUTO_FREE coordinates = mem_alloc_array(layout.dims, sizeof *coordinates);
     const struct scorer scorer = scorer_of(request, &layout, &success);
-    candidates_score(candidates, &scorer);
+    gp_candidates_score(candidates, &scorer);
     for (size_t i = 0; i < candidates->len; i++) {
-        observations_encode(&layout, candidates_point(candidates, i),
+        observations_encode(&layout, gp_candidates_point(candidates, i),
                             (struct matrix){ coordinates, 1 }, 0);
         candidates->score[i] += distance(&data, coordinates);
     }
-    size_t best = candidates_best(candidates);
+    size_t best = gp_candidates_best(candidates);
     if (candidates->score[best] > -HUGE_VAL) {
-        memcpy(x_out, candidates_point(candidates, best),
+        memcpy(x_out, gp_candidates_point(candidates, best),
                candidates->width * sizeof *x_out);
     }
     observations_fini(&data);
@@ -131,20 +131,20 @@ explore_point(const struct suggest_request *request, double *x_out, struct err *
     if (code != ERR_OK) {
         return code;
     }
-    struct candidates candidates;
+    struct gp_candidates candidates;
     struct suggest_request other = *request;
-    candidates_init(&candidates, CANDIDATES, request->space->len);
-    memcpy(candidates_raw(&candidates, candidates.len++), x_out,
+    gp_candidates_init(&candidates, CANDIDATES, request->space->len);
+    memcpy(gp_candidates_raw(&candidates, candidates.len++), x_out,
            candidates.width * sizeof *x_out);
     for (; candidates.len < CANDIDATES; candidates.len++) {
         other.seed += 0x9e3779b97f4a7c15U;
         if (fresh_point(&other, RNG_STARTUP,
-                        candidates_raw(&candidates, candidates.len), NULL)
+                        gp_candidates_raw(&candidates, candidates.len), NULL)
             != ERR_OK) {
             break;
         }
     }
     take_farthest(request, &candidates, x_out);
-    candidates_fini(&candidates);
+    gp_candidates_fini(&candidates);
     return ERR_OK;
 }

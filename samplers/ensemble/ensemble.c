@@ -112,24 +112,24 @@ static double penalty(const struct proposer *proposer, struct matrix points, siz
                                           : branch_penalty(proposer, points, i);
 }
 
-static void keep_best(struct proposer *proposer, struct candidates *candidates)
+static void keep_best(struct proposer *proposer, struct gp_candidates *candidates)
 {
     const struct layout *layout = proposer->scorer.layout;
     double *AUTO_FREE room =
         mem_alloc_array(layout->dims * candidates->len, sizeof *room);
     struct matrix points = { room, candidates->len };
-    candidates_score(candidates, &proposer->scorer);
+    gp_candidates_score(candidates, &proposer->scorer);
     for (size_t i = 0; i < candidates->len; i++) {
-        observations_encode(layout, candidates_point(candidates, i), points, i);
+        observations_encode(layout, gp_candidates_point(candidates, i), points, i);
         candidates->score[i] -= penalty(proposer, points, i);
     }
     ensemble_model_rate(proposer->model, points, candidates->score);
-    size_t best = candidates_best(candidates);
+    size_t best = gp_candidates_best(candidates);
     if (candidates->score[best] > proposer->rating) {
         proposer->rating = candidates->score[best];
-        memcpy(proposer->raw, candidates_raw(candidates, best),
+        memcpy(proposer->raw, gp_candidates_raw(candidates, best),
                candidates->width * sizeof(double));
-        memcpy(proposer->x, candidates_point(candidates, best),
+        memcpy(proposer->x, gp_candidates_point(candidates, best),
                candidates->width * sizeof(double));
     }
 }
@@ -155,13 +155,13 @@ static size_t choose_parents(const struct proposer *proposer, size_t out[PARENTS
     return len;
 }
 
-static void try_first(struct proposer *proposer, struct candidates *candidates)
+static void try_first(struct proposer *proposer, struct gp_candidates *candidates)
 {
     const struct suggest_request *request = proposer->scorer.request;
     size_t parents[PARENTS];
     size_t len = choose_parents(proposer, parents);
     for (candidates->len = 0; candidates->len < FIRST_CANDIDATES; candidates->len++) {
-        double *raw = candidates_raw(candidates, candidates->len);
+        double *raw = gp_candidates_raw(candidates, candidates->len);
         bool inherits = candidates->len >= RANDOM_CANDIDATES && len > 0;
         size_t row =
             inherits ? proposer->model->data->rows[parents[candidates->len % len]] : 0;
@@ -178,10 +178,10 @@ static void try_first(struct proposer *proposer, struct candidates *candidates)
     keep_best(proposer, candidates);
 }
 
-static void refine(struct proposer *proposer, struct candidates *candidates)
+static void refine(struct proposer *proposer, struct gp_candidates *candidates)
 {
     for (candidates->len = 0; candidates->len < ROUND_CANDIDATES; candidates->len++) {
-        double *raw = candidates_raw(candidates, candidates->len);
+        double *raw = gp_candidates_raw(candidates, candidates->len);
         double step = 0.25 * logscale_exp(-2 * rng_uniform(&proposer->rng));
         memcpy(raw, proposer->raw, candidates->width * sizeof *raw);
         vary(proposer, (struct variation){ .step = step, .changes = 1 }, raw);
@@ -209,7 +209,7 @@ static bool propose(const struct suggest_request *request,
                     double *x_out)
 {
     struct success_model success;
-    struct candidates candidates;
+    struct gp_candidates candidates;
     double *AUTO_FREE raw = mem_alloc_array(request->space->len, sizeof *raw);
     struct proposer proposer = {
         .model = model,
@@ -221,7 +221,7 @@ static bool propose(const struct suggest_request *request,
     };
     proposer.x = x_out;
     proposer.branch = branch_for(&proposer);
-    candidates_init(&candidates, FIRST_CANDIDATES, request->space->len);
+    gp_candidates_init(&candidates, FIRST_CANDIDATES, request->space->len);
     try_first(&proposer, &candidates);
     if (proposer.rating < -FAILURE_PENALTY / 2 && proposer.branch != ANY_BRANCH) {
         proposer.branch = ANY_BRANCH; /* all of that one was tried, or fails */
@@ -230,7 +230,7 @@ static bool propose(const struct suggest_request *request,
     for (size_t round = 0; round < ROUNDS && proposer.rating > -HUGE_VAL; round++) {
         refine(&proposer, &candidates);
     }
-    candidates_fini(&candidates);
+    gp_candidates_fini(&candidates);
     return proposer.rating > -HUGE_VAL;
 }
 

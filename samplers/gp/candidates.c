@@ -57,24 +57,24 @@ struct scorer scorer_of(const struct suggest_request *request,
                             .log_success_min = min_log_success(success_out) };
 }
 
-void candidates_init(struct candidates *candidates, size_t capacity, size_t width)
+void gp_candidates_init(struct gp_candidates *candidates, size_t capacity, size_t width)
 {
-    *candidates = (struct candidates){ .capacity = capacity, .width = width };
+    *candidates = (struct gp_candidates){ .capacity = capacity, .width = width };
     candidates->raw = mem_alloc_array(capacity * width, sizeof(double));
     candidates->x = mem_alloc_array(capacity * width, sizeof(double));
     candidates->score = mem_alloc_array(capacity, sizeof(double));
 }
 
-void candidates_fini(struct candidates *candidates)
+void gp_candidates_fini(struct gp_candidates *candidates)
 {
     mem_free(candidates->raw);
     mem_free(candidates->x);
     mem_free(candidates->score);
 }
 
-void candidates_keep(struct candidates *candidates, size_t i, const double *x)
+void gp_candidates_keep(struct gp_candidates *candidates, size_t i, const double *x)
 {
-    double *raw = candidates_raw(candidates, i);
+    double *raw = gp_candidates_raw(candidates, i);
     for (size_t p = 0; p < candidates->width; p++) {
         raw[p] = isnan(x[p]) ? raw[p] : x[p];
     }
@@ -86,7 +86,7 @@ static bool may_be(const struct scorer *scorer, const double *x)
            && !suggest_is_tried(scorer->request, x);
 }
 
-void candidates_score(struct candidates *candidates, const struct scorer *scorer)
+void gp_candidates_score(struct gp_candidates *candidates, const struct scorer *scorer)
 {
     const struct space *space = scorer->request->space;
     const struct layout *layout = scorer->layout;
@@ -95,11 +95,11 @@ void candidates_score(struct candidates *candidates, const struct scorer *scorer
     double *AUTO_FREE acquisition = mem_alloc_array(n, sizeof *acquisition);
     struct matrix places = { mem_alloc_array(layout->dims * n, sizeof(double)), n };
     for (size_t i = 0; i < candidates->len; i++) {
-        double *x = candidates_point(candidates, i);
-        memcpy(x, candidates_raw(candidates, i), candidates->width * sizeof *x);
+        double *x = gp_candidates_point(candidates, i);
+        memcpy(x, gp_candidates_raw(candidates, i), candidates->width * sizeof *x);
         space_prune(space, x);
         if (relate_can(space) && relate_repair(space, x)) {
-            candidates_keep(candidates, i, x);
+            gp_candidates_keep(candidates, i, x);
         }
         if (scorer->acquisition == NULL) {
             continue;
@@ -117,14 +117,14 @@ void candidates_score(struct candidates *candidates, const struct scorer *scorer
     for (size_t i = 0; i < candidates->len; i++) {
         acquisition[i] -=
             candidates->score[i] < scorer->log_success_min ? FAILURE_PENALTY : 0;
-        candidates->score[i] = may_be(scorer, candidates_point(candidates, i))
+        candidates->score[i] = may_be(scorer, gp_candidates_point(candidates, i))
                                    ? candidates->score[i] + acquisition[i]
                                    : -HUGE_VAL;
     }
     mem_free(places.at);
 }
 
-size_t candidates_best(const struct candidates *candidates)
+size_t gp_candidates_best(const struct gp_candidates *candidates)
 {
     size_t best = 0;
     for (size_t i = 1; i < candidates->len; i++) {

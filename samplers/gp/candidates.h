@@ -31,7 +31,7 @@ struct scorer scorer_of(const struct suggest_request *request,
                         const struct layout *layout,
                         struct success_model *success_out);
 
-struct candidates {
+struct gp_candidates {
     size_t len, capacity;
     size_t width;  /* parameters */
     double *raw;   /* rows of points … */
@@ -39,27 +39,31 @@ struct candidates {
     double *score; /* -infinite: may not be suggested */
 };
 
-void candidates_init(struct candidates *candidates, size_t capacity, size_t width);
-void candidates_fini(struct candidates *candidates);
+void gp_candidates_init(struct gp_candidates *candidates,
+                        size_t capacity,
+                        size_t width);
+void gp_candidates_fini(struct gp_candidates *candidates);
 
-static inline double *candidates_raw(const struct candidates *candidates, size_t i)
+static inline double *gp_candidates_raw(const struct gp_candidates *candidates,
+                                        size_t i)
 {
     return candidates->raw + i * candidates->width;
 }
 
-static inline double *candidates_point(const struct candidates *candidates, size_t i)
+static inline double *gp_candidates_point(const struct gp_candidates *candidates,
+                                          size_t i)
 {
     return candidates->x + i * candidates->width;
 }
 
 /* Copies the active values of a pruned point to candidate i. */
-void candidates_keep(struct candidates *candidates, size_t i, const double *x);
+void gp_candidates_keep(struct gp_candidates *candidates, size_t i, const double *x);
 
 /* Computes x and the score of all candidates from their raw values, which are repaired
  * if they violate a relation. */
-void candidates_score(struct candidates *candidates, const struct scorer *scorer);
+void gp_candidates_score(struct gp_candidates *candidates, const struct scorer *scorer);
 
 /* The best one, the first of equals; len > 0. */
-size_t candidates_best(const struct candidates *candidates);
+size_t gp_candidates_best(const struct gp_candidates *candidates);
 
 #endif

@@ -34,8 +34,8 @@ struct local_search {
     double *raw; /* here … */
     double *x;
     double score;
-    struct candidates others; /* … and where it may go */
-    size_t left;              /* points that may still be looked at */
+    struct gp_candidates others; /* … and where it may go */
+    size_t left;                 /* points that may still be looked at */
     /* what is moved along the slope */
     size_t *moved; /* dimensions */
     size_t moved_len;
@@ -52,14 +52,14 @@ static bool take_best(struct local_search *search)
     }
     size_t len = search->others.len;
     search->left -= len < search->left ? len : search->left;
-    candidates_score(&search->others, search->scorer);
-    size_t best = candidates_best(&search->others);
+    gp_candidates_score(&search->others, search->scorer);
+    size_t best = gp_candidates_best(&search->others);
     if (!(search->others.score[best] > search->score)) {
         return false;
     }
     size_t bytes = search->others.width * sizeof(double);
-    memcpy(search->raw, candidates_raw(&search->others, best), bytes);
-    memcpy(search->x, candidates_point(&search->others, best), bytes);
+    memcpy(search->raw, gp_candidates_raw(&search->others, best), bytes);
+    memcpy(search->x, gp_candidates_point(&search->others, best), bytes);
     search->score = search->others.score[best];
     return true;
 }
@@ -67,7 +67,7 @@ static bool take_best(struct local_search *search)
 /* Adds a copy of the current point as a neighbour. */
 static double *add_other(struct local_search *search)
 {
-    double *raw = candidates_raw(&search->others, search->others.len++);
+    double *raw = gp_candidates_raw(&search->others, search->others.len++);
     memcpy(raw, search->raw, search->others.width * sizeof *raw);
     return raw;
 }
@@ -123,7 +123,7 @@ static void add_repaired(struct local_search *search, const double *end)
         search->others.len--;
         return;
     }
-    candidates_keep(&search->others, search->others.len - 1, x);
+    gp_candidates_keep(&search->others, search->others.len - 1, x);
 }
 
 /* Adds the end of the step and some points before it, in case the end is forbidden or
@@ -278,7 +278,7 @@ static void search_rounds(struct local_search *search)
 }
 
 void local_search_from(const struct scorer *scorer,
-                       struct candidates *candidates,
+                       struct gp_candidates *candidates,
                        size_t index)
 {
     size_t dims = scorer->layout->dims;
@@ -286,8 +286,8 @@ void local_search_from(const struct scorer *scorer,
     const struct suggest_request *request = scorer->request;
     struct local_search search = {
         .scorer = scorer,
-        .raw = candidates_raw(candidates, index),
-        .x = candidates_point(candidates, index),
+        .raw = gp_candidates_raw(candidates, index),
+        .x = gp_candidates_point(candidates, index),
         .score = candidates->score[index],
         .left = 1 + WORK_MAX / (process->len * (dims + 1)),
         .moved = mem_alloc_array(dims, sizeof *search.moved),
@@ -296,10 +296,10 @@ void local_search_from(const struct scorer *scorer,
         .widths = process->widths,
         .rng = rng_stream(request->seed, request->trial, STR_LIT(""), RNG_ORDER),
     };
-    candidates_init(&search.others, OTHERS_MAX, candidates->width);
+    gp_candidates_init(&search.others, OTHERS_MAX, candidates->width);
     search_rounds(&search);
     candidates->score[index] = search.score;
-    candidates_fini(&search.others);
+    gp_candidates_fini(&search.others);
     mem_free(search.moved);
     mem_free(search.place);
     mem_free(search.slope);

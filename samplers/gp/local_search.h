@@ -8,7 +8,7 @@
 /* Improves a scored candidate. Alternates between BFGS on all continuous parameters and
  * single moves of each other parameter, until neither helps. */
 void local_search_from(const struct scorer *scorer,
-                       struct candidates *candidates,
+                       struct gp_candidates *candidates,
                        size_t index);
 
 #endif

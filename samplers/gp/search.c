@@ -38,7 +38,7 @@ fill_raw(const struct space *space, struct rng *rng, const double *x, double *ra
 }
 
 /* All points of a space that has no more than candidates. */
-static bool list_all(const struct space *space, struct candidates *candidates)
+static bool list_all(const struct space *space, struct gp_candidates *candidates)
 {
     uint64_t size = space_size(space);
     if (size == 0 || size > CANDIDATES) {
@@ -48,7 +48,7 @@ static bool list_all(const struct space *space, struct candidates *candidates)
         uint64_t rest = candidates->len;
         for (size_t i = 0; i < space->len; i++) {
             uint64_t levels = space_cardinality(space, i);
-            candidates_raw(candidates, candidates->len)[i] =
+            gp_candidates_raw(candidates, candidates->len)[i] =
                 space_grid_at(space, i, rest % levels);
             rest /= levels;
         }
@@ -58,35 +58,36 @@ static bool list_all(const struct space *space, struct candidates *candidates)
 
 static void draw_candidates(const struct search *search,
                             struct rng *rng,
-                            struct candidates *candidates)
+                            struct gp_candidates *candidates)
 {
     const struct space *space = search->scorer.request->space;
     double *AUTO_FREE x = mem_alloc_array(space->len, sizeof *x);
     for (size_t draw = 0; draw < DRAWS && candidates->len < CANDIDATES; draw++) {
-        double *raw = candidates_raw(candidates, candidates->len);
+        double *raw = gp_candidates_raw(candidates, candidates->len);
         draw_raw(space, rng, raw);
         memcpy(x, raw, space->len * sizeof *x);
         space_prune(space, x);
         if (relate_can(space) && relate_draw(space, rng, x)) {
-            candidates_keep(candidates, candidates->len, x);
+            gp_candidates_keep(candidates, candidates->len, x);
         }
         if (!space_is_forbidden(space, x)) {
             candidates->len++;
         } else if (draw < REPAIRS && walk_repair(search->scorer.request, x)) {
-            candidates_keep(candidates, candidates->len++, x);
+            gp_candidates_keep(candidates, candidates->len++, x);
         }
     }
     for (size_t k = 0; k < search->known_len; k++) {
         fill_raw(space, rng, search->known + k * space->len,
-                 candidates_raw(candidates, candidates->len++));
+                 gp_candidates_raw(candidates, candidates->len++));
     }
 }
 
 /* Adds Gumbel noise, so that starts are drawn in proportion to their acquisition value.
  * The best candidate always comes first. */
-static void shuffle(struct rng *rng, const struct candidates *candidates, double *order)
+static void
+shuffle(struct rng *rng, const struct gp_candidates *candidates, double *order)
 {
-    size_t best = candidates_best(candidates);
+    size_t best = gp_candidates_best(candidates);
     for (size_t i = 0; i < candidates->len; i++) {
         double u = rng_uniform(rng);
         double noise = -logscale_log(-logscale_log(u > 0 ? u : 0x1p-54));
@@ -108,7 +109,7 @@ static size_t take_next(size_t len, double *order)
  * last. */
 static void optimize_starts(const struct search *search,
                             struct rng *rng,
-                            struct candidates *candidates)
+                            struct gp_candidates *candidates)
 {
     double *AUTO_FREE order = mem_alloc_array(candidates->len, sizeof *order);
     shuffle(rng, candidates, order);
@@ -125,18 +126,18 @@ static void optimize_starts(const struct search *search,
 }
 
 /* The best candidate outside regions with many pruned trials. */
-static size_t best_open(const struct search *search, struct candidates *candidates)
+static size_t best_open(const struct search *search, struct gp_candidates *candidates)
 {
     const struct layout *layout = search->scorer.layout;
     double *AUTO_FREE place = mem_alloc_array(layout->dims, sizeof *place);
-    size_t best = candidates_best(candidates);
+    size_t best = gp_candidates_best(candidates);
     while (search->stopped > 0 && candidates->score[best] > -HUGE_VAL) {
-        layout_of(layout, candidates_point(candidates, best), place);
+        layout_of(layout, gp_candidates_point(candidates, best), place);
         if (!stopped_crowd(search->data, search->stopped, place)) {
             break;
         }
         candidates->score[best] = -HUGE_VAL;
-        best = candidates_best(candidates);
+        best = gp_candidates_best(candidates);
     }
     return best;
 }
@@ -146,20 +147,21 @@ bool search_point(const struct search *search, double *x_out)
     const struct suggest_request *request = search->scorer.request;
     struct rng rng =
         rng_stream(request->seed, request->trial, STR_LIT(""), RNG_CANDIDATES);
-    struct candidates candidates;
-    candidates_init(&candidates, CANDIDATES + search->known_len, request->space->len);
+    struct gp_candidates candidates;
+    gp_candidates_init(&candidates, CANDIDATES + search->known_len,
+                       request->space->len);
     bool all = list_all(request->space, &candidates);
     if (!all) {
         draw_candidates(search, &rng, &candidates);
     }
-    candidates_score(&candidates, &search->scorer);
+    gp_candidates_score(&candidates, &search->scorer);
     if (!all) {
         optimize_starts(search, &rng, &candidates);
     }
     size_t best = best_open(search, &candidates);
     bool found = candidates.score[best] > -HUGE_VAL;
-    memcpy(x_out, candidates_point(&candidates, best),
+    memcpy(x_out, gp_candidates_point(&candidates, best),
            request->space->len * sizeof *x_out);
-    candidates_fini(&candidates);
+    gp_candidates_fini(&candidates);
     return found;
 }

@@ -296,7 +296,7 @@ static int64_t last_step(const struct history *history, size_t rows)
 
 static void check_known(const struct history *history, size_t rows)
 {
-    struct trial_counts known = count_trials(history, rows);
+    struct trial_counts known = trial_counts_of(history, rows);
     int64_t half = last_step(history, rows) / 2;
     for (size_t i = 0; i < rows; i++) {
         if (history_is_newest(history, i, rows)) {
