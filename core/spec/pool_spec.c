@@ -72,7 +72,7 @@ read_name(struct spec_item item, struct spec_item kind, struct pool_spec *spec)
     if (!good) {
         spec_fail(item.node != NULL ? item : kind,
                   "a pool name may contain only letters, digits, '-', '_' and '.'%s",
-                  item.node != NULL ? "" : ": give it a 'name'");
+                  item.node != NULL ? "" : "; give the pool a 'name'");
     }
     spec->name = mem_strdup(text);
 }

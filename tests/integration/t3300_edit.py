@@ -123,7 +123,7 @@ def refused(lab):
             (["--set", "budget.trials=many"], "budget.trials"),
             (["--set", "budget.trials"], "KEY=VALUE"),
             (["--unset", "budget.target"], "'budget.target' is not in the file"),
-            (["--unset", "budget.trials"], "no bound"),
+            (["--unset", "budget.trials"], "would never finish"),
             (["--set", "budget.trials={1"], "budget.trials:"),
             ([lab.path("none.yaml")], "none.yaml"),
             ([lab.path("sweep.yaml"), "--set", "budget.trials=9"], "not both"),

@@ -52,7 +52,7 @@ static void test_errors(void **state)
         { "{\"nam\": \"a\"}", "unknown argument 'nam', did you mean 'name'?",
           ERR_USAGE },
         { "{\"name\": 1, \"dry\": 2}", "name: expected", ERR_INVALID },
-        { "{\"name\": \"a\", \"count\": -1}", "count: expected a number from 0",
+        { "{\"name\": \"a\", \"count\": -1}", "count: expected a non-negative number",
           ERR_INVALID },
         { "[1]", "expected an object", ERR_INVALID },
     };

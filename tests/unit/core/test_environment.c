@@ -131,7 +131,7 @@ static void wrong_ones_are_named(void **state)
           "MLproject:2:1: both 'python_env' and 'docker_env' are given; specify only "
           "one environment" },
         { "auto", "python_env: {python: 3}",
-          "MLproject:1:13: 'python_env' must be a text, not a map" },
+          "MLproject:1:13: 'python_env' must be a string, not a map" },
     };
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         char *AUTO_FREE text = mem_printf("%sproject: {env: %s}\n", head, table[i].env);

@@ -470,7 +470,7 @@ static void test_refused_edits_change_nothing(void **state)
         { HEAD N("[0, 1000]") TRIALS("3") "run: {checkpoint: local}\n", ERR_STATE,
           "'run.checkpoint' cannot be edited" },
         { HEAD N("[9, 1]") TRIALS("3"), ERR_INVALID, "new.yaml:" },
-        { HEAD N("[0, 9]"), ERR_INVALID, "no bound" },
+        { HEAD N("[0, 9]"), ERR_INVALID, "would never finish" },
         { HEAD N("[0, 9]") TRIALS("3") "enqueue: [{n: 10}]\n", ERR_INVALID, "[0, 9]" },
         { "", ERR_INVALID, "" },
     };
