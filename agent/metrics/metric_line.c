@@ -10,7 +10,7 @@
 
 #include <string.h>
 
-#include "agent/metrics/metric_scan.h"
+#include "agent/metrics/state/scan.h"
 #include "base/limits.h"
 #include "base/num.h"
 #include "base/pattern.h"
@@ -353,7 +353,7 @@ static void scan_part(const struct metric_rules *rules,
         case METRIC_FILE:
         case METRIC_CSV:
         case METRIC_TENSORBOARD:
-            break; /* not on lines: agent/metrics/follow.c */
+            break; /* not on lines: agent/follow/follow.c */
         case METRIC_SOURCE_NR:
             UNREACHABLE();
         }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* metric_pattern.c – a pattern of the sweep file, applied to a line.
  * Knows: what its named groups mean. Does not know: how a pattern is matched. */
-#include "agent/metrics/metric_scan.h"
+#include "agent/metrics/state/scan.h"
 
 #include "base/num.h"
 #include "base/pattern.h"

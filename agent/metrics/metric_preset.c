@@ -2,7 +2,7 @@
 /* metric_preset.c – the lines of a well-known program.
  * Owns the compiled patterns of a preset and what their groups do. Knows the table's
  * contract (core/spec/metric_presets.h). Does not know any program. */
-#include "agent/metrics/metric_scan.h"
+#include "agent/metrics/state/scan.h"
 
 #include <math.h>
 #include <string.h>

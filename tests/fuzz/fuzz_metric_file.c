@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "agent/metrics/metric_file.h"
+#include "agent/metrics/formats/metric_file.h"
 #include "base/assert.h"
 #include "base/strbuf.h"
 #include "tests/fuzz/fuzz.h"

@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "agent/metrics/metric_scan.h"
+#include "agent/metrics/state/scan.h"
 #include "base/assert.h"
 #include "base/limits.h"
 #include "core/spec/metric_presets.h"

@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "agent/metrics/metric_file.h"
+#include "agent/metrics/formats/metric_file.h"
 #include "base/assert.h"
 #include "base/strbuf.h"
 #include "core/table/cell_reader.h"

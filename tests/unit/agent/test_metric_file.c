@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_metric_file.c – metrics files: appended to, written anew, torn, damaged. */
-#include "agent/metrics/metric_file.h"
+#include "agent/metrics/formats/metric_file.h"
 #include "tests/lib/event_file.h"
 #include "tests/lib/test.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_metric_files.c – files of metrics as programs and people write them: what is the
  * curve of the one that is asked for. */
-#include "agent/metrics/metric_file.h"
+#include "agent/metrics/formats/metric_file.h"
 #include "tests/lib/test.h"
 
 #include "base/limits.h"

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* file_claim.c – claims on metrics files, as locks on bytes of a file in shared memory.
+ *
+ * The metrics files themselves cannot be locked: they may not be there yet, and may be
+ * replaced. A lock ends with its process, however that ends. The file is the user's
+ * own, so that nobody else can keep trials waiting.
+ *
+ * Owns the place of the locks. Does not know trials.
+ *
+ * _GNU_SOURCE for locks that belong to the open file (F_OFD_SETLK). */
+#define _GNU_SOURCE
+#include "agent/follow/file_claim.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdint.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "base/str.h"
+#include "base/sys/kernel_numbers.h"
+
+#define CLAIMS_FILE "/dev/shm/winnow-files"
+
+int file_claims_open(void)
+{
+    AUTO_FREE char *path = mem_printf(CLAIMS_FILE "-%u", (unsigned)geteuid());
+    struct stat status;
+    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
+    if (fd >= 0
+        && (fstat(fd, &status) != 0 || !S_ISREG(status.st_mode)
+            || status.st_uid != geteuid())) {
+        close(fd);
+        return -1;
+    }
+    return fd;
+}
+
+/* The byte that stands for the files; those to be joined have the odd ones. */
+static struct flock lock_of(const char *pattern, short type, bool joined)
+{
+    uint64_t at = str_hash64(str_from(pattern)) >> 3;
+    return (struct flock){ .l_type = type,
+                           .l_whence = SEEK_SET,
+                           .l_start = (off_t)(at << 1 | (joined ? 1 : 0)),
+                           .l_len = 1 };
+}
+
+bool file_claim_take(int claims, const char *pattern)
+{
+    struct flock lock = lock_of(pattern, F_WRLCK, false);
+    return claims < 0 || fcntl(claims, F_OFD_SETLK, &lock) == 0
+           || (errno != EAGAIN && errno != EACCES);
+}
+
+void file_claim_join(int claims, const char *pattern)
+{
+    struct flock lock = lock_of(pattern, F_RDLCK, true);
+    if (claims >= 0) {
+        IGNORE_ERR(fcntl(claims, F_OFD_SETLK, &lock), "then we seem to be alone");
+    }
+}
+
+bool file_claim_is_alone(int claims, const char *pattern)
+{
+    struct flock lock = lock_of(pattern, F_WRLCK, true);
+    return claims < 0 || fcntl(claims, F_OFD_GETLK, &lock) != 0
+           || lock.l_type == F_UNLCK;
+}

@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* shape_learn.c – lines that differ from an earlier one in their numbers only. Pure.
+ *
+ * A program prints the same few sentences again and again. What their names mean is
+ * found once (metric_pairs.c, metric_called.c); from then on only the numbers are read.
+ * A line of a known shape gives exactly what the long way would.
+ *
+ * Owns the shapes of an attempt. Does not know: any grammar. */
+#include "agent/metrics/state/scan.h"
+
+#include <string.h>
+
+#include "base/num.h"
+
+static bool is_digit(char c)
+{
+    return c >= '0' && c <= '9';
+}
+
+/* ---- reading ----------------------------------------------------------------------
+ */
+
+/* The number that stands where the slot is; false: it is of another kind. */
+static bool read_slot(const struct line_scan *scan,
+                      const struct shape_slot *slot,
+                      struct str rest,
+                      char *decimal,
+                      struct number *out)
+{
+    if (slot->kind == SLOT_POINT || slot->kind == SLOT_STEP) {
+        char dot = '.';
+        int64_t whole = 0; /* the first fraction of a step changes what it is */
+        return metric_number(rest, slot->json ? &dot : decimal, out) == NUMBER_READ
+               && (slot->kind == SLOT_POINT
+                   || i64_from_f64(out->value, &whole) == ERR_OK
+                   || (scan->names->fractions & 1u << slot->rank) != 0);
+    }
+    int64_t value = 0;
+    for (out->len = 0; out->len < rest.len && is_digit(rest.ptr[out->len]);
+         out->len++) {
+        value = value * 10 + (rest.ptr[out->len] - '0');
+        if (out->len == 17) {
+            return false;
+        }
+    }
+    out->value = (double)value;
+    return out->len > 0;
+}
+
+/* Whether the line is of the shape; its numbers. */
+static bool has_shape(const struct line_scan *scan,
+                      const struct line_shape *shape,
+                      struct str line,
+                      double *values)
+{
+    char decimal = scan->names->decimal;
+    size_t from = 0; /* in the shape's text */
+    size_t at = 0;
+    for (size_t i = 0; i < shape->len; i++) {
+        const struct shape_slot *slot = &shape->slots[i];
+        size_t same = slot->at - from;
+        struct number number = { 0 };
+        if (line.len - at < same
+            || memcmp(line.ptr + at, shape->text + from, same) != 0) {
+            return false;
+        }
+        at += same;
+        struct str rest = str_from_n(line.ptr + at, line.len - at);
+        if (!read_slot(scan, slot, rest, &decimal, &number)) {
+            return false;
+        }
+        values[i] = number.value;
+        at += number.len;
+        from = slot->at + slot->len;
+    }
+    bool same = line.len - at == shape->text_len - from
+                && memcmp(line.ptr + at, shape->text + from, line.len - at) == 0;
+    if (same) {
+        scan->names->decimal = decimal;
+    }
+    return same;
+}
+
+static void
+take_slots(struct line_scan *scan, const struct line_shape *shape, const double *values)
+{
+    for (size_t i = 0; i < shape->len; i++) {
+        const struct shape_slot *slot = &shape->slots[i];
+        if (slot->kind == SLOT_POINT) {
+            scan_entry(scan, slot->entry, values[i]);
+        } else if (slot->kind == SLOT_STEP) {
+            scan_pair(scan, slot->name, values[i]);
+        } else if (slot->kind == SLOT_STEP_BEFORE) {
+            scan_step(scan, slot->rank, (int64_t)values[i]);
+        }
+    }
+}
+
+bool scan_shape(struct line_scan *scan, struct str line)
+{
+    struct metric_names *names = scan->names;
+    for (size_t i = 0; i < names->shapes_len && line.len <= SHAPE_BYTES_MAX; i++) {
+        const struct line_shape *shape = &names->shapes[i];
+        double values[SHAPE_SLOTS_MAX];
+        if (shape->meant == names->meant && has_shape(scan, shape, line, values)) {
+            size_t from = scan->points->items.len;
+            if (!shape->has_pairs) {
+                scan_columns(scan, line); /* it may be a header */
+                return true;
+            }
+            take_slots(scan, shape, values);
+            scan_count_on(scan);
+            scan_settle(scan, from);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- learning ---------------------------------------------------------------------
+ */
+
+void shape_begin(struct metric_names *names, struct str line)
+{
+    names->learned.len = 0;
+    names->learning = line.len < SHAPE_BYTES_MAX / 2 && !names->shapeless;
+}
+
+void shape_add(struct metric_names *names, struct str number, struct shape_slot slot)
+{
+    struct line_shape *learned = &names->learned;
+    if (number.len == 0 || learned->len == SHAPE_SLOTS_MAX) {
+        names->learning = false;
+        return;
+    }
+    slot.text = number.ptr;
+    slot.len = number.len;
+    size_t at = learned->len++;
+    for (; at > 0 && learned->slots[at - 1].text > number.ptr; at--) {
+        learned->slots[at] = learned->slots[at - 1];
+    }
+    learned->slots[at] = slot;
+    bool is_pair = slot.kind == SLOT_POINT || slot.kind == SLOT_STEP;
+    names->learning &= !is_pair || at + 1 == learned->len; /* in the line's order */
+}
+
+/* Whether a word that begins at `at` is a number, maybe with its unit: what it says may
+ * change. Digits within a name may not. */
+static bool is_number_word(struct str line, size_t at)
+{
+    for (size_t i = at; i < line.len && metric_is_name_char(line.ptr[i]); i++) {
+        if ((unsigned char)line.ptr[i] >= 0x80) {
+            return false;
+        }
+    }
+    return !metric_is_name_first(line.ptr[at]);
+}
+
+/* The number at `at` was none, but with other digits it might be: "loss=12,34.5". Of
+ * "12:33:44,123" it never is. */
+static bool might_be_value(struct str line, size_t at)
+{
+    size_t marks = 0;
+    size_t begin = at;
+    for (size_t i = at; i < line.len && strchr("+-0123456789.,", line.ptr[i]); i++) {
+        marks += line.ptr[i] == ',' ? 2u : line.ptr[i] == '.';
+    }
+    while (begin > 0 && strchr(" \t+-'[", line.ptr[begin - 1]) != NULL) {
+        begin--;
+    }
+    bool behind = begin > 0 && strchr("=:(", line.ptr[begin - 1]) != NULL;
+    bool clock = behind && begin > 1 && is_digit(line.ptr[begin - 2]);
+    return !clock && (behind || marks > 1);
+}
+
+/* Digits between the slots that are there. */
+static void add_digits(struct metric_names *names, struct str line)
+{
+    const struct line_shape *learned = &names->learned;
+    size_t next = 0;  /* of its slots */
+    bool free = true; /* digits of this word may change */
+    for (size_t at = 0; at < line.len && names->learning;) {
+        if (next < learned->len && learned->slots[next].text == line.ptr + at) {
+            at += learned->slots[next++].len;
+            free = true;
+            continue;
+        }
+        if (at == 0 || !metric_is_name_char(line.ptr[at - 1])) {
+            free = is_number_word(line, at);
+            names->learning &= strchr("+-.0123456789", line.ptr[at]) == NULL
+                               || !might_be_value(line, at);
+        }
+        size_t end = at;
+        while (end < line.len && is_digit(line.ptr[end])) {
+            end++;
+        }
+        if (end > at && free) {
+            shape_add(names, str_sub(line, at, end - at),
+                      (struct shape_slot){ .kind = SLOT_ANY });
+            next++;
+        }
+        at = end > at ? end : at + 1;
+    }
+}
+
+void shape_learn(struct metric_names *names, struct str line)
+{
+    if (!names->learning) {
+        return;
+    }
+    add_digits(names, line);
+    if (!names->learning) {
+        return;
+    }
+    struct line_shape *shape = &names->shapes[names->shapes_next];
+    names->shapes_next = (names->shapes_next + 1) % SHAPES_MAX;
+    names->shapes_len += names->shapes_len < SHAPES_MAX ? 1u : 0u;
+    memcpy(shape->text, line.ptr, line.len);
+    shape->text_len = line.len;
+    shape->meant = names->meant;
+    shape->len = names->learned.len;
+    shape->has_pairs = false;
+    for (size_t i = 0; i < shape->len; i++) {
+        struct shape_slot slot = names->learned.slots[i];
+        slot.at = (size_t)(slot.text - line.ptr);
+        shape->has_pairs |= slot.kind != SLOT_ANY;
+        if (slot.name.len > 0) {
+            slot.name.ptr = shape->text + (slot.name.ptr - line.ptr);
+        }
+        shape->slots[i] = slot;
+    }
+}

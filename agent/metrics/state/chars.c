@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* chars.c – what looks like a word in a program's output, in any script. Pure.
+ *
+ * Owns a rough table of what is no letter beyond ASCII. It decides where a name on a
+ * line begins and ends, not whether a name can be stored (core/entry.h): lines come too
+ * fast for the exact answer of a regular expression. */
+#include "agent/metrics/state/scan.h"
+
+#include "base/json.h"
+
+/* Marks, symbols, spaces and pictures; in order. */
+static const struct {
+    uint32_t first, last;
+} marks[] = { { 0x80, 0xA9 },       { 0xAB, 0xB4 },       { 0xB6, 0xB9 },
+              { 0xBB, 0xBF },       { 0xD7, 0xD7 },       { 0xF7, 0xF7 },
+              { 0x2000, 0x2BFF },   { 0x2E00, 0x2E7F },   { 0x3000, 0x3004 },
+              { 0x3008, 0x3020 },   { 0x3030, 0x3030 },   { 0xE000, 0xF8FF },
+              { 0xFE10, 0xFE6F },   { 0xFEFF, 0xFF0F },   { 0xFF1A, 0xFF20 },
+              { 0xFF3B, 0xFF40 },   { 0xFF5B, 0xFF65 },   { 0xFFE0, 0xFFFF },
+              { 0x1F000, 0x1FAFF }, { 0xE0000, 0x10FFFF } };
+
+static uint32_t code_of(struct str text, size_t len)
+{
+    uint32_t code = (unsigned char)text.ptr[0] & (0x7FU >> len);
+    for (size_t i = 1; i < len; i++) {
+        code = code << 6 | ((unsigned char)text.ptr[i] & 0x3FU);
+    }
+    return code;
+}
+
+static bool is_ascii_word(char c)
+{
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9')
+           || c == '_';
+}
+
+size_t metric_word_char(struct str text)
+{
+    size_t len = str_utf8_len(text);
+    if (len <= 1) {
+        return len == 1 && is_ascii_word(text.ptr[0]) ? 1 : 0;
+    }
+    uint32_t code = code_of(text, len);
+    for (size_t i = 0; i < ARRAY_LEN(marks) && marks[i].first <= code; i++) {
+        if (code <= marks[i].last) {
+            return 0;
+        }
+    }
+    return len;
+}
+
+char *metric_json_name(struct str quoted)
+{
+    AUTO_FREE char *list = mem_printf("[\"%.*s\"]", STR_ARG(quoted));
+    AUTO_JSON json_t *said = NULL;
+    if (json_parse(list, strlen(list), &said, NULL) != ERR_OK) {
+        return NULL;
+    }
+    return mem_strdup(json_string_value(json_array_get(said, 0)));
+}

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* fold_sums.c – sums over folds, until all of them have come.
+ * Owns the sums. Does not know which program prints folds, nor how. */
+#include "agent/metrics/state/fold_sums.h"
+
+#include "base/mem.h"
+#include "base/str.h"
+
+/* Values that wait for their other folds; further ones are left out. Training of
+ * 10,000 rounds with ten metrics is below it. */
+#define WAITING_MAX 200000u
+
+struct sum {
+    size_t len;
+    double sum;
+};
+
+void metric_folds_fini(struct metric_folds *folds)
+{
+    size_t pos = 0;
+    void *sum = NULL;
+    while (map_str_next(&folds->sums, &pos, NULL, &sum)) {
+        mem_free(sum);
+    }
+    map_str_fini(&folds->sums);
+    *folds = (struct metric_folds){ .len = 0 };
+}
+
+bool metric_folds_add(struct metric_folds *folds,
+                      struct str of,
+                      struct str name,
+                      int64_t step,
+                      double *value)
+{
+    if (folds->len < 2) {
+        return true;
+    }
+    AUTO_FREE char *text =
+        mem_printf("%.*s\n%.*s\n%lld", STR_ARG(of), STR_ARG(name), (long long)step);
+    struct str key = str_from(text);
+    struct sum *sum = map_str_get(&folds->sums, key);
+    if (sum == NULL && map_str_len(&folds->sums) >= WAITING_MAX) {
+        return false;
+    }
+    if (sum == NULL) {
+        sum = mem_alloc(sizeof *sum);
+        map_str_set(&folds->sums, key, sum);
+    }
+    sum->len++;
+    sum->sum += *value;
+    if (sum->len < folds->len) {
+        return false;
+    }
+    *value = sum->sum / (double)sum->len;
+    map_str_del(&folds->sums, key);
+    mem_free(sum);
+    return true;
+}

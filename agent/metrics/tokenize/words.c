@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* words.c – lines of words and numbers without a sign between them: "Epoch 3
+ * train loss 0.41 val loss 0.52", "score 0.96". Pure.
+ *
+ * Sentences look the same, so such a line is believed only if it names a step or what
+ * the sweep file means, and if nothing else stands on it but what a logger puts before.
+ */
+#include "agent/metrics/state/scan.h"
+
+#include <string.h>
+
+/* Words before a number, of which the last ones may be its name. */
+#define WORDS_MAX 5u
+
+static bool is_blank(char c)
+{
+    return c == ' ' || c == '\t';
+}
+
+static struct str next_token(struct str line, size_t *at)
+{
+    while (*at < line.len && is_blank(line.ptr[*at])) {
+        *at += 1;
+    }
+    size_t begin = *at;
+    while (*at < line.len && !is_blank(line.ptr[*at])) {
+        *at += 1;
+    }
+    return str_sub(line, begin, *at - begin);
+}
+
+static bool is_any(struct str word, const char *const *words, size_t len)
+{
+    for (size_t i = 0; i < len; i++) {
+        if (str_eq_c(word, words[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* "accuracy is 0.9" */
+static bool is_verb(struct str word)
+{
+    static const char *const words[] = { "is", "was", "at" };
+    return is_any(word, words, ARRAY_LEN(words));
+}
+
+/* "epoch 3 of 10", "after 5" name nothing. */
+static bool names_nothing(struct str word)
+{
+    static const char *const words[] = { "of",   "in",    "to",   "and", "for", "on",
+                                         "with", "after", "from", "by",  "the", "a" };
+    return is_any(word, words, ARRAY_LEN(words));
+}
+
+static bool is_word(struct str token)
+{
+    for (size_t i = 0; i < token.len; i++) {
+        if (!metric_is_name_char(token.ptr[i])) {
+            return false;
+        }
+    }
+    return token.len > 0 && metric_is_name_first(token.ptr[0]);
+}
+
+/* The number that a token is, maybe with a unit and a sign of the sentence behind it.
+ */
+static bool is_number(struct line_scan *scan, struct str token, double *out)
+{
+    struct number number = { 0 };
+    if (token.len > 0 && strchr(":|", token.ptr[token.len - 1]) != NULL) {
+        token.len--; /* "step 250: loss 1.9" */
+    }
+    if (metric_number(token, &scan->names->decimal, &number) != NUMBER_READ) {
+        return false;
+    }
+    *out = number.value;
+    for (size_t i = number.len; i < token.len; i++) {
+        if (token.ptr[i] >= '0' && token.ptr[i] <= '9') {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* "( 50.12)" behind a number is its mean. */
+static void skip_mean(struct str line, size_t *at)
+{
+    size_t next = *at;
+    while (next < line.len && is_blank(line.ptr[next])) {
+        next++;
+    }
+    size_t end = next + str_chr(str_sub(line, next, line.len), ')');
+    if (next < line.len && line.ptr[next] == '(' && end < line.len) {
+        *at = end + 1;
+    }
+}
+
+static void push(struct line_scan *scan, struct str line, struct str name, double value)
+{
+    if (!names_nothing(name)) {
+        struct metric_pair pair = {
+            .name = name,
+            .before = str_sub(line, 0, (size_t)(name.ptr - line.ptr)),
+            .value = value,
+        };
+        vec_push(&scan->names->pairs, pair);
+    }
+}
+
+static bool is_believed(const struct metric_names *names)
+{
+    for (size_t i = 0; i < names->pairs.len; i++) {
+        const struct metric_pair *pair = &names->pairs.ptr[i];
+        bool stepped = metric_step_rank(pair->name) < STEP_NONE && names->pairs.len > 1;
+        if (stepped || metric_is_wanted(names, pair)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void scan_words(struct line_scan *scan, struct str line)
+{
+    size_t signed_len = scan->names->pairs.len; /* with a sign: "Epoch: [3]" */
+    struct str name = { 0 };
+    size_t words = 0; /* since the last number */
+    for (size_t at = 0; at < line.len;) {
+        struct str token = next_token(line, &at);
+        double value = 0;
+        if (is_word(token)) {
+            name = words > 0 && is_verb(token) ? name : token;
+            words++;
+        } else if (words > 0 && words <= WORDS_MAX && is_number(scan, token, &value)) {
+            push(scan, line, name, value);
+            words = 0;
+            skip_mean(line, &at);
+        } else if (token.len > 0) {
+            scan->names->pairs.len = signed_len;
+            words = 0;
+        }
+    }
+    if (words > 0 || !is_believed(scan->names)) {
+        scan->names->pairs.len = signed_len;
+    }
+}
