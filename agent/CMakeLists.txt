@@ -2,15 +2,14 @@
 add_subdirectory(helper)
 
 include(Protobuf)
-add_proto_library(tensorboard_gen agent/metrics/tensorboard)
+add_proto_library(tensorboard_gen agent/metrics/formats/tensorboard)
 
 # Pure: neither base_sys nor any library that touches the world.
-add_module(agent_core engine metrics mirror EXCLUDE "metrics/(event_writers|file_claim|follow)[.]c")
+add_module(agent_core engine mirror metrics metrics/*)
 add_dependencies(agent_core tensorboard_gen_files)
 target_link_libraries(agent_core PUBLIC core base PRIVATE tensorboard_gen)
 
-add_module(agent . batch machine prepare process)
-target_sources(agent PRIVATE metrics/event_writers.c metrics/file_claim.c metrics/follow.c)
+add_module(agent . batch follow machine prepare process)
 target_link_libraries(agent PUBLIC agent_core proto_wire packages http base_sys PkgConfig::uv
   PRIVATE flush_bytes ${CMAKE_DL_LIBS})
 # Started by the library at run time.

@@ -19,8 +19,8 @@
 
 #include "agent/follow/event_writers.h"
 #include "agent/follow/file_claim.h"
+#include "agent/metrics/emit/emit.h"
 #include "agent/metrics/formats/metric_file.h"
-#include "agent/metrics/state/scan.h"
 #include "base/limits.h"
 #include "base/list.h"
 #include "base/sys/clock.h"
@@ -564,9 +564,9 @@ static void follow_end(struct follow *follow)
             metric_file_end(file->metrics, &own);
         }
     }
-    fold_curves_tell(follow->folds, &sink);
-    struct line_scan scan = metric_sink_scan(&sink);
-    scan_tell_capitals(&scan);
+    fold_curves_emit(follow->folds, &sink);
+    struct line_scan scan = scan_begin(sink.names, sink.points, sink.time_ms);
+    scan_flush_case_variants(&scan);
     tell(follow);
     follow->over = true;
     claims_end(follow);

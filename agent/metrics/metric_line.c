@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* metric_line.c – finds metric points in a line of text.
- *
- * Owns: the sources of a sweep file, JSON lines, names of steps. Knows: what a terminal
- * makes of control characters. Does not know: where lines come from, where points go.
+/* metric_line.c – applies the metric sources of a sweep file to a line, after removing
+ * terminal escapes and splitting it into its redraws.
  *
  * When several sources find the same name on one line, the first source of the file
  * wins. */
 #include "agent/metrics/metric_line.h"
 
-#include <string.h>
-
-#include "agent/metrics/state/scan.h"
+#include "agent/metrics/emit/emit.h"
+#include "agent/metrics/line_pipeline.h"
+#include "agent/metrics/log_rule.h"
+#include "agent/metrics/metric_pattern.h"
+#include "agent/metrics/metric_preset.h"
+#include "agent/metrics/preset_detect.h"
 #include "base/limits.h"
-#include "base/num.h"
 #include "base/pattern.h"
 #include "core/spec/metric_presets.h"
 #include "core/spec/sweep_spec.h"
@@ -33,287 +33,6 @@ struct metric_rules {
     size_t len;
     struct rule rules[];
 };
-
-static const char *const step_names[] = { "step", "epoch", "iter", "iteration",
-                                          "round" };
-static_assert(ARRAY_LEN(step_names) == STEP_NAMES_LEN, "STEP_NONE is behind the last");
-
-/* ---- the step
- * ------------------------------------------------------------------------
- */
-
-static bool eq_nocase(struct str text, const char *word)
-{
-    size_t i = 0;
-    for (; i < text.len && word[i] != '\0'; i++) {
-        char c = text.ptr[i];
-        if (c >= 'A' && c <= 'Z') {
-            c = (char)(c - 'A' + 'a');
-        }
-        if (c != word[i]) {
-            return false;
-        }
-    }
-    return i == text.len && word[i] == '\0';
-}
-
-size_t metric_step_rank(struct str name)
-{
-    size_t rank = name.len < 4 || name.len > 9 ? STEP_NONE : 0; /* most are neither */
-    while (rank < STEP_NONE && !eq_nocase(name, step_names[rank])) {
-        rank++;
-    }
-    return rank;
-}
-
-void scan_step(struct line_scan *scan, size_t rank, int64_t step)
-{
-    if (rank < scan->step_rank) {
-        scan->step_rank = rank;
-        scan->step = step;
-    }
-    if (rank == STEP_EPOCH) {
-        scan->has_epoch = true;
-        scan->epoch = step;
-    }
-}
-
-/* A name and its number: the step, or a point. */
-void scan_pair(struct line_scan *scan, struct str name, double value)
-{
-    int64_t step = 0;
-    size_t rank = metric_step_rank(name);
-    if (rank == STEP_NONE) {
-        scan_point(scan, name, value);
-        return;
-    }
-    unsigned bit = 1u << rank;
-    if (i64_from_f64(value, &step) != ERR_OK && (scan->names->fractions & bit) == 0) {
-        scan->names->fractions |= bit;
-        scan->names->meant++;
-    }
-    if ((scan->names->fractions & bit) != 0) {
-        scan_point(scan, name, value); /* epoch=0.5, so epoch=1 is no step either */
-    } else {
-        scan_step(scan, rank, step);
-    }
-}
-
-static bool is_blank(char c)
-{
-    return c == ' ' || c == '\t';
-}
-
-/* ---- a JSON object on a line ------------------------------------------------------
- */
-
-struct json_scan {
-    struct str text;
-    size_t at;
-};
-
-static void json_blanks(struct json_scan *json)
-{
-    while (json->at < json->text.len && is_blank(json->text.ptr[json->at])) {
-        json->at++;
-    }
-}
-
-static bool json_take(struct json_scan *json, char c)
-{
-    json_blanks(json);
-    if (json->at < json->text.len && json->text.ptr[json->at] == c) {
-        json->at++;
-        return true;
-    }
-    return false;
-}
-
-/* A string without its quotes, and with its backslashes. */
-static bool json_string(struct json_scan *json, struct str *out)
-{
-    if (!json_take(json, '"')) {
-        return false;
-    }
-    size_t start = json->at;
-    while (json->at < json->text.len && json->text.ptr[json->at] != '"') {
-        json->at += json->text.ptr[json->at] == '\\' ? 2 : 1;
-    }
-    if (json->at >= json->text.len) {
-        return false;
-    }
-    *out = str_sub(json->text, start, json->at - start);
-    json->at++;
-    return true;
-}
-
-/* Passes over an array or object. */
-static bool json_skip_nested(struct json_scan *json)
-{
-    size_t depth = 0;
-    while (json->at < json->text.len) {
-        char c = json->text.ptr[json->at];
-        struct str ignored;
-        if (c == '"') {
-            if (!json_string(json, &ignored)) {
-                return false;
-            }
-            continue;
-        }
-        json->at++;
-        if (c == '{' || c == '[') {
-            depth++;
-        } else if ((c == '}' || c == ']') && --depth == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool is_word_end(char c)
-{
-    return c == ',' || c == '}' || c == ']' || is_blank(c);
-}
-
-/* A bare word: number, NaN, Infinity, true, false, null. */
-static bool json_word(struct json_scan *json, struct str *out)
-{
-    size_t start = json->at;
-    while (json->at < json->text.len && !is_word_end(json->text.ptr[json->at])) {
-        json->at++;
-    }
-    *out = str_sub(json->text, start, json->at - start);
-    return out->len > 0;
-}
-
-/* The value of a key; *is_number_out says whether it counts. */
-static bool json_value(struct json_scan *json,
-                       bool *is_number_out,
-                       double *value_out,
-                       struct str *text_out)
-{
-    json_blanks(json);
-    *is_number_out = false;
-    if (json->at >= json->text.len) {
-        return false;
-    }
-    char c = json->text.ptr[json->at];
-    struct str word;
-    if (c == '{' || c == '[') {
-        return json_skip_nested(json);
-    }
-    bool quoted = c == '"'; /* some programs write numbers so */
-    if (quoted ? !json_string(json, &word) : !json_word(json, &word)) {
-        return false;
-    }
-    struct number number = { 0 };
-    char decimal = '.';
-    if (metric_number(word, &decimal, &number) == NUMBER_READ
-        && number.len == word.len) {
-        *value_out = number.value;
-        *is_number_out = true;
-        *text_out = word;
-        return true;
-    }
-    *is_number_out = !quoted && num_parse_f64_ext(word, value_out) == ERR_OK;
-    return quoted || *is_number_out || str_eq_c(word, "true") || str_eq_c(word, "false")
-           || str_eq_c(word, "null");
-}
-
-/* Python writes names that are not ASCII with escapes. */
-static void
-take_member(struct line_scan *scan, struct str key, double value, struct str number)
-{
-    struct metric_pair pair = {
-        .name = key, .value = value, .json = true, .number = number
-    };
-    if (str_chr(key, '\\') < key.len) {
-        pair.owned = metric_json_name(key);
-        pair.name = str_from(pair.owned);
-    }
-    vec_push(&scan->names->pairs, pair);
-}
-
-/* False when the text is no object; what was found before the fault stays. */
-static bool scan_json(struct line_scan *scan, struct str line)
-{
-    struct json_scan json = { .text = line };
-    if (!json_take(&json, '{')) {
-        return false;
-    }
-    do {
-        struct str key;
-        double value = 0;
-        bool is_number = false;
-        struct str number = { 0 };
-        if (!json_string(&json, &key) || !json_take(&json, ':')
-            || !json_value(&json, &is_number, &value, &number)) {
-            return false;
-        }
-        if (is_number) {
-            take_member(scan, key, value, number);
-        }
-    } while (json_take(&json, ','));
-    return json_take(&json, '}');
-}
-
-static bool has_only_steps(const struct metric_names *names)
-{
-    for (size_t i = 0; i < names->pairs.len; i++) {
-        if (metric_step_rank(names->pairs.ptr[i].name) == STEP_NONE) {
-            return false;
-        }
-    }
-    return true;
-}
-
-/* Pairs without a sign between name and number. */
-static void scan_unsigned(struct line_scan *scan, struct str text)
-{
-    char last = text.ptr[text.len - 1];
-    if ((last >= '0' && last <= '9') || last == '%' || last == ')') {
-        scan_words(scan, text);
-    }
-    if (scan->names->pairs.len == 0) {
-        scan_columns(scan, text);
-    }
-}
-
-/* Pairs of an object; else, as in a dict of Python, of the line. */
-static void find_pairs(struct line_scan *scan, struct str line)
-{
-    struct str text = str_trim(line);
-    if (text.len == 0 || (text.ptr[0] == '{' && scan_json(scan, text))) {
-        return;
-    }
-    metric_pairs_reset(scan->names); /* of a part of an object */
-    /* With other numbers it might be an object. */
-    scan->names->learning &= !str_starts(text, STR_LIT("{\""));
-    scan_line_pairs(scan, line);
-    if (has_only_steps(scan->names) && !scan->drawn) {
-        scan_unsigned(scan, text);
-    }
-}
-
-void scan_output(struct line_scan *scan, struct str line)
-{
-    size_t from = scan->points->items.len;
-    if (scan_shape(scan, line)) {
-        return;
-    }
-    shape_begin(scan->names, line);
-    find_pairs(scan, line);
-    if (scan->names->pairs.len > 0) {
-        scan_called(scan);
-        scan_settle(scan, from);
-    } else if (scan->drawn || !metric_is_header(line)) {
-        return; /* what it says depends on the line before */
-    }
-    shape_learn(scan->names, line);
-}
-
-/* ---- public -----------------------------------------------------------------------
- */
 
 static void scan_part(const struct metric_rules *rules,
                       struct line_scan *scan,
@@ -387,7 +106,7 @@ static struct str without_escapes(struct strbuf *plain, struct str line)
     return strbuf_str(plain);
 }
 
-static struct line_scan scan_begin(const struct metric_rules *rules,
+static struct line_scan line_begin(const struct metric_rules *rules,
                                    struct metric_names *names,
                                    int64_t time_ms,
                                    struct metric_points *points)
@@ -395,12 +114,7 @@ static struct line_scan scan_begin(const struct metric_rules *rules,
     if (rules->remembers) {
         metric_names_remember(names, rules->len + metric_presets_len);
     }
-    return (struct line_scan){ .names = names,
-                               .points = points,
-                               .time_ms = time_ms,
-                               .first = points->items.len,
-                               .source_first = points->items.len,
-                               .step_rank = STEP_NONE };
+    return scan_begin(names, points, time_ms);
 }
 
 /* Every drawing of a line for itself. */
@@ -423,7 +137,7 @@ void metric_drawing(const struct metric_rules *rules,
                     int64_t time_ms,
                     struct metric_points *points)
 {
-    struct line_scan scan = scan_begin(rules, names, time_ms, points);
+    struct line_scan scan = line_begin(rules, names, time_ms, points);
     scan_drawings(rules, &scan, without_escapes(&names->plain, drawing));
 }
 
@@ -433,7 +147,7 @@ void metric_line(const struct metric_rules *rules,
                  int64_t time_ms,
                  struct metric_points *points)
 {
-    struct line_scan scan = scan_begin(rules, names, time_ms, points);
+    struct line_scan scan = line_begin(rules, names, time_ms, points);
     struct str text = without_escapes(&names->plain, line);
     if (names->held.len == 0 && str_chr(text, '\r') == text.len
         && str_chr(text, '\b') == text.len) {
@@ -441,7 +155,7 @@ void metric_line(const struct metric_rules *rules,
         return;
     }
     scan_drawings(rules, &scan, text);
-    scan_tell_held(&scan);
+    scan_flush_held(&scan);
 }
 
 void metric_line_end(const struct metric_rules *rules,
@@ -449,7 +163,7 @@ void metric_line_end(const struct metric_rules *rules,
                      int64_t time_ms,
                      struct metric_points *points)
 {
-    struct line_scan scan = scan_begin(rules, names, time_ms, points);
+    struct line_scan scan = line_begin(rules, names, time_ms, points);
     for (size_t i = 0; i < rules->len; i++) {
         if (rules->rules[i].preset != NULL) {
             scan_preset_held(&scan, rules->rules[i].preset, &names->presets[i]);
@@ -458,8 +172,8 @@ void metric_line_end(const struct metric_rules *rules,
     if (rules->known != NULL) {
         scan_known_held(&scan, rules->known, names->presets + rules->len);
     }
-    scan_tell_held(&scan);
-    scan_tell_capitals(&scan);
+    scan_flush_held(&scan);
+    scan_flush_case_variants(&scan);
 }
 
 static enum err_code

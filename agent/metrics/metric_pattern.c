@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* metric_pattern.c – a pattern of the sweep file, applied to a line.
  * Knows: what its named groups mean. Does not know: how a pattern is matched. */
-#include "agent/metrics/state/scan.h"
+#include "agent/metrics/metric_pattern.h"
 
+#include "agent/metrics/emit/emit.h"
+#include "agent/metrics/state/wanted.h"
 #include "base/num.h"
 #include "base/pattern.h"
 
@@ -26,7 +28,7 @@ static void scan_match(struct line_scan *scan,
                 scan_set_step(scan, step);
             }
         } else {
-            scan_point(scan, metric_meant(scan->names, name), value * rule->scale);
+            scan_point(scan, wanted_spelling(scan->names, name), value * rule->scale);
         }
     }
     scan_settle(scan, from);

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* metric_preset.c – the lines of a well-known program.
- * Owns the compiled patterns of a preset and what their groups do. Knows the table's
- * contract (core/spec/metric_presets.h). Does not know any program. */
-#include "agent/metrics/state/scan.h"
+/* metric_preset.c – compiles the patterns of a preset (core/spec/metric_presets.h) and
+ * applies them to lines. */
+#include "agent/metrics/metric_preset.h"
 
 #include <math.h>
 #include <string.h>
 
+#include "agent/metrics/emit/emit.h"
+#include "agent/metrics/name/naming.h"
 #include "base/limits.h"
 #include "base/num.h"
 #include "base/pattern.h"
@@ -252,7 +253,7 @@ static bool read_line(struct line_scan *scan,
         scan_pairs(&reading, line, match->end);
     }
     bool any = scan->names->pairs.len > 0;
-    scan_called_by_preset(scan);
+    name_preset_pairs(scan);
     if (memory->has_step) {
         scan_set_step(scan, memory->step);
     }
@@ -362,14 +363,6 @@ bool scan_preset_sort(struct line_scan *scan,
             || (str_find(line, is->hint) < line.len
                 && search(scan, is->sign, line, 0, &match)))
            && take_line(scan, rule, is, memory, line);
-}
-
-void preset_memory_fini(struct preset_memory *memory)
-{
-    strbuf_fini(&memory->held);
-    metric_folds_fini(&memory->folds);
-    mem_free(memory->set);
-    mem_free(memory->name);
 }
 
 /* ---- rules -------------------------------------------------------------------------

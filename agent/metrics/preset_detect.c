@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* preset_detect.c – programs that `output` recognises by their lines and reads as their
- * preset does.
+/* preset_detect.c – recognises well-known programs by their lines and reads them with
+ * their preset (core/spec/metric_presets.h).
  *
- * Owns: which sorts of lines are tried. Does not know any program: that is the table of
- * core/spec/metric_presets.h.
- *
- * Most lines are of no such program, so the sorts are found by a line's first byte. */
-#include "agent/metrics/state/scan.h"
+ * Most lines belong to no such program, so candidates are looked up by a line's first
+ * byte. */
+#include "agent/metrics/preset_detect.h"
 
+#include "agent/metrics/metric_preset.h"
 #include "core/spec/metric_presets.h"
 
 #define SORTS_MAX 64u
@@ -26,11 +25,6 @@ struct known_programs {
     uint64_t by_first[256]; /* bits of the sorts that begin with that byte */
 };
 
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
 static bool begins_with(struct str line, struct str begins)
 {
     size_t at = 0;
@@ -41,7 +35,7 @@ static bool begins_with(struct str line, struct str begins)
                 at++;
             }
         } else if (begins.ptr[i] == '#') {
-            while (at < line.len && is_digit(line.ptr[at])) {
+            while (at < line.len && metric_is_digit(line.ptr[at])) {
                 at++;
             }
             if (at == before) {

@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "agent/metrics/metric_line.h"
 #include "agent/metrics/state/scan.h"
 #include "base/assert.h"
 #include "base/limits.h"

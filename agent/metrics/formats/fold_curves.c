@@ -8,7 +8,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "agent/metrics/state/scan.h"
+#include "agent/metrics/emit/emit.h"
+#include "agent/metrics/name/naming.h"
 #include "base/num.h"
 
 struct fold_point {
@@ -147,12 +148,12 @@ static void number_steps(struct fold_curves *folds)
 static void
 tell(const char *name, int64_t step, double mean, const struct metric_sink *sink)
 {
-    struct line_scan scan = metric_sink_scan(sink);
+    struct line_scan scan = scan_begin(sink->names, sink->points, sink->time_ms);
     size_t from = sink->points->items.len;
     struct metric_pair pair = { .name = str_from(name), .value = mean };
     vec_push(&sink->names->pairs, pair);
     scan_set_step(&scan, step);
-    scan_called(&scan);
+    name_pairs(&scan);
     scan_settle(&scan, from);
 }
 
@@ -191,7 +192,7 @@ static void tell_curve(const char *name,
     }
 }
 
-void fold_curves_tell(struct fold_curves *folds, const struct metric_sink *sink)
+void fold_curves_emit(struct fold_curves *folds, const struct metric_sink *sink)
 {
     struct fold_point *points = folds->points.ptr;
     size_t begin = 0;

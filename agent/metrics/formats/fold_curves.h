@@ -28,6 +28,6 @@ uint64_t fold_of_path(const char *path, const char *pattern);
 
 /* The mean of all folds at each step; one that has ended earlier counts with its last
  * value. Forgets them. */
-void fold_curves_tell(struct fold_curves *folds, const struct metric_sink *sink);
+void fold_curves_emit(struct fold_curves *folds, const struct metric_sink *sink);
 
 #endif

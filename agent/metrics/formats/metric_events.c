@@ -14,7 +14,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "agent/metrics/tensorboard.pb-c.h"
+#include "agent/metrics/formats/tensorboard.pb-c.h"
 #include "base/limits.h"
 #include "base/num.h"
 #include "core/entry.h"

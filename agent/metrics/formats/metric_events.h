@@ -4,7 +4,7 @@
 #ifndef AGENT_METRICS_FORMATS_METRIC_EVENTS_H
 #define AGENT_METRICS_FORMATS_METRIC_EVENTS_H
 
-#include "agent/metrics/formats/metric_file.h"
+#include "agent/metrics/formats/fold_curves.h"
 
 struct event_reader;
 

@@ -8,10 +8,11 @@
 
 #include <string.h>
 
+#include "agent/metrics/emit/emit.h"
 #include "agent/metrics/formats/metric_events.h"
 #include "agent/metrics/formats/metric_json.h"
 #include "agent/metrics/formats/metric_table.h"
-#include "agent/metrics/state/scan.h"
+#include "agent/metrics/line_pipeline.h"
 #include "base/limits.h"
 #include "base/plain_text.h"
 
@@ -32,16 +33,6 @@ struct metric_file {
     VEC(uint32_t) hashes;
 };
 
-struct line_scan metric_sink_scan(const struct metric_sink *sink)
-{
-    return (struct line_scan){ .names = sink->names,
-                               .points = sink->points,
-                               .time_ms = sink->time_ms,
-                               .first = sink->points->items.len,
-                               .source_first = sink->points->items.len,
-                               .step_rank = STEP_NONE };
-}
-
 /* ---- lines ------------------------------------------------------------------------
  */
 
@@ -55,7 +46,7 @@ read_pairs(struct metric_file *file, struct str line, const struct metric_sink *
     if (at < file->hashes.len && (file->hashes.ptr[at] & ~1u) == hash) {
         return (file->hashes.ptr[at] & 1u) != 0;
     }
-    struct line_scan scan = metric_sink_scan(sink);
+    struct line_scan scan = scan_begin(sink->names, sink->points, sink->time_ms);
     scan.muted = file->muted;
     scan_output(&scan, line);
     hash |= scan.settled > 0 ? 1u : 0u;
@@ -187,8 +178,8 @@ void metric_file_again(struct metric_file *file)
     file->skipping = false;
     file->returned = false;
     file->line = 0;
-    metric_table_again(file->table);
-    metric_json_again(file->json);
+    metric_table_rewind(file->table);
+    metric_json_rewind(file->json);
 }
 
 /* ---- life -------------------------------------------------------------------------

@@ -383,7 +383,7 @@ bool metric_json_line(struct metric_json *json,
     return good || !alone;
 }
 
-void metric_json_again(struct metric_json *json)
+void metric_json_rewind(struct metric_json *json)
 {
     text_reset(json);
     json->next = 0;

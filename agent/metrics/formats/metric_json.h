@@ -24,7 +24,7 @@ bool metric_json_line(struct metric_json *json,
                       const struct metric_sink *sink) MUST_USE;
 
 /* Its file begins again. */
-void metric_json_again(struct metric_json *json);
+void metric_json_rewind(struct metric_json *json);
 /* Nothing follows: of a list that did not end its whole items count. */
 void metric_json_finish(struct metric_json *json, const struct metric_sink *sink);
 

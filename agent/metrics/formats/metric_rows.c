@@ -16,7 +16,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "agent/metrics/state/scan.h"
+#include "agent/metrics/emit/emit.h"
+#include "agent/metrics/name/naming.h"
 #include "base/limits.h"
 #include "base/num.h"
 #include "core/entry.h"
@@ -143,7 +144,7 @@ const char *row_column_name(const struct row_column *column)
     return column->name;
 }
 
-bool row_column_is_whole(const struct row_column *column)
+bool row_column_is_integer(const struct row_column *column)
 {
     return column->whole;
 }
@@ -279,15 +280,16 @@ static int64_t give_step(struct metric_rows *rows, double told)
 {
     int64_t step = 0;
     rows->fractions = rows->fractions || i64_from_f64(told, &step) != ERR_OK;
-    bool anew = begins_anew(rows, told);
+    bool restarted = begins_anew(rows, told);
     if (rows->fractions) {
-        bool same = rows->stepped && !anew && !(told > rows->step || told < rows->step);
+        bool same =
+            rows->stepped && !restarted && !(told > rows->step || told < rows->step);
         step = same ? rows->given : num_add_sat_i64(rows->top, 1);
-    } else if (anew) {
+    } else if (restarted) {
         rows->before = num_add_sat_i64(rows->top, step <= 0 ? 1 - step : 0);
     }
-    rows->lap += anew;
-    rows->rises = !anew && (rows->rises || (rows->stepped && told > rows->step));
+    rows->lap += restarted;
+    rows->rises = !restarted && (rows->rises || (rows->stepped && told > rows->step));
     rows->stepped = true;
     rows->step = told;
     rows->given = rows->fractions ? step : num_add_sat_i64(rows->before, step);
@@ -349,7 +351,7 @@ static void tell_points(struct metric_rows *rows,
         vec_push(&sink->names->pairs, pair);
     }
     if (sink->names->pairs.len > 0) {
-        scan_called(scan);
+        name_pairs(scan);
         scan_settle(scan, from);
     }
 }
@@ -462,7 +464,7 @@ static void read_row(struct metric_rows *rows,
     if (old && past->whole == now.whole) {
         return;
     }
-    struct line_scan scan = metric_sink_scan(sink);
+    struct line_scan scan = scan_begin(sink->names, sink->points, sink->time_ms);
     bool stepped = true;
     scan.rereads = old && past->first == now.first && !(isnan(told) && !place.counted);
     now.step = past->step;
@@ -504,7 +506,7 @@ void metric_rows_finish(struct metric_rows *rows, const struct metric_sink *sink
         if (!column->ends || column->kind != COLUMN_METRIC || !column->numbers) {
             continue;
         }
-        struct line_scan scan = metric_sink_scan(sink);
+        struct line_scan scan = scan_begin(sink->names, sink->points, sink->time_ms);
         column->ends = false;
         vec_reset(&rows->cells);
         metric_rows_cell(rows, column, CELL_NUMBER, (double)NAN, STR_LIT(""));
@@ -514,7 +516,7 @@ void metric_rows_finish(struct metric_rows *rows, const struct metric_sink *sink
         give_reason(rows, column, sink, "counts as NaN: it is empty at the end");
     }
     if (rows->own_folds != NULL) {
-        fold_curves_tell(rows->own_folds, sink);
+        fold_curves_emit(rows->own_folds, sink);
     }
 }
 

@@ -28,7 +28,7 @@ struct row_column *metric_rows_column(struct metric_rows *rows, struct str name)
 /* As it is stored. */
 const char *row_column_name(const struct row_column *column);
 /* Whether its name stands for steps or folds, which have whole numbers. */
-bool row_column_is_whole(const struct row_column *column);
+bool row_column_is_integer(const struct row_column *column);
 
 /* The next cell of the row; its text is read at once. */
 void metric_rows_cell(struct metric_rows *rows,

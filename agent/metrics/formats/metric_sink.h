@@ -5,16 +5,11 @@
 
 #include "agent/metrics/metric_line.h"
 
-struct line_scan;
-
 struct metric_sink {
     struct metric_names *names; /* of the attempt */
     struct metric_points *points;
     int64_t time_ms;  /* when they were found */
     const char *file; /* its name, for remarks; or NULL */
 };
-
-/* A row or line that is about to be read. */
-struct line_scan metric_sink_scan(const struct metric_sink *sink);
 
 #endif

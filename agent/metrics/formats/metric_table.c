@@ -115,7 +115,7 @@ static bool has_mark(struct str text)
 }
 
 /* A name that somebody asks for. */
-static bool is_meant(const struct metric_names *names, struct str cell)
+static bool is_wanted_column(const struct metric_names *names, struct str cell)
 {
     bool meant = metric_step_rank(cell) < STEP_NONE;
     for (size_t i = 0; i < names->wanted.len && !meant; i++) {
@@ -133,7 +133,7 @@ static bool has_meant(struct metric_table *table,
     struct str cell;
     bool meant = false;
     while (!meant && next_cell(&reader, &cell)) {
-        meant = is_meant(names, cell);
+        meant = is_wanted_column(names, cell);
     }
     table->cell = reader.cell;
     return meant;
@@ -238,10 +238,10 @@ static size_t pieces_of(const struct metric_table *table, size_t column, size_t 
     size_t metrics = 0;
     for (size_t i = 0; i < table->columns.len; i++) {
         const struct row_column *one = table->columns.ptr[i].to;
-        metrics += one != NULL && !row_column_is_whole(one);
+        metrics += one != NULL && !row_column_is_integer(one);
     }
     const struct row_column *this = table->columns.ptr[column].to;
-    bool whole = this == NULL || row_column_is_whole(this);
+    bool whole = this == NULL || row_column_is_integer(this);
     if (more == 0 || table->sep != ',') {
         return 1;
     }
@@ -302,7 +302,7 @@ static bool read_cells(struct metric_table *table, struct str line, bool look)
         }
         table->columns.ptr[i].numbers |= is_number(cell.is);
         unclear |=
-            cell.is == CELL_UNCLEAR && column != NULL && !row_column_is_whole(column);
+            cell.is == CELL_UNCLEAR && column != NULL && !row_column_is_integer(column);
     }
     table->cell = reader.cell;
     return unclear;
@@ -370,7 +370,7 @@ static struct look look_at(struct metric_table *table, struct str line)
             under = table->columns.ptr[place];
         }
         const struct row_column *column = under.to;
-        bool words = column != NULL && !row_column_is_whole(column) && !under.numbers;
+        bool words = column != NULL && !row_column_is_integer(column) && !under.numbers;
         look.numbers |= is_number(is);
         look.texts |= is == CELL_TEXT;
         look.row |= is == CELL_TEXT && words;
@@ -458,7 +458,7 @@ bool metric_table_takes(struct metric_table *table,
     return look.numbers && look.same;
 }
 
-void metric_table_again(struct metric_table *table)
+void metric_table_rewind(struct metric_table *table)
 {
     waiting_reset(table->words.ptr, &table->words.len);
     waiting_reset(table->unclear.ptr, &table->unclear.len);

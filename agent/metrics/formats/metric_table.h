@@ -24,7 +24,7 @@ bool metric_table_takes(struct metric_table *table,
                         struct metric_names *names);
 
 /* Its file begins again. */
-void metric_table_again(struct metric_table *table);
+void metric_table_rewind(struct metric_table *table);
 /* No line follows. */
 void metric_table_finish(struct metric_table *table, const struct metric_sink *sink);
 

@@ -1,82 +1,27 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* naming.c – what the numbers of a line are called, and to which step they
- * belong. Pure.
+/* naming.c – the second stage: chooses the metric name of each pair, and finds a step
+ * that is printed without a separator. Pure.
  *
- * Owns: when words before a name are part of it, and when a name is the one that the
- * sweep file means. Does not know: how names and numbers are found. */
-#include "agent/metrics/state/scan.h"
+ * Words before a name become part of it when they qualify it ("val loss") or when the
+ * line has the name twice. A name that matches one in the sweep file takes that
+ * spelling. */
+#include "agent/metrics/name/naming.h"
 
 #include <string.h>
 #include <strings.h>
 
+#include "agent/metrics/emit/emit.h"
+#include "agent/metrics/name/qualifier.h"
+#include "agent/metrics/name/shape_learn.h"
+#include "agent/metrics/state/wanted.h"
 #include "base/num.h"
 
 /* Words that are added to names that a line has twice. */
 #define WORDS_MAX 3
 /* Lines with more pairs are no sentences. */
-#define TWINS_MAX 32u
+#define DUPLICATE_PAIRS_MAX 32u
 /* The step is named within the first bytes of a line. */
 #define STEP_WITHIN 256u
-
-static bool is_blank(char c)
-{
-    return c == ' ' || c == '\t';
-}
-
-/* Signs between words, of which people and programs choose different ones. */
-static bool is_joint(char c)
-{
-    return is_blank(c) || c == '_' || c == '-' || c == '.' || c == '/' || c == ':';
-}
-
-static char lower(char c)
-{
-    if (c >= 'A' && c <= 'Z') {
-        return (char)(c - 'A' + 'a');
-    }
-    return c;
-}
-
-/* The name with what stands before it on the line. */
-static struct str with_before(const struct metric_pair *pair)
-{
-    return pair->before.len > 0
-               ? str_from_n(pair->before.ptr, pair->before.len + pair->name.len)
-               : pair->name;
-}
-
-/* How many bytes at the end of the text are the name, in letters of any case and with
- * any joints between its words: "Val Loss" is "val_loss". 0: it is another. */
-static size_t tail_called(struct str text, struct str name)
-{
-    size_t at = text.len;
-    size_t left = name.len;
-    while (left > 0) {
-        if (at == 0) {
-            return 0;
-        }
-        char is = text.ptr[at - 1];
-        char wanted = name.ptr[left - 1];
-        if (!is_joint(wanted)) {
-            if (lower(is) != lower(wanted)) {
-                return 0;
-            }
-            at--;
-            left--;
-            continue;
-        }
-        if (!is_joint(is)) {
-            return 0;
-        }
-        while (left > 0 && is_joint(name.ptr[left - 1])) {
-            left--;
-        }
-        while (at > 0 && is_joint(text.ptr[at - 1])) {
-            at--;
-        }
-    }
-    return at == 0 || !metric_is_name_char(text.ptr[at - 1]) ? text.len - at : 0;
-}
 
 /* ---- names that a line has twice --------------------------------------------------
  */
@@ -93,11 +38,11 @@ static bool is_value(struct str word)
 /* The name and up to `words` words before it. */
 static struct str with_words(const struct metric_pair *pair, size_t words)
 {
-    struct str line = with_before(pair);
+    struct str line = pair_with_prefix(pair);
     size_t begin = line.len - pair->name.len;
     while (words-- > 0) {
         size_t end = begin;
-        while (end > 0 && is_blank(line.ptr[end - 1])) {
+        while (end > 0 && metric_is_blank(line.ptr[end - 1])) {
             end--;
         }
         end -= end > 0 && end < begin && line.ptr[end - 1] == ':'; /* Val: loss=1 */
@@ -116,7 +61,7 @@ static struct str with_words(const struct metric_pair *pair, size_t words)
     return str_sub(line, begin, line.len);
 }
 
-static bool has_twin(const struct metric_names *names, size_t at, size_t words)
+static bool has_duplicate(const struct metric_names *names, size_t at, size_t words)
 {
     const struct metric_pair *pairs = names->pairs.ptr;
     struct str name = pairs[at].name;
@@ -136,7 +81,7 @@ static struct str joined(struct strbuf *out, struct str heading, struct str name
 {
     strbuf_reset(out);
     for (size_t i = 0; i < heading.len; i++) {
-        if (!is_blank(heading.ptr[i]) && heading.ptr[i] != ':') {
+        if (!metric_is_blank(heading.ptr[i]) && heading.ptr[i] != ':') {
             strbuf_addc(out, heading.ptr[i]);
         } else if (out->len > 0 && out->ptr[out->len - 1] != ' ') {
             strbuf_addc(out, ' ');
@@ -153,8 +98,9 @@ struct heading {
 };
 
 /* A name that the heading has already cannot be meant by it again. */
-static bool
-is_headed(const struct metric_names *names, size_t at, const struct heading *heading)
+static bool heading_applies(const struct metric_names *names,
+                            size_t at,
+                            const struct heading *heading)
 {
     for (size_t i = heading->from; i < at; i++) {
         if (str_eq(names->pairs.ptr[i].name, names->pairs.ptr[at].name)) {
@@ -167,12 +113,12 @@ is_headed(const struct metric_names *names, size_t at, const struct heading *hea
 /* "Train Loss" and "Val Loss", where a line has both. Words that stand before one name
  * head those behind it too: "train loss=1 acc=2 val loss=3 acc=4". */
 static struct str
-told_apart(struct metric_names *names, size_t at, struct heading *heading)
+disambiguate(struct metric_names *names, size_t at, struct heading *heading)
 {
     const struct metric_pair *pair = &names->pairs.ptr[at];
     size_t words = 0;
-    if (names->pairs.len > 1 && names->pairs.len <= TWINS_MAX) {
-        while (words < WORDS_MAX && has_twin(names, at, words)) {
+    if (names->pairs.len > 1 && names->pairs.len <= DUPLICATE_PAIRS_MAX) {
+        while (words < WORDS_MAX && has_duplicate(names, at, words)) {
             words++;
         }
     }
@@ -184,7 +130,7 @@ told_apart(struct metric_names *names, size_t at, struct heading *heading)
         heading->words = str_sub(with, 0, with.len - pair->name.len);
         heading->from = at;
     }
-    return is_headed(names, at, heading)
+    return heading_applies(names, at, heading)
                ? joined(&names->phrase, heading->words, pair->name)
                : pair->name;
 }
@@ -197,12 +143,13 @@ static void find_exact(struct metric_names *names)
 {
     for (size_t w = 0; w < names->wanted.len; w++) {
         struct wanted_name *wanted = &names->wanted.ptr[w];
-        for (size_t i = 0; i < names->pairs.len && wanted->headed < HEADED_EXACT; i++) {
+        for (size_t i = 0; i < names->pairs.len && wanted->qualifier < QUALIFIER_EXACT;
+             i++) {
             const struct metric_pair *pair = &names->pairs.ptr[i];
             size_t heading = 0;
             if (str_eq(pair->name, wanted->name)
-                && metric_headed(pair, &heading) == HEADED_NOT) {
-                wanted->headed = HEADED_EXACT;
+                && pair_qualifier(pair, &heading) == QUALIFIER_NONE) {
+                wanted->qualifier = QUALIFIER_EXACT;
                 names->meant++;
             }
         }
@@ -220,93 +167,75 @@ static bool is_wanted_entry(const struct metric_names *names, struct str name)
     return false;
 }
 
-struct str metric_meant(const struct metric_names *names, struct str name)
-{
-    for (size_t w = 0; w < names->wanted.len; w++) {
-        struct str wanted = names->wanted.ptr[w].name;
-        if (tail_called(name, wanted) == name.len) {
-            return wanted;
-        }
-    }
-    return name;
-}
-
-bool metric_is_wanted(const struct metric_names *names, const struct metric_pair *pair)
-{
-    for (size_t w = 0; w < names->wanted.len; w++) {
-        struct str wanted = names->wanted.ptr[w].name;
-        if (tail_called(with_before(pair), wanted) >= pair->name.len) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool differs_in_capitals(struct str a, struct str b)
+static bool equal_ignoring_case(struct str a, struct str b)
 {
     return a.len == b.len && strncasecmp(a.ptr, b.ptr, a.len) == 0;
 }
 
 /* A pair and what it is called, unless the sweep file means it. */
-struct calling {
+struct candidate {
     const struct metric_pair *pair;
     struct str name;
-    enum headed headed;
-    bool apart; /* the line has such a name twice */
+    enum qualifier qualifier;
+    bool duplicated; /* the line has such a name twice */
 };
 
-/* How much the wanted name is meant; HEADED_UNSEEN: another is. */
-static enum headed means(const struct calling *calling, struct str wanted)
+/* How much the wanted name is meant; QUALIFIER_UNSEEN: another is. */
+static enum qualifier match_rank(const struct candidate *candidate, struct str wanted)
 {
-    const struct metric_pair *pair = calling->pair;
-    if (!calling->apart && differs_in_capitals(pair->name, wanted)) {
-        bool plain = calling->headed == HEADED_NOT || calling->headed == HEADED_FOLD;
+    const struct metric_pair *pair = candidate->pair;
+    if (!candidate->duplicated && equal_ignoring_case(pair->name, wanted)) {
+        bool plain = candidate->qualifier == QUALIFIER_NONE
+                     || candidate->qualifier == QUALIFIER_FOLD;
         if (plain && !str_eq(pair->name, wanted)) {
-            return HEADED_UNSEEN; /* maybe in the end */
+            return QUALIFIER_UNSEEN; /* maybe in the end */
         }
-        return calling->headed == HEADED_NOT ? HEADED_EXACT : calling->headed;
+        return candidate->qualifier == QUALIFIER_NONE ? QUALIFIER_EXACT
+                                                      : candidate->qualifier;
     }
-    size_t len = tail_called(with_before(pair), wanted);
-    if ((len > 0 && len >= calling->name.len)
-        || tail_called(calling->name, wanted) == calling->name.len) {
-        return len == pair->name.len ? calling->headed : HEADED_NOT;
+    size_t len = wanted_suffix_len(pair_with_prefix(pair), wanted);
+    if ((len > 0 && len >= candidate->name.len)
+        || wanted_suffix_len(candidate->name, wanted) == candidate->name.len) {
+        return len == pair->name.len ? candidate->qualifier : QUALIFIER_NONE;
     }
-    if (calling->apart || len < pair->name.len) {
-        return HEADED_UNSEEN;
+    if (candidate->duplicated || len < pair->name.len) {
+        return QUALIFIER_UNSEEN;
     }
-    return len > pair->name.len ? HEADED_OTHERWISE : calling->headed;
+    return len > pair->name.len ? QUALIFIER_AGGREGATE : candidate->qualifier;
 }
 
 /* The wanted name that is meant, or the pair's own. */
-static struct str called(struct metric_names *names, const struct calling *calling)
+static struct str resolve_name(struct metric_names *names,
+                               const struct candidate *candidate)
 {
     for (size_t w = 0; w < names->wanted.len; w++) {
         struct wanted_name *wanted = &names->wanted.ptr[w];
-        enum headed headed = means(calling, wanted->name);
-        if (headed != HEADED_UNSEEN && headed >= wanted->headed) {
-            names->meant += headed > wanted->headed ? 1u : 0u;
-            wanted->headed = headed;
+        enum qualifier qualifier = match_rank(candidate, wanted->name);
+        if (qualifier != QUALIFIER_UNSEEN && qualifier >= wanted->qualifier) {
+            names->meant += qualifier > wanted->qualifier ? 1u : 0u;
+            wanted->qualifier = qualifier;
             return wanted->name;
         }
     }
-    return calling->name;
+    return candidate->name;
 }
 
 /* What a pair of a line that people wrote is called. */
 static struct str
-called_on_line(struct metric_names *names, size_t at, struct heading *heading)
+resolve_pair(struct metric_names *names, size_t at, struct heading *heading)
 {
     const struct metric_pair *pair = &names->pairs.ptr[at];
-    struct calling calling = { .pair = pair, .name = told_apart(names, at, heading) };
+    struct candidate candidate = { .pair = pair,
+                                   .name = disambiguate(names, at, heading) };
     size_t words = 0;
-    calling.apart = calling.name.ptr != pair->name.ptr;
-    calling.headed = metric_headed(pair, &words);
-    if (!calling.apart && words > 0) {
+    candidate.duplicated = candidate.name.ptr != pair->name.ptr;
+    candidate.qualifier = pair_qualifier(pair, &words);
+    if (!candidate.duplicated && words > 0) {
         struct str before = pair->before;
-        calling.name = joined(&names->phrase,
-                              str_sub(before, before.len - words, words), pair->name);
+        candidate.name = joined(&names->phrase,
+                                str_sub(before, before.len - words, words), pair->name);
     }
-    return called(names, &calling);
+    return resolve_name(names, &candidate);
 }
 
 /* ---- the step ---------------------------------------------------------------------
@@ -315,7 +244,7 @@ called_on_line(struct metric_names *names, size_t at, struct heading *heading)
 /* The whole number behind a word: "Epoch 10/30", "Step [100/600]". *text_out is empty
  * where it has marks for thousands. */
 static bool
-number_behind(struct str text, size_t at, int64_t *out, struct str *text_out)
+integer_after(struct str text, size_t at, int64_t *out, struct str *text_out)
 {
     while (at < text.len && strchr(" \t[(#:", text.ptr[at]) != NULL) {
         at++;
@@ -347,8 +276,8 @@ static void step_before(struct line_scan *scan, struct str text)
     text = str_sub(text, 0, STEP_WITHIN);
     for (size_t at = 0; at < text.len; at++) {
         size_t begin = at;
-        while (at < text.len && lower(text.ptr[at]) >= 'a'
-               && lower(text.ptr[at]) <= 'z') {
+        while (at < text.len && metric_lower(text.ptr[at]) >= 'a'
+               && metric_lower(text.ptr[at]) <= 'z') {
             at++;
         }
         size_t rank = at - begin >= 4 && at - begin <= 9
@@ -356,7 +285,7 @@ static void step_before(struct line_scan *scan, struct str text)
                           : STEP_NONE;
         int64_t step = 0;
         struct str number = { 0 };
-        if (rank < STEP_NONE && number_behind(text, at, &step, &number)) {
+        if (rank < STEP_NONE && integer_after(text, at, &step, &number)) {
             scan_step(scan, rank, step);
             shape_add(scan->names, number,
                       (struct shape_slot){ .kind = SLOT_STEP_BEFORE, .rank = rank });
@@ -364,38 +293,8 @@ static void step_before(struct line_scan *scan, struct str text)
     }
 }
 
-/* "epoch=2 step=100" behind "epoch=1 step=200" is step 300. */
-void scan_count_on(struct line_scan *scan)
-{
-    struct epoch_steps *steps = &scan->names->epoch;
-    if (!scan->has_epoch || scan->step_rank == STEP_EPOCH) {
-        return;
-    }
-    if (!steps->begun || scan->epoch != steps->epoch) {
-        bool anew =
-            steps->begun && scan->epoch > steps->epoch && scan->step <= steps->top;
-        steps->begun = true;
-        if (anew) {
-            int64_t first = scan->step == 0 ? 1 : 0;
-            steps->before = num_add_sat_i64(steps->before, steps->top + first);
-        }
-        steps->epoch = scan->epoch;
-        steps->top = scan->step;
-    }
-    steps->top = scan->step > steps->top ? scan->step : steps->top;
-    scan->step = num_add_sat_i64(steps->before, scan->step);
-}
-
 /* ---- points -----------------------------------------------------------------------
  */
-
-void metric_pairs_reset(struct metric_names *names)
-{
-    for (size_t i = 0; i < names->pairs.len; i++) {
-        mem_free(names->pairs.ptr[i].owned);
-    }
-    names->pairs.len = 0;
-}
 
 /* Whether digits of the name could be taken for a number that changes. */
 static bool has_own_numbers(struct str name)
@@ -430,16 +329,16 @@ static void learn(struct line_scan *scan,
     shape_add(names, fixed ? pair->number : (struct str){ 0 }, slot);
 }
 
-void scan_called(struct line_scan *scan)
+void name_pairs(struct line_scan *scan)
 {
     struct metric_names *names = scan->names;
     struct heading heading = { 0 };
-    metric_mend_sentence(&names->pairs.ptr[0]);
+    pair_rename_from_sentence(&names->pairs.ptr[0]);
     find_exact(names);
     for (size_t i = 0; i < names->pairs.len; i++) {
         struct metric_pair *pair = &names->pairs.ptr[i];
         bool is_step = metric_step_rank(pair->name) < STEP_NONE;
-        struct str name = is_step ? pair->name : called_on_line(names, i, &heading);
+        struct str name = is_step ? pair->name : resolve_pair(names, i, &heading);
         if (!pair->unclear || is_wanted_entry(names, name)) {
             scan_pair(scan, name, pair->value);
         }
@@ -448,22 +347,22 @@ void scan_called(struct line_scan *scan)
     if (scan->step_rank == STEP_NONE) {
         step_before(scan, names->pairs.ptr[0].before);
     }
-    scan_count_on(scan);
+    scan_accumulate_step(scan);
     metric_pairs_reset(names);
 }
 
-void scan_called_by_preset(struct line_scan *scan)
+void name_preset_pairs(struct line_scan *scan)
 {
     struct metric_names *names = scan->names;
     find_exact(names);
     for (size_t i = 0; i < names->pairs.len; i++) {
         const struct metric_pair *pair = &names->pairs.ptr[i];
         size_t words = 0;
-        struct calling calling = { .pair = pair,
-                                   .name = with_before(pair),
-                                   .headed = metric_headed(pair, &words),
-                                   .apart = has_twin(names, i, 0) };
-        scan_point(scan, called(names, &calling), pair->value);
+        struct candidate candidate = { .pair = pair,
+                                       .name = pair_with_prefix(pair),
+                                       .qualifier = pair_qualifier(pair, &words),
+                                       .duplicated = has_duplicate(names, i, 0) };
+        scan_point(scan, resolve_name(names, &candidate), pair->value);
     }
     metric_pairs_reset(names);
 }

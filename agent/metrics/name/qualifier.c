@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* qualifier.c – words before a name that say what was measured: "Mean loss", "val
- * acc", "Fold 2 RMSE", "Accuracy of the network on 10,000 images". Pure.
- *
- * Owns the words. Does not know: which names the sweep file has. */
-#include "agent/metrics/state/scan.h"
+/* qualifier.c – recognises words that qualify a name: "Mean loss", "val acc", "Fold 2
+ * RMSE", "Accuracy of the network on 10,000 images". Pure. */
+#include "agent/metrics/name/qualifier.h"
 
 #include <string.h>
 #include <strings.h>
@@ -15,19 +13,19 @@
 
 static const struct {
     const char *word;
-    enum headed headed;
+    enum qualifier qualifier;
 } headings[] = {
-    { "train", HEADED_TRAIN },        { "training", HEADED_TRAIN },
-    { "learn", HEADED_TRAIN },        { "val", HEADED_TEST },
-    { "valid", HEADED_TEST },         { "validation", HEADED_TEST },
-    { "test", HEADED_TEST },          { "testing", HEADED_TEST },
-    { "eval", HEADED_TEST },          { "evaluation", HEADED_TEST },
-    { "dev", HEADED_TEST },           { "holdout", HEADED_TEST },
-    { "mean", HEADED_OTHERWISE },     { "average", HEADED_OTHERWISE },
-    { "avg", HEADED_OTHERWISE },      { "median", HEADED_OTHERWISE },
-    { "best", HEADED_OTHERWISE },     { "final", HEADED_OTHERWISE },
-    { "macro", HEADED_OTHERWISE },    { "micro", HEADED_OTHERWISE },
-    { "weighted", HEADED_OTHERWISE }, { "balanced", HEADED_OTHERWISE },
+    { "train", QUALIFIER_TRAIN },        { "training", QUALIFIER_TRAIN },
+    { "learn", QUALIFIER_TRAIN },        { "val", QUALIFIER_TEST },
+    { "valid", QUALIFIER_TEST },         { "validation", QUALIFIER_TEST },
+    { "test", QUALIFIER_TEST },          { "testing", QUALIFIER_TEST },
+    { "eval", QUALIFIER_TEST },          { "evaluation", QUALIFIER_TEST },
+    { "dev", QUALIFIER_TEST },           { "holdout", QUALIFIER_TEST },
+    { "mean", QUALIFIER_AGGREGATE },     { "average", QUALIFIER_AGGREGATE },
+    { "avg", QUALIFIER_AGGREGATE },      { "median", QUALIFIER_AGGREGATE },
+    { "best", QUALIFIER_AGGREGATE },     { "final", QUALIFIER_AGGREGATE },
+    { "macro", QUALIFIER_AGGREGATE },    { "micro", QUALIFIER_AGGREGATE },
+    { "weighted", QUALIFIER_AGGREGATE }, { "balanced", QUALIFIER_AGGREGATE },
 };
 
 /* What a sentence may be about. */
@@ -37,34 +35,29 @@ static const char *const measures[] = {
     "reward",   "return", "bleu", "map",   "iou",       "dice",
 };
 
-static bool is_blank(char c)
-{
-    return c == ' ' || c == '\t';
-}
-
 static bool is_word(struct str text, const char *word)
 {
     return strlen(word) == text.len && strncasecmp(word, text.ptr, text.len) == 0;
 }
 
-/* HEADED_NOT: it is any other word. "valid_0" is "valid". */
-static enum headed heading_of(struct str word)
+/* QUALIFIER_NONE: it is any other word. "valid_0" is "valid". */
+static enum qualifier heading_of(struct str word)
 {
     while (word.len > 0 && strchr("._0123456789", word.ptr[word.len - 1]) != NULL) {
         word.len--;
     }
     for (size_t i = 0; i < ARRAY_LEN(headings) && word.len > 2; i++) {
         if (is_word(word, headings[i].word)) {
-            return headings[i].headed;
+            return headings[i].qualifier;
         }
     }
-    return HEADED_NOT;
+    return QUALIFIER_NONE;
 }
 
 /* The last word of the text, without the blanks behind it; empty: it ends otherwise. */
 static struct str last_word(struct str text)
 {
-    while (text.len > 0 && is_blank(text.ptr[text.len - 1])) {
+    while (text.len > 0 && metric_is_blank(text.ptr[text.len - 1])) {
         text.len--;
     }
     size_t begin = text.len;
@@ -87,24 +80,26 @@ static bool is_of_fold(struct str before)
     return false;
 }
 
-enum headed metric_headed(const struct metric_pair *pair, size_t *bytes_out)
+enum qualifier pair_qualifier(const struct metric_pair *pair, size_t *bytes_out)
 {
     struct str rest = pair->before;
-    enum headed headed = HEADED_NOT;
+    enum qualifier qualifier = QUALIFIER_NONE;
     for (size_t words = 0; words < HEADING_WORDS_MAX; words++) {
         bool joined = rest.len > 0 && strchr(" \t-", rest.ptr[rest.len - 1]) != NULL;
         rest.len -= joined && rest.ptr[rest.len - 1] == '-'; /* of a preset */
         struct str word = joined ? last_word(rest) : (struct str){ 0 };
-        enum headed by = heading_of(word);
-        if (by == HEADED_NOT) {
+        enum qualifier by = heading_of(word);
+        if (by == QUALIFIER_NONE) {
             break;
         }
-        headed = headed == HEADED_NOT || headed == HEADED_OTHERWISE ? by : headed;
+        qualifier = qualifier == QUALIFIER_NONE || qualifier == QUALIFIER_AGGREGATE
+                        ? by
+                        : qualifier;
         rest.len = (size_t)(word.ptr - rest.ptr);
     }
     *bytes_out = pair->before.len - rest.len;
-    *bytes_out = headed == HEADED_NOT ? 0 : *bytes_out;
-    return headed == HEADED_NOT && is_of_fold(rest) ? HEADED_FOLD : headed;
+    *bytes_out = qualifier == QUALIFIER_NONE ? 0 : *bytes_out;
+    return qualifier == QUALIFIER_NONE && is_of_fold(rest) ? QUALIFIER_FOLD : qualifier;
 }
 
 static bool is_measure(struct str word)
@@ -124,7 +119,7 @@ static bool is_preposition(struct str word)
 }
 
 /* "score is: 0.5" */
-static void mend_verb(struct metric_pair *pair)
+static void skip_verb(struct metric_pair *pair)
 {
     struct str word = last_word(pair->before);
     if ((is_word(pair->name, "is") || is_word(pair->name, "was")) && word.len > 0) {
@@ -133,17 +128,18 @@ static void mend_verb(struct metric_pair *pair)
     }
 }
 
-void metric_mend_sentence(struct metric_pair *pair)
+void pair_rename_from_sentence(struct metric_pair *pair)
 {
-    mend_verb(pair);
+    skip_verb(pair);
     struct str text = pair->before;
-    if (text.len < 6 || text.len > SENTENCE_MAX || !is_blank(text.ptr[text.len - 1])) {
+    if (text.len < 6 || text.len > SENTENCE_MAX
+        || !metric_is_blank(text.ptr[text.len - 1])) {
         return;
     }
     struct str last = { 0 };
     for (size_t at = 0; at < text.len;) {
         size_t begin = at;
-        while (at < text.len && !is_blank(text.ptr[at])) {
+        while (at < text.len && !metric_is_blank(text.ptr[at])) {
             at++;
         }
         struct str word = str_sub(text, begin, at - begin);
@@ -153,7 +149,7 @@ void metric_mend_sentence(struct metric_pair *pair)
             return;
         }
         last = word;
-        while (at < text.len && is_blank(text.ptr[at])) {
+        while (at < text.len && metric_is_blank(text.ptr[at])) {
             at++;
         }
     }

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* chars.c – what looks like a word in a program's output, in any script. Pure.
+/* chars.c – character classes for names in a program's output, in any script. Pure.
  *
- * Owns a rough table of what is no letter beyond ASCII. It decides where a name on a
- * line begins and ends, not whether a name can be stored (core/entry.h): lines come too
- * fast for the exact answer of a regular expression. */
-#include "agent/metrics/state/scan.h"
+ * A rough table of non-ASCII symbols decides where a name begins and ends, because a
+ * regular expression would be too slow. Whether a name can be stored is decided by
+ * core/entry.h. */
+#include "agent/metrics/state/chars.h"
+
+#include <string.h>
 
 #include "base/json.h"
+#include "base/mem.h"
 
 /* Marks, symbols, spaces and pictures; in order. */
 static const struct {

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* columns.c – tables on the output: a line of names, and numbers below them, as
- * R prints its vectors and frames, and many a training its epochs. Pure.
+/* columns.c – finds pairs in printed tables, such as R's vectors and data frames: a
+ * header line with rows of numbers below it. Pure.
  *
- * Owns the line that may be a header. Such a table counts only if it has a column that
- * the sweep file means, or one of steps: what stands above numbers is mostly prose. */
-#include "agent/metrics/state/scan.h"
+ * A line above numbers is usually prose, so a table is accepted only if one of its
+ * columns is a step or a metric of the sweep file. */
+#include "agent/metrics/tokenize/columns.h"
 
 #include <string.h>
+
+#include "agent/metrics/state/wanted.h"
+#include "agent/metrics/tokenize/number.h"
 
 /* Longer lines are no headers. */
 #define HEADER_BYTES_MAX 1000u
@@ -17,11 +20,6 @@ struct cells {
     size_t len;
 };
 
-static bool is_blank(char c)
-{
-    return c == ' ' || c == '\t';
-}
-
 /* Whether a cell ends here: at a tab, or so many blanks. */
 static bool is_gap(struct str line, size_t at, size_t blanks)
 {
@@ -29,7 +27,7 @@ static bool is_gap(struct str line, size_t at, size_t blanks)
         return true;
     }
     for (size_t i = 0; i < blanks; i++) {
-        if (at + i < line.len && !is_blank(line.ptr[at + i])) {
+        if (at + i < line.len && !metric_is_blank(line.ptr[at + i])) {
             return false;
         }
     }
@@ -40,7 +38,7 @@ static void split(struct str line, size_t blanks, struct cells *out)
 {
     out->len = 0;
     for (size_t at = 0; at < line.len && out->len < COLUMNS_MAX;) {
-        while (at < line.len && is_blank(line.ptr[at])) {
+        while (at < line.len && metric_is_blank(line.ptr[at])) {
             at++;
         }
         size_t begin = at;
@@ -66,7 +64,7 @@ static bool names_of(struct str header, size_t len, struct cells *names)
     return false;
 }
 
-static bool is_meant(const struct metric_names *names, struct str column)
+static bool is_wanted_column(const struct metric_names *names, struct str column)
 {
     struct metric_pair pair = { .name = column };
     return metric_step_rank(column) < STEP_NONE || metric_is_wanted(names, &pair);
@@ -75,7 +73,7 @@ static bool is_meant(const struct metric_names *names, struct str column)
 static bool is_table(const struct metric_names *names, const struct cells *columns)
 {
     for (size_t i = 0; i < columns->len; i++) {
-        if (is_meant(names, columns->at[i])) {
+        if (is_wanted_column(names, columns->at[i])) {
             return true;
         }
     }
@@ -105,7 +103,7 @@ bool metric_is_header(struct str line)
     return text.len == 0 || strchr("+-.0123456789", text.ptr[0]) == NULL;
 }
 
-void scan_columns(struct line_scan *scan, struct str line)
+void tokenize_columns(struct line_scan *scan, struct str line)
 {
     struct strbuf *header = &scan->names->header;
     struct str text = str_trim(line);

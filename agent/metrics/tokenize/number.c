@@ -1,25 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* number.c – the number that a program printed, in whole or not at all. Pure.
+/* number.c – parses a printed number completely or not at all. Pure.
  *
- * Owns where it ends, and what may stand behind it: a unit, a bracket, but no further
- * part of it. Knows who tells what commas and dots mean (core/table/number.h). Does not
- * know: names.
- *
- * Nearly all numbers are digits with a dot; they take the short way. */
-#include "agent/metrics/state/scan.h"
+ * A unit or a bracket may follow it. Plain digits with a dot take a fast path; other
+ * uses of commas and dots are resolved by core/table/number.h. */
+#include "agent/metrics/tokenize/number.h"
 
 #include <string.h>
 
+#include "agent/metrics/state/chars.h"
 #include "base/num.h"
 #include "core/table/number.h"
 
 /* Longer ones are no numbers. */
 #define NUMBER_BYTES_MAX 64
-
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
 
 static bool is_letter(char c)
 {
@@ -49,9 +42,10 @@ static size_t parting_len(struct str text, size_t at)
         struct str sign = str_from(signs[i]);
         if (str_starts(rest, sign)) {
             at = sign.len;
-            bool three = is_digit(char_at(rest, at)) && is_digit(char_at(rest, at + 1))
-                         && is_digit(char_at(rest, at + 2));
-            return three && !is_digit(char_at(rest, at + 3)) ? at : 0;
+            bool three = metric_is_digit(char_at(rest, at))
+                         && metric_is_digit(char_at(rest, at + 1))
+                         && metric_is_digit(char_at(rest, at + 2));
+            return three && !metric_is_digit(char_at(rest, at + 3)) ? at : 0;
         }
     }
     return 0;
@@ -60,11 +54,12 @@ static size_t parting_len(struct str text, size_t at)
 /* "12 345,67" is one number, but "3 123", "3 123.4" and "3 100,000" may be two. */
 static bool is_parted_by_blank(struct str text, size_t at)
 {
-    while (char_at(text, at) == ' ' && is_digit(char_at(text, at + 1))
-           && is_digit(char_at(text, at + 2)) && is_digit(char_at(text, at + 3))) {
+    while (char_at(text, at) == ' ' && metric_is_digit(char_at(text, at + 1))
+           && metric_is_digit(char_at(text, at + 2))
+           && metric_is_digit(char_at(text, at + 3))) {
         at += 4;
         size_t end = at + 1;
-        while (is_digit(char_at(text, end))) {
+        while (metric_is_digit(char_at(text, end))) {
             end++;
         }
         if (char_at(text, at) == ',') {
@@ -82,7 +77,7 @@ static bool is_ratio(struct str text, size_t slash)
         at++;
     }
     size_t digits = at;
-    while (is_digit(char_at(text, at))) {
+    while (metric_is_digit(char_at(text, at))) {
         at++;
     }
     return at > digits && char_at(text, at) != '/' && !is_letter(char_at(text, at));
@@ -112,13 +107,13 @@ static bool is_end(struct str text, size_t at)
     case '%':
         return !is_progress(text, at + 1);
     case '.':
-        return !is_digit(next) && !is_letter(next);
+        return !metric_is_digit(next) && !is_letter(next);
     case '\'': /* 1'234 */
-        return !is_digit(next);
+        return !metric_is_digit(next);
     case '/':
         return is_ratio(text, at);
     case '+': /* 0.25+0.01, 0.25+/-0.01: the deviation */
-        return is_digit(next) || next == '/';
+        return metric_is_digit(next) || next == '/';
     default:
         return (unsigned char)c >= 0x80 ? parting_len(text, at) == 0
                                         : c == '\0' || strchr(" \t,;|()[]{}<>\"*!", c);
@@ -156,9 +151,9 @@ static size_t unit_len(struct str text, size_t at)
 /* Behind the last of the digits and the marks between them. */
 static size_t digits_end(struct str text, size_t at)
 {
-    while (is_digit(char_at(text, at))
+    while (metric_is_digit(char_at(text, at))
            || ((char_at(text, at) == '.' || char_at(text, at) == ',')
-               && is_digit(char_at(text, at + 1)))) {
+               && metric_is_digit(char_at(text, at + 1)))) {
         at++;
     }
     return at;
@@ -172,7 +167,7 @@ static size_t exponent_end(struct str text, size_t at)
     }
     digits += char_at(text, digits) == '-' || char_at(text, digits) == '+';
     size_t end = digits;
-    while (is_digit(char_at(text, end))) {
+    while (metric_is_digit(char_at(text, end))) {
         end++;
     }
     return end > digits ? end : at;
@@ -199,7 +194,7 @@ read_marked(struct str text, struct str digits, char *decimal, struct number *ou
     }
     enum cell_is is = cell_says(str_sub(text, 0, out->len), decimal, &out->value);
     return is == CELL_NUMBER    ? NUMBER_READ
-           : is == CELL_UNCLEAR ? NUMBER_UNCLEAR
+           : is == CELL_UNCLEAR ? NUMBER_AMBIGUOUS
                                 : NUMBER_NONE;
 }
 
@@ -227,9 +222,9 @@ static bool read_plain(struct str text, size_t at, double *value_out, size_t *en
     int64_t digits = 0;
     for (; at < text.len && at - from < ARRAY_LEN(scales); at++) {
         char c = text.ptr[at];
-        if (is_digit(c)) {
+        if (metric_is_digit(c)) {
             digits = digits * 10 + (c - '0');
-        } else if (c == '.' && dot == 0 && is_digit(char_at(text, at + 1))) {
+        } else if (c == '.' && dot == 0 && metric_is_digit(char_at(text, at + 1))) {
             dot = at + 1;
         } else {
             break;
@@ -238,8 +233,8 @@ static bool read_plain(struct str text, size_t at, double *value_out, size_t *en
     char c = char_at(text, at);
     *end_out = at;
     *value_out = (double)digits / scales[dot > 0 ? at - dot : 0];
-    return at > from && !is_digit(c) && c != '.' && c != 'e' && c != 'E'
-           && (c != ',' || !is_digit(char_at(text, at + 1)));
+    return at > from && !metric_is_digit(c) && c != '.' && c != 'e' && c != 'E'
+           && (c != ',' || !metric_is_digit(char_at(text, at + 1)));
 }
 
 /* Exponents, many digits, and marks for thousands. */
@@ -279,8 +274,8 @@ read_parted(struct str text, size_t sign, char *decimal, struct number *out)
     while (len < sizeof joined && at < text.len) {
         size_t skip = len > sign ? parting_len(text, at) : 0;
         skip = skip == 0 && len > sign && is_parted_by_blank(text, at) ? 1 : skip;
-        if (skip == 0 && at >= sign && !is_digit(text.ptr[at]) && text.ptr[at] != ','
-            && text.ptr[at] != '.') {
+        if (skip == 0 && at >= sign && !metric_is_digit(text.ptr[at])
+            && text.ptr[at] != ',' && text.ptr[at] != '.') {
             break;
         }
         parted += skip;

@@ -1,16 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pairs.c – names and their numbers on a line, as people write them. Pure.
+/* pairs.c – finds NAME=VALUE and NAME: VALUE on a line. Pure.
  *
- * Owns: where a name begins, and what may stand between it and its number. Knows: what
- * a number is (metric_number.c). Does not know: what a pair is called in the end
- * (metric_called.c).
- *
- * Most lines hold no metric, so a line is first searched for '=' and ':' (memchr); only
- * what stands around one is looked at closely. */
-#include "agent/metrics/state/scan.h"
+ * Most lines have no metric, so a line is first searched for '=' and ':' (memchr), and
+ * only the text around them is parsed. */
+#include "agent/metrics/tokenize/pairs.h"
 
 #include <math.h>
 #include <string.h>
+
+#include "agent/metrics/tokenize/number.h"
 
 /* A name in quotes or a parenthesis behind it is looked for so far. */
 #define QUOTED_MAX 300u
@@ -22,14 +20,9 @@ struct place {
     bool quoted;
 };
 
-static bool is_blank(char c)
-{
-    return c == ' ' || c == '\t';
-}
-
 static size_t skip_blanks(struct str line, size_t at)
 {
-    while (at < line.len && is_blank(line.ptr[at])) {
+    while (at < line.len && metric_is_blank(line.ptr[at])) {
         at++;
     }
     return at;
@@ -37,10 +30,22 @@ static size_t skip_blanks(struct str line, size_t at)
 
 static size_t skip_blanks_back(struct str line, size_t end)
 {
-    while (end > 0 && is_blank(line.ptr[end - 1])) {
+    while (end > 0 && metric_is_blank(line.ptr[end - 1])) {
         end--;
     }
     return end;
+}
+
+/* Warns about the first ambiguous number of an attempt. */
+static void warn_ambiguous(struct line_scan *scan, struct str number)
+{
+    if (!scan->names->has_unclear) {
+        scan->names->has_unclear = true;
+        metric_names_remark(
+            scan->names, mem_printf("'%.*s' is not read as a metric: its comma may be "
+                                    "a decimal one or part thousands",
+                                    STR_ARG(number)));
+    }
 }
 
 /* ---- names ------------------------------------------------------------------------
@@ -124,7 +129,7 @@ static bool name_before(struct place *place, size_t sep)
     place->end = end;
     return begin < end && metric_is_name_first(line.ptr[begin])
            && (begin == 0 || (unsigned char)line.ptr[begin - 1] >= 0x80
-               || is_blank(line.ptr[begin - 1])
+               || metric_is_blank(line.ptr[begin - 1])
                || strchr(",;:|([{<>*\"'", line.ptr[begin - 1]) != NULL);
 }
 
@@ -204,16 +209,16 @@ static bool read_number(struct line_scan *scan,
     struct str inner = wrapped > 0 ? str_sub(text, wrapped, text.len) : text;
     struct number number = { 0 };
     enum number_is is = metric_number(inner, &scan->names->decimal, &number);
-    if (is == NUMBER_UNCLEAR && metric_step_rank(name) < STEP_NONE) {
+    if (is == NUMBER_AMBIGUOUS && metric_step_rank(name) < STEP_NONE) {
         char decimal = '.'; /* steps are whole */
         is = metric_number(inner, &decimal, &number);
-    } else if (is == NUMBER_UNCLEAR) {
-        scan_unclear(scan, str_sub(inner, 0, number.len));
+    } else if (is == NUMBER_AMBIGUOUS) {
+        warn_ambiguous(scan, str_sub(inner, 0, number.len));
     }
     *out = (struct behind){ .value = is == NUMBER_READ ? number.value : (double)NAN,
                             .len = wrapped + number.len,
                             .text = str_sub(inner, 0, number.len),
-                            .unclear = is == NUMBER_UNCLEAR };
+                            .unclear = is == NUMBER_AMBIGUOUS };
     if (closed) {
         char close = text.ptr[0] == '[' ? ']' : '\'';
         return is != NUMBER_NONE && out->len < text.len && text.ptr[out->len] == close;
@@ -283,7 +288,7 @@ static bool is_list(struct str line, size_t at)
         }
         more++;
     }
-    return more >= 2 && (at >= line.len || is_blank(line.ptr[at]));
+    return more >= 2 && (at >= line.len || metric_is_blank(line.ptr[at]));
 }
 
 /* The pair around `sep`, if there is one; where to go on. */
@@ -324,7 +329,7 @@ static void take_cell(struct line_scan *scan, struct str line, size_t from, size
 {
     size_t end = skip_blanks_back(line, to);
     size_t number = end;
-    while (number > from && !is_blank(line.ptr[number - 1])) {
+    while (number > from && !metric_is_blank(line.ptr[number - 1])) {
         number--;
     }
     struct place place = { .line = line };
@@ -365,7 +370,7 @@ static void take_wide_colons(struct line_scan *scan, struct str line)
     }
 }
 
-void scan_line_pairs(struct line_scan *scan, struct str line)
+void tokenize_pairs(struct line_scan *scan, struct str line)
 {
     size_t equals = find_from(line, '=', 0);
     size_t colon = find_from(line, ':', 0);

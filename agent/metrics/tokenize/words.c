@@ -1,29 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* words.c – lines of words and numbers without a sign between them: "Epoch 3
- * train loss 0.41 val loss 0.52", "score 0.96". Pure.
+/* words.c – finds pairs without a separator: "Epoch 3 train loss 0.41 val loss 0.52",
+ * "score 0.96". Pure.
  *
- * Sentences look the same, so such a line is believed only if it names a step or what
- * the sweep file means, and if nothing else stands on it but what a logger puts before.
- */
-#include "agent/metrics/state/scan.h"
+ * Prose looks the same, so such a line is accepted only if it names a step or a metric
+ * of the sweep file, and has nothing else on it but a logger's prefix. */
+#include "agent/metrics/tokenize/words.h"
 
 #include <string.h>
+
+#include "agent/metrics/state/wanted.h"
+#include "agent/metrics/tokenize/number.h"
 
 /* Words before a number, of which the last ones may be its name. */
 #define WORDS_MAX 5u
 
-static bool is_blank(char c)
-{
-    return c == ' ' || c == '\t';
-}
-
 static struct str next_token(struct str line, size_t *at)
 {
-    while (*at < line.len && is_blank(line.ptr[*at])) {
+    while (*at < line.len && metric_is_blank(line.ptr[*at])) {
         *at += 1;
     }
     size_t begin = *at;
-    while (*at < line.len && !is_blank(line.ptr[*at])) {
+    while (*at < line.len && !metric_is_blank(line.ptr[*at])) {
         *at += 1;
     }
     return str_sub(line, begin, *at - begin);
@@ -88,7 +85,7 @@ static bool is_number(struct line_scan *scan, struct str token, double *out)
 static void skip_mean(struct str line, size_t *at)
 {
     size_t next = *at;
-    while (next < line.len && is_blank(line.ptr[next])) {
+    while (next < line.len && metric_is_blank(line.ptr[next])) {
         next++;
     }
     size_t end = next + str_chr(str_sub(line, next, line.len), ')');
@@ -109,7 +106,7 @@ static void push(struct line_scan *scan, struct str line, struct str name, doubl
     }
 }
 
-static bool is_believed(const struct metric_names *names)
+static bool is_plausible(const struct metric_names *names)
 {
     for (size_t i = 0; i < names->pairs.len; i++) {
         const struct metric_pair *pair = &names->pairs.ptr[i];
@@ -121,7 +118,7 @@ static bool is_believed(const struct metric_names *names)
     return false;
 }
 
-void scan_words(struct line_scan *scan, struct str line)
+void tokenize_words(struct line_scan *scan, struct str line)
 {
     size_t signed_len = scan->names->pairs.len; /* with a sign: "Epoch: [3]" */
     struct str name = { 0 };
@@ -141,7 +138,7 @@ void scan_words(struct line_scan *scan, struct str line)
             words = 0;
         }
     }
-    if (words > 0 || !is_believed(scan->names)) {
+    if (words > 0 || !is_plausible(scan->names)) {
         scan->names->pairs.len = signed_len;
     }
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_metric_shape.c – lines of a known shape give what the long way gives: random
  * sentences with random numbers, each read both ways. */
+#include "agent/metrics/metric_line.h"
 #include "agent/metrics/state/scan.h"
 #include "tests/lib/test.h"
 

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* shape_match.c – the fast path for a line that differs from an earlier one only in its
+ * numbers. It gives exactly the points that the full parse would. Pure. */
+#include "agent/metrics/shape_match.h"
+
+#include <string.h>
+
+#include "agent/metrics/emit/emit.h"
+#include "agent/metrics/tokenize/columns.h"
+#include "agent/metrics/tokenize/number.h"
+#include "base/num.h"
+
+/* The number that stands where the slot is; false: it is of another kind. */
+static bool read_slot(const struct line_scan *scan,
+                      const struct shape_slot *slot,
+                      struct str rest,
+                      char *decimal,
+                      struct number *out)
+{
+    if (slot->kind == SLOT_POINT || slot->kind == SLOT_STEP) {
+        char dot = '.';
+        int64_t whole = 0; /* the first fraction of a step changes what it is */
+        return metric_number(rest, slot->json ? &dot : decimal, out) == NUMBER_READ
+               && (slot->kind == SLOT_POINT
+                   || i64_from_f64(out->value, &whole) == ERR_OK
+                   || (scan->names->fractions & 1u << slot->rank) != 0);
+    }
+    int64_t value = 0;
+    for (out->len = 0; out->len < rest.len && metric_is_digit(rest.ptr[out->len]);
+         out->len++) {
+        value = value * 10 + (rest.ptr[out->len] - '0');
+        if (out->len == 17) {
+            return false;
+        }
+    }
+    out->value = (double)value;
+    return out->len > 0;
+}
+
+/* Whether the line is of the shape; its numbers. */
+static bool has_shape(const struct line_scan *scan,
+                      const struct line_shape *shape,
+                      struct str line,
+                      double *values)
+{
+    char decimal = scan->names->decimal;
+    size_t from = 0; /* in the shape's text */
+    size_t at = 0;
+    for (size_t i = 0; i < shape->len; i++) {
+        const struct shape_slot *slot = &shape->slots[i];
+        size_t same = slot->at - from;
+        struct number number = { 0 };
+        if (line.len - at < same
+            || memcmp(line.ptr + at, shape->text + from, same) != 0) {
+            return false;
+        }
+        at += same;
+        struct str rest = str_from_n(line.ptr + at, line.len - at);
+        if (!read_slot(scan, slot, rest, &decimal, &number)) {
+            return false;
+        }
+        values[i] = number.value;
+        at += number.len;
+        from = slot->at + slot->len;
+    }
+    bool same = line.len - at == shape->text_len - from
+                && memcmp(line.ptr + at, shape->text + from, line.len - at) == 0;
+    if (same) {
+        scan->names->decimal = decimal;
+    }
+    return same;
+}
+
+static void
+take_slots(struct line_scan *scan, const struct line_shape *shape, const double *values)
+{
+    for (size_t i = 0; i < shape->len; i++) {
+        const struct shape_slot *slot = &shape->slots[i];
+        if (slot->kind == SLOT_POINT) {
+            scan_entry(scan, slot->entry, values[i]);
+        } else if (slot->kind == SLOT_STEP) {
+            scan_pair(scan, slot->name, values[i]);
+        } else if (slot->kind == SLOT_STEP_BEFORE) {
+            scan_step(scan, slot->rank, (int64_t)values[i]);
+        }
+    }
+}
+
+bool scan_shape(struct line_scan *scan, struct str line)
+{
+    struct metric_names *names = scan->names;
+    for (size_t i = 0; i < names->shapes_len && line.len <= SHAPE_BYTES_MAX; i++) {
+        const struct line_shape *shape = &names->shapes[i];
+        double values[SHAPE_SLOTS_MAX];
+        if (shape->meant == names->meant && has_shape(scan, shape, line, values)) {
+            size_t from = scan->points->items.len;
+            if (!shape->has_pairs) {
+                tokenize_columns(scan, line); /* it may be a header */
+                return true;
+            }
+            take_slots(scan, shape, values);
+            scan_accumulate_step(scan);
+            scan_settle(scan, from);
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* shape_match.h – the fast path for lines of a known shape (name/shape_learn.h). */
+#ifndef AGENT_METRICS_SHAPE_MATCH_H
+#define AGENT_METRICS_SHAPE_MATCH_H
+
+#include "agent/metrics/state/scan.h"
+
+/* Emits the points of the line; false: its shape is unknown. */
+bool scan_shape(struct line_scan *scan, struct str line);
+
+#endif

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* columns.h – pairs from a row of numbers below a header line. */
+#ifndef AGENT_METRICS_TOKENIZE_COLUMNS_H
+#define AGENT_METRICS_TOKENIZE_COLUMNS_H
+
+#include "agent/metrics/state/scan.h"
+
+/* Adds the pairs of a row to names->pairs, or remembers a possible header. */
+void tokenize_columns(struct line_scan *scan, struct str line);
+/* Whether the line may be a header: it does not start with a number. */
+bool metric_is_header(struct str line);
+
+#endif

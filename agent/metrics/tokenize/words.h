@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* words.h – pairs without a separator: "train loss 0.41". */
+#ifndef AGENT_METRICS_TOKENIZE_WORDS_H
+#define AGENT_METRICS_TOKENIZE_WORDS_H
+
+#include "agent/metrics/state/scan.h"
+
+/* Adds them to names->pairs. */
+void tokenize_words(struct line_scan *scan, struct str line);
+
+#endif
