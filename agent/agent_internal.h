@@ -20,7 +20,7 @@
 #include "agent/metrics/metric_line.h"
 #include "agent/prepare/prepare.h"
 #include "agent/prepare/sweep_file.h"
-#include "agent/process/held_back.h"
+#include "agent/process/buffer_detect.h"
 #include "agent/process/helper_link.h"
 #include "agent/process/poller.h"
 #include "agent/process/scratch.h"

@@ -13,7 +13,7 @@
 #include "agent/agent.h"
 #include "agent/batch/job.h"
 #include "agent/batch/task.h"
-#include "agent/engine/life.h"
+#include "agent/engine/lifetime.h"
 #include "agent/identity.h"
 #include "agent/join/join.h"
 #include "base/assert.h"

@@ -7,7 +7,7 @@
 
 #include "base/json.h"
 #include "base/mem.h"
-#include "http/part.h"
+#include "http/range.h"
 #include "http/server_internal.h"
 
 /* Pieces in which the library asks for a stream's bytes. */

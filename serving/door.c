@@ -10,9 +10,9 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "proto/addresses.h"
 #include "proto/join_token.h"
-#include "proto/places.h"
-#include "proto/transport_near.h"
+#include "proto/transport_unix.h"
 #include "proto/transport_zmq.h"
 
 #define BACKLOG_BYTES ((size_t)64 * 1024 * 1024)

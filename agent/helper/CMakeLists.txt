@@ -4,7 +4,7 @@
 # runtime would have to survive fork without exec and the trial's memory limit, so the
 # helper is built plain there: same code, without instrumentation.
 add_executable(winnow-trial
-  container.c crew.c main.c memory.c payload.c server.c spawn.c srun.c subreaper.c tree.c
+  container.c idle_pool.c main.c memory.c payload.c server.c spawn.c srun.c subreaper.c tree.c
   verbs.c wire.c)
 # For clone flags, pidfds, close_range, SCM_RIGHTS with CLOEXEC, affinity: all Linux.
 target_compile_definitions(winnow-trial PRIVATE _GNU_SOURCE)

@@ -7,7 +7,7 @@
 #include <signal.h>
 #include <stdbool.h>
 
-#include "agent/helper/crew.h"
+#include "agent/helper/idle_pool.h"
 #include "agent/helper/protocol.h"
 
 /* What the server hands over. */

@@ -10,10 +10,10 @@
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/times.h"
+#include "proto/addresses.h"
 #include "proto/invites.h"
 #include "proto/join_token.h"
 #include "proto/keys.h"
-#include "proto/places.h"
 
 #define FOR_MS_DEFAULT ((int64_t)3600 * MS_PER_S)
 #define USES_DEFAULT   100u

@@ -10,7 +10,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
-#include "proto/transport_near.h"
+#include "proto/transport_unix.h"
 #include "proto/transport_zmq.h"
 
 /* An address that does not answer; the next one is tried. */

@@ -285,11 +285,11 @@ mutant(posted_answered_early coordinator/engine/trials/engine_posted.c
     engine_reply(effects, event->token, ERR_OK, mem_strdup("{}"));]==])
 
 # A batch system signals all processes of a job.
-mutant(job_signal_ignored agent/engine/core_doubt.c
+mutant(job_signal_ignored agent/engine/core_exit_grace.c
   [==[(ev->signalled || ev->unknown)]==]
   [==[(ev->unknown)]==])
 
-mutant(killed_job_believed agent/engine/core_doubt.c
+mutant(killed_job_believed agent/engine/core_exit_grace.c
   [==[return killed]==]
   [==[return false]==])
 

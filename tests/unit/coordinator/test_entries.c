@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "agent/metrics/metric_line.h"
-#include "agent/narrow.h"
+#include "agent/report_truncate.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "coordinator/peers/wire.h"

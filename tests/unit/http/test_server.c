@@ -15,7 +15,7 @@
 #include "base/num.h"
 #include "base/strbuf.h"
 #include "base/sys/fsx.h"
-#include "http/part.h"
+#include "http/range.h"
 #include "http/server.h"
 
 #define ANSWER_MAX ((size_t)16 * 1024 * 1024)

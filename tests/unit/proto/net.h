@@ -7,7 +7,7 @@
 #include "proto/keys.h"
 #include "proto/transport.h"
 #include "proto/transport_loop.h"
-#include "proto/transport_near.h"
+#include "proto/transport_unix.h"
 #include "proto/transport_zmq.h"
 #include "tests/lib/test.h"
 

@@ -6,7 +6,7 @@
 
 #include "base/mem.h"
 #include "proto/keys.h"
-#include "proto/transport_near.h"
+#include "proto/transport_unix.h"
 #include "serving/door.h"
 #include "serving/worker/line.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* part.c – see part.h. Knows the rules of RFC 9110 for one range of bytes. */
-#include "http/part.h"
+/* range.c – see part.h. Knows the rules of RFC 9110 for one range of bytes. */
+#include "http/range.h"
 
 #include <string.h>
 

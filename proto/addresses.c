@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* places.c – see places.h. Owns nothing. Knows this machine's interfaces, and which of
- * them lead to its own containers only. Does not know tokens.
+/* addresses.c – see places.h. Owns nothing. Knows this machine's interfaces, and which
+ * of them lead to its own containers only. Does not know tokens.
  *
  * _GNU_SOURCE for gethostname, IFF_UP and IFF_LOOPBACK. */
 #define _GNU_SOURCE
-#include "proto/places.h"
+#include "proto/addresses.h"
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>

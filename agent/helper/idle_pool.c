@@ -6,7 +6,7 @@
  * server then forks another who waits in his place, so that there are always at least
  * as many as are counted. Does not know messages.
  */
-#include "agent/helper/crew.h"
+#include "agent/helper/idle_pool.h"
 
 #include <stddef.h>
 #include <sys/mman.h>

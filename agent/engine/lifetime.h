@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* life.h – when an agent ends by itself: before its job does, and when nobody needs it.
+/* lifetime.h – when an agent ends by itself: before its job does, and when nobody needs
+ * it.
  *
  * A batch system kills what runs at the end of a job. So the agent takes nothing new
  * once a trial would not be finished by then, and lets what still runs save in time.
  * Pure. */
-#ifndef AGENT_ENGINE_LIFE_H
-#define AGENT_ENGINE_LIFE_H
+#ifndef AGENT_ENGINE_LIFETIME_H
+#define AGENT_ENGINE_LIFETIME_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* test_life.c – when an agent in a job stops taking trials, and when it ends. */
-#include "agent/engine/life.h"
+/* test_lifetime.c – when an agent in a job stops taking trials, and when it ends. */
+#include "agent/engine/lifetime.h"
 #include "tests/lib/test.h"
 
 /* A job of an hour, looked at after so many minutes. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* narrow.h – reports for coordinators of an earlier release. */
-#ifndef AGENT_NARROW_H
-#define AGENT_NARROW_H
+/* report_truncate.h – reports for coordinators of an earlier release. */
+#ifndef AGENT_REPORT_TRUNCATE_H
+#define AGENT_REPORT_TRUNCATE_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* held_back.c – see the header.
+/* buffer_detect.c – see the header.
  *
  * A buffer shows in two ways. It is written when it is full: whole blocks, which end
  * within a line, and then a silence. Or it is never full, and all comes when the
  * program ends. One value at the end is a result and no curve, so it says nothing.
  *
  * Owns these rules. Does not know where output comes from. */
-#include "agent/process/held_back.h"
+#include "agent/process/buffer_detect.h"
 
 #include <string.h>
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* crew.h - how subreapers that have no attempt any more get the next one.
+/* idle_pool.h - how subreapers that have no attempt any more get the next one.
  *
  * Forking one and letting it end is a good part of what a short program costs. So one
  * that has nothing left of its attempt waits for another for a while, and the server
  * forks only when nobody waits. */
-#ifndef AGENT_HELPER_CREW_H
-#define AGENT_HELPER_CREW_H
+#ifndef AGENT_HELPER_IDLE_POOL_H
+#define AGENT_HELPER_IDLE_POOL_H
 
 #include <stdatomic.h>
 #include <stdbool.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* transport_near.c – frames over a Unix socket.
+/* transport_unix.c – frames over a Unix socket.
  *
  * Owns: the connections, and what was read of the next frame.
  * Knows: a frame goes out as its length, in this machine's order, and its bytes. The
@@ -8,7 +8,7 @@
  * Does not know: what frames hold. */
 /* For struct ucred. */
 #define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier) */
-#include "proto/transport_near.h"
+#include "proto/transport_unix.h"
 
 #include <errno.h>
 #include <stddef.h>

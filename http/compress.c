@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pack.c – compresses answers for clients far away.
+/* compress.c – compresses answers for clients far away.
  * Knows which are worth it. It is the loop's thread that works here, so it takes the
  * fastest level and leaves very long answers alone. */
 #include <string.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* held_back.h – notices that a program keeps its output in a buffer of its own, by how
- * it arrives. Pure. */
-#ifndef AGENT_PROCESS_HELD_BACK_H
-#define AGENT_PROCESS_HELD_BACK_H
+/* buffer_detect.h – notices that a program keeps its output in a buffer of its own, by
+ * how it arrives. Pure. */
+#ifndef AGENT_PROCESS_BUFFER_DETECT_H
+#define AGENT_PROCESS_BUFFER_DETECT_H
 
 #include <stdbool.h>
 #include <stddef.h>

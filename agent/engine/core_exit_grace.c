@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* core_doubt.c – ends that may be a batch system's doing.
+/* core_exit_grace.c – ends that may be a batch system's doing.
  *
  * Who cancels, requeues or preempts a job signals all of its processes, and the order
  * is chance: a trial may be gone a moment before its agent hears of it. So such an end

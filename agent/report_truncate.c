@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* narrow.c – see narrow.h.
+/* report_truncate.c – see narrow.h.
  * Owns nothing. Knows the limits of release 0.1, whose numbers are ours, in bytes. Does
  * not know who is connected. */
-#include "agent/narrow.h"
+#include "agent/report_truncate.h"
 
 #include <stdio.h>
 #include <string.h>

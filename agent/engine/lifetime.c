@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* life.c – see life.h. Knows times only. */
-#include "agent/engine/life.h"
+/* lifetime.c – see life.h. Knows times only. */
+#include "agent/engine/lifetime.h"
 
 int64_t life_lead_ms(const struct life *life)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* places.h – where other machines reach a coordinator. */
-#ifndef PROTO_PLACES_H
-#define PROTO_PLACES_H
+/* addresses.h – where other machines reach a coordinator. */
+#ifndef PROTO_ADDRESSES_H
+#define PROTO_ADDRESSES_H
 
 #include "base/compiler.h"
 #include "base/err.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* part.h – which part of a file a request wants: readers that were cut off go on where
+/* range.h – which part of a file a request wants: readers that were cut off go on where
  * they were, and those who have it need none. Pure. */
-#ifndef HTTP_PART_H
-#define HTTP_PART_H
+#ifndef HTTP_RANGE_H
+#define HTTP_RANGE_H
 
 #include <stdint.h>
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* transport_near.h – transports between processes of one user on one machine: a Unix
+/* transport_unix.h – transports between processes of one user on one machine: a Unix
  * socket on the loop itself. For many small frames to and fro, whose way through the
  * threads and keys of transport_zmq.h would cost more than what is done with them. See
  * transport.h for the contract; user_id is NULL. */
-#ifndef PROTO_TRANSPORT_NEAR_H
-#define PROTO_TRANSPORT_NEAR_H
+#ifndef PROTO_TRANSPORT_UNIX_H
+#define PROTO_TRANSPORT_UNIX_H
 
 #include "base/compiler.h"
 #include "base/err.h"
