@@ -60,9 +60,9 @@ struct output {
     bool widened;          /* the pipe was made larger */
     bool cut;              /* its last line has no end */
     bool held_told;
-    struct held_back held; /* by the program */
-    int64_t read_ns;       /* when it was read last … */
-    unsigned quick;        /* … and how often in a row that was a moment ago */
+    struct buffer_detect held; /* by the program */
+    int64_t read_ns;           /* when it was read last … */
+    unsigned quick;            /* … and how often in a row that was a moment ago */
 };
 
 /* An attempt whose program is or was here; until the core forgets it. */
@@ -183,10 +183,10 @@ struct agent {
 
     struct depot *depot;
     uint64_t takings;       /* so far */
-    bool peer_counts_bytes; /* its coordinator is of an earlier release: narrow.h */
+    bool peer_counts_bytes; /* its coordinator is older: report_truncate.h */
     bool spool_failed;      /* said once: the spool cannot be written */
     bool idle_gpus_told;    /* trials leave the job's GPUs idle */
-    bool held_back_told;    /* programs hold their output back */
+    bool buffering_warned;  /* programs hold their output back */
     bool leaving;           /* an end without waiting was asked for */
     atomic_bool hurry;      /* what runs on the pool is to end soon */
 
@@ -251,7 +251,7 @@ agent_restore(struct agent *agent, uint64_t depot_bytes_max, struct err *err) MU
 enum err_code
 work_dir_link(struct agent *agent, char **bin_out, struct err *err) MUST_USE;
 /* Makes the work-dir again if somebody removed it or a part of it. */
-void work_dir_mend(struct agent *agent);
+void work_dir_repair(struct agent *agent);
 /* Call about twice a second: repairs the work-dir of trials, refreshes claims. */
 void work_dir_upkeep(struct agent *agent);
 /* The start has failed: true if removed files explain that, and it may be repeated. */

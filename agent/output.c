@@ -40,7 +40,7 @@
 #define PIPE_FULL_BYTES (OUTPUT_BUF_BYTES / 4 * 3)
 
 /* What is said of a program that holds its output back. */
-#define HELD_BACK_ADVICE                                                               \
+#define BUFFERING_ADVICE                                                               \
     "early stopping and progress come too late; let it flush its output after each "   \
     "line, see \"Output that comes late\" in docs/reference/metrics.md"
 
@@ -67,15 +67,15 @@ static int64_t ran_ms(const struct trial *trial)
 }
 
 /* In the log each time; to the agent's owner once, since all trials do it. */
-static void tell_held_back(struct trial *trial, const char *what)
+static void warn_buffering(struct trial *trial, const char *what)
 {
     struct agent *agent = trial->agent;
-    AUTO_FREE char *text = mem_printf("%s: " HELD_BACK_ADVICE, what);
+    AUTO_FREE char *text = mem_printf("%s: " BUFFERING_ADVICE, what);
     log_say(trial, text);
-    if (!agent->held_back_told && agent->notice != NULL) {
+    if (!agent->buffering_warned && agent->notice != NULL) {
         agent->notice(agent->notice_ctx, AGENT_NOTICE_TRIALS, text);
     }
-    agent->held_back_told = true;
+    agent->buffering_warned = true;
 }
 
 /* ---- lines ------------------------------------------------------------------------
@@ -214,9 +214,10 @@ static bool output_drain(struct output *output, int reads)
                        "a small pipe works as well");
         }
         struct str bytes = str_from_n(buf, (size_t)n);
-        if (held_back_read(&output->held, bytes, ran_ms(trial)) && !output->held_told) {
+        if (buffer_detect_read(&output->held, bytes, ran_ms(trial))
+            && !output->held_told) {
             output->held_told = true;
-            tell_held_back(trial, "the program writes its output in blocks");
+            warn_buffering(trial, "the program writes its output in blocks");
         }
         chunk_read(output, bytes, time_ms);
         if ((size_t)n < OUTPUT_BUF_BYTES / 2) {
@@ -289,8 +290,8 @@ static void tell_found(struct trial *trial, uint64_t log_size_before)
 static void output_tell(struct output *output, uint64_t log_size_before)
 {
     struct trial *trial = output->trial;
-    held_back_points(&output->held, trial->points.items.ptr, trial->points.items.len,
-                     ran_ms(trial));
+    buffer_detect_points(&output->held, trial->points.items.ptr,
+                         trial->points.items.len, ran_ms(trial));
     tell_found(trial, log_size_before);
 }
 
@@ -362,14 +363,14 @@ static void tell_held_until_end(struct trial *trial)
     uint64_t before = trial->log.size;
     int64_t now_ms = ran_ms(trial);
     for (size_t i = 0; i < ARRAY_LEN(trial->outputs); i++) {
-        if (held_back_until_end(&trial->outputs[i].held, now_ms)) {
+        if (buffer_detect_until_end(&trial->outputs[i].held, now_ms)) {
             char span[NUM_TEXT_SIZE];
             times_format_span(now_ms, span);
             AUTO_FREE char *what = mem_printf(
                 "all values of '%s' came at the program's end, after %s, so they stood "
                 "in a buffer",
                 trial->outputs[i].held.name, span);
-            tell_held_back(trial, what);
+            warn_buffering(trial, what);
         }
     }
     tell_log(trial, before);
@@ -402,5 +403,5 @@ void output_fini(struct output *output)
         poller_remove(output->trial->agent->poller, &output->source);
     }
     strbuf_fini(&output->partial);
-    held_back_fini(&output->held);
+    buffer_detect_fini(&output->held);
 }

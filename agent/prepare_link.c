@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* prepare_link.c – what preparing asks of its agent.
- * Owns nothing. Knows the connection, the core and the sweeps' files. Does not know
- * what is prepared. */
+/* prepare_link.c – the callbacks through which agent/prepare reaches the agent's
+ * connection, core and sweep files. */
 #include "agent/agent_internal.h"
 #include "proto/wire/files.h"
 

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* publisher.c – see publisher.h.
+/* publisher.c – writes unacknowledged reports, logs and files to the shared directory.
  *
- * Owns: the marks up to which reports, logs and files are published; each bundle holds
- * only what came after them. Knows: that reports must not wait behind large files, so a
- * job writes its bundle first, and the next job may start while it copies files. Does
- * not know: whether anything was collected. The shared file system is only touched on
- * the thread pool. */
+ * Each bundle holds only what is new since the previous one. Reports must not wait for
+ * large files, so a job writes its bundle first, and the next job may start while it
+ * copies files. The shared file system is accessed only on the thread pool. */
 #include "agent/publisher.h"
 
 #include <errno.h>
@@ -231,7 +229,7 @@ static void find_new_log(void *ctx, const struct agent_log *log)
     search->found = search->found || log_from(search->publisher, log) < log->size;
 }
 
-static bool has_news(const struct publisher *publisher)
+static bool has_unpublished(const struct publisher *publisher)
 {
     const struct agent *agent = publisher->agent;
     struct log_search search = { .publisher = publisher };
@@ -379,14 +377,14 @@ void publisher_poll(struct publisher *publisher)
     }
     bool waited = !counts.ready || mono_before(publisher->alone_since, now);
     if (waited && !agent->closing && publisher->writing == 0 && is_due(publisher, now)
-        && has_news(publisher)) {
+        && has_unpublished(publisher)) {
         job_start(publisher);
     }
 }
 
 void publisher_finish(struct publisher *publisher)
 {
-    if (has_news(publisher)) {
+    if (has_unpublished(publisher)) {
         job_start(publisher);
     }
     publisher->agent->closing_parts += publisher->writing + publisher->copying;
@@ -395,12 +393,12 @@ void publisher_finish(struct publisher *publisher)
 bool publisher_has_results(const struct publisher *publisher)
 {
     const struct publisher unmarked = { .agent = publisher->agent };
-    return has_news(&unmarked);
+    return has_unpublished(&unmarked);
 }
 
 bool publisher_is_behind(const struct publisher *publisher)
 {
-    return has_news(publisher)
+    return has_unpublished(publisher)
            || (publisher->copying > 0 && publisher_has_results(publisher));
 }
 

@@ -2,9 +2,9 @@
 /* publisher.h – copies what the coordinator has not acknowledged into the shared
  * directory (proto/bundle.h), where the next coordinator collects it.
  *
- * It does so while the agent runs without a coordinator, not only when it exits, so
- * that neither SIGKILL nor the loss of the node takes finished trials along. The agent
- * keeps its own copy, and sends it if it connects again. */
+ * This happens whenever the agent runs without a coordinator, not only at exit, so that
+ * finished trials survive SIGKILL and the loss of the node. The agent keeps its own
+ * copy and sends it if it reconnects. */
 #ifndef AGENT_PUBLISHER_H
 #define AGENT_PUBLISHER_H
 

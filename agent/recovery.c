@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* recovery.c – see recovery.h. Owns the markers, and what an earlier process left in
- * attempts/. Does not know whether the coordinator still wants the files. */
+/* recovery.c – writes the markers in attempts/, and captures the files that an earlier
+ * agent process left there. */
 #include "agent/recovery.h"
 
 #include <fcntl.h>

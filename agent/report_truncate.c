@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* report_truncate.c – see narrow.h.
- * Owns nothing. Knows the limits of release 0.1, whose numbers are ours, in bytes. Does
- * not know who is connected. */
+/* report_truncate.c – truncates the strings of a report to the limits of release 0.1,
+ * which has the same limits as we do but counts bytes. */
 #include "agent/report_truncate.h"
 
 #include <stdio.h>
@@ -55,26 +54,26 @@ static bool cut_note(Winnow__Note *note)
            || name;
 }
 
-bool report_narrow(uint8_t **data, size_t *len)
+bool report_truncate(uint8_t **data, size_t *len)
 {
     struct codec_message message;
     struct codec_decoder *decoder = codec_decoder_create(MSG_FROM_AGENT);
-    bool narrowed = false;
+    bool truncated = false;
     if (codec_decode(decoder, *data, *len, &message, NULL) == ERR_OK
         && message.type == MSG_REPORT) {
         const Winnow__Report *report = message.env->report;
         for (size_t i = 0; i < report->n_names; i++) {
-            narrowed |= cut_name(report->names[i]);
+            truncated |= cut_name(report->names[i]);
         }
         for (size_t i = 0; i < report->n_notes; i++) {
-            narrowed |= cut_note(report->notes[i]);
+            truncated |= cut_note(report->notes[i]);
         }
     }
     uint8_t *cut_data = NULL;
-    if (narrowed && codec_pack(message.env, &cut_data, len, NULL) == ERR_OK) {
+    if (truncated && codec_pack(message.env, &cut_data, len, NULL) == ERR_OK) {
         mem_free(*data);
         *data = cut_data;
     }
     codec_decoder_destroy(decoder);
-    return narrowed;
+    return truncated;
 }

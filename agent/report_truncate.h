@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* report_truncate.h – reports for coordinators of an earlier release. */
+/* report_truncate.h – adapts reports for coordinators of an earlier release. */
 #ifndef AGENT_REPORT_TRUNCATE_H
 #define AGENT_REPORT_TRUNCATE_H
 
@@ -9,10 +9,10 @@
 
 #include "base/compiler.h"
 
-/* Makes a packed report one that a coordinator takes which counts bytes where we count
- * characters: it refuses a report as a whole, and then hears nothing more. Texts that
- * are too long are cut; a name keeps a mark of what was cut, so that two stay two.
- * Takes *data and gives it, or another, back. True: something was cut. */
-bool report_narrow(uint8_t **data, size_t *len) MUST_USE;
+/* A coordinator that counts bytes instead of characters rejects a report with too long
+ * a string, and all later ones. This truncates such strings; a name gets a hash suffix,
+ * so that distinct names stay distinct. May replace *data. True: something was
+ * truncated. */
+bool report_truncate(uint8_t **data, size_t *len) MUST_USE;
 
 #endif

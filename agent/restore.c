@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* restore.c – gives the core what an earlier process left in the work-dir.
- * Owns nothing. Knows spool, logs and depot. Does not know what becomes of them. */
+/* restore.c – loads the spool, logs and depot that an earlier agent process left in the
+ * work-dir into the core. */
 #include "agent/agent_internal.h"
 
 #include <string.h>

@@ -682,7 +682,7 @@ void trial_start(struct agent *agent, const struct agent_effect *effect)
         trial = trial_create(agent, effect, &start->run_id, start->revision);
     }
     prepare_leave(&trial->wait);
-    work_dir_mend(agent);
+    work_dir_repair(agent);
     if (!prepare_is_there(&agent->preparer, trial->sweep)) {
         struct start_failure failure = { .serial = trial->serial, .gone = true };
         vec_push(&agent->failures, failure);

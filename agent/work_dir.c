@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* work_dir.c – a work-dir that was removed while its agent runs: scratch file systems
- * are cleaned of what looks old.
- *
- * Owns nothing. Knows everything that the agent keeps in there by the calls of those
- * who own it. Does not know when it is looked at. */
+/* work_dir.c – recreates a work-dir that was removed while its agent runs, as happens
+ * when scratch file systems are purged of old files. */
 #include "agent/agent_internal.h"
 
 #include <errno.h>
@@ -65,7 +62,7 @@ static bool is_missing(const char *path)
 }
 
 /* If the lock went with its file, another agent may have taken the folder since. */
-static enum err_code lock_again(struct agent *agent, struct err *err)
+static enum err_code restore_lock(struct agent *agent, struct err *err)
 {
     AUTO_FREE char *path = fsx_path_join(agent->work_dir, "lock");
     AUTO_FREE char *owner = fsx_path_join(agent->work_dir, "owner");
@@ -83,7 +80,7 @@ static enum err_code lock_again(struct agent *agent, struct err *err)
     return code;
 }
 
-static enum err_code identity_again(const struct agent *agent, struct err *err)
+static enum err_code restore_identity(const struct agent *agent, struct err *err)
 {
     const struct agent_core_config *known = agent_core_identity(agent->core);
     enum err_code code =
@@ -95,7 +92,7 @@ static enum err_code identity_again(const struct agent *agent, struct err *err)
 }
 
 /* What programs of trials use by name. */
-static enum err_code tools_again(struct agent *agent, struct err *err)
+static enum err_code restore_tools(struct agent *agent, struct err *err)
 {
     enum err_code code = trial_socket_renew(agent, err);
     if (code != ERR_OK) {
@@ -128,7 +125,7 @@ static bool is_intact(const struct agent *agent)
     return !is_missing(link) && !is_missing(agent->socket_path);
 }
 
-static void trials_again(struct agent *agent)
+static void restore_trials(struct agent *agent)
 {
     size_t pos = 0;
     void *value = NULL;
@@ -150,19 +147,19 @@ static bool repair(struct agent *agent)
     if (is_intact(agent)) {
         return false;
     }
-    enum err_code code = lock_again(agent, &err);
+    enum err_code code = restore_lock(agent, &err);
     if (code == ERR_OK) {
-        code = identity_again(agent, &err);
+        code = restore_identity(agent, &err);
     }
     if (code == ERR_OK) {
         scratch_pool_renew(agent->scratch);
         preparations_drop_copies(&agent->preparer);
         spool_compact(agent->spool); /* writes all that it has into a new file */
-        trials_again(agent);
+        restore_trials(agent);
         code = depot_renew(agent->depot, &err);
     }
     if (code == ERR_OK) {
-        code = tools_again(agent, &err);
+        code = restore_tools(agent, &err);
     }
     if (code == ERR_OK) {
         log_warn("work_dir.gone", "path=%s action=made_again", agent->work_dir);
@@ -173,7 +170,7 @@ static bool repair(struct agent *agent)
     return code == ERR_OK;
 }
 
-void work_dir_mend(struct agent *agent)
+void work_dir_repair(struct agent *agent)
 {
     if (mono_diff_ms(clock_mono(), agent->dir_checked_at) >= CHECK_MS) {
         repair(agent);
@@ -184,7 +181,7 @@ void work_dir_upkeep(struct agent *agent)
 {
     struct mono now = clock_mono();
     if (map_u64_len(&agent->trials) > 0) {
-        work_dir_mend(agent);
+        work_dir_repair(agent);
     }
     if (mono_diff_ms(now, agent->claims_refreshed_at) >= CLAIM_REFRESH_MS) {
         agent->claims_refreshed_at = now;

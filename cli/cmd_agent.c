@@ -39,7 +39,7 @@
 #define TELL_MS_FIRST ((int64_t)10000)
 #define TELL_MS_MAX   ((int64_t)600000)
 /* Between two looks at how long it may go on. */
-#define LIFE_MS 500
+#define LIFETIME_MS 500
 /* The access file is read this often without a coordinator. With one, which may hang,
  * a few times a lease: thousands of agents may share the file server. */
 #define ACCESS_MS              ((int64_t)500)
@@ -67,15 +67,15 @@ struct work {
     struct mono told_at;
     int64_t tell_ms; /* until it is told again */
     bool closing;
-    struct life life;
-    enum life_verdict judged; /* what was said and done already */
-    uv_timer_t life_timer;
+    struct lifetime lifetime;
+    enum lifetime_verdict judged; /* what was said and done already */
+    uv_timer_t lifetime_timer;
 };
 
 static void on_closed(void *ctx)
 {
     struct work *work = ctx;
-    uv_close((uv_handle_t *)&work->life_timer, NULL);
+    uv_close((uv_handle_t *)&work->lifetime_timer, NULL);
     zmq_hub_unref(work->hub);
     end_signals_close(&work->signals);
 }
@@ -123,48 +123,49 @@ static bool must_stay(struct work *work, const struct agent_status *status)
 
 static void on_life(uv_timer_t *timer)
 {
-    static const char *const said[LIFE_NR] = {
-        [LIFE_DRAIN] =
+    static const char *const said[LIFETIME_NR] = {
+        [LIFETIME_DRAIN] =
             "another trial would not be finished when this job ends; taking none",
-        [LIFE_LEAVE] = "this job ends soon; trials save now and go on elsewhere",
-        [LIFE_IDLE] = "nothing to do for a while; ending",
+        [LIFETIME_EXIT] = "this job ends soon; trials save now and go on elsewhere",
+        [LIFETIME_IDLE] = "nothing to do for a while; ending",
     };
     struct work *work = timer->data;
     struct agent_status status;
     agent_status(work->agent, &status);
-    struct life_facts facts = { .now_ms = clock_mono().ns / NS_PER_MS,
-                                /* One may begin just before the next look. */
-                                .trial_ms =
-                                    status.trial_ms > 0 ? status.trial_ms + LIFE_MS : 0,
-                                .running = status.running };
-    enum life_verdict verdict = life_judge(&work->life, &facts);
+    struct lifetime_facts facts = { .now_ms = clock_mono().ns / NS_PER_MS,
+                                    /* One may begin just before the next look. */
+                                    .trial_ms = status.trial_ms > 0
+                                                    ? status.trial_ms + LIFETIME_MS
+                                                    : 0,
+                                    .running = status.running };
+    enum lifetime_verdict verdict = lifetime_decide(&work->lifetime, &facts);
     if (verdict <= work->judged || work->closing
-        || (verdict == LIFE_IDLE && must_stay(work, &status))) {
+        || (verdict == LIFETIME_IDLE && must_stay(work, &status))) {
         return;
     }
     work->judged = verdict;
     output_say("%s", said[verdict]);
-    agent_shutdown(work->agent,
-                   verdict == LIFE_DRAIN ? AGENT_SHUTDOWN_DRAIN : AGENT_SHUTDOWN_NOW);
+    agent_shutdown(work->agent, verdict == LIFETIME_DRAIN ? AGENT_SHUTDOWN_DRAIN
+                                                          : AGENT_SHUTDOWN_NOW);
 }
 
 static enum err_code
-life_begin(struct work *work, const struct opts *opts, struct err *err)
+lifetime_begin(struct work *work, const struct opts *opts, struct err *err)
 {
     int64_t left_ms = 0;
     struct opt_reader r = { .opts = opts, .err = err };
-    work->life.begun_ms = clock_mono().ns / NS_PER_MS;
+    work->lifetime.begun_ms = clock_mono().ns / NS_PER_MS;
     opt_duration_ms(&r, OPT_TIME, &left_ms);
-    opt_duration_ms(&r, OPT_IDLE_EXIT, &work->life.idle_exit_ms);
+    opt_duration_ms(&r, OPT_IDLE_EXIT, &work->lifetime.idle_exit_ms);
     left_ms = left_ms > 0 ? left_ms : job_left_ms();
-    work->life.ends_ms = left_ms > 0 ? work->life.begun_ms + left_ms : 0;
-    opt_duration_ms(&r, OPT_LEAD_TIME, &work->life.lead_ms);
-    if (left_ms > 0 && life_lead_ms(&work->life) < work->life.lead_ms) {
+    work->lifetime.ends_ms = left_ms > 0 ? work->lifetime.begun_ms + left_ms : 0;
+    opt_duration_ms(&r, OPT_LEAD_TIME, &work->lifetime.lead_ms);
+    if (left_ms > 0 && lifetime_lead_ms(&work->lifetime) < work->lifetime.lead_ms) {
         output_say(
             "--lead-time is more than half of the time that this job has; using half");
     }
-    if (r.code == ERR_OK && (left_ms > 0 || work->life.idle_exit_ms > 0)) {
-        uv_timer_start(&work->life_timer, on_life, LIFE_MS, LIFE_MS);
+    if (r.code == ERR_OK && (left_ms > 0 || work->lifetime.idle_exit_ms > 0)) {
+        uv_timer_start(&work->lifetime_timer, on_life, LIFETIME_MS, LIFETIME_MS);
     }
     return r.code;
 }
@@ -192,7 +193,7 @@ static void say_ready(struct work *work)
     struct agent_status status;
     agent_status(work->agent, &status);
     work->told = false;
-    joined_keep(&work->joined, output_say);
+    joined_save(&work->joined, output_say);
     output_say("connected to %s as %s, %u slots", work->endpoint, status.agent_id,
                (unsigned)status.slots);
 }
@@ -400,9 +401,9 @@ static void work_init(struct work *work)
     int status = uv_loop_init(&work->loop);
     ASSERT(status == 0);
     IGNORE_ERR(signal(SIGPIPE, SIG_IGN) == SIG_ERR, "cannot fail");
-    status = uv_timer_init(&work->loop, &work->life_timer);
+    status = uv_timer_init(&work->loop, &work->lifetime_timer);
     ASSERT(status == 0);
-    work->life_timer.data = work;
+    work->lifetime_timer.data = work;
     end_signals_init(&work->signals, &work->loop, false, on_signal, work);
 }
 
@@ -411,7 +412,7 @@ static int work_run(struct work *work, const struct opts *opts)
     struct err err = { 0 };
     int status = 0;
     work_init(work);
-    if (life_begin(work, opts, &err) != ERR_OK
+    if (lifetime_begin(work, opts, &err) != ERR_OK
         || make_agent(work, opts, &err) != ERR_OK) {
         status = output_fail(&err);
         on_closed(work);
@@ -445,10 +446,10 @@ static enum err_code
 join(struct work *work, const struct opts *opts, const char *token, struct err *err)
 {
     int64_t time_ms = 0;
-    struct joining joining = { .token = token,
-                               .connect = opts->values[OPT_CONNECT],
-                               .work_dir = work->work_dir,
-                               .warn = output_say };
+    struct join_config joining = { .token = token,
+                                   .connect = opts->values[OPT_CONNECT],
+                                   .work_dir = work->work_dir,
+                                   .warn = output_say };
     struct opt_reader r = { .opts = opts, .err = err };
     opt_duration_ms(&r, OPT_IDLE_EXIT, &joining.try_ms);
     opt_duration_ms(&r, OPT_TIME, &time_ms);
@@ -459,7 +460,7 @@ join(struct work *work, const struct opts *opts, const char *token, struct err *
         return err_set(err, ERR_USAGE, "--join gets a key of its own: leave out --key");
     }
     enum err_code code =
-        r.code == ERR_OK ? joining_run(&joining, &work->joined, err) : r.code;
+        r.code == ERR_OK ? join_run(&joining, &work->joined, err) : r.code;
     if (code == ERR_OK) {
         work->endpoint = mem_strdup(work->joined.endpoint);
         work->keys = work->joined.keys;
@@ -581,7 +582,7 @@ int cmd_agent(const struct opts *opts)
                                        : find_coordinator(&work, opts, &access, &err);
     int status = code == ERR_OK ? work_run(&work, opts) : output_fail(&err);
     if (code == ERR_OK) {
-        joined_keep(&work.joined, output_say);
+        joined_save(&work.joined, output_say);
     }
     if (folder == NULL) {
         retire_work_dir(&work);

@@ -125,9 +125,9 @@ static int print_invite(const struct serve *serve, const char *home)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     struct err err = { 0 };
-    struct invite_wish wish = { .home = home,
-                                .endpoint = coordinator_endpoint(serve->coordinator),
-                                .warn = output_say };
+    struct invite_request wish = { .home = home,
+                                   .endpoint = coordinator_endpoint(serve->coordinator),
+                                   .warn = output_say };
     return invite_print(&wish, &out, &err) == ERR_OK ? output_flush(&out)
                                                      : output_fail(&err);
 }

@@ -66,7 +66,8 @@ explain(const struct opts *opts, json_t **found_out, struct err *err)
         || ask_engine(&where, found, &now, err) != ERR_OK) {
         return err->code;
     }
-    AUTO_FREE char *job = look_is_held(look) ? NULL : waiting_coordinator_job(&where);
+    AUTO_FREE char *job =
+        look_is_held(look) ? NULL : wait_reason_coordinator_job(&where);
     if (job != NULL) {
         output_say("%s; the sweep continues when it runs", job);
     }

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cmd_invite.c – `winnow invite`: a token for agents of other machines.
- * Owns the usual length and number. Knows the keys folder of a home, and what a running
- * coordinator says of its address. Does not know who joins. */
+/* cmd_invite.c – `winnow invite`: prints a join token for agents on other machines. */
 #include "cli/io/cmd.h"
 
 #include "agent/join/invite.h"
@@ -12,7 +10,7 @@
 
 /* Where the coordinator of the home listens for holders of keys. */
 static enum err_code
-ask_endpoint(const struct where *where, json_t **out, struct err *err)
+query_endpoint(const struct where *where, json_t **out, struct err *err)
 {
     bool keys = false;
     enum err_code code = where_request(where, "ping", NULL, out, err);
@@ -42,20 +40,20 @@ ask_endpoint(const struct where *where, json_t **out, struct err *err)
 int cmd_invite(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
-    AUTO_JSON json_t *answer = NULL;
+    AUTO_JSON json_t *response = NULL;
     struct where where;
     struct err err = { 0 };
     where_resolve_home(opts, &where);
-    struct invite_wish wish = { .home = where.home,
-                                .address = opts->values[OPT_ADDRESS],
-                                .warn = output_say };
+    struct invite_request invite = { .home = where.home,
+                                     .address = opts->values[OPT_ADDRESS],
+                                     .warn = output_say };
     struct opt_reader r = { .opts = opts, .err = &err };
-    opt_duration_ms(&r, OPT_FOR, &wish.for_ms);
-    opt_u32(&r, OPT_USES, 1, &wish.uses);
-    if (r.code != ERR_OK || ask_endpoint(&where, &answer, &err) != ERR_OK) {
+    opt_duration_ms(&r, OPT_FOR, &invite.for_ms);
+    opt_u32(&r, OPT_USES, 1, &invite.uses);
+    if (r.code != ERR_OK || query_endpoint(&where, &response, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    wish.endpoint = json_text(answer, "listen");
-    return invite_print(&wish, &out, &err) == ERR_OK ? output_flush(&out)
-                                                     : output_fail(&err);
+    invite.endpoint = json_text(response, "listen");
+    return invite_print(&invite, &out, &err) == ERR_OK ? output_flush(&out)
+                                                       : output_fail(&err);
 }

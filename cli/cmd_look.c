@@ -271,7 +271,7 @@ int cmd_ls(const struct opts *opts)
     if (format == OUTPUT_TABLE) {
         struct where where;
         where_resolve(opts, &where);
-        waiting_show(&where, sweeps);
+        wait_reasons_add(&where, sweeps);
     }
     return print_rows(opts, format, sweeps, &ls_view);
 }

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* access.c – see access.h.
+/* access.c – access rules for requests without a token.
  *
- * Owns nothing. Knows what browsers let pages do: any page may send a GET, or a POST
- * with a plain type, to any address, and a page's own name may be made to mean
- * 127.0.0.1; but Host, Origin and Sec-Fetch-* are the browser's to write. Does not know
- * tokens, sockets or routes.
+ * A browser lets any page send a GET, or a POST with a simple content type, to any
+ * address (CSRF), and a page's host name may resolve to 127.0.0.1 (DNS rebinding). But
+ * pages cannot set Host, Origin and Sec-Fetch-*.
  *
  * _GNU_SOURCE for the parts of an IPv6 address, on old systems. */
 #define _GNU_SOURCE

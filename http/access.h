@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* access.h – whether a request that shows no token comes from this machine's own user,
- * and not from somebody else here or from a web page that the user has open. Pure. */
+/* access.h – decides whether a request without a token comes from the server's own
+ * user, rather than from another local user or from a web page that the user has open.
+ * Pure. */
 #ifndef HTTP_ACCESS_H
 #define HTTP_ACCESS_H
 
 #include <stdbool.h>
 
-/* What the request's head says; a header that is not there is NULL. */
+/* The request's headers; NULL: absent. */
 struct access_head {
     const char *method;
     const char *host;       /* Host */
@@ -28,11 +29,11 @@ enum access_verdict {
     ACCESS_NR
 };
 
-/* The first rule that the request breaks. `is_owner`: the other end of the connection
- * belongs to who may use this process's files anyway. */
+/* The first rule that the request breaks. `is_owner`: the peer is a user who can access
+ * this process's files anyway. */
 enum access_verdict access_check(const struct access_head *head, bool is_owner);
 
-/* One word for logs, and what to tell who asked: why, and what to do. Static. */
+/* A word for logs, and the message for the client. Static. */
 const char *access_name(enum access_verdict verdict);
 const char *access_reason(enum access_verdict verdict);
 

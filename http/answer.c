@@ -71,12 +71,12 @@ static void add_part_headers(struct MHD_Response *response,
 static struct part
 part_of(struct http_request *request, const char *etag, uint64_t file_len)
 {
-    const struct part_head head = {
+    const struct range_headers head = {
         .range = request->is_head ? NULL : http_request_header(request, "Range"),
         .if_range = http_request_header(request, "If-Range"),
         .if_none_match = http_request_header(request, "If-None-Match"),
     };
-    return part_wanted(&head, etag, file_len);
+    return range_select(&head, etag, file_len);
 }
 
 /* The file, or the part of it that the request asks for. */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* compress.c – compresses answers for clients far away.
- * Knows which are worth it. It is the loop's thread that works here, so it takes the
- * fastest level and leaves very long answers alone. */
+/* compress.c – compresses responses for remote clients. It runs on the loop's thread,
+ * so it uses the fastest level and skips very long responses. */
 #include <string.h>
 #include <zlib.h>
 

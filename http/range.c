@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* range.c – see part.h. Knows the rules of RFC 9110 for one range of bytes. */
+/* range.c – evaluates a single byte range and its preconditions (RFC 9110). */
 #include "http/range.h"
 
 #include <string.h>
@@ -49,7 +49,8 @@ static bool read_range(struct str text, uint64_t len, struct part *out)
     return true;
 }
 
-struct part part_wanted(const struct part_head *head, const char *tag, uint64_t len)
+struct part
+range_select(const struct range_headers *head, const char *tag, uint64_t len)
 {
     static const char unit[] = "bytes=";
     struct part part = { .status = 200, .len = len };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* range.h – which part of a file a request wants: readers that were cut off go on where
- * they were, and those who have it need none. Pure. */
+/* range.h – range and conditional requests, for resuming downloads and revalidating
+ * caches. Pure. */
 #ifndef HTTP_RANGE_H
 #define HTTP_RANGE_H
 
@@ -8,8 +8,8 @@
 
 #include "base/compiler.h"
 
-/* What a request's head says of it; NULL: nothing. */
-struct part_head {
+/* The request's headers; NULL: absent. */
+struct range_headers {
     const char *range;         /* Range */
     const char *if_range;      /* If-Range */
     const char *if_none_match; /* If-None-Match */
@@ -21,9 +21,9 @@ struct part {
     uint64_t offset, len;
 };
 
-/* Of a file with so many bytes, whose ETag is `tag` with its quotes. What is not
- * understood, or names several parts, is answered with the whole. */
+/* For a file of `len` bytes whose quoted ETag is `tag`. A malformed or multipart range
+ * selects the whole file. */
 struct part
-part_wanted(const struct part_head *head, const char *tag, uint64_t len) MUST_USE;
+range_select(const struct range_headers *head, const char *tag, uint64_t len) MUST_USE;
 
 #endif

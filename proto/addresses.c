@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* addresses.c – see places.h. Owns nothing. Knows this machine's interfaces, and which
- * of them lead to its own containers only. Does not know tokens.
+/* addresses.c – lists this machine's addresses, without those of container bridges.
  *
  * _GNU_SOURCE for gethostname, IFF_UP and IFF_LOOPBACK. */
 #define _GNU_SOURCE
@@ -19,13 +18,13 @@
 #include "proto/transport.h"
 
 /* Each is tried in turn, which takes seconds where packets are dropped. */
-#define ADDRESSES_MAX    3u
-#define PLACES_BYTES_MAX 1024
-#define HOST_BYTES_MAX   256
+#define ADDRESSES_MAX       3u
+#define ADDRESSES_BYTES_MAX 1024
+#define HOST_BYTES_MAX      256
 
 /* Bridges to containers and virtual machines: others have networks of the same
  * addresses. */
-static bool is_inner(const char *interface)
+static bool is_virtual_bridge(const char *interface)
 {
     static const char *const names[] = { "docker", "br-",  "veth", "virbr",
                                          "cni",    "cali", "lxc",  "flannel" };
@@ -43,7 +42,7 @@ static bool add_address(const struct ifaddrs *one, int family, struct strbuf *ou
     char text[INET6_ADDRSTRLEN];
     bool up = (one->ifa_flags & IFF_UP) != 0 && (one->ifa_flags & IFF_LOOPBACK) == 0;
     if (one->ifa_addr == NULL || one->ifa_addr->sa_family != family || !up
-        || is_inner(one->ifa_name)) {
+        || is_virtual_bridge(one->ifa_name)) {
         return false;
     }
     if (family == AF_INET) {
@@ -98,9 +97,9 @@ read_address(const char *address, const char *port, char **out, struct err *err)
 }
 
 enum err_code
-places_find(const char *endpoint, const char *address, char **out, struct err *err)
+addresses_find(const char *endpoint, const char *address, char **out, struct err *err)
 {
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(PLACES_BYTES_MAX);
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(ADDRESSES_BYTES_MAX);
     char host[HOST_BYTES_MAX] = "";
     const char *port = strrchr(endpoint, ':');
     if (address != NULL) {

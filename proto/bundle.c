@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* bundle.c – see bundle.h. Owns the names and the format: the line "winnow bundle 1
- * HOME_ID", then for each frame its length, its str_hash64 (8 bytes each, little
- * endian) and its bytes. An empty frame is the end. Does not know what frames hold. */
+/* bundle.c – names and format of bundles: the line "winnow bundle 1 HOME_ID", then for
+ * each frame its length, its str_hash64 (8 bytes each, little endian) and its bytes. An
+ * empty frame marks the end. */
 #include "proto/bundle.h"
 
 #include <inttypes.h>

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* connections.c – the open connections of a server's socket, and whose a message is.
- * Owns: what is known of each. Knows: that a descriptor has one connection at a time.
- * Does not know: sockets, which users are welcome. */
+/* connections.c – tracks the open connections of a server socket and their users, by
+ * descriptor. */
 #include "proto/connections.h"
 
 #include "base/mem.h"

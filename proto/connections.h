@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* connections.h – the open connections of a server's socket, and whose a message is.
- * Pure. Internal to proto.
+/* connections.h – maps a received message to its connection and user. Pure. Internal to
+ * proto.
  *
- * Messages name their connection by its descriptor only, and descriptors are used
- * again: a message of a closed connection may still wait while another user's new
- * connection has its descriptor. So every connection is also admitted under a number,
- * which its messages carry, and admissions and openings are counted together: what
- * was admitted before the descriptor's present connection opened came by an earlier
- * one. */
+ * A message identifies its connection only by descriptor, and descriptors are reused: a
+ * message of a closed connection may still be queued when another user's connection has
+ * that descriptor. So each admission gets a number, which the connection's messages
+ * carry, from the same counter as connection openings. A message whose number is older
+ * than the descriptor's current connection came from an earlier one. */
 #ifndef PROTO_CONNECTIONS_H
 #define PROTO_CONNECTIONS_H
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* host.c – hosts' names in endpoints.
- * Owns nothing. Knows the resolver. Does not know libzmq. */
+/* host.c – resolves host names in endpoints. */
 #include "proto/host.h"
 
 #include <arpa/inet.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* host.h – hosts' names in endpoints. libzmq listens on addresses and interfaces only,
- * and connects to the addresses of one family. */
+/* host.h – resolves host names in endpoints, because libzmq listens only on addresses
+ * and interfaces, and connects to only one address family. */
 #ifndef PROTO_HOST_H
 #define PROTO_HOST_H
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* invites.c – files of invites, and who they let in.
+/* invites.c – reads and writes the files in HOME/keys/invites, and admits agents.
  *
- * Owns: HOME/keys/invites. Knows: that the id follows from the key, so that one is
- * found without reading the others; that a use is counted on disk before the key is
- * admitted, so that a crash never lets in one too many. Does not know: connections. */
+ * An invite's id is derived from its key, so it is found without reading the others. A
+ * use is counted on disk before the key is admitted, so a crash never admits one agent
+ * too many. */
 #include "proto/invites.h"
 
 #include "base/mem.h"
@@ -151,24 +151,24 @@ bool invites_find(const char *keys_dir, const char *public_key, struct invite *o
 /* ---- joining ---- */
 
 /* What the guest's clock has to do with it; "" if nothing. */
-static void say_clock(const struct invite *invite,
-                      const struct invite_guest *guest,
-                      int64_t now_ms,
-                      struct strbuf *out)
+static void add_clock_note(const struct invite *invite,
+                           const struct invite_applicant *applicant,
+                           int64_t now_ms,
+                           struct strbuf *out)
 {
     char span[NUM_TEXT_SIZE];
-    if (guest->time_ms > 0 && guest->time_ms < invite->ends_ms) {
-        times_format_span(now_ms - guest->time_ms, span);
+    if (applicant->time_ms > 0 && applicant->time_ms < invite->ends_ms) {
+        times_format_span(now_ms - applicant->time_ms, span);
         strbuf_addf(out, " (the clock of the agent's machine is %s behind)", span);
     }
 }
 
 static enum err_code check(const struct invite *invite,
-                           const struct invite_guest *guest,
+                           const struct invite_applicant *applicant,
                            int64_t now_ms,
                            struct err *err)
 {
-    static const char again[] = "`winnow invite` at the coordinator prints a new one";
+    static const char remedy[] = "`winnow invite` at the coordinator prints a new one";
     char text[NUM_TEXT_SIZE];
     if (now_ms + CLOCK_MS < invite->made_ms) {
         times_format_span(invite->made_ms - now_ms, text);
@@ -176,27 +176,27 @@ static enum err_code check(const struct invite *invite,
             err, ERR_DENIED,
             "the clock of the coordinator's machine is %s behind the time at "
             "which this token was made: set it, or %s",
-            text, again);
+            text, remedy);
     }
     if (now_ms >= invite->ends_ms) {
         AUTO_STRBUF struct strbuf clock = STRBUF_INIT(ERR_MSG_SIZE);
         wall_format_iso((struct wall){ invite->ends_ms }, text);
-        say_clock(invite, guest, now_ms, &clock);
+        add_clock_note(invite, applicant, now_ms, &clock);
         return err_set(err, ERR_DENIED, "this token ended at %.16s UTC%s: %s", text,
-                       strbuf_cstr(&clock), again);
+                       strbuf_cstr(&clock), remedy);
     }
     if (invite->used >= invite->uses) {
         return err_set(err, ERR_DENIED,
                        "this token is used up: it let %llu agent%s join, its limit; %s",
                        (unsigned long long)invite->used, invite->used == 1 ? "" : "s",
-                       again);
+                       remedy);
     }
     return ERR_OK;
 }
 
 enum err_code invites_admit(const char *keys_dir,
                             const char *id,
-                            const struct invite_guest *guest,
+                            const struct invite_applicant *applicant,
                             int64_t now_ms,
                             char name_out[NAME_BYTES_MAX + 1],
                             struct err *err)
@@ -204,22 +204,23 @@ enum err_code invites_admit(const char *keys_dir,
     struct invite invite;
     char digits[7];
     AUTO_FREE char *path = invite_path(keys_dir, id);
-    if (!zmq_curve_text_is_key(guest->public_key)) {
+    if (!zmq_curve_text_is_key(applicant->public_key)) {
         return err_set(err, ERR_INVALID, "what wants to join has no key");
     }
-    hash_text(guest->public_key, digits, sizeof digits);
-    if (keys_name_free(keys_dir, guest->name, digits, guest->public_key, name_out)
+    hash_text(applicant->public_key, digits, sizeof digits);
+    if (keys_name_free(keys_dir, applicant->name, digits, applicant->public_key,
+                       name_out)
         == KEYS_NAME_OURS) {
         return ERR_OK;
     }
     if (!invite_read(path, &invite)) {
         return err_set(err, ERR_DENIED, "this token was taken back");
     }
-    enum err_code code = check(&invite, guest, now_ms, err);
+    enum err_code code = check(&invite, applicant, now_ms, err);
     if (code == ERR_OK) {
         invite.used++;
         code = invite_write(keys_dir, &invite, err);
     }
-    return code == ERR_OK ? keys_admit(keys_dir, name_out, guest->public_key, err)
+    return code == ERR_OK ? keys_admit(keys_dir, name_out, applicant->public_key, err)
                           : code;
 }

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* invites.h – which tokens let agents join a home, how long, and how many.
+/* invites.h – the join tokens of a home, with their expiry and use limits.
  *
- *   HOME/keys/invites/ID.invite   the public half of a token's key, when it was made,
- *                                 when it ends, how many may join and how many have
+ *   HOME/keys/invites/ID.invite   a token's public key, creation and expiry times,
+ *                                 use limit and use count
  *
- * Whoever joins gets a file in HOME/keys/agents like every key (proto/keys.h), which
- * stays when the invite has ended. Blocking. One process at a time lets agents join:
- * the holder of the home. */
+ * An agent that joins gets a file in HOME/keys/agents like any other key
+ * (proto/keys.h), which remains after the invite expires. Blocking. Only the process
+ * that holds the home admits agents. */
 #ifndef PROTO_INVITES_H
 #define PROTO_INVITES_H
 
@@ -32,23 +32,23 @@ struct invite {
 enum err_code
 invites_add(const char *keys_dir, struct invite *invite, struct err *err) MUST_USE;
 
-/* The invite of a token's key, ended or not: who holds the token may hear why it does
- * not let anybody in. False: there is none, or it is damaged. */
+/* Finds the invite of a token's key, even an expired one, so that its holder can learn
+ * why it is rejected. False: it is missing or corrupt. */
 bool invites_find(const char *keys_dir, const char *public_key, struct invite *out);
 
-/* Who wants to join. */
-struct invite_guest {
+/* An agent that asks to join. */
+struct invite_applicant {
     const char *name;       /* that it would like: its host's */
     const char *public_key; /* made by itself */
     int64_t time_ms;        /* its wall clock; 0: unknown */
 };
 
-/* Lets it join by invite `id`, and gives the name of its key, which is another than it
- * liked if that is taken. Repeating it gives the same name and uses nothing up.
- * ERR_DENIED: the invite has ended or is used up; ERR_INVALID: the key is none. */
+/* Admits it by invite `id`, and gives the name of its key, which differs from the
+ * requested one if that is taken. Idempotent. ERR_DENIED: the invite has expired or is
+ * used up; ERR_INVALID: malformed key. */
 enum err_code invites_admit(const char *keys_dir,
                             const char *id,
-                            const struct invite_guest *guest,
+                            const struct invite_applicant *applicant,
                             int64_t now_ms,
                             char name_out[NAME_BYTES_MAX + 1],
                             struct err *err) MUST_USE;

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* join_token.c – the token's bytes and their text.
- * Owns: nothing. Knows: the layout below. Does not know: who admits what.
+/* join_token.c – encodes and decodes join tokens.
  *
  *   format and length (1 byte each), secret (16), coordinator's public key (32),
- *   places (text), checksum of all before (4); as base64 of URLs without padding
+ *   addresses (text), checksum of the above (4); in base64url without padding
  *
- * The length tells a cut token from a mistyped one. */
+ * The length distinguishes a truncated token from a mistyped one. */
 #include "proto/join_token.h"
 
 #include "base/assert.h"
@@ -16,29 +15,29 @@
 #include <string.h>
 
 /* Tokens begin with 'w'. */
-#define FORMAT     0xc1
-#define HEAD_BYTES 2
-#define SUM_BYTES  4
-#define KEY_AT     (HEAD_BYTES + JOIN_SECRET_BYTES)
-#define PLACES_AT  (KEY_AT + ZMQ_CURVE_KEY_BYTES)
-#define BYTES_MAX  (PLACES_AT + JOIN_PLACES_BYTES_MAX + SUM_BYTES)
-#define VARIANT    sodium_base64_VARIANT_URLSAFE_NO_PADDING
+#define FORMAT       0xc1
+#define HEAD_BYTES   2
+#define SUM_BYTES    4
+#define KEY_AT       (HEAD_BYTES + JOIN_SECRET_BYTES)
+#define ADDRESSES_AT (KEY_AT + ZMQ_CURVE_KEY_BYTES)
+#define BYTES_MAX    (ADDRESSES_AT + JOIN_ADDRESSES_BYTES_MAX + SUM_BYTES)
+#define VARIANT      sodium_base64_VARIANT_URLSAFE_NO_PADDING
 
 static_assert(BYTES_MAX <= UINT8_MAX, "the length is one byte");
 
 enum err_code join_token_make(const char *coordinator_key,
-                              const char *places,
+                              const char *addresses,
                               struct join_token *out,
                               struct err *err)
 {
-    size_t len = strlen(places);
-    if (len > JOIN_PLACES_BYTES_MAX) {
-        return err_set(err, ERR_TOOBIG, "'%s' is too long for a token", places);
+    size_t len = strlen(addresses);
+    if (len > JOIN_ADDRESSES_BYTES_MAX) {
+        return err_set(err, ERR_TOOBIG, "'%s' is too long for a token", addresses);
     }
-    *out = (struct join_token){ .places = "" };
+    *out = (struct join_token){ .addresses = "" };
     randombytes_buf(out->secret, sizeof out->secret);
     memcpy(out->coordinator_key, coordinator_key, KEYS_TEXT_SIZE);
-    memcpy(out->places, places, len + 1);
+    memcpy(out->addresses, addresses, len + 1);
     return ERR_OK;
 }
 
@@ -52,13 +51,13 @@ static void checksum(const uint8_t *bytes, size_t len, uint8_t sum[SUM_BYTES])
 char *join_token_print(const struct join_token *token)
 {
     uint8_t bytes[BYTES_MAX];
-    size_t places_len = strlen(token->places);
-    size_t len = PLACES_AT + places_len;
+    size_t addresses_len = strlen(token->addresses);
+    size_t len = ADDRESSES_AT + addresses_len;
     bytes[0] = FORMAT;
     bytes[1] = (uint8_t)(len + SUM_BYTES);
     memcpy(bytes + HEAD_BYTES, token->secret, JOIN_SECRET_BYTES);
     zmq_curve_from_text(token->coordinator_key, bytes + KEY_AT);
-    memcpy(bytes + PLACES_AT, token->places, places_len);
+    memcpy(bytes + ADDRESSES_AT, token->addresses, addresses_len);
     checksum(bytes, len, bytes + len);
     len += SUM_BYTES;
     size_t size = sodium_base64_encoded_len(len, VARIANT);
@@ -81,7 +80,7 @@ static size_t chars_expected(struct str text)
 {
     uint8_t head[3];
     if (text.len < 4 || decode(str_sub(text, 0, 4), head, sizeof head) != sizeof head
-        || head[0] != FORMAT || head[1] <= PLACES_AT + SUM_BYTES
+        || head[0] != FORMAT || head[1] <= ADDRESSES_AT + SUM_BYTES
         || head[1] > BYTES_MAX) {
         return 0;
     }
@@ -107,15 +106,15 @@ enum err_code join_token_parse(struct str text, struct join_token *out, struct e
     if (len > SUM_BYTES) {
         checksum(bytes, len - SUM_BYTES, sum);
     }
-    if (len <= PLACES_AT + SUM_BYTES
+    if (len <= ADDRESSES_AT + SUM_BYTES
         || memcmp(sum, bytes + len - SUM_BYTES, SUM_BYTES) != 0) {
         return err_set(err, ERR_INVALID,
                        "the token is mistyped: copy the whole word again");
     }
-    *out = (struct join_token){ .places = "" };
+    *out = (struct join_token){ .addresses = "" };
     memcpy(out->secret, bytes + HEAD_BYTES, JOIN_SECRET_BYTES);
     zmq_curve_to_text(bytes + KEY_AT, out->coordinator_key);
-    memcpy(out->places, bytes + PLACES_AT, len - SUM_BYTES - PLACES_AT);
+    memcpy(out->addresses, bytes + ADDRESSES_AT, len - SUM_BYTES - ADDRESSES_AT);
     sodium_memzero(bytes, sizeof bytes);
     return ERR_OK;
 }
@@ -135,13 +134,13 @@ void join_token_keys(const struct join_token *token, struct keys_agent *out)
 
 char *join_token_endpoint(const struct join_token *token, size_t i)
 {
-    const char *port = strrchr(token->places, ':');
-    struct str hosts = str_from(token->places);
+    const char *port = strrchr(token->addresses, ':');
+    struct str hosts = str_from(token->addresses);
     struct str host;
     if (port == NULL) {
         return NULL;
     }
-    hosts.len = (size_t)(port - token->places);
+    hosts.len = (size_t)(port - token->addresses);
     while (str_split_next(&hosts, ',', &host)) {
         if (i-- == 0) {
             return mem_printf("tcp://%.*s%s", STR_ARG(host), port);

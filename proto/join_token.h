@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* join_token.h – one word that lets an agent on another machine join: where the
- * coordinator is, its public key, and a secret. Pure but for the randomness of
- * join_token_make. The secret is the seed of a CURVE key: the coordinator keeps the
- * public half only (proto/invites.h), and nothing but the pair proves anything to it.
- */
+/* join_token.h – a token that lets an agent on another machine join: the coordinator's
+ * addresses, its public key, and a secret. Pure, except that join_token_make draws
+ * random bytes. The secret is the seed of a CURVE key pair, of which the coordinator
+ * stores only the public key (proto/invites.h). */
 #ifndef PROTO_JOIN_TOKEN_H
 #define PROTO_JOIN_TOKEN_H
 
@@ -17,17 +16,17 @@
 
 #define JOIN_SECRET_BYTES 16
 /* "HOST,HOST:PORT". */
-#define JOIN_PLACES_BYTES_MAX 200
+#define JOIN_ADDRESSES_BYTES_MAX 200
 
 struct join_token {
     uint8_t secret[JOIN_SECRET_BYTES];
     char coordinator_key[KEYS_TEXT_SIZE];
-    char places[JOIN_PLACES_BYTES_MAX + 1];
+    char addresses[JOIN_ADDRESSES_BYTES_MAX + 1];
 };
 
 /* Draws a secret. ERR_TOOBIG: places are longer than fits. */
 enum err_code join_token_make(const char *coordinator_key,
-                              const char *places,
+                              const char *addresses,
                               struct join_token *out,
                               struct err *err) MUST_USE;
 

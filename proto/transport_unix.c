@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* transport_unix.c – frames over a Unix socket.
  *
- * Owns: the connections, and what was read of the next frame.
- * Knows: a frame goes out as its length, in this machine's order, and its bytes. The
- * server greets with an empty one, by which a client sees that it was let in. What the
- * socket does not take now waits in libuv's queue.
- * Does not know: what frames hold. */
+ * A frame is its length, in host byte order, followed by its bytes. The server first
+ * sends an empty frame to confirm that the client was admitted. What the socket cannot
+ * take immediately waits in libuv's queue. */
 /* For struct ucred. */
 #define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier) */
 #include "proto/transport_unix.h"
@@ -32,7 +30,7 @@
 /* What was sent last may need so long to get out. */
 #define LINGER_MS 1000
 
-struct near_transport {
+struct unix_transport {
     struct transport base;
     bool is_server;
     uv_pipe_t listener; /* of a server */
@@ -44,10 +42,10 @@ struct near_transport {
     char *name;
 };
 
-struct near_end {
+struct unix_end {
     uv_pipe_t pipe;
     uv_shutdown_t goodbye;
-    struct near_transport *owner;
+    struct unix_transport *owner;
     uint64_t peer;
     bool is_up;   /* the owner has heard of it */
     bool is_over; /* … or hears no more */
@@ -57,24 +55,24 @@ struct near_end {
     size_t room_len, room_cap;
 };
 
-static struct near_transport *near_from(struct transport *t)
+static struct unix_transport *unix_from(struct transport *t)
 {
-    return container_of(t, struct near_transport, base);
+    return container_of(t, struct unix_transport, base);
 }
 
 /* ---- the end of connections ---- */
 
-static void handle_closed(struct near_transport *near)
+static void handle_closed(struct unix_transport *unix_socket)
 {
-    near->handles--;
-    if (near->handles > 0) {
+    unix_socket->handles--;
+    if (unix_socket->handles > 0) {
         return;
     }
-    void (*closed)(void *) = near->base.closed;
-    void *closed_ctx = near->base.closed_ctx;
-    map_u64_fini(&near->ends);
-    mem_free(near->name);
-    mem_free(near);
+    void (*closed)(void *) = unix_socket->base.closed;
+    void *closed_ctx = unix_socket->base.closed_ctx;
+    map_u64_fini(&unix_socket->ends);
+    mem_free(unix_socket->name);
+    mem_free(unix_socket);
     if (closed != NULL) {
         closed(closed_ctx);
     }
@@ -82,15 +80,15 @@ static void handle_closed(struct near_transport *near)
 
 static void on_end_closed(uv_handle_t *handle)
 {
-    struct near_end *end = handle->data;
-    struct near_transport *near = end->owner;
-    map_u64_del(&near->ends, end->peer);
+    struct unix_end *end = handle->data;
+    struct unix_transport *unix_socket = end->owner;
+    map_u64_del(&unix_socket->ends, end->peer);
     mem_free(end->room);
     mem_free(end);
-    handle_closed(near);
+    handle_closed(unix_socket);
 }
 
-static void end_close(struct near_end *end)
+static void end_close(struct unix_end *end)
 {
     if (!uv_is_closing((uv_handle_t *)&end->pipe)) {
         uv_close((uv_handle_t *)&end->pipe, on_end_closed);
@@ -98,7 +96,7 @@ static void end_close(struct near_end *end)
 }
 
 /* The other side is gone, or talks nonsense. */
-static void end_lost(struct near_end *end)
+static void end_lost(struct unix_end *end)
 {
     struct transport *base = &end->owner->base;
     if (end->is_over) {
@@ -114,11 +112,11 @@ static void end_lost(struct near_end *end)
 /* ---- reading ---- */
 
 /* Tells the owner one frame; false: nothing more is to be told. */
-static bool deliver(struct near_end *end, const char *data, size_t len)
+static bool deliver(struct unix_end *end, const char *data, size_t len)
 {
-    struct near_transport *near = end->owner;
-    const struct transport *base = &near->base;
-    bool greets = !near->is_server && !end->is_up;
+    struct unix_transport *unix_socket = end->owner;
+    const struct transport *base = &unix_socket->base;
+    bool greets = !unix_socket->is_server && !end->is_up;
     if (!end->is_up) {
         end->is_up = true;
         base->cb.peer_up(base->ctx, end->peer);
@@ -129,7 +127,7 @@ static bool deliver(struct near_end *end, const char *data, size_t len)
     return !base->closing && !end->is_over;
 }
 
-static void make_room(struct near_end *end, size_t wanted)
+static void reserve_buffer(struct unix_end *end, size_t wanted)
 {
     bool is_waste = end->room_len == 0 && end->room_cap > ROOM_BYTES;
     if (wanted <= end->room_cap && !is_waste) {
@@ -145,7 +143,7 @@ static void make_room(struct near_end *end, size_t wanted)
 }
 
 /* All frames that are whole; the rest moves to the front. */
-static void take_frames(struct near_end *end)
+static void take_frames(struct unix_end *end)
 {
     size_t at = 0;
     size_t wanted = HEAD_BYTES;
@@ -167,21 +165,21 @@ static void take_frames(struct near_end *end)
     }
     end->room_len -= at;
     memmove(end->room, end->room + at, end->room_len);
-    make_room(end, wanted);
+    reserve_buffer(end, wanted);
 }
 
-static void on_room(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
+static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
 {
-    struct near_end *end = handle->data;
+    struct unix_end *end = handle->data;
     UNUSED(suggested);
-    make_room(end, HEAD_BYTES);
+    reserve_buffer(end, HEAD_BYTES);
     buf->base = end->room + end->room_len;
     buf->len = end->room_cap - end->room_len;
 }
 
 static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 {
-    struct near_end *end = stream->data;
+    struct unix_end *end = stream->data;
     UNUSED(buf);
     if (n < 0) {
         end_lost(end);
@@ -196,7 +194,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 /* A frame of which the socket has not taken all. */
 struct late {
     uv_write_t req;
-    struct near_end *end;
+    struct unix_end *end;
     uint8_t *data;
     size_t len;
     uint32_t head;
@@ -205,7 +203,7 @@ struct late {
 static void on_written(uv_write_t *req, int status)
 {
     struct late *late = container_of(req, struct late, req);
-    struct near_end *end = late->end;
+    struct unix_end *end = late->end;
     const struct transport *base = &end->owner->base;
     UNUSED(status); /* reading tells when the other side is gone */
     end->backlog -= late->len;
@@ -220,7 +218,7 @@ static void on_written(uv_write_t *req, int status)
 }
 
 /* The frame but for its first `done` bytes. Takes data. */
-static void write_late(struct near_end *end, uint8_t *data, size_t len, size_t done)
+static void queue_write(struct unix_end *end, uint8_t *data, size_t len, size_t done)
 {
     struct late *late = mem_alloc(sizeof *late);
     *late =
@@ -238,16 +236,16 @@ static void write_late(struct near_end *end, uint8_t *data, size_t len, size_t d
 }
 
 static enum err_code
-near_send(struct transport *t, uint64_t peer, uint8_t *data, size_t len)
+unix_send(struct transport *t, uint64_t peer, uint8_t *data, size_t len)
 {
-    const struct near_transport *near = near_from(t);
-    struct near_end *end = map_u64_get(&near->ends, peer);
+    const struct unix_transport *unix_socket = unix_from(t);
+    struct unix_end *end = map_u64_get(&unix_socket->ends, peer);
     uint32_t head = (uint32_t)len;
     if (end == NULL || end->is_over || !end->is_up) {
         mem_free(data);
         return ERR_NOTFOUND;
     }
-    if (end->backlog > 0 && end->backlog + len > near->backlog_bytes_max) {
+    if (end->backlog > 0 && end->backlog + len > unix_socket->backlog_bytes_max) {
         mem_free(data);
         end->refused = true;
         return ERR_AGAIN;
@@ -261,22 +259,22 @@ near_send(struct transport *t, uint64_t peer, uint8_t *data, size_t len)
     if (done == HEAD_BYTES + len) {
         mem_free(data);
     } else {
-        write_late(end, data, len, done);
+        queue_write(end, data, len, done);
     }
     return ERR_OK;
 }
 
-static size_t near_backlog(const struct transport *t, uint64_t peer)
+static size_t unix_backlog(const struct transport *t, uint64_t peer)
 {
-    const struct near_transport *near =
-        container_of_const(t, struct near_transport, base);
-    const struct near_end *end = map_u64_get(&near->ends, peer);
+    const struct unix_transport *unix_socket =
+        container_of_const(t, struct unix_transport, base);
+    const struct unix_end *end = map_u64_get(&unix_socket->ends, peer);
     return end == NULL || end->is_over ? 0 : end->backlog;
 }
 
-static const char *near_endpoint(const struct transport *t)
+static const char *unix_endpoint(const struct transport *t)
 {
-    return container_of_const(t, struct near_transport, base)->name;
+    return container_of_const(t, struct unix_transport, base)->name;
 }
 
 /* ---- the end ---- */
@@ -286,15 +284,15 @@ static void on_handle_closed(uv_handle_t *handle)
     handle_closed(handle->data);
 }
 
-static void close_all(struct near_transport *near)
+static void close_all(struct unix_transport *unix_socket)
 {
     size_t pos = 0;
     void *end = NULL;
-    while (map_u64_next(&near->ends, &pos, NULL, &end)) {
+    while (map_u64_next(&unix_socket->ends, &pos, NULL, &end)) {
         end_close(end);
     }
-    if (!uv_is_closing((uv_handle_t *)&near->linger)) {
-        uv_close((uv_handle_t *)&near->linger, on_handle_closed);
+    if (!uv_is_closing((uv_handle_t *)&unix_socket->linger)) {
+        uv_close((uv_handle_t *)&unix_socket->linger, on_handle_closed);
     }
 }
 
@@ -304,84 +302,84 @@ static void on_linger(uv_timer_t *timer)
 }
 
 /* The last frame is out. */
-static void on_goodbye(uv_shutdown_t *req, int status)
+static void on_shutdown(uv_shutdown_t *req, int status)
 {
-    struct near_end *end = container_of(req, struct near_end, goodbye);
-    struct near_transport *near = end->owner;
+    struct unix_end *end = container_of(req, struct unix_end, goodbye);
+    struct unix_transport *unix_socket = end->owner;
     UNUSED(status);
     end_close(end);
     size_t pos = 0;
     void *other = NULL;
-    while (map_u64_next(&near->ends, &pos, NULL, &other)) {
-        const struct near_end *left = other;
+    while (map_u64_next(&unix_socket->ends, &pos, NULL, &other)) {
+        const struct unix_end *left = other;
         if (!uv_is_closing((const uv_handle_t *)&left->pipe)) {
             return;
         }
     }
-    close_all(near);
+    close_all(unix_socket);
 }
 
-static void near_close(struct transport *t)
+static void unix_close(struct transport *t)
 {
-    struct near_transport *near = near_from(t);
+    struct unix_transport *unix_socket = unix_from(t);
     size_t pos = 0;
     void *at = NULL;
     bool late = false;
-    if (near->is_server) {
-        uv_close((uv_handle_t *)&near->listener, on_handle_closed);
+    if (unix_socket->is_server) {
+        uv_close((uv_handle_t *)&unix_socket->listener, on_handle_closed);
     }
-    while (map_u64_next(&near->ends, &pos, NULL, &at)) {
-        struct near_end *end = at;
+    while (map_u64_next(&unix_socket->ends, &pos, NULL, &at)) {
+        struct unix_end *end = at;
         if (end->backlog > 0 && !end->is_over) {
             late = true;
             uv_read_stop((uv_stream_t *)&end->pipe);
-            int rc = uv_shutdown(&end->goodbye, (uv_stream_t *)&end->pipe, on_goodbye);
+            int rc = uv_shutdown(&end->goodbye, (uv_stream_t *)&end->pipe, on_shutdown);
             ASSERT(rc == 0);
         } else {
             end_close(end);
         }
     }
     if (late) {
-        uv_timer_start(&near->linger, on_linger, LINGER_MS, 0);
+        uv_timer_start(&unix_socket->linger, on_linger, LINGER_MS, 0);
     } else {
-        close_all(near);
+        close_all(unix_socket);
     }
 }
 
-static const struct transport_ops near_ops = {
-    .send = near_send,
-    .backlog = near_backlog,
-    .endpoint = near_endpoint,
-    .close = near_close,
+static const struct transport_ops unix_ops = {
+    .send = unix_send,
+    .backlog = unix_backlog,
+    .endpoint = unix_endpoint,
+    .close = unix_close,
 };
 
 /* ---- the beginning ---- */
 
-static struct near_transport *near_create(const struct transport_near_config *config)
+static struct unix_transport *unix_create(const struct transport_unix_config *config)
 {
-    struct near_transport *near = mem_alloc(sizeof *near);
-    near->base =
-        (struct transport){ .ops = &near_ops, .cb = config->cb, .ctx = config->ctx };
-    near->backlog_bytes_max = config->backlog_bytes_max != 0
-                                  ? config->backlog_bytes_max
-                                  : TRANSPORT_BACKLOG_BYTES_MAX;
-    near->name = mem_strdup(config->name);
-    near->handles = 1;
-    near->linger.data = near;
-    int rc = uv_timer_init(config->loop, &near->linger);
+    struct unix_transport *unix_socket = mem_alloc(sizeof *unix_socket);
+    unix_socket->base =
+        (struct transport){ .ops = &unix_ops, .cb = config->cb, .ctx = config->ctx };
+    unix_socket->backlog_bytes_max = config->backlog_bytes_max != 0
+                                         ? config->backlog_bytes_max
+                                         : TRANSPORT_BACKLOG_BYTES_MAX;
+    unix_socket->name = mem_strdup(config->name);
+    unix_socket->handles = 1;
+    unix_socket->linger.data = unix_socket;
+    int rc = uv_timer_init(config->loop, &unix_socket->linger);
     ASSERT(rc == 0);
-    return near;
+    return unix_socket;
 }
 
-static struct near_end *end_create(struct near_transport *near)
+static struct unix_end *end_create(struct unix_transport *unix_socket)
 {
-    struct near_end *end = mem_alloc(sizeof *end);
-    end->owner = near;
-    end->peer = ++near->last_peer;
+    struct unix_end *end = mem_alloc(sizeof *end);
+    end->owner = unix_socket;
+    end->peer = ++unix_socket->last_peer;
     end->pipe.data = end;
-    near->handles++;
-    map_u64_set(&near->ends, end->peer, end);
-    int rc = uv_pipe_init(near->linger.loop, &end->pipe, 0);
+    unix_socket->handles++;
+    map_u64_set(&unix_socket->ends, end->peer, end);
+    int rc = uv_pipe_init(unix_socket->linger.loop, &end->pipe, 0);
     ASSERT(rc == 0);
     return end;
 }
@@ -394,14 +392,14 @@ static bool is_of_this_user(int fd)
            && other.uid == geteuid();
 }
 
-static bool admits(const struct near_end *end)
+static bool admits(const struct unix_end *end)
 {
     uv_os_fd_t fd = -1;
     return uv_fileno((const uv_handle_t *)&end->pipe, &fd) == 0 && is_of_this_user(fd);
 }
 
 /* A new socket has room for that. */
-static void greet(struct near_end *end)
+static void greet(struct unix_end *end)
 {
     char nothing[HEAD_BYTES] = { 0 };
     uv_buf_t buf = uv_buf_init(nothing, sizeof nothing);
@@ -412,17 +410,17 @@ static void greet(struct near_end *end)
 
 static void on_connection(uv_stream_t *listener, int status)
 {
-    struct near_transport *near = listener->data;
+    struct unix_transport *unix_socket = listener->data;
     if (status != 0) {
         return;
     }
-    struct near_end *end = end_create(near);
+    struct unix_end *end = end_create(unix_socket);
     int rc = uv_accept(listener, (uv_stream_t *)&end->pipe);
     if (rc != 0 || !admits(end)) {
         end_lost(end);
         return;
     }
-    rc = uv_read_start((uv_stream_t *)&end->pipe, on_room, on_read);
+    rc = uv_read_start((uv_stream_t *)&end->pipe, on_alloc, on_read);
     ASSERT(rc == 0);
     greet(end);
 }
@@ -443,7 +441,7 @@ static enum err_code open_socket(const char *name,
     return *fd_out >= 0 ? ERR_OK : err_set_errno(err, errno, "cannot make a socket");
 }
 
-enum err_code transport_near_listen(const struct transport_near_config *config,
+enum err_code transport_unix_listen(const struct transport_unix_config *config,
                                     struct transport **out,
                                     struct err *err)
 {
@@ -458,22 +456,22 @@ enum err_code transport_near_listen(const struct transport_near_config *config,
         return err_set(err, code, "cannot listen as '%s' on this machine",
                        config->name);
     }
-    struct near_transport *near = near_create(config);
-    near->is_server = true;
-    near->handles++;
-    near->listener.data = near;
-    int rc = uv_pipe_init(config->loop, &near->listener, 0);
+    struct unix_transport *unix_socket = unix_create(config);
+    unix_socket->is_server = true;
+    unix_socket->handles++;
+    unix_socket->listener.data = unix_socket;
+    int rc = uv_pipe_init(config->loop, &unix_socket->listener, 0);
     ASSERT(rc == 0);
-    rc = uv_pipe_open(&near->listener, fd);
+    rc = uv_pipe_open(&unix_socket->listener, fd);
     ASSERT(rc == 0);
     fd = -1;
-    rc = uv_listen((uv_stream_t *)&near->listener, WAITING, on_connection);
+    rc = uv_listen((uv_stream_t *)&unix_socket->listener, WAITING, on_connection);
     ASSERT(rc == 0);
-    *out = &near->base;
+    *out = &unix_socket->base;
     return ERR_OK;
 }
 
-enum err_code transport_near_connect(const struct transport_near_config *config,
+enum err_code transport_unix_connect(const struct transport_unix_config *config,
                                      struct transport **out,
                                      struct err *err)
 {
@@ -488,13 +486,13 @@ enum err_code transport_near_connect(const struct transport_near_config *config,
         return err_set(err, ERR_CLOSED, "nobody listens as '%s' on this machine",
                        config->name);
     }
-    struct near_transport *near = near_create(config);
-    struct near_end *end = end_create(near);
+    struct unix_transport *unix_socket = unix_create(config);
+    struct unix_end *end = end_create(unix_socket);
     int rc = uv_pipe_open(&end->pipe, fd);
     ASSERT(rc == 0);
     fd = -1;
-    rc = uv_read_start((uv_stream_t *)&end->pipe, on_room, on_read);
+    rc = uv_read_start((uv_stream_t *)&end->pipe, on_alloc, on_read);
     ASSERT(rc == 0);
-    *out = &near->base;
+    *out = &unix_socket->base;
     return ERR_OK;
 }

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* transport_unix.h – transports between processes of one user on one machine: a Unix
- * socket on the loop itself. For many small frames to and fro, whose way through the
- * threads and keys of transport_zmq.h would cost more than what is done with them. See
- * transport.h for the contract; user_id is NULL. */
+/* transport_unix.h – a transport between one user's processes on one machine, over a
+ * Unix socket on the loop. For many small frames it is cheaper than the threads and
+ * encryption of transport_zmq.h. See transport.h for the contract; user_id is NULL. */
 #ifndef PROTO_TRANSPORT_UNIX_H
 #define PROTO_TRANSPORT_UNIX_H
 
@@ -12,9 +11,9 @@
 
 struct uv_loop_s;
 
-struct transport_near_config {
+struct transport_unix_config {
     struct uv_loop_s *loop;
-    /* No file: it is free again when the server ends, however that comes. Up to 100
+    /* In the abstract namespace, so it is released however the server exits. Up to 100
      * bytes. */
     const char *name;
     struct transport_callbacks cb;
@@ -22,15 +21,14 @@ struct transport_near_config {
     size_t backlog_bytes_max; /* 0: TRANSPORT_BACKLOG_BYTES_MAX */
 };
 
-/* Hears processes of the same user and turns others away. ERR_EXISTS: the name is
- * taken. */
-enum err_code transport_near_listen(const struct transport_near_config *config,
+/* Accepts only processes of the same user. ERR_EXISTS: the name is taken. */
+enum err_code transport_unix_listen(const struct transport_unix_config *config,
                                     struct transport **out,
                                     struct err *err) MUST_USE;
 
-/* ERR_CLOSED: no process of this user listens there on this machine. When the server
- * goes, the client hears peer_down and stays without a peer. */
-enum err_code transport_near_connect(const struct transport_near_config *config,
+/* ERR_CLOSED: no process of this user listens under that name. When the server exits,
+ * the client gets peer_down and does not reconnect. */
+enum err_code transport_unix_connect(const struct transport_unix_config *config,
                                      struct transport **out,
                                      struct err *err) MUST_USE;
 

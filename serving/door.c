@@ -130,7 +130,7 @@ static char *find_places(const struct door *door, struct err *err)
     if (address == NULL && transport_endpoint_is_local(endpoint)) {
         return mem_strdup(endpoint + strlen("tcp://"));
     }
-    return places_find(endpoint, address, &places, err) == ERR_OK ? places : NULL;
+    return addresses_find(endpoint, address, &places, err) == ERR_OK ? places : NULL;
 }
 
 /* The token's key is the only one that may connect. */
@@ -172,14 +172,14 @@ listen_far(struct door *door, const struct keys_coordinator *keys, struct err *e
 static void listen_near(struct door *door, const struct keys_coordinator *keys)
 {
     struct err err = { 0 };
-    const struct transport_near_config near = {
+    const struct transport_unix_config near = {
         .loop = door->config.loop,
         .name = keys->public_key,
         .cb = callbacks,
         .ctx = &door->entries[WAY_NEAR],
         .backlog_bytes_max = BACKLOG_BYTES,
     };
-    IGNORE_ERR(transport_near_listen(&near, &door->entries[WAY_NEAR].transport, &err),
+    IGNORE_ERR(transport_unix_listen(&near, &door->entries[WAY_NEAR].transport, &err),
                "then all come over the network");
 }
 

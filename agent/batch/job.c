@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* job.c – see job.h. Knows Slurm's variables, and `squeue` where they do not say it. */
+/* job.c – reads the job's remaining time and preemption state from Slurm's variables,
+ * or from `squeue`. */
 #include "agent/batch/job.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* job.h – the job of a batch system that this process runs in. */
+/* job.h – the batch job that this process runs in. */
 #ifndef AGENT_BATCH_JOB_H
 #define AGENT_BATCH_JOB_H
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* task.c – see task.h. Owns nothing. Knows the variables of batch systems. Does not
- * know agents.
+/* task.c – identifies the job and task from the environment variables of batch systems.
  *
  * _GNU_SOURCE for gethostname. */
 #define _GNU_SOURCE

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* task.h – which task of which job this process is, in the words of Slurm, PBS, LSF,
- * Grid Engine or Kubernetes, so that agents of one job are told apart. */
+/* task.h – identifies this process's job and task under Slurm, PBS, LSF, Grid Engine or
+ * Kubernetes, so that the agents of one job get distinct names. */
 #ifndef AGENT_BATCH_TASK_H
 #define AGENT_BATCH_TASK_H
 

@@ -82,7 +82,7 @@ struct agent_core;
 #define AGENT_KILL_SLACK_MS 5000
 /* An end that may be a batch system's doing is believed after this, unless the agent is
  * told to end as well. */
-#define AGENT_DOUBT_MS 1000
+#define AGENT_EXIT_GRACE_MS 1000
 /* Hello is said again after this without a Welcome, and after a Refuse. */
 #define AGENT_HELLO_RETRY_MS  5000
 #define AGENT_REFUSE_RETRY_MS 30000

@@ -159,14 +159,14 @@ struct attempt {
     struct heap_node timer; /* the least of the deadlines below */
     int64_t limit_at;       /* time limit, ns as struct mono */
     int64_t kill_at;        /* backstop of a stop */
-    int64_t over_at;        /* its program is gone: `doubted` is believed */
+    int64_t over_at;        /* its program exited: when `provisional` becomes final */
     int64_t start_at;       /* its start found no space: it is tried again */
     int64_t flush_at;       /* the batch goes to the spool */
     int64_t thin_at;        /* points that were held back are reported */
     int64_t resend_at;      /* nothing was acknowledged for long */
     int64_t pace_at;        /* what was held back may go */
 
-    struct ending doubted; /* while over_at is set, see core_doubt.c */
+    struct ending provisional; /* while over_at is set, see core_exit_grace.c */
     struct attempt_limits limits;
     struct batch batch;
     struct list reports;  /* struct unacked, by seq */
@@ -413,19 +413,19 @@ void limits_points(struct agent_core *core,
 /* The end is the limits' doing: says so in it. */
 void limits_ended(const struct attempt_limits *limits, struct ending *ending);
 
-/* ---- core_doubt.c: ends that may be a batch system's doing ---- */
+/* ---- core_exit_grace.c: exits that the batch system may have caused ---- */
 
 /* True when the end is not believed yet; takes its cause then. */
-bool doubt_begin(struct agent_core *core,
-                 struct attempt *attempt,
-                 const struct agent_ev_exited *ev,
-                 const struct ending *ending);
-/* True when its program is gone, and its end was doubted until now; `stop` came, or
- * ATTEMPT_STOP_NONE and time did. */
-bool doubt_settle(struct agent_core *core,
-                  struct attempt *attempt,
-                  enum attempt_stop stop,
-                  const char *cause);
+bool exit_grace_begin(struct agent_core *core,
+                      struct attempt *attempt,
+                      const struct agent_ev_exited *ev,
+                      const struct ending *ending);
+/* True if its program had exited and the grace period ends now, because `stop` came or
+ * (ATTEMPT_STOP_NONE) the time is up. */
+bool exit_grace_settle(struct agent_core *core,
+                       struct attempt *attempt,
+                       enum attempt_stop stop,
+                       const char *cause);
 
 /* ---- core_log.c: rules of `on_log` ---- */
 

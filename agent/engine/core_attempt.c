@@ -106,7 +106,7 @@ void attempt_destroy(struct agent_core *core, struct attempt *attempt)
     thin_fini(&attempt->thin);
     mem_free(attempt->x);
     mem_free(attempt->stop_cause);
-    mem_free(attempt->doubted.cause);
+    mem_free(attempt->provisional.cause);
     mem_free(attempt->log_line);
     mem_free(attempt);
 }
@@ -295,7 +295,7 @@ void attempt_stop(struct agent_core *core,
         return;
     }
     if (attempt->state == ATTEMPT_STOPPING || attempt->state == ATTEMPT_ENDED
-        || doubt_settle(core, attempt, stop, cause)) {
+        || exit_grace_settle(core, attempt, stop, cause)) {
         return;
     }
     if (only_waits(attempt)) {
@@ -361,7 +361,7 @@ void attempt_forget(struct agent_core *core, struct attempt *attempt)
     bool fits = core_key_pack(attempt->key, &packed);
     ASSERT(fits);
     map_u64_del(&core->by_key, packed);
-    if (doubt_settle(core, attempt, ATTEMPT_STOP_NONE, NULL)) {
+    if (exit_grace_settle(core, attempt, ATTEMPT_STOP_NONE, NULL)) {
         return;
     }
     if (only_waits(attempt)) {
@@ -531,7 +531,7 @@ void on_exited(struct agent_core *core,
     if (ev->files_lost) {
         note_lost_files(ev, &ending);
     }
-    if (!doubt_begin(core, attempt, ev, &ending)) {
+    if (!exit_grace_begin(core, attempt, ev, &ending)) {
         attempt_over(core, attempt, &ending);
     }
 }
@@ -551,7 +551,7 @@ void attempt_on_timer(struct agent_core *core, struct attempt *attempt)
         core_effect(core, AGENT_FX_KILL)->serial = attempt->serial;
     }
     if (attempt->over_at <= now) {
-        doubt_settle(core, attempt, ATTEMPT_STOP_NONE, NULL);
+        exit_grace_settle(core, attempt, ATTEMPT_STOP_NONE, NULL);
         return;
     }
     if (attempt->start_at <= now) {

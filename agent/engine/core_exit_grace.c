@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* core_exit_grace.c – ends that may be a batch system's doing.
+/* core_exit_grace.c – delays the report of an exit that the batch system may have
+ * caused.
  *
- * Who cancels, requeues or preempts a job signals all of its processes, and the order
- * is chance: a trial may be gone a moment before its agent hears of it. So such an end
- * waits in its slot for AGENT_DOUBT_MS, so that nothing new starts there only to be
- * signalled too. If the agent is told to end meanwhile, the attempt was preempted; any
- * other stop that comes explains the end as well.
- *
- * Owns: which ends are doubted, and until when. Does not know: signals but KILL, which
- * leaves nobody behind who could tell of it. */
+ * Cancelling, requeuing or preempting a job signals all its processes in no fixed
+ * order, so a trial may exit just before its agent gets the signal. Such an attempt
+ * keeps its slot for AGENT_EXIT_GRACE_MS, so that no new trial starts there only to be
+ * signalled too. If the agent is asked to exit meanwhile, the attempt counts as
+ * preempted; any other stop request explains the exit as well. */
 #include "agent/engine/agent_core_internal.h"
 
 #include "base/mem.h"
@@ -21,46 +19,46 @@ ending_change(struct ending *ending, enum attempt_end end, const char *cause)
     ending->cause = mem_strdup(cause);
 }
 
-static bool is_doubtful(const struct attempt *attempt,
+static bool needs_grace(const struct attempt *attempt,
                         const struct agent_ev_exited *ev,
                         enum attempt_end end)
 {
     bool killed = ev->ended.signal == SIGNAL_KILL && end == END_FAILED;
-    /* It was killed before we did what we had been asked for. */
+    /* Killed: before we could carry out a requested stop. */
     return killed
            || (attempt->stop == ATTEMPT_STOP_NONE && (ev->signalled || ev->unknown));
 }
 
-bool doubt_begin(struct agent_core *core,
-                 struct attempt *attempt,
-                 const struct agent_ev_exited *ev,
-                 const struct ending *ending)
+bool exit_grace_begin(struct agent_core *core,
+                      struct attempt *attempt,
+                      const struct agent_ev_exited *ev,
+                      const struct ending *ending)
 {
-    if (!is_doubtful(attempt, ev, ending->ended.end)) {
+    if (!needs_grace(attempt, ev, ending->ended.end)) {
         return false;
     }
-    attempt->doubted = *ending;
+    attempt->provisional = *ending;
     if (ev->signalled && ending->ended.log_actions == 0) {
-        ending_change(&attempt->doubted, END_PREEMPTED,
+        ending_change(&attempt->provisional, END_PREEMPTED,
                       ev->preempted ? "its job was preempted"
                                     : "all processes of its job were signalled");
     }
     attempt->limit_at = NEVER;
-    attempt->over_at = core_in(core, AGENT_DOUBT_MS);
+    attempt->over_at = core_in(core, AGENT_EXIT_GRACE_MS);
     core_arm(core, attempt);
     return true;
 }
 
-bool doubt_settle(struct agent_core *core,
-                  struct attempt *attempt,
-                  enum attempt_stop stop,
-                  const char *cause)
+bool exit_grace_settle(struct agent_core *core,
+                       struct attempt *attempt,
+                       enum attempt_stop stop,
+                       const char *cause)
 {
     if (attempt->over_at == NEVER) {
         return false;
     }
-    struct ending ending = attempt->doubted;
-    attempt->doubted.cause = NULL;
+    struct ending ending = attempt->provisional;
+    attempt->provisional.cause = NULL;
     attempt->over_at = NEVER;
     if (stop != ATTEMPT_STOP_NONE) {
         ending_change(&ending, end_of_stop(stop), cause);

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* event_writers.c – programs of trials, and the event files that are known to be
- * theirs.
+/* event_writers.c – maps TensorBoard event files to trials, by the process id in the
+ * file's name and its ancestors in /proc.
  *
- * Owns both lists. Knows how TensorBoard's writers name files, and /proc. Does not know
- * what is in the files.
- *
- * Whoever sees a file first asks for all: later its process may be gone. */
+ * The result is cached for all trials when a file is first seen, because its process
+ * may be gone later. */
 #include "agent/follow/event_writers.h"
 
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* event_writers.h – which of an agent's trials writes a TensorBoard event file: its
- * name has the process ("events.out.tfevents.TIME.HOST.PID.N"). */
+/* event_writers.h – finds the trial that writes a TensorBoard event file, from the
+ * process id in its name ("events.out.tfevents.TIME.HOST.PID.N"). */
 #ifndef AGENT_FOLLOW_EVENT_WRITERS_H
 #define AGENT_FOLLOW_EVENT_WRITERS_H
 

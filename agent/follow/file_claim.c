@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* file_claim.c – claims on metrics files, as locks on bytes of a file in shared memory.
+/* file_claim.c – claims on metrics files, implemented as byte-range locks on a file in
+ * shared memory.
  *
- * The metrics files themselves cannot be locked: they may not be there yet, and may be
- * replaced. A lock ends with its process, however that ends. The file is the user's
- * own, so that nobody else can keep trials waiting.
+ * The metrics files themselves cannot be locked: they may not exist yet, and may be
+ * replaced. A lock is released when its process exits, however it exits. The lock file
+ * belongs to the user, so other users cannot block trials.
  *
- * Owns the place of the locks. Does not know trials.
- *
- * _GNU_SOURCE for locks that belong to the open file (F_OFD_SETLK). */
+ * _GNU_SOURCE for open file description locks (F_OFD_SETLK). */
 #define _GNU_SOURCE
 #include "agent/follow/file_claim.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* file_claim.h – who writes to the metrics files of a shared folder now, over all
- * agents that a user runs on a machine. */
+/* file_claim.h – coordinates which attempt writes the metrics files in a shared
+ * directory, across all of a user's agents on a machine. */
 #ifndef AGENT_FOLLOW_FILE_CLAIM_H
 #define AGENT_FOLLOW_FILE_CLAIM_H
 

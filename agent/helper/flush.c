@@ -1,19 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * flush.c - a library that the loader puts into each dynamic program of a trial: makes
- * stdio write whole lines to a pipe, as it does to a terminal, and not blocks of 4 KiB,
- * which would come minutes late.
+/* flush.c - a library that is preloaded into each dynamically linked program of a
+ * trial. It makes stdout line-buffered on a pipe, as it is on a terminal; blocks of 4
+ * KiB could arrive minutes late.
  *
- * That is a system call a line. So files are still written in blocks, and so do tools
- * that work on data, `sort a | uniq -c`, as long as their pipe leads to another program
- * and not to winnow.
+ * That costs a system call per line. So files stay block-buffered, and so do data tools
+ * (`sort a | uniq -c`) whose pipe leads to another program rather than to winnow.
  *
- * It is built alone, for 64 and 32 bits, and needs no header and no library: what it
- * calls is found in the program's own libc, whichever that is, or it does nothing.
- *
- * Owns the buffering of stdout at the program's start. Does not know how it gets into
- * the program (agent/process/line_flush.c).
- */
+ * It is built separately for 64 and 32 bits and needs no header or library: it uses the
+ * program's own libc, or does nothing. agent/process/line_flush.c installs it. */
 #define WEAK __attribute__((weak))
 
 /* Names of the C library. */

@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * crew.c - see crew.h.
+/* idle_pool.c - counts idle subreapers and passes requests to them.
  *
- * Owns the count and the socket. Knows that somebody may be killed while he waits: the
- * server then forks another who waits in his place, so that there are always at least
- * as many as are counted. Does not know messages.
- */
+ * An idle subreaper may be killed. The server then forks a replacement, so there are
+ * always at least as many as are counted. */
 #include "agent/helper/idle_pool.h"
 
 #include <stddef.h>
@@ -13,50 +10,51 @@
 #include <sys/socket.h>
 #include <sys/time.h>
 
-/* More than that many never wait, after a sweep with thousands at once. */
-#define CREW_WAITING_MAX 64
-#define CREW_WAIT_S      10
+/* Caps the idle processes after a sweep with thousands of concurrent trials. */
+#define IDLE_WAITING_MAX 64
+#define IDLE_WAIT_S      10
 
-bool crew_open(struct crew *crew)
+bool idle_pool_open(struct idle_pool *idle_pool)
 {
     int ends[2];
-    struct timeval patience = { .tv_sec = CREW_WAIT_S };
-    void *shared = mmap(NULL, sizeof *crew->waiting, PROT_READ | PROT_WRITE,
+    struct timeval timeout = { .tv_sec = IDLE_WAIT_S };
+    void *shared = mmap(NULL, sizeof *idle_pool->waiting, PROT_READ | PROT_WRITE,
                         MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (shared == MAP_FAILED
         || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
         return false;
     }
-    crew->waiting = shared;
-    crew->orders = ends[0];
-    crew->desk = ends[1];
-    return setsockopt(crew->desk, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience)
+    idle_pool->waiting = shared;
+    idle_pool->send_fd = ends[0];
+    idle_pool->receive_fd = ends[1];
+    return setsockopt(idle_pool->receive_fd, SOL_SOCKET, SO_RCVTIMEO, &timeout,
+                      sizeof timeout)
            == 0;
 }
 
-bool crew_join(const struct crew *crew)
+bool idle_pool_join(const struct idle_pool *idle_pool)
 {
-    unsigned n = atomic_load(crew->waiting);
-    while (n < CREW_WAITING_MAX) {
-        if (atomic_compare_exchange_weak(crew->waiting, &n, n + 1)) {
+    unsigned n = atomic_load(idle_pool->waiting);
+    while (n < IDLE_WAITING_MAX) {
+        if (atomic_compare_exchange_weak(idle_pool->waiting, &n, n + 1)) {
             return true;
         }
     }
     return false;
 }
 
-bool crew_call(const struct crew *crew)
+bool idle_pool_claim(const struct idle_pool *idle_pool)
 {
-    unsigned n = atomic_load(crew->waiting);
+    unsigned n = atomic_load(idle_pool->waiting);
     while (n > 0) {
-        if (atomic_compare_exchange_weak(crew->waiting, &n, n - 1)) {
+        if (atomic_compare_exchange_weak(idle_pool->waiting, &n, n - 1)) {
             return true;
         }
     }
     return false;
 }
 
-bool crew_leave(const struct crew *crew)
+bool idle_pool_leave(const struct idle_pool *idle_pool)
 {
-    return crew_call(crew);
+    return idle_pool_claim(idle_pool);
 }

@@ -1,30 +1,30 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* idle_pool.h - how subreapers that have no attempt any more get the next one.
+/* idle_pool.h - a pool of idle subreapers that wait for the next attempt.
  *
- * Forking one and letting it end is a good part of what a short program costs. So one
- * that has nothing left of its attempt waits for another for a while, and the server
- * forks only when nobody waits. */
+ * Forking a subreaper is a large part of the cost of a short trial. So one whose
+ * attempt has finished waits for another for a while, and the server forks only when
+ * none is idle. */
 #ifndef AGENT_HELPER_IDLE_POOL_H
 #define AGENT_HELPER_IDLE_POOL_H
 
 #include <stdatomic.h>
 #include <stdbool.h>
 
-struct crew {
-    int orders; /* the server writes here; -1: no longer, so all who wait end */
-    int desk;   /* … and those who wait read here; recv gives up after a while */
-    /* Shared by all of them: so many wait or will soon. Who waits is not told apart:
-     * any of them takes the next message. */
+struct idle_pool {
+    int send_fd;    /* the server writes here; -1: closed, so idle ones exit */
+    int receive_fd; /* idle ones read here, with a timeout */
+    /* Shared between the processes: how many are idle or about to be. Any of them takes
+     * the next request. */
     atomic_uint *waiting;
 };
 
-/* False: errno says why. */
-bool crew_open(struct crew *crew);
-/* For subreapers, before they wait; false: enough do. */
-bool crew_join(const struct crew *crew);
-/* … when they waited in vain; false: a message is on its way, so somebody must stay. */
-bool crew_leave(const struct crew *crew);
-/* For the server: one who waits is to get a message; false: nobody waits. */
-bool crew_call(const struct crew *crew);
+/* False: errno is set. */
+bool idle_pool_open(struct idle_pool *idle_pool);
+/* A subreaper is about to wait; false: the pool is full. */
+bool idle_pool_join(const struct idle_pool *idle_pool);
+/* Its wait timed out; false: a request is on its way, so it must stay. */
+bool idle_pool_leave(const struct idle_pool *idle_pool);
+/* The server reserves an idle subreaper for a request; false: there is none. */
+bool idle_pool_claim(const struct idle_pool *idle_pool);
 
 #endif

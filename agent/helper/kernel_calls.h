@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* kernel_calls.h – system calls that old kernels, or the C libraries of old systems, do
- * not have: -1 with ENOSYS there, and the caller has another way. Their numbers are the
- * same on all processors. */
+/* kernel_calls.h - system calls that old kernels or C libraries lack. There they return
+ * -1 with ENOSYS, and the caller falls back. Their numbers are the same on all
+ * processors. */
 #ifndef AGENT_HELPER_KERNEL_CALLS_H
 #define AGENT_HELPER_KERNEL_CALLS_H
 

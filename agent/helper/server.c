@@ -43,7 +43,7 @@
 struct server {
     int socket; /* -1 once its other end is closed */
     int signal_fd;
-    struct crew crew;
+    struct idle_pool idle_pool;
     bool has_orphans;
     bool has_children;
     size_t n;
@@ -157,7 +157,7 @@ static bool watch(const struct server *server, const struct request *request)
 {
     struct subreaper_job job = { .start = request->start,
                                  .signal_fd = server->signal_fd,
-                                 .crew = &server->crew };
+                                 .idle_pool = &server->idle_pool };
     memcpy(job.fds, request->fds, sizeof job.fds);
     job.fds[HELPER_FD_GROUP] =
         request->fds_n == HELPER_FDS_MAX ? request->fds[HELPER_FD_GROUP] : -1;
@@ -168,12 +168,12 @@ static bool watch(const struct server *server, const struct request *request)
 static bool await(const struct server *server, struct request *request)
 {
     for (;;) {
-        ssize_t n = request_receive(server->crew.desk, request, 0);
+        ssize_t n = request_receive(server->idle_pool.receive_fd, request, 0);
         if (n > 0) {
             return true;
         }
         bool in_vain = n < 0 && (errno == EAGAIN || errno == EINTR);
-        if (!in_vain || crew_leave(&server->crew)) {
+        if (!in_vain || idle_pool_leave(&server->idle_pool)) {
             return false;
         }
     }
@@ -193,7 +193,7 @@ static int subreaper_fork(struct server *server, const struct request *first)
     if (pid == 0) {
         struct request request;
         close(server->socket);
-        close(server->crew.orders);
+        close(server->idle_pool.send_fd);
         bool stays = first == NULL || watch(server, first);
         while (stays && await(server, &request)) {
             stays = watch(server, &request);
@@ -221,7 +221,7 @@ static bool hand_over(const struct server *server, const struct request *request
         .msg_control = &control,
         .msg_controllen = CMSG_SPACE(fds_bytes),
     };
-    if (!crew_call(&server->crew)) {
+    if (!idle_pool_claim(&server->idle_pool)) {
         return false;
     }
     memset(&control, 0, sizeof control);
@@ -230,9 +230,9 @@ static bool hand_over(const struct server *server, const struct request *request
                                       .cmsg_type = SCM_RIGHTS };
     memcpy(CMSG_DATA(&control.align), request->fds, fds_bytes);
     bool sent =
-        sendmsg(server->crew.orders, &message, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0;
+        sendmsg(server->idle_pool.send_fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0;
     if (!sent) {
-        crew_join(&server->crew); /* he still waits */
+        idle_pool_join(&server->idle_pool); /* the subreaper still waits */
     }
     return sent;
 }
@@ -277,7 +277,7 @@ static void on_socket(struct server *server, short revents)
         /* A message of no bytes looks like the end; only the hang-up is one. */
         if ((revents & (POLLHUP | POLLERR)) != 0) {
             close(server->socket);
-            close(server->crew.orders);
+            close(server->idle_pool.send_fd);
             server->socket = -1;
         }
         return;
@@ -400,7 +400,7 @@ int server_run(int socket)
     }
     server.socket = SERVER_SOCKET_FD;
     server.signal_fd = signalfd(-1, &heard, SFD_CLOEXEC | SFD_NONBLOCK);
-    if (server.signal_fd < 0 || !crew_open(&server.crew)) {
+    if (server.signal_fd < 0 || !idle_pool_open(&server.idle_pool)) {
         return 1;
     }
     while (server.socket >= 0 || server.has_children) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* srun.c - see srun.h. Knows the output of `scontrol show step`. Does not wait for the
- * children that it starts: they belong to the trial's tree and end with it. */
+/* srun.c - finds a trial's job steps with `scontrol show step` and signals them. The
+ * commands are not waited for: they belong to the trial's process tree and exit with
+ * it. */
 #include "agent/helper/srun.h"
 
 #include <signal.h>

@@ -606,7 +606,7 @@ bool subreaper_run(const struct subreaper_job *job)
     signals_await(&self);
     outputs_close(&self);
     /* Before the answer, on which the next attempt may follow at once. */
-    bool joined = crew_join(job->crew);
+    bool joined = idle_pool_join(job->idle_pool);
     if (!self.has_failed && self.control >= 0) {
         send_ended(&self);
     }

@@ -16,7 +16,7 @@ struct subreaper_job {
     int fds[HELPER_FDS_MAX];   /* CLOEXEC, above 2; owned from here on; HELPER_FD_GROUP
                                 may   be -1 */
     int signal_fd;             /* signalfd of subreaper_signals, non-blocking */
-    const struct crew *crew;
+    const struct idle_pool *idle_pool;
 };
 
 /* SIGCHLD, and what batch systems end jobs with. */
@@ -24,8 +24,8 @@ sigset_t subreaper_signals(void);
 
 /*
  * Runs in a process that the server forked; returns when nothing of the attempt is
- * left: true if it has joined the crew. 0, 1, 2 must be /dev/null, all signals blocked,
- * and no other descriptor open than those of `job`.
+ * left: true if it has joined the idle pool. 0, 1, 2 must be /dev/null, all signals
+ * blocked, and no other descriptor open than those of `job`.
  */
 bool subreaper_run(const struct subreaper_job *job);
 

@@ -19,37 +19,38 @@
 #define USES_DEFAULT   100u
 
 static enum err_code make_token(const char *keys_dir,
-                                const char *places,
+                                const char *addresses,
                                 struct join_token *out,
                                 struct err *err)
 {
     struct keys_coordinator keys;
     enum err_code code = keys_load_coordinator(keys_dir, &keys, err);
     if (code == ERR_OK) {
-        code = join_token_make(keys.public_key, places, out, err);
+        code = join_token_make(keys.public_key, addresses, out, err);
         keys_wipe_coordinator(&keys);
     }
     return code;
 }
 
 enum err_code
-invite_print(const struct invite_wish *wish, struct strbuf *out, struct err *err)
+invite_print(const struct invite_request *request, struct strbuf *out, struct err *err)
 {
-    AUTO_FREE char *places = NULL;
-    AUTO_FREE char *dir = fsx_path_join(wish->home, "keys");
+    AUTO_FREE char *addresses = NULL;
+    AUTO_FREE char *dir = fsx_path_join(request->home, "keys");
     char span[NUM_TEXT_SIZE];
     struct join_token token;
     struct keys_agent keys;
     int64_t now_ms = clock_wall().ms;
     struct invite invite = {
         .made_ms = now_ms,
-        .ends_ms =
-            num_add_sat_i64(now_ms, wish->for_ms > 0 ? wish->for_ms : FOR_MS_DEFAULT),
-        .uses = wish->uses > 0 ? wish->uses : USES_DEFAULT,
+        .ends_ms = num_add_sat_i64(now_ms, request->for_ms > 0 ? request->for_ms
+                                                               : FOR_MS_DEFAULT),
+        .uses = request->uses > 0 ? request->uses : USES_DEFAULT,
     };
-    enum err_code code = places_find(wish->endpoint, wish->address, &places, err);
+    enum err_code code =
+        addresses_find(request->endpoint, request->address, &addresses, err);
     if (code == ERR_OK) {
-        code = make_token(dir, places, &token, err);
+        code = make_token(dir, addresses, &token, err);
     }
     if (code != ERR_OK) {
         return code;
@@ -62,9 +63,9 @@ invite_print(const struct invite_wish *wish, struct strbuf *out, struct err *err
         AUTO_FREE char *word = join_token_print(&token);
         num_format_duration_ms(invite.ends_ms - now_ms, span);
         strbuf_addf(out, "winnow agent --join %s\n", word);
-        wish->warn(
+        request->warn(
             "for %s this line starts agents on machines that reach %s, up to %llu",
-            span, places, (unsigned long long)invite.uses);
+            span, addresses, (unsigned long long)invite.uses);
     }
     return code;
 }

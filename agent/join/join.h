@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* join.h – an agent that joins with a token gets a key of its own, which it keeps in
+/* join.h – joins a coordinator with a token. The agent gets its own key and saves it in
  * its work-dir:
  *
  *   WORK_DIR/winnow.key   address and key, 0600, as in coordinator/client/access.h */
@@ -16,11 +16,11 @@
 /* Named so that project/package/scan.c knows a work-dir by it. */
 #define JOINED_FILE "winnow.key"
 
-struct joining {
+struct join_config {
     const char *token;    /* as it was typed */
     const char *connect;  /* "tcp://HOST:PORT" in place of what it says; NULL: none */
     const char *work_dir; /* wanted */
-    int64_t try_ms;       /* while nobody answers; 0: for ever */
+    int64_t try_ms;       /* how long to retry; 0: forever */
     warn_fn *warn;
 };
 
@@ -31,15 +31,15 @@ struct joined {
     struct keys_agent keys;
 };
 
-/* Takes a work-dir, and the key in it if the token's coordinator knows it; else joins.
- * Blocks, and says on stderr what it waits for. ERR_INVALID: it is no token;
- * ERR_DENIED: the coordinator let it not in, and why; ERR_TIMEOUT: nobody answered. */
-enum err_code joining_run(const struct joining *joining,
-                          struct joined *out,
-                          struct err *err) MUST_USE;
+/* Locks a work-dir and uses its saved key if the token's coordinator accepts it; else
+ * joins. Blocks, and reports through `warn` while it retries. ERR_INVALID: malformed
+ * token; ERR_DENIED: the coordinator rejected it; ERR_TIMEOUT: no response. */
+enum err_code join_run(const struct join_config *config,
+                       struct joined *out,
+                       struct err *err) MUST_USE;
 
-/* Writes address and key again if somebody has cleaned the work-dir. */
-void joined_keep(const struct joined *joined, warn_fn *warn);
+/* Saves address and key again if the work-dir was cleaned. */
+void joined_save(const struct joined *joined, warn_fn *warn);
 void joined_fini(struct joined *joined);
 
 #endif

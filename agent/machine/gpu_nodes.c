@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* gpu_nodes.c – see gpu_nodes.h. Owns nothing. Knows where the drivers list devices,
- * and what they look like to a process that may not open them all. Does not know who
- * asks for one.
+/* gpu_nodes.c – counts the GPUs that the drivers list, and checks which device files
+ * are accessible.
  *
- * Opening a device may wake it up for seconds, so it is done only on request. access(2)
- * asks the control group of devices too, but not the driver. */
+ * Opening a device may wake it for seconds, so that is done only on request. access(2)
+ * consults the device cgroup too, but not the driver. */
 #include "agent/machine/gpu_nodes.h"
 
 #include <fcntl.h>

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* nodes.c – names of machines, as batch systems write them.
- * Owns the list. Knows the formats and who speaks for a job. Does not know what a trial
- * does with them. */
+/* nodes.c – parses the node lists of batch systems, and decides which node runs a job's
+ * agent. */
 #include "agent/machine/nodes.h"
 
 #include <inttypes.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* nodes.h – the machines of the job that the agent runs in, for trials that span
- * several. One agent speaks for all of them: the one on the first. */
+/* nodes.h – the nodes of the agent's batch job, for multi-node trials. One agent, on
+ * the first node, represents them all. */
 #ifndef AGENT_MACHINE_NODES_H
 #define AGENT_MACHINE_NODES_H
 

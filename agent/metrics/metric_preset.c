@@ -61,8 +61,8 @@ static struct str *special(struct said *said, const char *group)
     return NULL;
 }
 
-static struct said said_of(const struct pattern *pattern,
-                           const struct pattern_match *match)
+static struct said group_text(const struct pattern *pattern,
+                              const struct pattern_match *match)
 {
     struct said said = { 0 };
     for (size_t i = 0; i < pattern_groups_len(pattern); i++) {
@@ -77,7 +77,7 @@ static struct said said_of(const struct pattern *pattern,
 }
 
 /* False: there is none. */
-static bool number_said(struct str text, int64_t *out)
+static bool group_number(struct str text, int64_t *out)
 {
     double number = 0;
     return text.ptr != NULL && num_parse_f64(text, &number) == ERR_OK
@@ -179,7 +179,7 @@ static void take_match(struct reading *reading,
                        const struct pattern *pattern,
                        const struct pattern_match *match)
 {
-    struct said said = said_of(pattern, match);
+    struct said said = group_text(pattern, match);
     bool has_values = false;
     for (size_t i = 0; i < pattern_groups_len(pattern); i++) {
         const char *group = pattern_group_name(pattern, i);
@@ -197,14 +197,14 @@ static void take_match(struct reading *reading,
 static void remember(struct preset_memory *memory, const struct said *said)
 {
     int64_t number = 0;
-    if (number_said(said->step, &memory->step)) {
+    if (group_number(said->step, &memory->step)) {
         memory->has_step = true;
     }
     if (said->folds.ptr != NULL) {
-        bool several = number_said(said->folds, &number) && number > 1;
+        bool several = group_number(said->folds, &number) && number > 1;
         memory->folds.len = several ? (size_t)number : 0;
     }
-    if (number_said(said->candidates, &number)) {
+    if (group_number(said->candidates, &number)) {
         memory->searches = number > 1;
     }
     if (said->set.ptr != NULL && said->name.ptr == NULL) {
@@ -244,7 +244,7 @@ static bool read_line(struct line_scan *scan,
                       struct preset_memory *memory,
                       struct str line)
 {
-    struct said said = said_of(rule->line, match);
+    struct said said = group_text(rule->line, match);
     struct reading reading = { scan, rule, memory, said.of };
     size_t from = scan->points->items.len;
     remember(memory, &said);
@@ -290,7 +290,7 @@ void scan_preset_held(struct line_scan *scan,
             struct pattern_match match;
             const struct line_rule *sort = held_sort(scan, rule, line, &match);
             if (sort != NULL && pass == 0) {
-                struct said said = said_of(sort->line, &match);
+                struct said said = group_text(sort->line, &match);
                 remember(memory, &said);
             } else if (sort != NULL) {
                 read_line(scan, sort, &match, memory, line);
@@ -326,9 +326,9 @@ static bool take_line(struct line_scan *scan,
         || !search(scan, sort->line, line, 0, &match)) {
         return false;
     }
-    struct said said = said_of(sort->line, &match);
+    struct said said = group_text(sort->line, &match);
     int64_t step = 0;
-    bool stepped = number_said(said.step, &step);
+    bool stepped = group_number(said.step, &step);
     if (sort->hold != PRESET_HOLD_BLOCK && (!stepped || step != memory->held_step)) {
         scan_preset_held(scan, rule, memory);
     }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sweep_file.h – a revision of a sweep's file, as the coordinator sent it and this
- * agent understands it. */
+/* sweep_file.h – one revision of a sweep file, received from the coordinator and
+ * parsed. */
 #ifndef AGENT_PREPARE_SWEEP_FILE_H
 #define AGENT_PREPARE_SWEEP_FILE_H
 

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* buffer_detect.c – see the header.
+/* buffer_detect.c – detects buffered output.
  *
- * A buffer shows in two ways. It is written when it is full: whole blocks, which end
- * within a line, and then a silence. Or it is never full, and all comes when the
- * program ends. One value at the end is a result and no curve, so it says nothing.
- *
- * Owns these rules. Does not know where output comes from. */
+ * There are two symptoms. A full buffer arrives as whole blocks that end inside a line,
+ * followed by silence. A buffer that never fills arrives when the program exits. A
+ * single value at exit is a result rather than a curve, so it does not count. */
 #include "agent/process/buffer_detect.h"
 
 #include <string.h>
@@ -13,22 +11,22 @@
 #include "agent/engine/agent_core.h"
 #include "base/mem.h"
 
-/* Buffers have so many bytes, or a multiple. */
+/* Buffer sizes are multiples of this. */
 #define BLOCK_BYTES 4096
-/* Less than this is not worth a word. */
+/* A shorter delay is not worth a warning. */
 #define SILENCE_MS 3000
-/* Less is no pause: one write may be read in parts. */
+/* A shorter gap is no pause: one write may be read in parts. */
 #define PAUSE_MS 100
-/* What came in the last so-manieth part of the time came at the end. */
+/* Output in the last 1/END_SHARE of the run time arrived at exit. */
 #define END_SHARE 50
 
-void held_back_fini(struct held_back *held)
+void buffer_detect_fini(struct buffer_detect *held)
 {
     mem_free(held->name);
     held->name = NULL;
 }
 
-bool held_back_read(struct held_back *held, struct str bytes, int64_t now_ms)
+bool buffer_detect_read(struct buffer_detect *held, struct str bytes, int64_t now_ms)
 {
     int64_t silence_ms = now_ms - held->bytes_ms;
     bool was_block = held->is_open && held->burst > 0 && held->burst % BLOCK_BYTES == 0;
@@ -38,10 +36,10 @@ bool held_back_read(struct held_back *held, struct str bytes, int64_t now_ms)
     return was_block && silence_ms >= SILENCE_MS;
 }
 
-void held_back_points(struct held_back *held,
-                      const struct agent_point *points,
-                      size_t len,
-                      int64_t now_ms)
+void buffer_detect_points(struct buffer_detect *held,
+                          const struct agent_point *points,
+                          size_t len,
+                          int64_t now_ms)
 {
     if (len > 0 && held->name == NULL) {
         held->name = mem_strdup(points[0].name);
@@ -52,7 +50,7 @@ void held_back_points(struct held_back *held,
     }
 }
 
-bool held_back_until_end(const struct held_back *held, int64_t now_ms)
+bool buffer_detect_until_end(const struct buffer_detect *held, int64_t now_ms)
 {
     return held->values > 1 && held->first_ms >= SILENCE_MS
            && now_ms - held->first_ms <= now_ms / END_SHARE;

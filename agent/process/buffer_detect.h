@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* buffer_detect.h – notices that a program keeps its output in a buffer of its own, by
- * how it arrives. Pure. */
+/* buffer_detect.h – detects from the timing of a program's output that the program
+ * buffers it. Pure. */
 #ifndef AGENT_PROCESS_BUFFER_DETECT_H
 #define AGENT_PROCESS_BUFFER_DETECT_H
 
@@ -15,7 +15,7 @@ struct agent_point;
 
 /* Of one stream of an attempt; zeroed at its start. Times are milliseconds since then.
  */
-struct held_back {
+struct buffer_detect {
     int64_t bytes_ms; /* when output came last */
     uint64_t burst;   /* bytes that came without a pause until then … */
     bool is_open;     /* … and they end within a line */
@@ -23,16 +23,18 @@ struct held_back {
     char *name;       /* of that metric, owned */
     uint32_t values;  /* that it had so far */
 };
-void held_back_fini(struct held_back *held);
+void buffer_detect_fini(struct buffer_detect *held);
 
 /* Output was read. True: what came before it was a full buffer and nothing else. */
-bool held_back_read(struct held_back *held, struct str bytes, int64_t now_ms) MUST_USE;
+bool buffer_detect_read(struct buffer_detect *held,
+                        struct str bytes,
+                        int64_t now_ms) MUST_USE;
 /* Metrics were found in it. */
-void held_back_points(struct held_back *held,
-                      const struct agent_point *points,
-                      size_t len,
-                      int64_t now_ms);
+void buffer_detect_points(struct buffer_detect *held,
+                          const struct agent_point *points,
+                          size_t len,
+                          int64_t now_ms);
 /* The program has ended. True: a whole curve came only then, though it ran for long. */
-bool held_back_until_end(const struct held_back *held, int64_t now_ms) MUST_USE;
+bool buffer_detect_until_end(const struct buffer_detect *held, int64_t now_ms) MUST_USE;
 
 #endif

@@ -1,20 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* line_flush.c – the library agent/helper/flush.c on disk, as the loader finds it.
+/* line_flush.c – installs the library agent/helper/flush.c where the dynamic loader
+ * finds it.
  *
- *   PLACE/flush/flush64.so, flush32.so
- *   PLACE/flush/LIB/before-libasan.so → the one for programs whose $LIB is LIB
+ *   DIR/flush/flush64.so, flush32.so
+ *   DIR/flush/LIB/before-libasan.so → the one for programs whose $LIB is LIB
  *
- * The loader complains on stderr, for each program, about a library that it cannot
- * load. So it is given `$LIB`, which it replaces by the name of its own folder of
- * libraries: programs of 32 bits find one of theirs. Loaders that know no `$LIB` (musl)
- * find nothing and say nothing.
+ * The loader prints an error for every program into which it cannot load a library. So
+ * the path contains `$LIB`, which the loader replaces by its own library directory, and
+ * 32-bit programs get the 32-bit library. Loaders without `$LIB` (musl) find nothing
+ * and print nothing.
  *
- * Programs built with AddressSanitizer end if a library stands before libasan.so,
- * unless `libasan.so` is a part of its name; and if it is a part of the name of a
- * mapped file, where the sanitizer is linked in. A link has the one name and not the
- * other.
- *
- * Owns this folder. Does not know trials. */
+ * Programs built with AddressSanitizer abort if a library is loaded before libasan.so,
+ * unless its name contains `libasan.so`. With the sanitizer linked statically, they
+ * abort if the name of a mapped file contains it. A symlink satisfies both. */
 #include "agent/process/line_flush.h"
 
 #include <dlfcn.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* line_flush.h – lets programs write their output line by line into a pipe. */
+/* line_flush.h – makes the output of a trial's programs line-buffered on a pipe. */
 #ifndef AGENT_PROCESS_LINE_FLUSH_H
 #define AGENT_PROCESS_LINE_FLUSH_H
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* stamp.c – see stamp.h. Owns nothing. Knows what changes the times of a file. Does not
- * know whose it is. */
+/* stamp.c – detects changes to a file by its timestamps. */
 #include "agent/process/stamp.h"
 
 #include <fcntl.h>

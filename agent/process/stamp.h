@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* stamp.h – tells whether anything was done to a file or folder since it was looked at.
+/* stamp.h – detects whether a file or directory has changed since it was stamped.
  *
- * Whatever is done to a file changes its ctime, and a name that comes or goes changes
- * the times of its folder. But file systems date by clocks that tick every 10 ms or
- * even every 2 s, and a program may write in the tick in which the stamp was taken. So
- * what is stamped is dated back first, and what is written has another date whatever
- * the tick.
+ * Any change to a file updates its ctime, and adding or removing an entry updates the
+ * times of its directory. But file system clocks tick every 10 ms or even every 2 s,
+ * and a program may write within the tick of the stamp. So a file is backdated before
+ * it is stamped, and any later write gives it another time.
  *
  * Blocking; any thread. */
 #ifndef AGENT_PROCESS_STAMP_H

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* work_copy.c – see work_copy.h.
- *
- * Owns: a folder with the copies, and a stamp of each entry. Does not know: what the
- * files are, or who works there.
+/* work_copy.c – makes copies of a project, and stamps each entry to see whether a copy
+ * can be reused.
  *
  * _GNU_SOURCE for O_PATH. */
 #define _GNU_SOURCE
@@ -185,13 +183,13 @@ static void copies_free(struct work_copies *copies)
     mem_free(copies);
 }
 
-static void look_run(uv_work_t *work)
+static void check_run(uv_work_t *work)
 {
     struct work_copy *copy = container_of(work, struct work_copy, look);
     copy->is_unchanged = is_unchanged(copy);
 }
 
-static void look_done(uv_work_t *work, int status)
+static void check_done(uv_work_t *work, int status)
 {
     UNUSED(status);
     struct work_copy *copy = container_of(work, struct work_copy, look);
@@ -217,13 +215,13 @@ void work_copy_release(struct work_copy *copy)
     bool is_kept = copy->can_be_kept && !copy->copies->is_closed;
     copy->is_unchanged = false;
     if (is_kept && copy->entries.len > ENTRIES_AT_ONCE_MAX
-        && uv_queue_work(copy->copies->loop, &copy->look, look_run, look_done) == 0) {
+        && uv_queue_work(copy->copies->loop, &copy->look, check_run, check_done) == 0) {
         return;
     }
     if (is_kept) {
-        look_run(&copy->look);
+        check_run(&copy->look);
     }
-    look_done(&copy->look, 0);
+    check_done(&copy->look, 0);
 }
 
 /* ---- all ---- */

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* work_copy.h – copies of a project, one for each attempt that runs.
+/* work_copy.h – copies of a project, one for each running attempt.
  *
- * Copying and removing a small project costs several times what a short program costs.
- * So a copy that an attempt left exactly as it had found it is given to the next one:
- * the same names, and files and folders that nothing was done to. Any other is removed.
+ * Copying and removing a small project costs several times as much as a short trial. So
+ * a copy that an attempt left completely unchanged is reused for the next attempt; any
+ * other is removed.
  *
- * All on the loop's thread, except work_copy_make. */
+ * Everything runs on the loop's thread, except work_copy_make. */
 #ifndef AGENT_PROCESS_WORK_COPY_H
 #define AGENT_PROCESS_WORK_COPY_H
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cmd_pool.c – `winnow pool`: jobs at a site's batch system, in which agents run.
- * Owns the words of its subcommands and the table. Knows the JSON of
- * coordinator/pool_jobs.h. Does not know how many jobs are wanted. */
+/* cmd_pool.c – `winnow pool`: lists, adds, starts, stops and removes pools. The JSON
+ * comes from coordinator/pool_jobs.h. */
 #include "cli/io/cmd.h"
 
 #include <errno.h>
@@ -19,18 +18,19 @@
 #include "coordinator/launch/wait_reasons.h"
 #include "coordinator/pool/pool_call.h"
 
-static enum err_code ask(const struct opts *opts,
-                         const char *verb,
-                         const json_t *args,
-                         json_t **out,
-                         struct err *err)
+static enum err_code request(const struct opts *opts,
+                             const char *verb,
+                             const json_t *args,
+                             json_t **out,
+                             struct err *err)
 {
     struct where where;
     enum err_code code = where_ask_running(
         opts, verb, args,
         "it has no pools: start it with winnow coordinator --share DIR", out, err);
     where_resolve(opts, &where);
-    AUTO_FREE char *job = code == ERR_CLOSED ? waiting_coordinator_job(&where) : NULL;
+    AUTO_FREE char *job =
+        code == ERR_CLOSED ? wait_reason_coordinator_job(&where) : NULL;
     return job != NULL ? err_set(
                err, code, "pools are available when the coordinator runs: %s", job)
                        : code;
@@ -46,7 +46,7 @@ static json_t *row_of(const json_t *pool, const json_t *job)
     json_put_str(row, "job", job != NULL ? json_text(job, "name") : "");
     json_put_str(row, "id", job != NULL ? json_text(job, "id") : "");
     const char *why = job != NULL ? json_text(job, "words") : json_text(pool, "cause");
-    AUTO_FREE char *limit = job == NULL ? waiting_limit(pool) : NULL;
+    AUTO_FREE char *limit = job == NULL ? wait_reason_limit(pool) : NULL;
     if (limit != NULL) {
         why = limit;
     } else if (job == NULL && why[0] == '\0') {
@@ -82,7 +82,7 @@ static int list_pools(const struct opts *opts)
     enum output_format format = OUTPUT_TABLE;
     struct err err = { 0 };
     if (output_format_get(opts, &format, &err) != ERR_OK
-        || ask(opts, "pools", NULL, &pools, &err) != ERR_OK) {
+        || request(opts, "pools", NULL, &pools, &err) != ERR_OK) {
         return output_fail(&err);
     }
     AUTO_JSON json_t *rows =
@@ -136,7 +136,7 @@ static int add(const struct opts *opts)
     struct err err = { 0 };
     AUTO_FREE char *text = NULL;
     AUTO_JSON json_t *args = json_object();
-    AUTO_JSON json_t *answer = NULL;
+    AUTO_JSON json_t *response = NULL;
     if (opts->args_len < 2) {
         output_say(
             "pool add: expected a kind: slurm, kubernetes, ssh, pbs, lsf, or the "
@@ -152,7 +152,7 @@ static int add(const struct opts *opts)
     }
     json_put_str(args, "do", "add");
     json_put_str(args, "text", text);
-    if (ask(opts, "pool", args, &answer, &err) != ERR_OK) {
+    if (request(opts, "pool", args, &response, &err) != ERR_OK) {
         return output_fail(&err);
     }
     pool_warn_idle_gpus(NULL, text, output_say);
@@ -164,7 +164,7 @@ static int change(const struct opts *opts)
 {
     struct err err = { 0 };
     AUTO_JSON json_t *args = json_object();
-    AUTO_JSON json_t *answer = NULL;
+    AUTO_JSON json_t *response = NULL;
     if (opts->args_len != 2) {
         output_say("pool %s: expected the name of a pool, as `winnow pool` shows it",
                    opts->args[0]);
@@ -172,7 +172,8 @@ static int change(const struct opts *opts)
     }
     json_put_str(args, "do", opts->args[0]);
     json_put_str(args, "pool", opts->args[1]);
-    return ask(opts, "pool", args, &answer, &err) == ERR_OK ? 0 : output_fail(&err);
+    return request(opts, "pool", args, &response, &err) == ERR_OK ? 0
+                                                                  : output_fail(&err);
 }
 
 int cmd_pool(const struct opts *opts)
@@ -186,9 +187,9 @@ int cmd_pool(const struct opts *opts)
             return i == 0 ? add(opts) : change(opts);
         }
     }
-    const char *near = str_nearest(str_from(opts->args[0]), verbs, ARRAY_LEN(verbs));
+    const char *nearest = str_nearest(str_from(opts->args[0]), verbs, ARRAY_LEN(verbs));
     output_say("pool: '%s' is none of add, start, stop and remove%s%s%s", opts->args[0],
-               near != NULL ? "; did you mean '" : "", near != NULL ? near : "",
-               near != NULL ? "'?" : "");
+               nearest != NULL ? "; did you mean '" : "",
+               nearest != NULL ? nearest : "", nearest != NULL ? "'?" : "");
     return err_exit_status(ERR_USAGE);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pool_options.c – see pool_text.h. Knows which option is which key. Does not know what
- * keys a kind of site has: core/spec/pool_spec.c says what is wrong. */
+/* pool_options.c – maps command-line options to the keys of a pool;
+ * core/spec/pool_spec.c validates them. */
 #include "cli/pool/pool_options.h"
 
 #include <string.h>

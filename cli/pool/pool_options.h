@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pool_options.h – a pool of jobs, as options on a command line say it. */
+/* pool_options.h – builds a pool definition from command-line options. */
 #ifndef CLI_POOL_POOL_OPTIONS_H
 #define CLI_POOL_POOL_OPTIONS_H
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* chaos.h – the parts of `winnow chaos`: breaking a cluster of real processes, the
- * trials' own record, and the audit that compares the two. Internal to cli/chaos_*.c
- * and cmd_chaos.c.
+ * trials' own record, and the audit that compares the two. Internal to this directory
+ * and cli/cmd_chaos.c.
  *
  * A chaos home is a home with one more folder, HOME/chaos:
  *

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* coordinator_job.c – see coordinator_job.h. Owns the job's shell lines and the calls
- * of the pool's program (docs/guides/pools.md). */
+/* coordinator_job.c – writes the shell script of a coordinator's job, and calls the
+ * pool program to submit, query, requeue or cancel it. */
 #include "coordinator/launch/coordinator_job.h"
 
 #include <stdio.h>
@@ -247,8 +247,10 @@ static char *job_lines(const char *winnow, const char *home)
     return strbuf_take(&out);
 }
 
-static enum err_code
-ask(const char *home, const struct launch *launch, unsigned memory_mb, struct err *err)
+static enum err_code submit_job(const char *home,
+                                const struct launch *launch,
+                                unsigned memory_mb,
+                                struct err *err)
 {
     static const char *const fixed[] = {
         "WINNOW_SLOTS=1",     "WINNOW_CPUS=1",          "WINNOW_GPUS=0",
@@ -288,10 +290,10 @@ coordinator_job_submit(const char *home, struct launch *launch, struct err *err)
 {
     launch->job_number++;
     enum err_code code = launch_write(home, launch, err);
-    code = code == ERR_OK ? ask(home, launch, MEMORY_MB, err) : code;
+    code = code == ERR_OK ? submit_job(home, launch, MEMORY_MB, err) : code;
     if (code
         == ERR_STATE) { /* clusters that do not schedule memory refuse the request */
-        code = ask(home, launch, 0, err);
+        code = submit_job(home, launch, 0, err);
     }
     if (code != ERR_OK) {
         launch->job_number--;

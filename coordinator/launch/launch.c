@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* launch.c – see launch.h. */
+/* launch.c – reads and writes the launch files of a home. */
 #include "coordinator/launch/launch.h"
 
 #include <string.h>

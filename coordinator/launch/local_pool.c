@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* local_pool.c – see local_pool.h. Owns the order in which address, key and pool become
- * known. Does not know what a job is like. */
+/* local_pool.c – publishes the coordinator's address and key, then adds the pool;
+ * cancels its jobs at the end. */
 #include "coordinator/launch/local_pool.h"
 
 #include "base/mem.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* local_pool.h – `run` with jobs of a site instead of an agent in this process. */
+/* local_pool.h – runs the trials of `winnow run` in batch jobs instead of an in-process
+ * agent. */
 #ifndef COORDINATOR_LAUNCH_LOCAL_POOL_H
 #define COORDINATOR_LAUNCH_LOCAL_POOL_H
 
@@ -21,19 +22,20 @@ struct local_pool {
     int64_t since_ms; /* removing */
 };
 
-/* Has the coordinator listen to agents of other machines, which share the working
- * directory, and ask for jobs. listen: where; NULL: everywhere. */
+/* Configures the coordinator to submit jobs and to listen for their agents, which share
+ * the working directory. listen NULL: on all addresses. */
 enum err_code local_pool_prepare(struct local_pool *pool,
                                  const char *listen,
                                  struct coordinator_config *config,
                                  struct err *err) MUST_USE;
-/* When it listens. text: a pool beside those of the sweep's file; NULL: none. */
+/* Call it once the coordinator listens. text: a pool in addition to those of the sweep
+ * file; NULL: none. */
 enum err_code local_pool_begin(const struct local_pool *pool,
                                struct coordinator *coordinator,
                                const char *text,
                                struct err *err) MUST_USE;
-/* Gives all jobs back; true: there are none any more, or the site does not get on with
- * it, which is told. Call it again until then. */
+/* Cancels all jobs. Call it until it returns true: no job is left, or the batch system
+ * took too long, which is reported. */
 bool local_pool_end(struct local_pool *pool,
                     struct coordinator *coordinator,
                     warn_fn *warn);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* wait_reasons.c – see waiting.h. Knows the JSON of coordinator/pool_jobs.h. A
- * coordinator that knows no pools, or none at all, has nothing to add. */
+/* wait_reasons.c – describes why jobs wait, from the JSON of coordinator/pool_jobs.h.
+ * Adds nothing if no coordinator is running, or it has no pools. */
 #include "coordinator/launch/wait_reasons.h"
 
 #include <string.h>
@@ -10,14 +10,14 @@
 #include "coordinator/client/where.h"
 #include "coordinator/launch/coordinator_job.h"
 
-char *waiting_limit(const json_t *pool)
+char *wait_reason_limit(const json_t *pool)
 {
     const char *limit = json_text(pool, "limit");
     return limit[0] != '\0' ? mem_printf("waits at a submit limit: %s", limit) : NULL;
 }
 
 /* Owned; NULL: nothing of it waits. */
-static char *words_of(const json_t *pool)
+static char *pool_reason(const json_t *pool)
 {
     size_t waiting = 0;
     const char *why = "";
@@ -33,7 +33,7 @@ static char *words_of(const json_t *pool)
             why = json_text(job, "words");
         }
     }
-    AUTO_FREE char *limit = waiting_limit(pool);
+    AUTO_FREE char *limit = wait_reason_limit(pool);
     if (waiting == 0 && limit != NULL) {
         return mem_take(&limit);
     }
@@ -44,13 +44,13 @@ static char *words_of(const json_t *pool)
                             json_text(pool, "name"), why[0] != '\0' ? ": " : "", why);
 }
 
-static void show_at(json_t *sweep, const json_t *pool, const char *words)
+static void set_cause(json_t *sweep, const json_t *pool, const char *reason)
 {
     const char *of = json_text(pool, "sweep");
     bool running = strcmp(json_text(sweep, "state"), "running") == 0;
     bool serves = of[0] == '\0' || strcmp(of, json_text(sweep, "name")) == 0;
     if (running && serves && json_text(sweep, "cause")[0] == '\0') {
-        json_put_str(sweep, "cause", words);
+        json_put_str(sweep, "cause", reason);
     }
 }
 
@@ -64,7 +64,7 @@ static bool any_runs(const json_t *sweeps)
     return false;
 }
 
-char *waiting_coordinator_job(const struct where *where)
+char *wait_reason_coordinator_job(const struct where *where)
 {
     AUTO_LAUNCH struct launch launch = { .json = NULL };
     struct coordinator_job_status job;
@@ -77,10 +77,10 @@ char *waiting_coordinator_job(const struct where *where)
 }
 
 /* Between two jobs of a detached coordinator, nothing needs to be resumed. */
-static void show_coordinator_job(const struct where *where, json_t *sweep)
+static void set_coordinator_cause(const struct where *where, json_t *sweep)
 {
     AUTO_LAUNCH struct launch launch = { .json = NULL };
-    AUTO_FREE char *cause = waiting_coordinator_job(where);
+    AUTO_FREE char *cause = wait_reason_coordinator_job(where);
     if (cause == NULL && launch_read_sweep(where->home, json_text(sweep, "id"), &launch)
         && launch.detached) {
         cause = mem_printf("continue with winnow resume %s --detach",
@@ -91,13 +91,13 @@ static void show_coordinator_job(const struct where *where, json_t *sweep)
     }
 }
 
-void waiting_show(const struct where *where, json_t *sweeps)
+void wait_reasons_add(const struct where *where, json_t *sweeps)
 {
     AUTO_JSON json_t *pools = NULL;
     for (size_t i = 0; i < json_array_size(sweeps) && where->connect == NULL; i++) {
         json_t *sweep = json_array_get(sweeps, i);
         if (strcmp(json_text(sweep, "state"), "interrupted") == 0) {
-            show_coordinator_job(where, sweep);
+            set_coordinator_cause(where, sweep);
         }
     }
     if (!any_runs(sweeps)
@@ -106,9 +106,9 @@ void waiting_show(const struct where *where, json_t *sweeps)
     }
     for (size_t i = 0; i < json_array_size(pools); i++) {
         const json_t *pool = json_array_get(pools, i);
-        AUTO_FREE char *words = words_of(pool);
-        for (size_t k = 0; words != NULL && k < json_array_size(sweeps); k++) {
-            show_at(json_array_get(sweeps, k), pool, words);
+        AUTO_FREE char *reason = pool_reason(pool);
+        for (size_t k = 0; reason != NULL && k < json_array_size(sweeps); k++) {
+            set_cause(json_array_get(sweeps, k), pool, reason);
         }
     }
 }

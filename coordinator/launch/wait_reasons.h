@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* wait_reasons.h – what jobs of pools wait for, beside the sweeps that wait for them.
- */
+/* wait_reasons.h – explains why sweeps wait for batch jobs. */
 #ifndef COORDINATOR_LAUNCH_WAIT_REASONS_H
 #define COORDINATOR_LAUNCH_WAIT_REASONS_H
 
@@ -9,13 +8,13 @@
 struct where;
 
 /* Adds a cause to running sweeps of `ls`: "3 jobs wait at slurm: Resources". */
-void waiting_show(const struct where *where, json_t *sweeps);
+void wait_reasons_add(const struct where *where, json_t *sweeps);
 
 /* "waits at a submit limit: …" for a pool that does; owned. NULL: it does not. */
-char *waiting_limit(const json_t *pool) MUST_USE;
+char *wait_reason_limit(const json_t *pool) MUST_USE;
 
 /* For a home in which no coordinator runs: the state of the job that will run one
  * (owned); NULL: there is no such job. */
-char *waiting_coordinator_job(const struct where *where);
+char *wait_reason_coordinator_job(const struct where *where);
 
 #endif

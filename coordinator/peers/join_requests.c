@@ -83,9 +83,9 @@ static void on_work(uv_work_t *work)
     struct joins *joins = container_of(work, struct joins, work);
     LIST_FOREACH (node, &joins->list) {
         struct join *join = container_of(node, struct join, node);
-        struct invite_guest guest = { .name = join->name,
-                                      .public_key = join->public_key,
-                                      .time_ms = join->time_ms };
+        struct invite_applicant guest = { .name = join->name,
+                                          .public_key = join->public_key,
+                                          .time_ms = join->time_ms };
         join->code = invites_admit(join->keys_dir, join->invite, &guest,
                                    clock_wall().ms, join->given, &join->err);
     }

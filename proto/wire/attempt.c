@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* attempt.c – see attempt.h; each message is written and read here, one beside the
- * other. Owns nothing. Does not know sessions, and what a message leads to. */
+/* attempt.c – encodes and decodes the messages about attempts. */
 #include "proto/wire/attempt.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* attempt.h – messages about attempts, but for reports, as frames and back. Frames are
- * the caller's (mem_free, or transport_send which takes them); what is read lives until
- * the next message is read. */
+/* attempt.h – encodes and decodes the messages about attempts, except reports. The
+ * caller owns a frame (mem_free, or transport_send takes it). Decoded data is valid
+ * until the next message is read. */
 #ifndef PROTO_WIRE_ATTEMPT_H
 #define PROTO_WIRE_ATTEMPT_H
 

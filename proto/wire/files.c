@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* files.c – see files.h; each message is written and read here, one beside the other.
- * Owns nothing. Does not know where files are. */
+/* files.c – encodes and decodes the messages that carry files. */
 #include "proto/wire/files.h"
 
 #include "proto/wire/parts.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* files.h – messages that carry files, as frames and back. Frames are the caller's
- * (mem_free, or transport_send which takes them); what is read lives as long as the
- * decoded message. Any thread. */
+/* files.h – encodes and decodes the messages that carry files. The caller owns a frame
+ * (mem_free, or transport_send takes it). Decoded data is valid as long as its message.
+ * Any thread. */
 #ifndef PROTO_WIRE_FILES_H
 #define PROTO_WIRE_FILES_H
 

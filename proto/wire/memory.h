@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* memory.h – what a message that was read points to, besides the decoded message
- * itself. It is used again for each message, so that reading one allocates nothing
- * once warm. */
+/* memory.h – scratch memory that decoded messages point into. It is reused for each
+ * message, so decoding allocates nothing once it has grown. */
 #ifndef PROTO_WIRE_MEMORY_H
 #define PROTO_WIRE_MEMORY_H
 

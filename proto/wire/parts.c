@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* parts.c – see parts.h.
- * Owns nothing. Knows what an attempt may be called. Does not know messages. */
+/* parts.c – encodes, decodes and validates the fields that several messages share. */
 #include "proto/wire/parts.h"
 
 #include <string.h>
@@ -10,7 +9,7 @@
 /* Hex digits of a SHA-256. */
 #define HASH_LEN 64
 
-void wire_let_go(struct wire_memory *memory)
+void wire_release(struct wire_memory *memory)
 {
     for (size_t i = 0; i < memory->mended.len; i++) {
         mem_free(memory->mended.ptr[i]);
@@ -20,7 +19,7 @@ void wire_let_go(struct wire_memory *memory)
 
 void wire_memory_fini(struct wire_memory *memory)
 {
-    wire_let_go(memory);
+    wire_release(memory);
     vec_fini(&memory->mended);
     vec_fini(&memory->times);
     vec_fini(&memory->notes);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* parts.h – what several messages have in common: names of attempts, texts, and the
- * memory that what was read may point to. For the files of this folder. */
+/* parts.h – fields that several messages share: attempt keys, strings and scratch
+ * memory. Internal to proto/wire. */
 #ifndef PROTO_WIRE_PARTS_H
 #define PROTO_WIRE_PARTS_H
 
@@ -52,6 +52,6 @@ bool wire_is_plain(const char *text);
 const char *wire_cause_read(struct wire_memory *memory, const char *cause);
 /* Takes the text, which is there until the next report is read. */
 const char *wire_keep(struct wire_memory *memory, char *text);
-void wire_let_go(struct wire_memory *memory);
+void wire_release(struct wire_memory *memory);
 
 #endif

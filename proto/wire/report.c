@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* report.c – a report, entry by entry: each is written and read here, one beside the
- * other.
+/* report.c – encodes and decodes a report, and checks the limits on what an agent may
+ * report. The codec has already checked structure and UTF-8.
  *
- * Owns nothing. Knows every limit on what an agent may report; the codec has checked
- * structure and text. Does not know sessions, and what a report leads to.
- *
- * Envelope and body live on the stack. Nothing is copied that can be borrowed, and what
- * must be converted on reading goes into vectors that are used again. */
+ * The envelope and body are on the stack. Data is borrowed where possible, and what
+ * must be converted goes into reused vectors. */
 #include "proto/wire/report.h"
 
 #include <string.h>
@@ -348,7 +345,7 @@ enum err_code wire_read_report(struct wire_memory *memory,
                                struct report *out,
                                struct err *err)
 {
-    wire_let_go(memory);
+    wire_release(memory);
     *out = (struct report){ .first_seq = from->first_seq,
                             .judged = from->judged != 0,
                             .posted = from->posted,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* report.h – the Report message: core/report.h as a frame, and back. */
+/* report.h – converts between core/report.h and the Report message. */
 #ifndef PROTO_WIRE_REPORT_H
 #define PROTO_WIRE_REPORT_H
 

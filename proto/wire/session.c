@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* session.c – see session.h; each message is written and read here, one beside the
- * other. Owns nothing. Knows every limit on what an agent may say of itself. Does not
- * know what may be said when. */
+/* session.c – encodes and decodes session messages, and checks the limits on an agent's
+ * description of itself. */
 #include "proto/wire/session.h"
 
 #include "base/limits.h"

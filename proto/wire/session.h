@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* session.h – messages about a connection and who is at its ends, as frames and back.
- * Frames are the caller's (mem_free, or transport_send which takes them); what is read
- * lives until the next message is read. */
+/* session.h – encodes and decodes the messages that open, maintain and close a session.
+ * The caller owns a frame (mem_free, or transport_send takes it). Decoded data is valid
+ * until the next message is read. */
 #ifndef PROTO_WIRE_SESSION_H
 #define PROTO_WIRE_SESSION_H
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sweep.c – see sweep.h; each message is written and read here, one beside the other.
- * Owns nothing. Does not know sessions, and what a message leads to. */
+/* sweep.c – encodes and decodes the messages about sweeps and checkpoints. */
 #include "proto/wire/sweep.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sweep.h – messages about sweeps and the checkpoints of their trials, as frames and
- * back. Frames are the caller's (mem_free, or transport_send which takes them); what is
- * read lives as long as the decoded message. */
+/* sweep.h – encodes and decodes the messages about sweeps and their trials'
+ * checkpoints. The caller owns a frame (mem_free, or transport_send takes it). Decoded
+ * data is valid as long as its message. */
 #ifndef PROTO_WIRE_SWEEP_H
 #define PROTO_WIRE_SWEEP_H
 

@@ -36,14 +36,14 @@ static const struct transport_callbacks callbacks;
 
 static enum err_code connect_near(struct line *line, struct err *err)
 {
-    const struct transport_near_config near = { .loop = line->config.loop,
+    const struct transport_unix_config near = { .loop = line->config.loop,
                                                 .name = line->token.coordinator_key,
                                                 .cb = callbacks,
                                                 .ctx = line,
                                                 .backlog_bytes_max =
                                                     BACKLOG_BYTES_MAX };
     line->is_near = true;
-    return transport_near_connect(&near, &line->transport, err);
+    return transport_unix_connect(&near, &line->transport, err);
 }
 
 /* To the next address of the token. */

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* fold_curves.c – the mean curve of folds.
- * Owns the points of all folds until the end. Does not know files. */
+/* fold_curves.c – collects the points of all folds and emits their mean curve. */
 #include "agent/metrics/formats/fold_curves.h"
 
 #include <math.h>
@@ -146,7 +145,7 @@ static void number_steps(struct fold_curves *folds)
 }
 
 static void
-tell(const char *name, int64_t step, double mean, const struct metric_sink *sink)
+emit_point(const char *name, int64_t step, double mean, const struct metric_sink *sink)
 {
     struct line_scan scan = scan_begin(sink->names, sink->points, sink->time_ms);
     size_t from = sink->points->items.len;
@@ -158,7 +157,7 @@ tell(const char *name, int64_t step, double mean, const struct metric_sink *sink
 }
 
 /* Points of one name, in the order of their steps. Steps with fractions are counted. */
-static void tell_curve(const char *name,
+static void emit_curve(const char *name,
                        const struct fold_point *points,
                        size_t len,
                        const struct metric_sink *sink)
@@ -187,7 +186,7 @@ static void tell_curve(const char *name,
             sum += last.ptr[f].value;
         }
         IGNORE_ERR(i64_from_f64(points[i].step, &step), "it is counted then");
-        tell(name, whole ? step : count, sum / (double)last.len, sink);
+        emit_point(name, whole ? step : count, sum / (double)last.len, sink);
         count++;
     }
 }
@@ -203,7 +202,7 @@ void fold_curves_emit(struct fold_curves *folds, const struct metric_sink *sink)
     qsort(points, folds->points.len, sizeof *points, by_step);
     for (size_t i = 1; i <= folds->points.len; i++) {
         if (i == folds->points.len || points[i].name != points[begin].name) {
-            tell_curve(folds->names.ptr[points[begin].name], points + begin, i - begin,
+            emit_curve(folds->names.ptr[points[begin].name], points + begin, i - begin,
                        sink);
             begin = i;
         }

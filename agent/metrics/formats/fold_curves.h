@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* fold_curves.h – the curves of a cross validation's folds → their mean. Pure.
+/* fold_curves.h – averages the curves of the folds of a cross-validation. Pure.
  *
- * How many folds there will be is not known before the last one has ended, so nothing
- * is told until then: the mean of some of them would be a result that never was. */
+ * The number of folds is unknown until the last one has finished, so nothing is emitted
+ * before then: a mean of only some folds would be misleading. */
 #ifndef AGENT_METRICS_FORMATS_FOLD_CURVES_H
 #define AGENT_METRICS_FORMATS_FOLD_CURVES_H
 

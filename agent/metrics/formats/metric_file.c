@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* metric_file.c – metrics files of text: their lines, and who reads each.
- *
- * Owns: ends of lines, the memory of lines with pairs. Knows: JSON, rows of a table and
- * lines of NAME=VALUE can be told apart, so one file may have all of them. Does not
- * know: where the bytes come from. */
+/* metric_file.c – splits a metrics file into lines and passes each to the JSON, table
+ * or NAME=VALUE reader. The three can be distinguished, so one file may mix them. */
 #include "agent/metrics/formats/metric_file.h"
 
 #include <string.h>
@@ -182,8 +179,7 @@ void metric_file_again(struct metric_file *file)
     metric_json_rewind(file->json);
 }
 
-/* ---- life -------------------------------------------------------------------------
- */
+/* ---- creation and destruction ---- */
 
 struct metric_file *metric_file_create(enum metric_file_kind kind, const char *prefix)
 {

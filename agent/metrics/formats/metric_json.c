@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* metric_json.c – documents of JSON, each read when its last bracket has come.
- *
- * Owns: where a document ends, which of its parts are rows. Does not know: steps, and
- * what was read before. */
+/* metric_json.c – finds the end of each JSON document in a file and extracts its
+ * rows. */
 #include "agent/metrics/formats/metric_json.h"
 
 #include <math.h>
@@ -70,7 +68,7 @@ static json_t *parse(struct str text)
  */
 
 /* What a value says; numbers may stand in quotes. */
-static enum cell_is value_says(const json_t *value, double *out, struct str *text)
+static enum cell_is classify_value(const json_t *value, double *out, struct str *text)
 {
     char dot = '.';
     *text = STR_LIT("");
@@ -91,7 +89,7 @@ static void add_cell(struct metric_json *json, const char *name, const json_t *v
     struct row_column *column = metric_rows_column(json->rows, str_from(name));
     double number = 0;
     struct str text;
-    enum cell_is is = value_says(value, &number, &text);
+    enum cell_is is = classify_value(value, &number, &text);
     if (column != NULL) {
         metric_rows_cell(json->rows, column, is, number, text);
     }
@@ -134,7 +132,7 @@ static json_t *curve_of(const json_t *value)
     for (size_t i = 0; i < json_array_size(list); i++) {
         double number = 0;
         struct str text;
-        enum cell_is is = value_says(json_array_get(list, i), &number, &text);
+        enum cell_is is = classify_value(json_array_get(list, i), &number, &text);
         if (is != CELL_NUMBER && is != CELL_EMPTY) {
             return NULL;
         }
@@ -166,7 +164,7 @@ static struct members look_at(const json_t *object)
         bool step = metric_rows_is_step(str_from(name));
         double number = 0;
         struct str text;
-        enum cell_is is = value_says(value, &number, &text);
+        enum cell_is is = classify_value(value, &number, &text);
         members.step |= is == CELL_NUMBER && step;
         members.numbers |= (is == CELL_NUMBER || is == CELL_EMPTY) && !step;
         members.texts |= is == CELL_TEXT && json_is_string(value);
@@ -399,8 +397,7 @@ void metric_json_finish(struct metric_json *json, const struct metric_sink *sink
     text_reset(json);
 }
 
-/* ---- life -------------------------------------------------------------------------
- */
+/* ---- creation and destruction ---- */
 
 struct metric_json *metric_json_create(struct metric_rows *rows)
 {

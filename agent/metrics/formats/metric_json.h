@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* metric_json.h – what programs save as JSON → rows. Pure.
+/* metric_json.h – reads rows from JSON metrics files. Pure.
  *
- * A row is an object with numbers: one on each line, over several lines, in an array,
- * or in a list that another object has (`log_history` of a Trainer). Lists of numbers
- * are curves (Keras' `history.history`). */
+ * A row is an object with numbers. It may be on one line or several, in an array, or in
+ * a list inside another object (`log_history` of a Trainer). Lists of numbers are
+ * curves (Keras' `history.history`). */
 #ifndef AGENT_METRICS_FORMATS_METRIC_JSON_H
 #define AGENT_METRICS_FORMATS_METRIC_JSON_H
 

@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* metric_rows.c – what rows of numbers say about a training.
+/* metric_rows.c – turns rows into points: finds their step and fold, and handles gaps.
  *
- * Owns: the step of a row, the memory of rows, the meaning of gaps. Knows: which names
- * give steps and folds. Does not know: how a row was written.
+ * Programs either append to a metrics file or rewrite it, possibly with more data. So
+ * each row is remembered: an unchanged row emits nothing, and one that gained cells
+ * emits only those.
  *
- * Programs append to such files, or write all of it again each time, maybe with more in
- * it. So each row is remembered: one that is as it was says nothing, one that has only
- * got more cells gives those.
- *
- * The last value of a column is often its trial's result. So a cell that cannot be read
- * counts as NaN, or an older and better one would take its place. */
+ * The last value of a column is often the trial's result. So an unreadable cell counts
+ * as NaN; otherwise an older, better value would take its place. */
 #include "agent/metrics/formats/metric_rows.h"
 
 #include <math.h>
@@ -177,10 +174,10 @@ void metric_rows_cell(struct metric_rows *rows,
 }
 
 /* Says once a column why a number is missing. */
-static void give_reason(struct metric_rows *rows,
-                        struct row_column *column,
-                        const struct metric_sink *sink,
-                        const char *why)
+static void add_remark(struct metric_rows *rows,
+                       struct row_column *column,
+                       const struct metric_sink *sink,
+                       const char *why)
 {
     if (column->told || sink->file == NULL || rows->reasons >= REASONS_MAX) {
         return;
@@ -261,7 +258,7 @@ static double row_step(const struct metric_rows *rows)
 
 /* Whether a column has had a later step in this lap. A table may also be sorted from
  * its end, so steps must have risen before. */
-static bool begins_anew(const struct metric_rows *rows, double step)
+static bool restarts(const struct metric_rows *rows, double step)
 {
     for (size_t i = 0; i < rows->cells.len && rows->rises; i++) {
         const struct row_cell *cell = &rows->cells.ptr[i];
@@ -280,7 +277,7 @@ static int64_t give_step(struct metric_rows *rows, double told)
 {
     int64_t step = 0;
     rows->fractions = rows->fractions || i64_from_f64(told, &step) != ERR_OK;
-    bool restarted = begins_anew(rows, told);
+    bool restarted = restarts(rows, told);
     if (rows->fractions) {
         bool same =
             rows->stepped && !restarted && !(told > rows->step || told < rows->step);
@@ -323,7 +320,7 @@ static struct row_past past_of(const struct metric_rows *rows, double step)
 }
 
 /* What the cells give, at the scan's step. */
-static void tell_points(struct metric_rows *rows,
+static void emit_points(struct metric_rows *rows,
                         struct line_scan *scan,
                         const struct metric_sink *sink)
 {
@@ -342,11 +339,11 @@ static void tell_points(struct metric_rows *rows,
         }
         if (cell->is != CELL_NUMBER) {
             pair.value = (double)NAN;
-            give_reason(rows, column, sink,
-                        cell->is == CELL_UNCLEAR
-                            ? "counts as NaN where a comma may be a decimal one or "
-                              "part thousands"
-                            : "counts as NaN where it is no number");
+            add_remark(rows, column, sink,
+                       cell->is == CELL_UNCLEAR
+                           ? "counts as NaN where a comma may be a decimal one or "
+                             "part thousands"
+                           : "counts as NaN where it is no number");
         }
         vec_push(&sink->names->pairs, pair);
     }
@@ -483,7 +480,7 @@ static void read_row(struct metric_rows *rows,
         scan_set_step(&scan, now.step);
         scan.numbered = !rows->stepped || rows->fractions || rows->lap > 0;
     }
-    tell_points(rows, &scan, sink);
+    emit_points(rows, &scan, sink);
     remember_numbers(rows, told);
 }
 
@@ -511,17 +508,16 @@ void metric_rows_finish(struct metric_rows *rows, const struct metric_sink *sink
         vec_reset(&rows->cells);
         metric_rows_cell(rows, column, CELL_NUMBER, (double)NAN, STR_LIT(""));
         scan_set_step(&scan, column->end_step);
-        tell_points(rows, &scan, sink);
+        emit_points(rows, &scan, sink);
         vec_reset(&rows->cells);
-        give_reason(rows, column, sink, "counts as NaN: it is empty at the end");
+        add_remark(rows, column, sink, "counts as NaN: it is empty at the end");
     }
     if (rows->own_folds != NULL) {
         fold_curves_emit(rows->own_folds, sink);
     }
 }
 
-/* ---- life -------------------------------------------------------------------------
- */
+/* ---- creation and destruction ---- */
 
 struct metric_rows *metric_rows_create(void)
 {

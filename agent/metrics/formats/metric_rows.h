@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* metric_rows.h – rows of named cells, from a table or JSON → points: at which step,
- * and what a cell without a number means. Pure. */
+/* metric_rows.h – turns rows of named cells, from a table or from JSON, into points.
+ * Pure. */
 #ifndef AGENT_METRICS_FORMATS_METRIC_ROWS_H
 #define AGENT_METRICS_FORMATS_METRIC_ROWS_H
 

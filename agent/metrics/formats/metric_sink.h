@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* metric_sink.h – where the points of metrics files go. */
+/* metric_sink.h – the destination of the points that are read from metrics files. */
 #ifndef AGENT_METRICS_FORMATS_METRIC_SINK_H
 #define AGENT_METRICS_FORMATS_METRIC_SINK_H
 

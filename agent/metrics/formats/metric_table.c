@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* metric_table.c – tables that grow line by line.
+/* metric_table.c – reads tables that grow line by line; core/table splits the cells.
  *
- * Owns: which line names the columns, which mark stands before fractions. Knows: cells
- * and headers (core/table). Does not know: steps, and what rows mean.
+ * A header is recognised by the row below it, so the last lines of text are held until
+ * a line with numbers arrives. A file may therefore have titles at the top, and a
+ * second header with other metrics further down.
  *
- * A header is known by the row beneath it: until a line with numbers comes, the last
- * lines of words wait. So there may be titles above, and further down another header,
- * whose columns are other metrics.
- *
- * Whether 1,234 is more than a thousand or less than two, other numbers of the file
- * tell: rows wait for the first one that does. */
+ * The comma of 1,234 may be a decimal or a thousands separator. Such rows are held
+ * until another number in the file decides it. */
 #include "agent/metrics/formats/metric_table.h"
 
 #include <string.h>
@@ -103,7 +100,7 @@ static void waiting_reset(struct waiting *lines, size_t *len)
 /* ---- names ------------------------------------------------------------------------
  */
 
-static bool is_called(struct str name, struct str cell)
+static bool has_name(struct str name, struct str cell)
 {
     return name.len == cell.len && strncasecmp(name.ptr, cell.ptr, name.len) == 0;
 }
@@ -119,15 +116,15 @@ static bool is_wanted_column(const struct metric_names *names, struct str cell)
 {
     bool meant = metric_step_rank(cell) < STEP_NONE;
     for (size_t i = 0; i < names->wanted.len && !meant; i++) {
-        meant = is_called(names->wanted.ptr[i].name, cell);
+        meant = has_name(names->wanted.ptr[i].name, cell);
     }
     return meant;
 }
 
-static bool has_meant(struct metric_table *table,
-                      struct str line,
-                      char sep,
-                      const struct metric_names *names)
+static bool has_wanted(struct metric_table *table,
+                       struct str line,
+                       char sep,
+                       const struct metric_names *names)
 {
     struct cell_reader reader = reader_of(line, sep, &table->cell);
     struct str cell;
@@ -140,7 +137,7 @@ static bool has_meant(struct metric_table *table,
 }
 
 /* Two columns of one name: neither is it. */
-static bool drop_twin(struct metric_table *table, const struct row_column *column)
+static bool drop_duplicate(struct metric_table *table, const struct row_column *column)
 {
     for (size_t i = 0; i < table->columns.len; i++) {
         if (table->columns.ptr[i].to == column) {
@@ -168,7 +165,7 @@ static void read_names(struct metric_table *table,
         struct row_column *column = cell_says(cell, &decimal, &number) == CELL_TEXT
                                         ? metric_rows_column(table->rows, cell)
                                         : NULL;
-        if (column != NULL && drop_twin(table, column)) {
+        if (column != NULL && drop_duplicate(table, column)) {
             metric_names_remark(names, mem_printf("neither of two columns called '%s' "
                                                   "is read",
                                                   row_column_name(column)));
@@ -201,7 +198,7 @@ find_names(struct metric_table *table, struct str row, struct metric_names *name
         if (fit.score == 0) {
             continue;
         }
-        meant = has_meant(table, text_of(words), fit.sep, names);
+        meant = has_wanted(table, text_of(words), fit.sep, names);
         if (best.score == 0 || meant) {
             best = fit;
             line = text_of(words);
@@ -231,7 +228,7 @@ static size_t count_cells(struct metric_table *table, struct str line)
 
 /* In how many pieces commas have cut the cells of a column, where they also stand
  * before fractions: 1,0,75 are two cells. 0: it cannot be told. */
-static size_t pieces_of(const struct metric_table *table, size_t column, size_t cells)
+static size_t parts_of(const struct metric_table *table, size_t column, size_t cells)
 {
     size_t columns = table->columns.len + (table->index ? 1 : 0);
     size_t more = cells > columns ? cells - columns : 0;
@@ -294,7 +291,7 @@ static bool read_cells(struct metric_table *table, struct str line, bool look)
     }
     for (size_t i = 0; i < table->columns.len; i++) {
         struct row_column *column = table->columns.ptr[i].to;
-        if (!column_cell(table, &reader, pieces_of(table, i, cells), &joined, &cell)) {
+        if (!column_cell(table, &reader, parts_of(table, i, cells), &joined, &cell)) {
             break;
         }
         if (column != NULL && !look) {
@@ -308,7 +305,7 @@ static bool read_cells(struct metric_table *table, struct str line, bool look)
     return unclear;
 }
 
-static void tell_row(struct metric_table *table,
+static void emit_row(struct metric_table *table,
                      struct str line,
                      bool muted,
                      const struct metric_sink *sink)
@@ -318,11 +315,11 @@ static void tell_row(struct metric_table *table,
     metric_rows_end(table->rows, place, sink);
 }
 
-static void tell_unclear(struct metric_table *table, const struct metric_sink *sink)
+static void emit_unclear(struct metric_table *table, const struct metric_sink *sink)
 {
     for (size_t i = 0; i < table->unclear.len; i++) {
         const struct waiting *row = &table->unclear.ptr[i];
-        tell_row(table, text_of(row), row->muted, sink);
+        emit_row(table, text_of(row), row->muted, sink);
     }
     waiting_reset(table->unclear.ptr, &table->unclear.len);
 }
@@ -339,8 +336,8 @@ static void read_row(struct metric_table *table,
             return;
         }
     }
-    tell_unclear(table, sink);
-    tell_row(table, line, muted, sink);
+    emit_unclear(table, sink);
+    emit_row(table, line, muted, sink);
 }
 
 /* ---- lines ------------------------------------------------------------------------
@@ -375,7 +372,7 @@ static struct look look_at(struct metric_table *table, struct str line)
         look.texts |= is == CELL_TEXT;
         look.row |= is == CELL_TEXT && words;
         look.renames |= is == CELL_TEXT && column != NULL
-                        && (is_called(str_from(row_column_name(column)), cell)
+                        && (has_name(str_from(row_column_name(column)), cell)
                             || (!words && has_mark(cell)));
     }
     look.same = at == table->columns.len + (table->index ? 1 : 0);
@@ -397,8 +394,8 @@ static void keep_words(struct metric_table *table,
         vec_remove_at(&table->words, 0);
     }
     struct waiting words = wait_with(line, table->apart, muted);
-    words.meant = has_meant(table, line, SEP_BLANKS, names)
-                  || has_meant(table, line, SEP_NONE, names);
+    words.meant = has_wanted(table, line, SEP_BLANKS, names)
+                  || has_wanted(table, line, SEP_NONE, names);
     vec_push(&table->words, words);
 }
 
@@ -484,12 +481,11 @@ void metric_table_finish(struct metric_table *table, const struct metric_sink *s
                             mem_printf("%s: no row of numbers under a line of names",
                                        sink->file != NULL ? sink->file : "a table"));
     }
-    tell_unclear(table, sink);
+    emit_unclear(table, sink);
     waiting_reset(table->words.ptr, &table->words.len);
 }
 
-/* ---- life -------------------------------------------------------------------------
- */
+/* ---- creation and destruction ---- */
 
 struct metric_table *metric_table_create(struct metric_rows *rows, bool any)
 {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* metric_table.h – the lines of a table, as a program writes them → rows. Pure. */
+/* metric_table.h – reads rows from the lines of a table while a program writes it.
+ * Pure. */
 #ifndef AGENT_METRICS_FORMATS_METRIC_TABLE_H
 #define AGENT_METRICS_FORMATS_METRIC_TABLE_H
 

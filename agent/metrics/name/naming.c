@@ -16,7 +16,7 @@
 #include "agent/metrics/state/wanted.h"
 #include "base/num.h"
 
-/* Words that are added to names that a line has twice. */
+/* Preceding words that may be added to a duplicate name. */
 #define WORDS_MAX 3
 /* Lines with more pairs are no sentences. */
 #define DUPLICATE_PAIRS_MAX 32u
@@ -138,7 +138,7 @@ disambiguate(struct metric_names *names, size_t at, struct heading *heading)
 /* ---- names of the sweep file ------------------------------------------------------
  */
 
-/* A name that is printed as it was written is meant, and no other. */
+/* Once a name is printed exactly as in the sweep file, no variant of it matches. */
 static void find_exact(struct metric_names *names)
 {
     for (size_t w = 0; w < names->wanted.len; w++) {
@@ -172,7 +172,7 @@ static bool equal_ignoring_case(struct str a, struct str b)
     return a.len == b.len && strncasecmp(a.ptr, b.ptr, a.len) == 0;
 }
 
-/* A pair and what it is called, unless the sweep file means it. */
+/* A pair and its name, unless it matches a metric of the sweep file. */
 struct candidate {
     const struct metric_pair *pair;
     struct str name;
@@ -180,7 +180,7 @@ struct candidate {
     bool duplicated; /* the line has such a name twice */
 };
 
-/* How much the wanted name is meant; QUALIFIER_UNSEEN: another is. */
+/* How well it matches the wanted name; QUALIFIER_UNSEEN: not at all. */
 static enum qualifier match_rank(const struct candidate *candidate, struct str wanted)
 {
     const struct metric_pair *pair = candidate->pair;
@@ -204,7 +204,7 @@ static enum qualifier match_rank(const struct candidate *candidate, struct str w
     return len > pair->name.len ? QUALIFIER_AGGREGATE : candidate->qualifier;
 }
 
-/* The wanted name that is meant, or the pair's own. */
+/* The matching wanted name, or else the pair's own. */
 static struct str resolve_name(struct metric_names *names,
                                const struct candidate *candidate)
 {
@@ -220,7 +220,7 @@ static struct str resolve_name(struct metric_names *names,
     return candidate->name;
 }
 
-/* What a pair of a line that people wrote is called. */
+/* The metric name of a pair on a free-form line. */
 static struct str
 resolve_pair(struct metric_names *names, size_t at, struct heading *heading)
 {
@@ -270,7 +270,7 @@ integer_after(struct str text, size_t at, int64_t *out, struct str *text_out)
                || (!metric_is_name_char(text.ptr[at]) || text.ptr[at] == '/'));
 }
 
-/* Words before the first name that tell the step without a sign. */
+/* Finds a step without a separator ("Epoch 3") before the first name. */
 static void step_before(struct line_scan *scan, struct str text)
 {
     text = str_sub(text, 0, STEP_WITHIN);

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* fold_sums.c – sums over folds, until all of them have come.
- * Owns the sums. Does not know which program prints folds, nor how. */
+/* fold_sums.c – sums a metric over folds until the last one arrives. */
 #include "agent/metrics/state/fold_sums.h"
 
 #include "base/mem.h"

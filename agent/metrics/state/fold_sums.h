@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* fold_sums.h – cross-validation that prints every fold: the mean is the result.
- * Pure.
- */
+/* fold_sums.h – averages the folds that a cross-validation prints one by one. Pure. */
 #ifndef AGENT_METRICS_STATE_FOLD_SUMS_H
 #define AGENT_METRICS_STATE_FOLD_SUMS_H
 

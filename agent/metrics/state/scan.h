@@ -58,7 +58,7 @@ struct shape_slot {
 
 #define SHAPES_MAX      8u
 #define SHAPE_SLOTS_MAX 24u
-/* Longer lines are read the long way each time. */
+/* Longer lines always take the full parse. */
 #define SHAPE_BYTES_MAX 240u
 
 struct line_shape {
@@ -67,7 +67,7 @@ struct line_shape {
     struct shape_slot slots[SHAPE_SLOTS_MAX]; /* in the order of the text */
     size_t len;
     bool has_pairs; /* else it says nothing */
-    unsigned meant; /* as metric_names.meant was: else names may mean something else */
+    unsigned meant; /* the shape is valid while metric_names.meant equals it */
 };
 
 /* A name and its number on a line. */
@@ -81,8 +81,8 @@ struct metric_pair {
     struct str number; /* where it stands; empty: more than its digits may matter */
 };
 
-/* What the words before a name make of it. Where the sweep file has only the name, a
- * later one of these is rather meant than an earlier one. */
+/* How the words before a name qualify it. If the sweep file has the bare name, later
+ * values are preferred to earlier ones. */
 enum qualifier {
     QUALIFIER_UNSEEN, /* the program has printed none yet */
     QUALIFIER_FOLD,
@@ -94,17 +94,17 @@ enum qualifier {
     QUALIFIER_NR
 };
 
-/* A name that the sweep file means. */
+/* A metric name in the sweep file. */
 struct wanted_name {
-    struct str name; /* its entry's */
-    enum qualifier
-        qualifier; /* the best that was printed: nothing before it is meant */
-    /* What is called so but for capitals ("Loss"). It counts in the end if nothing else
-     * was found, since some programs mean two things by "Loss" and "loss". */
+    struct str name;          /* its entry's */
+    enum qualifier qualifier; /* the best printed so far; worse ones no longer match */
+    /* Points of a name that differs only in case ("Loss"). They count at exit if
+     * nothing else was found, since some programs use "Loss" and "loss" for different
+     * things. */
     VEC(struct agent_point) capital;
 };
 
-/* Steps that may begin anew with each epoch. */
+/* Steps that may restart with each epoch. */
 struct epoch_steps {
     bool begun;
     int64_t epoch;
@@ -126,8 +126,8 @@ struct metric_names {
     struct preset_memory *presets; /* one for each source of the sweep, or NULL */
     size_t presets_len;
     struct strbuf plain; /* a line without its escape sequences */
-    unsigned meant;      /* counts changes of what names of lines mean */
-    bool shapeless;      /* every line goes the long way: for tests */
+    unsigned meant;      /* incremented when names resolve differently */
+    bool shapeless;      /* disables the shape cache, for tests */
     bool learning;       /* the line may become a shape */
     struct line_shape learned;
     struct line_shape shapes[SHAPES_MAX];
@@ -136,8 +136,8 @@ struct metric_names {
     VEC(struct log_hit) hits;
     char decimal; /* the mark before fractions, once it is known; see metric_number */
     VEC(char *) remarks; /* for the log */
-    bool has_unclear;    /* one is on a number that may be two … */
-    bool has_cut;        /* … and on a name that is cut */
+    bool has_unclear;    /* an ambiguous number was reported */
+    bool has_cut;        /* a truncated name was reported */
     unsigned fractions;  /* bits of the names of steps that have had fractions */
     struct epoch_steps epoch;
     VEC(struct agent_point) held; /* of one step, which a progress bar draws again */
@@ -159,8 +159,8 @@ struct line_scan {
     bool drawn;     /* it is one of several drawings of a line */
     bool drew;      /* … and an earlier source's points of it are held */
     bool once;      /* a value repeated for the same step is no point */
-    bool rereads;   /* only steps beyond those that are known are news */
-    bool muted;     /* nothing is */
+    bool rereads;   /* only steps beyond the known ones are emitted */
+    bool muted;     /* nothing is emitted */
     size_t settled; /* points so far, also those left out */
 };
 

@@ -9,19 +9,20 @@
 static void test_blocks_before_a_silence(void **state)
 {
     static char text[2 * 4096];
-    struct held_back held = { .bytes_ms = 0 };
+    struct buffer_detect held = { .bytes_ms = 0 };
     (void)state;
     memset(text, 'x', sizeof text);
-    assert_false(held_back_read(&held, str_from_n(text, 4096), 9000));
-    assert_false(held_back_read(&held, str_from_n(text, 4096), 9001)); /* goes on */
-    assert_true(held_back_read(&held, str_from_n(text, 8192), 19000));
-    assert_true(held_back_read(&held, str_from_n(text, 4096), 29000));
-    assert_false(held_back_read(&held, str_from_n(text, 10), 29001));
-    assert_false(held_back_read(&held, str_from_n(text, 4096), 39000)); /* after 4106 */
-    assert_true(held_back_read(&held, str_from_n(text, 100), 49000));
+    assert_false(buffer_detect_read(&held, str_from_n(text, 4096), 9000));
+    assert_false(buffer_detect_read(&held, str_from_n(text, 4096), 9001)); /* goes on */
+    assert_true(buffer_detect_read(&held, str_from_n(text, 8192), 19000));
+    assert_true(buffer_detect_read(&held, str_from_n(text, 4096), 29000));
+    assert_false(buffer_detect_read(&held, str_from_n(text, 10), 29001));
+    assert_false(
+        buffer_detect_read(&held, str_from_n(text, 4096), 39000)); /* after 4106 */
+    assert_true(buffer_detect_read(&held, str_from_n(text, 100), 49000));
     text[4095] = '\n'; /* a text of that length */
-    assert_false(held_back_read(&held, str_from_n(text, 4096), 59000));
-    assert_false(held_back_read(&held, str_from_n(text, 10), 69000));
+    assert_false(buffer_detect_read(&held, str_from_n(text, 4096), 59000));
+    assert_false(buffer_detect_read(&held, str_from_n(text, 10), 69000));
 }
 
 /* How many values of `loss` come when, and what is said when the program ends. */
@@ -30,11 +31,11 @@ static bool at_end(size_t early, size_t late, int64_t late_ms, int64_t end_ms)
     static const struct agent_point points[] = { { .name = "loss" },
                                                  { .name = "acc" },
                                                  { .name = "loss" } };
-    struct held_back held = { .name = NULL };
-    held_back_points(&held, points, early, 10);
-    held_back_points(&held, points, late, late_ms);
-    bool said = held_back_until_end(&held, end_ms);
-    held_back_fini(&held);
+    struct buffer_detect held = { .name = NULL };
+    buffer_detect_points(&held, points, early, 10);
+    buffer_detect_points(&held, points, late, late_ms);
+    bool said = buffer_detect_until_end(&held, end_ms);
+    buffer_detect_fini(&held);
     return said;
 }
 

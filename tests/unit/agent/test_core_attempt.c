@@ -349,7 +349,7 @@ static void test_how_exits_are_named(void **state)
                                              .serial = serial,
                                              .as.exited = exit_cases[i].ev });
         if (rig_count(&rig, AGENT_FX_SPOOL_APPEND) == 0) { /* not believed at once */
-            rig_sleep(&rig, AGENT_DOUBT_MS);
+            rig_sleep(&rig, AGENT_EXIT_GRACE_MS);
         }
         const struct rec_ended *ended = &rig_report(&rig)->ended;
         assert_int_equal(ended->end, exit_cases[i].end);
@@ -385,7 +385,7 @@ static void test_end_with_its_job_is_preempted(void **state)
                                              .as.exited = job_ends[i] });
         assert_int_equal(rig_count(&rig, AGENT_FX_SPOOL_APPEND), 0);
         assert_int_equal(rig_count(&rig, AGENT_FX_START), 0); /* only to be ended too */
-        rig_sleep(&rig, AGENT_DOUBT_MS / 2);
+        rig_sleep(&rig, AGENT_EXIT_GRACE_MS / 2);
         rig_step(&rig, (struct agent_event){ .kind = AGENT_EV_SHUTDOWN,
                                              .as.shutdown_now = true });
         assert_int_equal(rig_count(&rig, AGENT_FX_SPOOL_APPEND), 2);
@@ -413,7 +413,7 @@ static void test_killed_program_failed_when_its_agent_goes_on(void **state)
     rig_step(&rig, (struct agent_event){ .kind = AGENT_EV_EXITED,
                                          .serial = serial,
                                          .as.exited = job_ends[2] });
-    rig_sleep(&rig, AGENT_DOUBT_MS);
+    rig_sleep(&rig, AGENT_EXIT_GRACE_MS);
     assert_int_equal(rig_report(&rig)->ended.end, END_FAILED);
     rig_fini(&rig);
 }

@@ -317,8 +317,8 @@ static void an_earlier_coordinator_is_told_less(void **state)
         uint8_t *data = NULL;
         size_t len = 0;
         pack(&s, kind, name, value, &data, &len);
-        assert_true(report_narrow(&data, &len));
-        assert_false(report_narrow(&data, &len));
+        assert_true(report_truncate(&data, &len));
+        assert_false(report_truncate(&data, &len));
         const struct report *report = hear(&s, data, len);
         const char *heard = kind == ENTRY_METRIC ? report->points.names[0]
                                                  : report->notes.notes[0].name;

@@ -268,7 +268,7 @@ static void answers_a_head_without_the_body(void **state)
 static void knows_which_part_is_wanted(void **state)
 {
     static const struct {
-        struct part_head head;
+        struct range_headers head;
         struct part part;
     } cases[] = {
         { { .range = NULL }, { 200, 0, 10 } },
@@ -290,7 +290,7 @@ static void knows_which_part_is_wanted(void **state)
     };
     UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        struct part part = part_wanted(&cases[i].head, "\"a\"", 10);
+        struct part part = range_select(&cases[i].head, "\"a\"", 10);
         assert_int_equal(part.status, cases[i].part.status);
         assert_int_equal(part.offset, cases[i].part.offset);
         assert_int_equal(part.len, cases[i].part.len);

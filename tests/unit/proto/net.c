@@ -153,10 +153,10 @@ static void listen_zmq(struct net *net, struct side *side, size_t backlog_bytes_
 }
 
 /* No two tests that run at once have the same name. */
-static struct transport_near_config near_config(struct net *net, struct side *side)
+static struct transport_unix_config near_config(struct net *net, struct side *side)
 {
     snprintf(net->endpoint, sizeof net->endpoint, "winnow test %d", (int)getpid());
-    return (struct transport_near_config){
+    return (struct transport_unix_config){
         .loop = &net->loop, .name = net->endpoint, .cb = CALLBACKS, .ctx = side
     };
 }
@@ -164,9 +164,9 @@ static struct transport_near_config near_config(struct net *net, struct side *si
 static void listen_near(struct net *net, struct side *side, size_t backlog_bytes_max)
 {
     struct err err = { 0 };
-    struct transport_near_config config = near_config(net, side);
+    struct transport_unix_config config = near_config(net, side);
     config.backlog_bytes_max = backlog_bytes_max;
-    assert_ok(transport_near_listen(&config, &side->t, &err), &err);
+    assert_ok(transport_unix_listen(&config, &side->t, &err), &err);
 }
 
 void net_listen(struct net *net, struct side *side, size_t backlog_bytes_max)
@@ -191,8 +191,8 @@ void net_connect(struct net *net, struct side *side, const struct side *server)
         return;
     }
     if (net->kind == NET_NEAR) {
-        struct transport_near_config near = near_config(net, side);
-        assert_ok(transport_near_connect(&near, &side->t, &err), &err);
+        struct transport_unix_config near = near_config(net, side);
+        assert_ok(transport_unix_connect(&near, &side->t, &err), &err);
         return;
     }
     struct transport_zmq_config config = net_client_config(net, side);

@@ -102,9 +102,9 @@ static enum err_code hall_join(struct hall *hall,
                                char *name_out,
                                struct err *err)
 {
-    struct invite_guest guest = { .name = name,
-                                  .public_key = key,
-                                  .time_ms = now_ms - 600000 };
+    struct invite_applicant guest = { .name = name,
+                                      .public_key = key,
+                                      .time_ms = now_ms - 600000 };
     return invites_admit(hall->dir.path, hall->invite.id, &guest, now_ms, name_out,
                          err);
 }

@@ -388,10 +388,10 @@ static void test_names(void **state)
     struct err err = { 0 };
     net_init(&net, kind_of(state));
     net_listen(&net, &server, 0);
-    struct transport_near_config config = { .loop = &net.loop, .name = net.endpoint };
-    assert_code(transport_near_listen(&config, &other, &err), ERR_EXISTS);
+    struct transport_unix_config config = { .loop = &net.loop, .name = net.endpoint };
+    assert_code(transport_unix_listen(&config, &other, &err), ERR_EXISTS);
     config.name = "winnow test of nobody";
-    assert_code(transport_near_connect(&config, &other, &err), ERR_CLOSED);
+    assert_code(transport_unix_connect(&config, &other, &err), ERR_CLOSED);
     side_close(&server);
     net_fini(&net);
 }

@@ -242,7 +242,7 @@ static void test_keys(void **state)
     assert_int_equal(seen.st_mode & 0777, 0700);
     assert_code(join_token_parse(str_from(front_token(site->front)), &token, NULL),
                 ERR_OK);
-    assert_int_equal(strncmp(token.places, "127.0.0.1:", 10), 0);
+    assert_int_equal(strncmp(token.addresses, "127.0.0.1:", 10), 0);
 }
 
 int main(void)

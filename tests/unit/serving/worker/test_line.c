@@ -159,9 +159,9 @@ static void over_the_network(void **state)
     pair_init(&pair);
     assert_ok(keys_generate(pair.dir.path, NULL, &err), &err);
     assert_ok(keys_load_coordinator(pair.dir.path, &keys, &err), &err);
-    const struct transport_near_config taken = { .loop = &pair.loop,
+    const struct transport_unix_config taken = { .loop = &pair.loop,
                                                  .name = keys.public_key };
-    assert_ok(transport_near_listen(&taken, &other, &err), &err);
+    assert_ok(transport_unix_listen(&taken, &other, &err), &err);
     open_door(&pair);
     transport_close(other, NULL, NULL);
     uv_run(&pair.loop, UV_RUN_NOWAIT);
