@@ -252,7 +252,7 @@ static void folds_may_have_files_of_their_own(void **state)
         metric_file_destroy(file);
         assert_string_equal(curve(&rig, "loss"), "");
     }
-    fold_curves_tell(folds, &sink);
+    fold_curves_emit(folds, &sink);
     assert_string_equal(curve(&rig, "loss"), "1=3 2=1.5");
     fold_curves_destroy(folds);
     rig_close(&rig);
