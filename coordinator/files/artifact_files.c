@@ -36,11 +36,21 @@ static bool is_wanted(struct store_reader *reader, const struct blob_hash *hash)
     return wanted;
 }
 
+size_t blob_hashes_find(const struct blob_hashes *hashes, const struct blob_hash *hash)
+{
+    size_t at = 0;
+    while (at < hashes->items.len && !blob_hash_eq(&hashes->items.ptr[at], hash)) {
+        at++;
+    }
+    return at;
+}
+
 /* Bytes that the entry of a folder takes up; it may be removed. */
 static uint64_t tidy_entry(const char *home,
                            const char *folder,
                            const char *name,
-                           struct store_reader *reader)
+                           struct store_reader *reader,
+                           const struct blob_hashes *skip)
 {
     struct blob_hash hash;
     struct stat status;
@@ -52,17 +62,20 @@ static uint64_t tidy_entry(const char *home,
         IGNORE_ERR(home_remove_file(home, path, NULL), "it only takes space");
         return 0;
     }
-    bool whole = strlen(name) == BLOB_HEX_LEN;
-    return whole && lstat(path, &status) == 0 ? (uint64_t)status.st_size : 0;
+    bool counts = strlen(name) == BLOB_HEX_LEN
+                  && blob_hashes_find(skip, &hash) == skip->items.len;
+    return counts && lstat(path, &status) == 0 ? (uint64_t)status.st_size : 0;
 }
 
-static uint64_t
-tidy_folder(const char *home, const char *path, struct store_reader *reader)
+static uint64_t tidy_folder(const char *home,
+                            const char *path,
+                            struct store_reader *reader,
+                            const struct blob_hashes *skip)
 {
     uint64_t bytes = 0;
     AUTO_DIR struct dir dir = dir_open(path);
     while (dir_next(&dir)) {
-        bytes += tidy_entry(home, path, dir.name, reader);
+        bytes += tidy_entry(home, path, dir.name, reader, skip);
     }
     return bytes;
 }
@@ -100,7 +113,9 @@ bool artifact_files_have(const char *home, const struct blob_hash *hash)
            || away_find(home, hash->hex, NULL);
 }
 
-uint64_t artifact_files_tidy(const char *home, struct store_reader *reader)
+uint64_t artifact_files_tidy(const char *home,
+                             struct store_reader *reader,
+                             const struct blob_hashes *skip)
 {
     AUTO_FREE char *path = artifact_files_dir(home);
     uint64_t bytes = 0;
@@ -113,7 +128,7 @@ uint64_t artifact_files_tidy(const char *home, struct store_reader *reader)
     while (dir_next(&dir)) {
         if (strlen(dir.name) == 2 && dir.name[0] != '.') {
             AUTO_FREE char *folder = fsx_path_join(path, dir.name);
-            bytes += tidy_folder(home, folder, reader);
+            bytes += tidy_folder(home, folder, reader, skip);
         }
     }
     return bytes;

@@ -11,6 +11,7 @@
 #include "base/err.h"
 #include "base/json.h"
 #include "base/strbuf.h"
+#include "base/vec.h"
 #include "project/package/blob.h"
 
 struct store_reader;
@@ -18,10 +19,18 @@ struct store_reader;
 /* HOME/artifacts (mem_free). */
 char *artifact_files_dir(const char *home) MUST_USE;
 
-/* Bytes of all files that are whole and here. With a reader, files that no run has are
- * removed, also begun ones and those in a bucket: nobody may be told meanwhile that
- * they are there. */
-uint64_t artifact_files_tidy(const char *home, struct store_reader *reader);
+struct blob_hashes {
+    VEC(struct blob_hash) items;
+};
+/* The index of the hash, or the length if it is not there. */
+size_t blob_hashes_find(const struct blob_hashes *hashes, const struct blob_hash *hash);
+
+/* Bytes of all files that are whole and here, except those in `skip`. With a reader,
+ * files that no run has are removed, also begun ones and those in a bucket: nobody may
+ * be told meanwhile that they are there. */
+uint64_t artifact_files_tidy(const char *home,
+                             struct store_reader *reader,
+                             const struct blob_hashes *skip);
 
 /* The whole file is kept: here, or in the home's bucket. */
 bool artifact_files_have(const char *home, const struct blob_hash *hash);

@@ -56,8 +56,8 @@ static enum err_code run_open(struct upload *upload, struct err *err)
     AUTO_FREE char *dir = artifact_files_dir(home);
     enum err_code code = ask_wanted(upload, err);
     if (code == ERR_OK && room->count) {
-        room->used_bytes =
-            artifact_files_tidy(home, room->tidy ? *upload->reader : NULL);
+        room->used_bytes = artifact_files_tidy(
+            home, room->tidy ? *upload->reader : NULL, &room->recount.skip);
     }
     if (code != ERR_OK || outcome->unwanted) {
         return code;

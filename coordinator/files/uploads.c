@@ -46,7 +46,7 @@ struct uploads {
     uint64_t received_bytes;
     bool counted;
     struct mono counted_at;
-    uint64_t used_bytes, open_bytes;
+    struct quota quota;
     struct store_reader *reader; /* of the step that asks, one at a time */
 };
 
@@ -110,9 +110,16 @@ static void upload_open(struct uploads *uploads, const struct offer *offer)
     upload->size = offer->size;
     upload->peer = offer->peer;
     upload->heard = uploads->now;
-    uploads->open_bytes = num_add_sat_u64(uploads->open_bytes, upload->size);
     map_str_set(&uploads->open, str_from(upload->hash.hex), upload);
     upload_queue(upload, STEP_OPEN);
+}
+
+static void upload_release_quota(struct upload *upload, bool stored)
+{
+    if (upload->reserved) {
+        upload->reserved = false;
+        quota_release(&upload->owner->quota, &upload->hash, upload->size, stored);
+    }
 }
 
 static void upload_close(struct upload *upload)
@@ -120,8 +127,7 @@ static void upload_close(struct upload *upload)
     struct uploads *uploads = upload->owner;
     ASSERT(!upload->busy);
     map_str_del(&uploads->open, str_from(upload->hash.hex));
-    uploads->open_bytes -=
-        upload->size < uploads->open_bytes ? upload->size : uploads->open_bytes;
+    upload_release_quota(upload, false);
     upload_free(upload);
 }
 
@@ -168,6 +174,8 @@ static void on_opened(struct upload *upload, const struct outcome *outcome)
         upload_done(upload, outcome->unwanted);
         return;
     }
+    upload->reserved = true;
+    quota_reserve(&upload->owner->quota, &upload->hash, upload->size);
     upload->next = outcome->have;
     if (outcome->have == upload->size) {
         upload_queue(upload, STEP_WRITE); /* nothing is missing but its end */
@@ -180,7 +188,7 @@ static void on_opened(struct upload *upload, const struct outcome *outcome)
 static void on_written(struct upload *upload, const struct outcome *outcome)
 {
     if (outcome->whole) {
-        upload->owner->used_bytes += upload->size;
+        upload_release_quota(upload, true);
         upload_queue(upload, STEP_CHECK);
         return;
     }
@@ -288,15 +296,19 @@ static void offers_take(struct uploads *uploads)
 
 /* The first time the folder is counted and tidied; counted again when the quota seems
  * to be used up, as runs may have let go of files. */
-static struct room room_now(const struct uploads *uploads)
+static struct room room_now(const struct uploads *uploads, uint64_t size)
 {
-    struct room room = { .used_bytes = uploads->used_bytes,
-                         .open_bytes = uploads->open_bytes,
+    struct room room = { .used_bytes = uploads->quota.stored_bytes,
+                         .open_bytes =
+                             num_add_sat_u64(uploads->quota.reserved_bytes, size),
                          .tidy = !uploads->counted };
     bool again = uploads->config.drains
                  || mono_diff_ms(uploads->now, uploads->counted_at) >= COUNT_AGAIN_MS;
     room.count =
         room.tidy || (again && upload_is_over(&room, uploads->config.quota_bytes));
+    if (room.count) {
+        quota_count_begin(&uploads->quota, &room.recount);
+    }
     return room;
 }
 
@@ -310,8 +322,9 @@ static void upload_ran(uv_work_t *work, int status);
 static void upload_start(struct upload *upload)
 {
     upload->outcome = (struct outcome){ .code = ERR_OK };
-    upload->room = room_now(upload->owner);
-    if (upload->step == STEP_WRITE) {
+    if (upload->step == STEP_OPEN) {
+        upload->room = room_now(upload->owner, upload->size);
+    } else if (upload->step == STEP_WRITE) {
         upload->writing = upload->pieces;
         upload->pieces = (struct pieces){ 0 };
     }
@@ -338,7 +351,7 @@ static void turns_take(struct uploads *uploads)
 }
 
 /* The step's turn is over; what it counted is known to all. */
-static void turn_end(struct uploads *uploads, const struct upload *upload)
+static void turn_end(struct uploads *uploads, struct upload *upload)
 {
     if (upload->step == STEP_WRITE) {
         uploads->writing--;
@@ -348,7 +361,8 @@ static void turn_end(struct uploads *uploads, const struct upload *upload)
     if (upload->step == STEP_OPEN && upload->room.count) {
         uploads->counted = true;
         uploads->counted_at = uploads->now;
-        uploads->used_bytes = upload->room.used_bytes;
+        quota_count_end(&uploads->quota, &upload->room.recount,
+                        upload->room.used_bytes);
     }
 }
 
@@ -549,6 +563,7 @@ void uploads_destroy(struct uploads *uploads)
     }
     map_str_fini(&uploads->open);
     vec_fini(&uploads->waiting);
+    quota_fini(&uploads->quota);
     if (uploads->reader != NULL) {
         store_reader_close(uploads->reader);
     }

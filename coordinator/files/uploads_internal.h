@@ -8,6 +8,7 @@
 
 #include "base/list.h"
 #include "base/vec.h"
+#include "coordinator/files/quota.h"
 #include "coordinator/files/uploads.h"
 
 struct store_reader;
@@ -29,10 +30,11 @@ struct pieces {
 
 /* What a step may know of the others. */
 struct room {
-    bool count;          /* look through the folder first … */
-    bool tidy;           /* … and remove what no run has */
-    uint64_t used_bytes; /* whole files, as counted last */
-    uint64_t open_bytes; /* sizes of the files that are open, this one's too */
+    bool count;                 /* look through the folder first … */
+    bool tidy;                  /* … and remove what no run has */
+    uint64_t used_bytes;        /* whole files, as counted last */
+    uint64_t open_bytes;        /* reserved by accepted files, plus this one's size */
+    struct quota_count recount; /* if `count` */
 };
 
 /* What a step found out. */
@@ -57,7 +59,8 @@ struct upload {
     uint64_t next;        /* byte behind the last piece taken */
     struct pieces pieces; /* taken, not yet given to a step */
     enum step step;
-    bool busy; /* a step runs or waits for its turn */
+    bool reserved; /* it has a share of the quota */
+    bool busy;     /* a step runs or waits for its turn */
     /* of the running step */
     uv_work_t work;
     struct blob_part *part;

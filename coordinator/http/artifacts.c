@@ -46,14 +46,26 @@ struct transfer {
     int fd;
     struct blob_hash hash;
     uint64_t size;
-    bool counted; /* just now: */
-    uint64_t used_bytes;
+    bool reserved; /* it has a share of the quota */
+    bool counted;  /* the artifacts were counted for it, … */
+    struct quota_count count;
+    uint64_t used_bytes; /* … with this result */
     enum err_code code;
     struct err err;
 };
 
+static void transfer_release_quota(struct transfer *transfer, bool stored)
+{
+    if (transfer->reserved) {
+        transfer->reserved = false;
+        quota_release(&transfer->front->room.quota, &transfer->hash, transfer->size,
+                      stored);
+    }
+}
+
 static void transfer_destroy(struct transfer *transfer)
 {
+    transfer_release_quota(transfer, false);
     mem_free(transfer->run);
     mem_free(transfer->path);
     mem_free(transfer->arrived);
@@ -191,6 +203,7 @@ static void place_done(uv_work_t *work, int status)
     struct transfer *transfer = container_of(work, struct transfer, work);
     struct front *front = transfer->front;
     UNUSED(status);
+    transfer_release_quota(transfer, transfer->code == ERR_OK);
     if (!front->stopping && transfer->code == ERR_OK) {
         front_answer_text(front, transfer->id, 200, NULL, "{}");
     } else if (!front->stopping) {
@@ -230,7 +243,8 @@ static void hash_run(uv_work_t *work)
 static void count_run(uv_work_t *work)
 {
     struct transfer *transfer = container_of(work, struct transfer, work);
-    transfer->used_bytes = artifact_files_tidy(transfer->front->home, NULL);
+    transfer->used_bytes =
+        artifact_files_tidy(transfer->front->home, NULL, &transfer->count.skip);
     transfer->counted = true;
 }
 
@@ -249,17 +263,18 @@ static enum err_code take_room(struct transfer *transfer, bool *again_out)
         return ERR_OK;
     }
     struct mono now = clock_mono();
-    if (transfer->counted) {
-        front->room.used_bytes = transfer->used_bytes;
-        front->room.counted_at = now;
-    }
-    uint64_t used = num_add_sat_u64(front->room.used_bytes, transfer->size);
+    uint64_t used = front->room.quota.stored_bytes + front->room.quota.reserved_bytes
+                    + transfer->size;
     bool over = used > front->room.quota_bytes;
     bool old = front->room.counted_at.ns == 0
                || mono_diff_ms(now, front->room.counted_at) >= COUNT_AGAIN_MS;
     *again_out = !transfer->counted && (over || old);
-    if (*again_out || !over) {
-        front->room.used_bytes = *again_out ? front->room.used_bytes : used;
+    if (*again_out) {
+        return ERR_OK;
+    }
+    if (!over) {
+        transfer->reserved = true;
+        quota_reserve(&front->room.quota, &transfer->hash, transfer->size);
         return ERR_OK;
     }
     (void)num_format_size_bytes(front->room.quota_bytes, quota);
@@ -281,10 +296,15 @@ static void hash_done(uv_work_t *work, int status)
     struct front *front = transfer->front;
     bool again = false;
     UNUSED(status);
+    if (transfer->counted) {
+        quota_count_end(&front->room.quota, &transfer->count, transfer->used_bytes);
+        front->room.counted_at = clock_mono();
+    }
     if (!front->stopping && transfer->code == ERR_OK) {
         transfer->code = take_room(transfer, &again);
     }
     if (again) {
+        quota_count_begin(&front->room.quota, &transfer->count);
         transfer_next(transfer, count_run, hash_done);
         return;
     }

@@ -328,6 +328,7 @@ static void front_destroy(struct front *front)
     mem_free(front->token);
     mem_free(front->prefix);
     mem_free(front->incoming);
+    quota_fini(&front->room.quota);
     mem_free(front);
 }
 

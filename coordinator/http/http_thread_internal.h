@@ -11,6 +11,7 @@
 #include "base/map.h"
 #include "base/strbuf.h"
 #include "base/times.h"
+#include "coordinator/files/quota.h"
 #include "coordinator/http/events.h"
 #include "coordinator/http/http_thread.h"
 #include "coordinator/requests/queries.h"
@@ -31,8 +32,7 @@ struct front {
     char *incoming; /* folder of bodies that are files */
     struct {
         uint64_t quota_bytes; /* 0: none */
-        uint64_t
-            used_bytes; /* of all artifacts, as counted last, and what came since */
+        struct quota quota;
         struct mono counted_at;
     } room;
     struct {

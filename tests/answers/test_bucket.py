@@ -123,20 +123,19 @@ def bucket_away(lab):
                                             "--artifact-quota", "1MiB")
     agent = lab.agent(endpoint, "a", "--slots", "1")
     server.stop()
-    script = "head -c 700000 /dev/urandom >$WINNOW_ARTIFACTS/m; echo v=1"
-    lab.winnow("submit", lab.write("s.yaml", sweep("away", script)), "--follow")
+    lab.write("s.yaml", sweep("away", "head -c 700000 /dev/urandom >$WINNOW_ARTIFACTS/m;"
+                                      "echo v=1", trials=3))
+    lab.winnow("submit", "s.yaml", "--follow")
     coordinator.wait_err("bucket_away reason=.*does not answer.*waiting_files=1")
-    lab.winnow("submit", lab.write("t.yaml", sweep("more", script, trials=2)), "--follow")
-    wait_for("two refusals", lambda: [f["state"] for f in lab.json("artifacts", "more")]
-             == ["refused"] * 2)
+    # Any of the three may have come first, so all are looked at, not one a name.
+    wait_for("a refusal", lambda: "refused" in [f["state"] for f in lab.json("artifacts", "last")])
     checks = {check["check"]: check for check in lab.json("doctor")}
     equal(checks["bucket"]["status"], "warn")
     assert "1 files wait" in checks["bucket"]["detail"], checks["bucket"]
     assert "who holds this home is moving 1 files" in lab.winnow("offload").err
     server.start()
     coordinator.wait_err("bucket_ok")
-    wait_moved(lab, "away")
-    wait_moved(lab, "more", files=2)
+    wait_moved(lab, files=3)
     equal(len(server.files()), 3)
     equal(agent.end(), 0)
     equal(coordinator.end(), 0)

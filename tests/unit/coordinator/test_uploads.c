@@ -296,6 +296,36 @@ static void test_keeps_to_the_quota(void **state)
     scene_fini(&scene);
 }
 
+/* Accepts `first` and starts writing it, so that it is completed while the artifacts
+ * are recounted for the offer that follows. */
+static void start_writing(struct scene *scene, const struct blob_hash *first)
+{
+    offer(scene, ALICE, first, "hello");
+    settle(scene);
+    scene->now = mono_add_ms(scene->now, 20000);
+    piece(scene, ALICE, first, 0, "hello");
+}
+
+static void test_a_file_completed_during_a_recount_counts_once(void **state)
+{
+    UNUSED(state);
+    struct scene scene;
+    scene_init(&scene, 8);
+    struct blob_hash first = named(&scene, "a", "hello");
+    struct blob_hash too_big = named(&scene, "b", "more");
+    struct blob_hash fits = named(&scene, "c", "end");
+    start_writing(&scene, &first);
+    offer(&scene, BOB, &too_big, "more");
+    settle(&scene);
+    assert_true(is_here(&scene, &first));
+    offer(&scene, BOB, &too_big, "more");
+    offer(&scene, BOB, &fits, "end");
+    settle(&scene);
+    assert_told(&scene, 0, BOB, 0, ERR_FULL);
+    assert_told(&scene, 1, BOB, 0, ERR_OK);
+    scene_fini(&scene);
+}
+
 /* What a crash left without a name goes before anybody is told that it is there. */
 static void test_tidies_up_first(void **state)
 {
@@ -368,6 +398,7 @@ int main(void)
         TEST(test_other_bytes_are_sent_again),
         TEST(test_a_gap_is_sent_again),
         TEST(test_keeps_to_the_quota),
+        TEST(test_a_file_completed_during_a_recount_counts_once),
         TEST(test_tidies_up_first),
         TEST(test_many_files_take_turns),
         TEST(test_taking_over_from_a_stalled_sender),
