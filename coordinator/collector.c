@@ -340,7 +340,7 @@ static enum err_code step_frame(struct collector *collector, const struct frame 
     if (codec_decode(c->decoder, frame->data, frame->len, &msg, NULL) != ERR_OK
         || (msg.type != MSG_REPORT && msg.type != MSG_LOG)
         || wire_event(&c->wire, &msg, NULL, &event, NULL) != ERR_OK) {
-        return err_set(&collector->err, ERR_CORRUPT, "a frame is no valid report");
+        return err_set(&collector->err, ERR_CORRUPT, "it contains an invalid report");
     }
     size_t from = c->effects.list.len;
     coordinator_step(c, &event);
@@ -444,7 +444,7 @@ static void on_blob_have(struct collector *collector, const struct msg_blob_have
         err_set(&collector->err, ERR_CORRUPT, "it does not match its hash");
     } else if (have->refused != ERR_OK
                && (have->refused != ERR_NOTFOUND || !is_unwanted_again(collector))) {
-        err_set(&collector->err, ERR_AGAIN, "it is not accepted now");
+        err_set(&collector->err, ERR_AGAIN, "it cannot be stored at the moment");
     }
     job_start(collector, run_nothing, entry_end); /* not from inside the uploads */
 }

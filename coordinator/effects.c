@@ -227,7 +227,7 @@ void effects_drop_pending(struct coordinator *c)
     while (map_u64_next(&c->pending, &pos, &token, &item)) {
         AUTO_FREE struct pending *pending = item;
         map_u64_del(&c->pending, token);
-        answer(c, pending, ERR_CLOSED, "the coordinator is closing");
+        answer(c, pending, ERR_CLOSED, "the coordinator is shutting down");
     }
     map_u64_fini(&c->pending);
 }

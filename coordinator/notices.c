@@ -60,7 +60,7 @@ static void print_text(const struct fx_notify *fx,
         return;
     }
     if (fx->event == NOTIFY_ASIDE) {
-        strbuf_addf(out, ": agent '%s' is set aside", fx->agent);
+        strbuf_addf(out, ": agent '%s' is quarantined", fx->agent);
     } else {
         strbuf_addf(out, " %s", notify_event_name(fx->event));
     }

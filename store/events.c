@@ -344,7 +344,7 @@ void events_insert(struct store *store, const struct record *record)
     strbuf_reset(blob);
     put_body(record, &row, blob);
     if (blob->toobig) {
-        db_fail(&store->db, ERR_TOOBIG, "a record of kind %s is too big to store",
+        db_fail(&store->db, ERR_TOOBIG, "a record of kind %s is too large to store",
                 record_kind_name(record->kind));
     }
     struct stmt *stmt = stmt_use(&store->db, SQL_EVENT_INSERT);

@@ -121,7 +121,7 @@ static int64_t read_version(struct db *db, bool *empty_out)
     }
     if (version > migrate_version()) {
         db_fail(db, ERR_VERSION,
-                "'%s' has schema version %lld, this winnow knows versions up to "
+                "'%s' has schema version %lld, but this winnow supports versions up to "
                 "%lld: use a newer winnow",
                 db->path, (long long)version, (long long)migrate_version());
     }

@@ -36,8 +36,7 @@ static enum err_code claim_target(const char *to, const char *marker, struct err
     AUTO_FREE char *db = fsx_path_join(to, "store.db");
     if (fsx_exists(db) || home_is_shared(to)) {
         return err_set(err, ERR_EXISTS,
-                       "'%s' is a home already: move this one to another directory",
-                       to);
+                       "'%s' is already a home: choose another destination", to);
     }
     for (size_t i = 0; i < ARRAY_LEN(parts) && !fsx_exists(marker); i++) {
         AUTO_FREE char *path = fsx_path_join(to, parts[i]);
@@ -86,10 +85,10 @@ home_move(const char *from, const char *to, char **retired_out, struct err *err)
     AUTO_FD int lock_fd = -1;
     *retired_out = NULL;
     if (home_is_shared(from)) {
-        return err_set(
-            err, ERR_EXISTS,
-            "'%s' is a shared home already; while no coordinator runs, mv moves it",
-            from);
+        return err_set(err, ERR_EXISTS,
+                       "'%s' is already a shared home; to move it, stop its "
+                       "coordinator and use mv",
+                       from);
     }
     enum err_code code = fsx_real_path(from, &source, err);
     code = code == ERR_OK ? fsx_mkdirs(to, 0700, err) : code;

@@ -112,7 +112,7 @@ write_link(const char *path, const struct away *away, struct err *err)
     AUTO_FREE char *folder = mem_strndup(path, (size_t)(strrchr(path, '/') - path));
     enum err_code code = fsx_mkdirs(folder, 0700, err);
     if (code == ERR_OK && symlink(text, path) != 0 && errno != EEXIST) {
-        code = err_set_errno(err, errno, "cannot make '%s'", path);
+        code = err_set_errno(err, errno, "cannot create '%s'", path);
     }
     return code == ERR_OK ? fsx_sync_parent(path, err) : code;
 }

@@ -61,18 +61,18 @@ static void check_below(struct store *store, uint64_t root, struct removal *remo
     struct stmt *row = stmt_of(&store->db, SQL_GONE_SWEEPS, root);
     if (stmt_next(row)) {
         IGNORE_ERR(err_set(refuse(removal, ERR_STATE), ERR_STATE,
-                           "sweep '%s' is below it: remove that first",
+                           "sweep '%s' is nested under it: remove that sweep first",
                            col_text(row, 0)),
                    "it is the outcome");
         stmt_end(row);
     }
     row = stmt_use(&store->db, SQL_GONE_VERSION);
     if (stmt_next(row)) {
-        IGNORE_ERR(
-            err_set(refuse(removal, ERR_STATE), ERR_STATE,
-                    "version %lld of model '%s' comes from it: delete that first",
-                    (long long)col_i64(row, 1), col_text(row, 0)),
-            "it is the outcome");
+        IGNORE_ERR(err_set(refuse(removal, ERR_STATE), ERR_STATE,
+                           "version %lld of model '%s' was registered from it: delete "
+                           "that version first",
+                           (long long)col_i64(row, 1), col_text(row, 0)),
+                   "it is the outcome");
         stmt_end(row);
     }
 }
@@ -86,7 +86,7 @@ static uint64_t find(struct store *store, struct removal *removal)
     bind_blob(row, uuid, sizeof uuid);
     if (!stmt_next(row)) {
         IGNORE_ERR(err_set(refuse(removal, ERR_NOTFOUND), ERR_NOTFOUND,
-                           "no sweep or client's run '%s'", removal->run_id.hex),
+                           "no sweep or MLflow run '%s'", removal->run_id.hex),
                    "it is the outcome");
         return 0;
     }
@@ -96,7 +96,7 @@ static uint64_t find(struct store *store, struct removal *removal)
     stmt_end(row);
     if (open) {
         IGNORE_ERR(err_set(refuse(removal, ERR_STATE), ERR_STATE,
-                           "the sweep has not ended: winnow stop ends it"),
+                           "the sweep has not ended: stop it first with winnow stop"),
                    "it is the outcome");
         return 0;
     }

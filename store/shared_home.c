@@ -125,7 +125,7 @@ static enum err_code publish(const char *part, const char *home, struct err *err
     int error = errno;
     network_fs_refresh(home);
     return home_is_shared(home)
-               ? err_set(err, ERR_EXISTS, "'%s' is a shared home already", home)
+               ? err_set(err, ERR_EXISTS, "'%s' is already a shared home", home)
                : err_set_errno(err, error == EEXIST ? ENOTEMPTY : error,
                                "cannot create '%s'", journal);
 }

@@ -400,7 +400,7 @@ static enum err_code tell_end(const struct open_trial *trial,
     if (ended->end == END_NONE
         || (ended->end == END_EXITED && !has_value && !trial->reported)) {
         return err_set(err, ERR_INVALID,
-                       "tell wants a value, or \"state\": \"failed\" or \"pruned\"");
+                       "tell requires a value, or \"state\": \"failed\" or \"pruned\"");
     }
     ended->exit_status = ended->end == END_FAILED ? 1 : 0;
     return ERR_OK;
@@ -464,7 +464,7 @@ check_members(const json_t *request, const char *const *known, struct err *err)
             i++;
         }
         if (known[i] == NULL) {
-            return err_set(err, ERR_INVALID, "unknown member '%s'", key);
+            return err_set(err, ERR_INVALID, "unknown key '%s'", key);
         }
     }
     return ERR_OK;
@@ -497,10 +497,11 @@ static enum err_code find_open(const struct ask_tell *study,
         return err_set(err, ERR_NOTFOUND, "no trial %" PRId64, number);
     }
     if (*out == NULL) {
-        return err_set(err, ERR_STATE,
-                       "trial %" PRId64 " is not open: it was told, or "
-                       "ask for it first",
-                       number);
+        return err_set(
+            err, ERR_STATE,
+            "trial %" PRId64
+            " is not open: its result was already sent, or ask has not returned it yet",
+            number);
     }
     return ERR_OK;
 }

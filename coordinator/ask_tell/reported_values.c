@@ -26,9 +26,10 @@ enum err_code told_value(const json_t *request, double *value_out, struct err *e
     if (read_number(value, value_out)) {
         return ERR_OK;
     }
-    return text == NULL ? json_get_f64(request, "value", "", value_out, err)
-                        : err_set(err, ERR_INVALID,
-                                  "value: expected a number, as 0.5, got \"%s\"", text);
+    return text == NULL
+               ? json_get_f64(request, "value", "", value_out, err)
+               : err_set(err, ERR_INVALID,
+                         "value: expected a number such as 0.5, got \"%s\"", text);
 }
 
 uint64_t told_bits(const struct sweep_spec *spec, const char *metric)
@@ -51,7 +52,8 @@ enum err_code told_values_read(const struct sweep_spec *spec,
     json_t *value = NULL;
     *out = (struct told_values){ .len = 0 };
     if (values != NULL && !json_is_object(values)) {
-        return err_set(err, ERR_INVALID, "values: expected an object, as {\"%s\": 0.5}",
+        return err_set(err, ERR_INVALID,
+                       "values: expected an object such as {\"%s\": 0.5}",
                        spec->objective.metric);
     }
     /* It is not changed. NOLINTNEXTLINE(performance-no-int-to-ptr) */
@@ -110,10 +112,10 @@ enum err_code told_report_read(const struct sweep_spec *spec,
         return err->code;
     }
     if (out->step < 0) {
-        return err_set(err, ERR_INVALID, "step: expected an integer from 0 on");
+        return err_set(err, ERR_INVALID, "step: expected a non-negative integer");
     }
     if (!metric_name_is_valid(str_from(single.name))) {
-        return err_set(err, ERR_INVALID, "metric: not a name of a metric");
+        return err_set(err, ERR_INVALID, "metric: not a valid metric name");
     }
     if (has_single
         && json_object_get(json_object_get(request, "values"), single.name) != NULL) {
@@ -156,9 +158,10 @@ enum err_code told_all(const struct sweep_spec *spec, uint64_t told, struct err 
         const char *metric = results_at(spec, i)->metric;
         bool is_first = strcmp(metric, spec->objective.metric) == 0;
         if ((told >> i & 1u) == 0 && !is_first) {
-            return err_set(err, ERR_INVALID,
-                           "tell wants '%s', too: {\"values\": {\"%s\": …, \"%s\": …}}",
-                           metric, spec->objective.metric, metric);
+            return err_set(
+                err, ERR_INVALID,
+                "tell also requires '%s': {\"values\": {\"%s\": …, \"%s\": …}}", metric,
+                spec->objective.metric, metric);
         }
     }
     return ERR_OK;

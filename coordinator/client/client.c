@@ -66,7 +66,7 @@ static void on_reply(struct client *client, const Winnow__Reply *reply)
     }
     strbuf_add(&client->text, reply->data.data, reply->data.len);
     if (client->text.toobig) {
-        finish(client, ERR_TOOBIG, "the answer is too long");
+        finish(client, ERR_TOOBIG, "the coordinator's response is too large");
     } else if (!reply->more) {
         bool known = reply->code < ERR_NR;
         finish(client, known ? (enum err_code)reply->code : ERR_INTERNAL,
@@ -101,7 +101,7 @@ static void frame_send(struct client *client)
     enum err_code code =
         transport_send(client->transport, client->peer, frame, client->frame_len);
     if (code != ERR_OK) {
-        finish(client, ERR_CLOSED, "the connection to the coordinator is gone");
+        finish(client, ERR_CLOSED, "lost the connection to the coordinator");
     }
 }
 
@@ -119,7 +119,7 @@ static void on_peer_down(void *ctx, uint64_t peer)
     struct client *client = ctx;
     UNUSED(peer);
     client->peer = 0;
-    finish(client, ERR_CLOSED, "the coordinator went away before it answered");
+    finish(client, ERR_CLOSED, "the coordinator disconnected before it responded");
 }
 
 static void on_trouble(void *ctx, enum err_code code, const char *text)
@@ -132,7 +132,7 @@ static void on_timeout(uv_timer_t *timer)
     struct client *client = timer->data;
     char text[128];
     int len =
-        snprintf(text, sizeof text, "no answer from the coordinator within %lld ms",
+        snprintf(text, sizeof text, "no response from the coordinator within %lld ms",
                  (long long)client->timeout_ms);
     ASSERT(len > 0);
     finish(client, ERR_TIMEOUT, text);
@@ -195,8 +195,8 @@ static enum err_code client_wait(struct client *client, struct err *err)
     uv_timer_stop(&client->timer);
     if (is_unheard(client->code, client->err.msg)) {
         return err_set(err, ERR_UNSUPPORTED,
-                       "the coordinator is an older winnow than this one and cannot "
-                       "answer that: %s",
+                       "the coordinator runs an older winnow that does not support "
+                       "this request; upgrade it: %s",
                        client->err.msg);
     }
     if (client->code != ERR_OK) {
@@ -222,7 +222,8 @@ static enum err_code client_ask(struct client *client,
     json_t *result = json_loadb(client->text.ptr, client->text.len,
                                 JSON_DECODE_ANY | JSON_REJECT_DUPLICATES, &error);
     if (result == NULL) {
-        return err_set(err, ERR_CORRUPT, "answer of the coordinator: %s", error.text);
+        return err_set(err, ERR_CORRUPT, "invalid response from the coordinator: %s",
+                       error.text);
     }
     *result_out = result;
     return ERR_OK;
@@ -259,8 +260,9 @@ enum err_code client_request_bytes(struct client *client,
     if (code == ERR_OK) {
         strbuf_add(out, client->text.ptr, client->text.len);
     }
-    return code == ERR_OK && out->toobig ? err_set(err, ERR_TOOBIG, "too much at once")
-                                         : code;
+    return code == ERR_OK && out->toobig
+               ? err_set(err, ERR_TOOBIG, "the coordinator's response is too large")
+               : code;
 }
 
 /* ---- life ---- */
@@ -375,7 +377,8 @@ client_open(const struct client_config *config, struct client **out, struct err 
     code = client_start(
         &found, address.expired ? EXPIRED_CONNECT_MS : config->connect_ms, out, err);
     if (code != ERR_OK && address.expired) {
-        code = err_set(err, ERR_CLOSED, "no coordinator holds '%s'", config->home);
+        code =
+            err_set(err, ERR_CLOSED, "no coordinator is running in '%s'", config->home);
     }
     control_address_fini(&address);
     return code;

@@ -46,7 +46,7 @@ static enum err_code read_piece(struct upload *upload, size_t *len_out, struct e
     size_t want = left < upload->piece_len ? (size_t)left : upload->piece_len;
     ssize_t n = pread(upload->file->fd, upload->piece, want, (off_t)upload->have);
     if (n < 0 || (size_t)n != want) {
-        return err_set(err, ERR_IO, "cannot read the file again");
+        return err_set(err, ERR_IO, "cannot reread the file for the upload");
     }
     *len_out = want;
     return ERR_OK;
@@ -70,7 +70,9 @@ static enum err_code send_piece(struct upload *upload, size_t len, struct err *e
     int64_t have = json_read_i64(&r, "have");
     upload->whole = json_read_bool(&r, "whole");
     if (r.code == ERR_OK && (have < 0 || (uint64_t)have > upload->file->size)) {
-        return err_set(err, ERR_CORRUPT, "the coordinator has more than there is");
+        return err_set(
+            err, ERR_CORRUPT,
+            "upload failed: the coordinator reports more bytes than the file has");
     }
     upload->have = r.code == ERR_OK ? (uint64_t)have : upload->have;
     return r.code;

@@ -51,12 +51,11 @@ static enum err_code check_other_host(const struct where *where, struct err *err
     AUTO_FREE char *host = where->home == default_home() ? default_home_host() : NULL;
     return host == NULL
                ? ERR_OK
-               : err_set(
-                   err, ERR_STATE,
-                   "this directory's sweeps are on the local disk of host %s: run "
-                   "winnow move-home in this directory there, or pass --home "
-                   ".winnow to start over without them",
-                   host);
+               : err_set(err, ERR_STATE,
+                         "this directory's sweeps are on the local disk of host %s: "
+                         "run winnow move-home in this directory on that host, or pass "
+                         "--home .winnow to start over without them",
+                         host);
 }
 
 static void warn_of_second_home(const struct where *where)
@@ -97,7 +96,7 @@ home_lets(const struct where *where, const char *name, int how, struct err *err)
     AUTO_FREE char *owner = user_name(home.st_uid);
     return err_set(err, ERR_DENIED,
                    "the home '%s' belongs to user %s: ask for a key (winnow keygen "
-                   "NAME), then --connect and --key",
+                   "NAME), then use --connect and --key",
                    where->home, owner);
 }
 
@@ -113,7 +112,7 @@ enum err_code where_check_home(const struct where *where, struct err *err)
         return ERR_STATE;
     }
     return err_set(err, ERR_NOTFOUND,
-                   "no winnow home at '%s': give --home or --connect, or start a sweep "
+                   "no winnow home at '%s': pass --home or --connect, or start a sweep "
                    "here with winnow run",
                    where->home);
 }
@@ -259,7 +258,7 @@ static enum err_code answer_parse(struct str text, json_t **out, struct err *err
 {
     json_t *answer = json_loadb(text.ptr, text.len, JSON_DECODE_ANY, NULL);
     if (answer == NULL) {
-        return err_set(err, ERR_INTERNAL, "the answer is no JSON");
+        return err_set(err, ERR_INTERNAL, "the response is not valid JSON");
     }
     *out = answer;
     return ERR_OK;
@@ -385,7 +384,8 @@ enum err_code look_receive(struct look *look, const char *hash, int fd, struct e
     blob_sum_end(sum, &found);
     blob_sum_destroy(sum);
     return code == ERR_OK && strcmp(found.hex, hash) != 0
-               ? err_set(err, ERR_CORRUPT, "its bytes are damaged there")
+               ? err_set(err, ERR_CORRUPT,
+                         "the stored file is damaged: it does not match its hash")
                : code;
 }
 

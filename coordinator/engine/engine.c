@@ -230,8 +230,9 @@ engine_sweep_by_ref(const struct engine *engine, const char *ref, struct err *er
     }
     const char *nearest = nearest_name(engine, ref);
     if (found > 1) {
-        err_set(err, ERR_NOTFOUND, "'%s' names %zu sweeps; give more digits", ref,
-                found);
+        err_set(err, ERR_NOTFOUND,
+                "'%s' is ambiguous: it matches %zu sweeps; use more digits of the id",
+                ref, found);
     } else if (nearest != NULL) {
         err_set(err, ERR_NOTFOUND, "no sweep '%s', did you mean '%s'?", ref, nearest);
     } else {

@@ -466,13 +466,11 @@ static void submit_again(struct engine *engine,
 {
     AUTO_STRBUF struct strbuf keys = STRBUF_INIT(CAUSE_BYTES_MAX);
     if (sweep_spec_diff(sweep->spec, spec, &keys) > 0) {
-        engine_reply(
-            effects, event->token, ERR_EXISTS,
-            mem_printf(
-                "sweep '%s' is unfinished and its file differs in %s; change the "
-                "sweep with winnow edit %s FILE, give back the old values, or start "
-                "another one with --new",
-                spec->name, strbuf_cstr(&keys), spec->name));
+        engine_reply(effects, event->token, ERR_EXISTS,
+                     mem_printf("sweep '%s' is unfinished and its file differs in %s; "
+                                "apply the change with winnow edit %s FILE, restore "
+                                "the old values, or start a new sweep with --new",
+                                spec->name, strbuf_cstr(&keys), spec->name));
         return;
     }
     if (sweep->state == SWEEP_PAUSED) {

@@ -155,7 +155,7 @@ enum err_code artifact_files_fit(const char *home, uint64_t bytes, struct err *e
 {
     struct statvfs disk;
     if (statvfs(home, &disk) != 0) {
-        return err_set_errno(err, errno, "cannot look at the disk of '%s'", home);
+        return err_set_errno(err, errno, "cannot check the free space of '%s'", home);
     }
     uint64_t total = (uint64_t)disk.f_blocks * disk.f_frsize;
     uint64_t free = (uint64_t)disk.f_bavail * disk.f_frsize;
@@ -164,7 +164,7 @@ enum err_code artifact_files_fit(const char *home, uint64_t bytes, struct err *e
     return free > spare && bytes <= free - spare
                ? ERR_OK
                : err_set(err, ERR_FULL,
-                         "the disk of the home has no room left for artifacts");
+                         "the home's disk has no free space for artifacts");
 }
 
 /* Appends up to `limit` bytes from offset on. */
@@ -174,10 +174,11 @@ static enum err_code read_at(
     AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
     char *room = fd >= 0 ? strbuf_reserve(out, limit) : NULL;
     if (fd < 0 || room == NULL) {
-        return fd >= 0 ? err_set(err, ERR_TOOBIG, "too much at once")
-               : errno == ENOENT
-                   ? err_set(err, ERR_NOTFOUND, "the file's bytes are not here (yet)")
-                   : err_set_errno(err, errno, "cannot open '%s'", path);
+        return fd >= 0 ? err_set(err, ERR_TOOBIG, "the requested range is too large")
+               : errno == ENOENT ? err_set(
+                     err, ERR_NOTFOUND,
+                     "the file's content is missing or has not been uploaded yet")
+                                 : err_set_errno(err, errno, "cannot open '%s'", path);
     }
     ssize_t n = -1;
     do {

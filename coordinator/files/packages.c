@@ -56,8 +56,8 @@ static enum err_code check_package(const char *home, uint64_t bytes, struct err 
     }
     char text[NUM_TEXT_SIZE];
     num_format_size_about(bytes, text);
-    return err_set(err, ERR_FULL, "the coordinator's disk has no room for %s more",
-                   text);
+    return err_set(err, ERR_FULL,
+                   "the coordinator's disk has no free space for another %s", text);
 }
 
 /* A folder of the home, and whether so many more bytes may go there. */

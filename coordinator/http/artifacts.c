@@ -134,7 +134,8 @@ static void send_file(
         return;
     }
     if (fd < 0 || fstat(fd, &status) != 0) {
-        front_answer_err(front, id, ERR_NOTFOUND, "the file's bytes are not here yet");
+        front_answer_err(front, id, ERR_NOTFOUND,
+                         "the file's content has not been uploaded yet");
         return;
     }
     AUTO_FREE char *attachment = http_attachment(name);
@@ -192,7 +193,7 @@ static void place_run(uv_work_t *work)
     if (transfer->code == ERR_OK && transfer->arrived == NULL) {
         transfer->code = fsx_write_atomic(path, "", 0, 0600, &transfer->err);
     } else if (transfer->code == ERR_OK && rename(transfer->arrived, path) != 0) {
-        transfer->code = err_set_errno(&transfer->err, errno, "cannot keep the file");
+        transfer->code = err_set_errno(&transfer->err, errno, "cannot store the file");
     } else if (transfer->code == ERR_OK) {
         transfer->code = fsx_sync_parent(path, &transfer->err);
     }
@@ -279,11 +280,10 @@ static enum err_code take_room(struct transfer *transfer, bool *again_out)
     }
     (void)num_format_size_bytes(front->room.quota_bytes, quota);
     if (transfer->size <= front->room.quota_bytes && has_bucket(front)) {
-        return err_set(
-            &transfer->err, ERR_AGAIN,
-            "files of %s wait for the bucket: there is room when it has taken "
-            "some",
-            quota);
+        return err_set(&transfer->err, ERR_AGAIN,
+                       "the artifact quota of %s is used up by files waiting for "
+                       "upload to the bucket; try again later",
+                       quota);
     }
     /* Not "try again", which clients would do for minutes. */
     return err_set(&transfer->err, ERR_DENIED,

@@ -76,8 +76,9 @@ static bool
 admit_token(struct front *front, struct http_request *request, const char *token)
 {
     static const struct http_header ask = { "WWW-Authenticate", "Bearer" };
-    static const char text[] = "{\"error_code\": \"UNAUTHENTICATED\", \"message\": "
-                               "\"a token is needed\"}";
+    static const char text[] =
+        "{\"error_code\": \"UNAUTHENTICATED\", \"message\": \"the server requires "
+        "authentication: send its token\"}";
     if ((token != NULL && http_token_eq(front->token, token))
         || strcmp(http_request_path(request), "/health") == 0
         || page_is_asked(request)) {

@@ -344,7 +344,7 @@ open_server(struct front *front, const struct front_config *asked, struct err *e
     if (code == ERR_OK && front->token == NULL
         && !http_server_is_local(front->server)) {
         code = err_set(err, ERR_DENIED,
-                       "will not serve HTTP on '%s' without a token: give "
+                       "serving HTTP on '%s' requires a token for authentication: pass "
                        "--http-token-file",
                        asked->listen);
     }

@@ -49,9 +49,10 @@ static const struct file {
     { "/assets/style.css", "text/css; charset=utf-8", web_style, &web_style_len },
 };
 
-static const char missing[] = "<!doctype html><title>winnow</title><p>This winnow was "
-                              "built without its web page: "
-                              "node and npm were missing. Its packages have one.";
+static const char missing[] =
+    "<!doctype html><title>winnow</title><p>This winnow was built without its web "
+    "page, because node and npm were missing. Install them and rebuild, or use a "
+    "release package.";
 
 static const struct file *find(const char *path)
 {

@@ -140,8 +140,9 @@ static bool refuse_query(struct front *front,
     if (stranger.name == NULL) {
         return false;
     }
-    enum err_code code = err_set(
-        &err, ERR_USAGE, "unknown argument '%.64s' behind '?'%s", stranger.name, hint);
+    enum err_code code =
+        err_set(&err, ERR_USAGE, "unknown argument '%.64s' in the query string%s",
+                stranger.name, hint);
     front_answer_err(front, http_request_id(request), code, err.msg);
     return true;
 }
@@ -152,7 +153,7 @@ static void answer_events(struct front *front, struct http_request *request)
     static const char *const known[] = { "after", "sweep", NULL };
     const char *text = http_request_query(request, "after");
     int64_t after = -1;
-    if (refuse_query(front, request, known, "; there are 'after' and 'sweep'")) {
+    if (refuse_query(front, request, known, "; expected 'after' or 'sweep'")) {
         return;
     }
     text = text != NULL ? text : http_request_header(request, "Last-Event-ID");
@@ -176,7 +177,7 @@ answer_v1(struct front *front, struct http_request *request, struct str path)
     bool known = false;
     AUTO_JSON json_t *args = NULL;
     if (strcmp(method, "GET") != 0
-        && refuse_query(front, request, none, "; arguments stand in the JSON body")) {
+        && refuse_query(front, request, none, "; send arguments in the JSON body")) {
         return;
     }
     enum err_code code = http_args(request, &args, &err);

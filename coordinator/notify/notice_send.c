@@ -111,8 +111,9 @@ static enum err_code expand(const char *text, struct strbuf *out, struct err *er
         /* NOLINTNEXTLINE(concurrency-mt-unsafe): nobody sets any */
         const char *value = getenv(name);
         if (value == NULL) {
-            return err_set(err, ERR_INVALID, "the coordinator has no variable '%s'",
-                           name);
+            return err_set(
+                err, ERR_INVALID,
+                "the environment variable '%s' is not set for the coordinator", name);
         }
         strbuf_adds(out, value);
         text += len;

@@ -265,7 +265,7 @@ void notifier_tell(struct notifier *notifier,
         notice->body = mem_strdup(body);
         if (!notice_queue_add(&notifier->queue, notice, clock_mono())) {
             notifier->config.trouble(notifier->config.ctx, "all",
-                                     "too many notifications wait");
+                                     "the notification queue is full");
         }
     }
     pump(notifier);

@@ -36,8 +36,8 @@ static enum err_code judge(const struct libcurl *lib,
         return ERR_OK;
     }
     bool later = status >= 500 || status == 408 || status == 425 || status == 429;
-    return err_set(err, later ? ERR_AGAIN : ERR_INVALID, "it answers with status %ld",
-                   status);
+    return err_set(err, later ? ERR_AGAIN : ERR_INVALID,
+                   "the server responded with status %ld", status);
 }
 
 enum err_code
@@ -53,7 +53,7 @@ web_post(const char *url, const char *json, int64_t limit_ms, struct err *err)
     CURL *curl = lib.init();
     if (curl == NULL || !libcurl_allow_only_http(&lib, curl)) {
         lib.cleanup(curl);
-        return err_set(err, ERR_INVALID, "libcurl does not work");
+        return err_set(err, ERR_INVALID, "cannot initialize libcurl");
     }
     struct curl_slist *headers = lib.append(NULL, "Content-Type: application/json");
     lib.set(curl, CURLOPT_URL, url);

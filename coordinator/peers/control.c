@@ -69,7 +69,8 @@ control_find(const char *home, struct control_address *out, struct err *err)
                  : holder.work_dir != NULL
                      ? find_socket(holder.work_dir, out)
                      : holder.dir != NULL && find_port(holder.dir, out);
-    return found ? ERR_OK : err_set(err, ERR_CLOSED, "no coordinator holds '%s'", home);
+    return found ? ERR_OK
+                 : err_set(err, ERR_CLOSED, "no coordinator is running in '%s'", home);
 }
 
 void control_address_fini(struct control_address *address)

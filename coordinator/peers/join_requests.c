@@ -170,7 +170,9 @@ hear(struct coordinator *c, const Winnow__Request *request, struct join *from)
     if (strcmp(verb, "ping") == 0) {
         answer(c, from, ERR_OK, "{}");
     } else if (strcmp(verb, "join") != 0) {
-        answer(c, from, ERR_DENIED, "a token lets an agent join, and nothing else");
+        answer(c, from, ERR_DENIED,
+               "a join token can only be used to join as an agent; other requests "
+               "require a key");
     } else if (read_join(request->args != NULL ? request->args : "", from, &err)
                != ERR_OK) {
         answer(c, from, err.code, err.msg);

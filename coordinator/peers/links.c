@@ -171,8 +171,8 @@ listen_tcp(struct coordinator *c, const char *listen, const char *dir, struct er
     if (!keys_have_coordinator(dir)) {
         if (!transport_endpoint_is_local(listen)) {
             return err_set(err, ERR_DENIED,
-                           "will not listen on '%s' without keys: "
-                           "run 'winnow keygen AGENT' first",
+                           "listening on '%s' requires keys for authentication: run "
+                           "'winnow keygen AGENT' first",
                            listen);
         }
         return listen_on(c, LINK_TCP, &config, err);

@@ -23,7 +23,8 @@ static void log_once(struct coordinator *c, uint32_t uid)
         uid != TRANSPORT_UID_UNKNOWN ? user_name(uid) : mem_strdup("unknown");
     COORDINATOR_LOG(c, LOG_LEVEL_WARN, "stranger_refused", "user=%s reason=%s",
                     log_quote(str_from(name), quoted, sizeof quoted),
-                    "\"only our own user and root need no key; said once a user\"");
+                    "\"users other than the coordinator's own and root need a key; "
+                    "logged once per user\"");
 }
 
 void strangers_answer(struct coordinator *c,

@@ -163,7 +163,7 @@ void call_run(struct coordinator *c, const struct call *call)
 
 void call_refuse(const struct call *call)
 {
-    call_answer(call, ERR_CLOSED, "the coordinator is closing");
+    call_answer(call, ERR_CLOSED, "the coordinator is shutting down");
 }
 
 void call_destroy(struct call *call)

@@ -40,8 +40,8 @@ commit_all(struct store *store, struct outbox *outbox, struct err *err)
 /* Takes the engine's answer out of what was released. */
 static enum err_code reply_find(struct outbox *outbox, char **json_out, struct err *err)
 {
-    enum err_code code =
-        err_set(err, ERR_INTERNAL, "the engine did not answer the request");
+    enum err_code code = err_set(
+        err, ERR_INTERNAL, "internal error: the engine did not respond to the request");
     struct effect effect;
     while (outbox_next(outbox, &effect)) {
         if (effect.kind == FX_REPLY && effect.as.reply.token == REPLY_TOKEN) {

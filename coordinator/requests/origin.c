@@ -25,7 +25,7 @@ static void read_tags(struct json_reader *r,
     const char *key = NULL;
     const json_t *value = NULL;
     if (json_object_size(tags) > TAGS_MAX) {
-        json_reader_fail(r, ERR_TOOBIG, "tags: more than %d", TAGS_MAX);
+        json_reader_fail(r, ERR_TOOBIG, "tags: at most %d are allowed", TAGS_MAX);
         return;
     }
     held->tags = mem_alloc_array(json_object_size(tags), sizeof *held->tags);
@@ -36,8 +36,8 @@ static void read_tags(struct json_reader *r,
             || str_chars(str_from(key)) > METRIC_NAME_CHARS_MAX
             || str_chars(str_from(text)) > TAG_VALUE_CHARS_MAX) {
             json_reader_fail(r, ERR_INVALID,
-                             "tags: expected names with up to %d characters and texts "
-                             "with up to %d",
+                             "tags: expected names of up to %d characters and string "
+                             "values of up to %d",
                              METRIC_NAME_CHARS_MAX, TAG_VALUE_CHARS_MAX);
             return;
         }
@@ -54,8 +54,10 @@ static void check_package(struct json_reader *r, const char *home, const char *p
     if (!blob_hash_parse(str_from(package), &hash)) {
         json_reader_fail(r, ERR_INVALID, "project: expected the SHA-256 of a package");
     } else if (blob_size(dir, &hash, NULL, NULL) != ERR_OK) {
-        json_reader_fail(r, ERR_NOTFOUND, "project: the package %.12s… is not here",
-                         hash.hex);
+        json_reader_fail(
+            r, ERR_NOTFOUND,
+            "project: the package %.12s… has not been uploaded to the coordinator",
+            hash.hex);
     }
 }
 

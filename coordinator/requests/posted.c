@@ -123,5 +123,5 @@ void posting_run(struct coordinator *c, struct posting *posting)
 
 void posting_refuse(struct posting *posting)
 {
-    posting_end(posting, ERR_CLOSED, "the coordinator is closing");
+    posting_end(posting, ERR_CLOSED, "the coordinator is shutting down");
 }

@@ -52,7 +52,7 @@ static enum err_code open_file(struct query *query, struct err *err)
         mem_printf("%s/answer-%llu", query->owner->dir, (unsigned long long)query->id);
     query->fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (query->fd < 0) {
-        return err_set_errno(err, errno, "cannot make '%s'", path);
+        return err_set_errno(err, errno, "cannot create '%s'", path);
     }
     unlink(path);
     return ERR_OK;
@@ -66,7 +66,7 @@ static enum err_code take_text(void *ctx, struct strbuf *text, struct err *err)
     query->file_len += text->len;
     if (code == ERR_OK && query->file_len > REQUESTS_ANSWER_BYTES_MAX) {
         return err_set(err, ERR_TOOBIG,
-                       "the answer has more than %zu bytes: ask for less at a time",
+                       "the response exceeds %zu bytes: request less at a time",
                        REQUESTS_ANSWER_BYTES_MAX);
     }
     if (code == ERR_OK) {

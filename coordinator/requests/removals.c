@@ -23,7 +23,7 @@ struct removal *removal_read(struct json_reader *r)
     json_read_opt_str(r, "run", &run);
     json_read_opt_i64(r, "experiment", &experiment);
     if (run != NULL ? !run_id_is_valid(run) : experiment <= 0) {
-        json_reader_fail(r, ERR_INVALID, "run: expected a whole run id");
+        json_reader_fail(r, ERR_INVALID, "run: expected a full run id");
     }
     if (json_reader_end(r) != ERR_OK) {
         return NULL;
@@ -61,7 +61,8 @@ enum err_code removals_add(struct coordinator *c,
     bool is_sweep = false;
     enum err_code code =
         removals->removal != NULL
-            ? err_set(err, ERR_AGAIN, "something else is being removed")
+            ? err_set(err, ERR_AGAIN,
+                      "another removal is in progress; try again when it has finished")
             : engine_remove_begin(c->engine, removal->run_id.hex, &is_sweep, err);
     if (code != ERR_OK) {
         removal_destroy(removal);

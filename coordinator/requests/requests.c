@@ -152,7 +152,7 @@ static enum err_code on_track(const struct request *request, struct err *err)
     enum err_code code = track_op_parse(request->args, &op, err);
     if (code == ERR_OK && endpoint_get(op->endpoint)->imports) {
         track_op_destroy(op);
-        return err_set(err, ERR_DENIED, "only `winnow import` may ask this");
+        return err_set(err, ERR_DENIED, "this request is reserved for `winnow import`");
     }
     if (code != ERR_OK) {
         return code;
@@ -180,7 +180,8 @@ static enum err_code on_track_many(const struct request *request, struct err *er
     struct json_reader r = json_reader(request->args, err);
     const json_t *requests = json_read_array(&r, "requests");
     if (request->session->agent_id != NULL) {
-        json_reader_fail(&r, ERR_DENIED, "an agent may not ask this");
+        json_reader_fail(&r, ERR_DENIED,
+                         "agents are not authorized to send this request");
     }
     if (json_reader_end(&r) == ERR_OK) {
         track_many_ask(request->c, request->session, request->id, requests);
@@ -226,11 +227,11 @@ static enum err_code
 sweep_size_check(const char *text, const char *mlproject, struct err *err)
 {
     size_t len = strlen(text) + (mlproject != NULL ? strlen(mlproject) : 0);
-    return len > COORDINATOR_SWEEP_BYTES_MAX
-               ? err_set(err, ERR_TOOBIG,
-                         "sweep file and MLproject have %zu bytes, limit %zu", len,
-                         COORDINATOR_SWEEP_BYTES_MAX)
-               : ERR_OK;
+    return len > COORDINATOR_SWEEP_BYTES_MAX ? err_set(
+               err, ERR_TOOBIG,
+               "the sweep file and MLproject have %zu bytes together; the limit is %zu",
+               len, COORDINATOR_SWEEP_BYTES_MAX)
+                                             : ERR_OK;
 }
 
 enum err_code requests_submit_check(const struct ev_submit *submit, struct err *err)
@@ -258,8 +259,8 @@ check_acts(const struct request *request, const char *text, struct err *err)
     }
     return err_set(
         err, ERR_DENIED,
-        "pools, and commands and variables of notify, are the coordinator's, so only "
-        "its own user may give them, with --home on its machine; others name a url");
+        "only the coordinator's own user may define pools, or commands and variables "
+        "in notify: use --home on its machine, or notify a plain url");
 }
 
 static enum err_code on_submit(const struct request *request, struct err *err)
@@ -326,7 +327,7 @@ steer(const struct request *request, enum steer_verb verb, struct err *err)
     read_target(&r, &ev);
     json_read_opt_bool(&r, "drain", &ev.drain);
     if (ev.drain && verb != STEER_STOP) {
-        json_reader_fail(&r, ERR_INVALID, "drain: only 'stop' takes it");
+        json_reader_fail(&r, ERR_INVALID, "drain: only valid with 'stop'");
     }
     return steer_read(request, &r, &ev);
 }
@@ -414,15 +415,14 @@ static size_t read_numbers(struct json_reader *r, uint32_t numbers[RUNS_MAX])
     json_read_opt_array(r, "trials", &list);
     size_t len = json_array_size(list);
     if (len > RUNS_MAX) {
-        json_reader_fail(r, ERR_TOOBIG, "trials: more than %u", RUNS_MAX);
+        json_reader_fail(r, ERR_TOOBIG, "trials: at most %u are allowed", RUNS_MAX);
         return 0;
     }
     for (size_t i = 0; i < len; i++) {
         const json_t *number = json_array_get(list, i);
         if (!json_is_integer(number)
             || u32_from_i64(json_integer_value(number), &numbers[i]) != ERR_OK) {
-            json_reader_fail(r, ERR_INVALID, "trials[%zu]: expected a trial's number",
-                             i);
+            json_reader_fail(r, ERR_INVALID, "trials[%zu]: expected a trial number", i);
         }
     }
     return len;
@@ -441,8 +441,7 @@ static enum err_code on_confirm(const struct request *request, struct err *err)
     json_read_opt_u32(&r, "repeats", &ev.confirm.runs);
     if (ev.confirm.best == 0 || ev.confirm.runs == 0 || ev.confirm.runs >= RUNS_MAX) {
         json_reader_fail(&r, ERR_INVALID,
-                         "expected 'best' from 1 and 'repeats' from 1 "
-                         "to 31");
+                         "'best' must be at least 1, and 'repeats' from 1 to 31");
     }
     return steer_read(request, &r, &ev);
 }
@@ -456,7 +455,7 @@ static enum err_code on_reproduce(const struct request *request, struct err *err
     struct json_reader r = json_reader(request->args, err);
     ev.sweep = json_read_str(&r, "sweep");
     if (u32_from_i64(json_read_i64(&r, "trial"), &ev.trial) != ERR_OK) {
-        json_reader_fail(&r, ERR_INVALID, "trial: expected a trial's number");
+        json_reader_fail(&r, ERR_INVALID, "trial: expected a trial number");
     }
     clock_entropy(random, sizeof random);
     ev.run_id = run_id_from_bytes(random);
@@ -590,7 +589,7 @@ static enum err_code on_explain(const struct request *request, struct err *err)
     json_read_opt_i64(&r, "trial", &number);
     bool is_trial = json_object_get(request->args, "trial") != NULL;
     if (is_trial && (number < 0 || number > TRIALS_MAX)) {
-        json_reader_fail(&r, ERR_INVALID, "trial: expected a trial's number");
+        json_reader_fail(&r, ERR_INVALID, "trial: expected a trial number");
     }
     enum err_code code = json_reader_end(&r);
     if (code != ERR_OK) {
@@ -662,7 +661,7 @@ static enum err_code on_blob(const struct request *request, struct err *err)
         || queries_add(packages, request->session->peer, request->id, request->verb,
                        request->args_text, request->data)
                != ERR_OK) {
-        return err_set(err, ERR_AGAIN, "more than %d pieces are waiting",
+        return err_set(err, ERR_AGAIN, "more than %d chunks are waiting",
                        REQUESTS_PIECES_MAX);
     }
     request->session->requests_open++;
@@ -756,7 +755,7 @@ static enum err_code request_run(struct request *request, struct err *err)
                        REQUESTS_PER_CLIENT_MAX);
     }
     if (request->verb == NULL) {
-        return err_set(err, ERR_INVALID, "the request has no verb");
+        return err_set(err, ERR_INVALID, "the request has no 'verb' field");
     }
     enum err_code code = verb_find(request->verb, &fn, err);
     if (code != ERR_OK) {

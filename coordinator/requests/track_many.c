@@ -77,7 +77,7 @@ static void ask_all(struct track_many *many, const json_t *requests)
         if (code == ERR_OK && !endpoint_get(op->endpoint)->writes) {
             track_op_destroy(op);
             code = err_set(&err, ERR_UNSUPPORTED,
-                           "only requests that write come together");
+                           "a batch may only contain write requests");
         }
         if (code == ERR_OK) {
             tracking_add(many->c, op, on_tracked, many, at);

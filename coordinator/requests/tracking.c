@@ -73,7 +73,7 @@ static void refuse(const struct tracked *tracked)
 {
     tracked->op->code = ERR_CLOSED;
     mem_free(tracked->op->text);
-    tracked->op->text = mem_strdup("the coordinator is closing");
+    tracked->op->text = mem_strdup("the coordinator is shutting down");
     tracked->done(tracked->ctx, tracked->id, tracked->op);
 }
 

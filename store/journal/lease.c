@@ -112,11 +112,8 @@ enum err_code lease_read(const char *journal, struct lease_state *out, struct er
         clock_sleep_ms(LIST_RETRY_MS);
     }
     return listing.foreign
-               ? err_set(
-                   err, ERR_VERSION,
-                   "'%s' has a format that this winnow does not know: use a newer "
-                   "winnow",
-                   journal)
+               ? err_set(err, ERR_VERSION,
+                         "'%s' has an unsupported format: use a newer winnow", journal)
                : err_set(err, ERR_CORRUPT,
                          "the file in '%s' was deleted: restore a backup", dir);
 }

@@ -54,13 +54,13 @@ static void print_noise(const json_t *findings, const json_t *gap, struct strbuf
     const json_t *measure = json_object_get(gap, "deviation") != NULL ? gap : noise;
     const char *source = json_text(noise, "source");
     bool estimated = strcmp(source, "estimated") == 0;
-    strbuf_addf(
-        out, "%s within the noise (±%.2g a run, %s)", estimated ? "may be" : "is",
-        number_at(measure, "deviation"),
-        estimated
-            ? "estimated from similar trials, so it may be a rough objective instead"
-        : strcmp(source, "repeats") == 0 ? "measured by repeats"
-                                         : "measured by trials with equal parameters");
+    strbuf_addf(out, "%s within the noise (±%.2g per run, %s)",
+                estimated ? "may be" : "is", number_at(measure, "deviation"),
+                estimated ? "estimated from similar trials; a non-smooth objective "
+                            "would look the same"
+                : strcmp(source, "repeats") == 0
+                    ? "measured by repeats"
+                    : "measured by trials with equal parameters");
 }
 
 static void print_lead(const json_t *findings, const json_t *lead, struct strbuf *out)
@@ -75,12 +75,11 @@ static void print_lead(const json_t *findings, const json_t *lead, struct strbuf
 
 static void print_runs(const json_t *findings, const json_t *runs, struct strbuf *out)
 {
-    strbuf_addf(
-        out,
-        "%.0f of %.0f runs of trial %.0f, the best, failed or diverged; its value "
-        "does not show that",
-        number_at(runs, "failed"), number_at(runs, "total"),
-        number_at(findings, "trial"));
+    strbuf_addf(out,
+                "%.0f of %.0f runs of the best trial, %.0f, failed or diverged; its "
+                "value does not reflect that",
+                number_at(runs, "failed"), number_at(runs, "total"),
+                number_at(findings, "trial"));
 }
 
 static void
@@ -155,7 +154,7 @@ static void print_guess(const json_t *findings, const json_t *guess, struct strb
     static const char *const outcomes[][2] = {
         { "best", "is the best trial: the search found nothing better" },
         { "front", "is on the Pareto front" },
-        { "infeasible", "misses a constraint" },
+        { "infeasible", "violates a constraint" },
         { "pruned", "was stopped early, so the gain over it is unknown" },
         { "failed", "failed, so the gain over it is unknown" },
         { "diverged", "diverged, so the gain over it is unknown" },

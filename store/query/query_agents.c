@@ -14,7 +14,7 @@ store_agents_aside(struct store_reader *reader, struct strbuf *lines, struct err
     struct stmt *row = stmt_use(&reader->db, SQL_AGENTS_ASIDE);
     while (stmt_next(row)) {
         const char *cause = col_text(row, 1);
-        strbuf_addf(lines, "%s'%s' is set aside: %s", lines->len > 0 ? "\n" : "",
+        strbuf_addf(lines, "%s'%s' is quarantined: %s", lines->len > 0 ? "\n" : "",
                     col_text(row, 0), cause != NULL ? cause : "no cause was given");
     }
     return db_end(&reader->db, err);

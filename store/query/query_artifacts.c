@@ -194,7 +194,7 @@ enum err_code store_artifact_wanted(struct store_reader *reader,
 {
     struct artifact_hash key;
     if (!artifact_hash_parse(hash, &key)) {
-        return err_set(err, ERR_INVALID, "'%.80s' is no hash", hash);
+        return err_set(err, ERR_INVALID, "'%.80s' is not a SHA-256 hash", hash);
     }
     *wanted_out = artifact_is_wanted(&reader->db, &key);
     return db_end(&reader->db, err);

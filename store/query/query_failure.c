@@ -84,7 +84,7 @@ put_reason(json_t *failure, const char *cause, bool exited, const char *words)
     AUTO_FREE char *reason = words[0] == '\0' ? mem_strdup(cause)
                              : exited
                                  ? mem_printf("%s (%s)", words, cause)
-                                 : mem_printf("%s; its last words: %s", cause, words);
+                                 : mem_printf("%s; last error line: %s", cause, words);
     json_put_str(failure, "reason", reason);
 }
 

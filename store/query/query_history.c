@@ -285,7 +285,8 @@ json_t *query_history(struct store_reader *reader, struct json_reader *args)
     AUTO_REF struct ref ref = ref_find(reader, text);
     if (ref.kind == RUN_CLIENT) {
         db_fail(&reader->db, ERR_INVALID,
-                "run '%s' was made by a client, expected a sweep or a trial", text);
+                "run '%s' was created by an MLflow client; expected a sweep or a trial",
+                text);
     }
     json_t *object = query_show(reader, args);
     if (!db_ok(&reader->db)) {

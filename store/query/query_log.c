@@ -29,7 +29,8 @@ static struct piece read_args(struct json_reader *args)
     json_read_opt_i64(args, "offset", &piece.offset);
     json_read_opt_i64(args, "limit", &piece.limit);
     if (piece.attempt == ATTEMPT_ALL) {
-        json_reader_fail(args, ERR_INVALID, "attempt: a log is of one attempt");
+        json_reader_fail(args, ERR_INVALID,
+                         "attempt: specify a single attempt; each has its own log");
     }
     if (piece.offset < 0 || piece.limit < 0) {
         json_reader_fail(args, ERR_INVALID, "%s: must not be negative",

@@ -109,7 +109,7 @@ push_row(struct store_reader *reader, uint64_t sweep, struct str number, json_t 
     uint64_t value = 0;
     if (num_parse_u64(str_trim(number), &value) != ERR_OK) {
         db_fail(&reader->db, ERR_INVALID,
-                "numbers: expected numbers with commas between");
+                "numbers: expected comma-separated trial numbers");
         return;
     }
     push_trial_row(reader, sweep, value, rows);
@@ -125,7 +125,8 @@ json_t *query_rows(struct store_reader *reader, struct json_reader *args)
     struct str number;
     while (db_ok(&reader->db) && str_split_next(&rest, ',', &number)) {
         if (json_array_size(rows) == ROWS_MAX) {
-            db_fail(&reader->db, ERR_TOOBIG, "numbers: at most %d at once", ROWS_MAX);
+            db_fail(&reader->db, ERR_TOOBIG, "numbers: at most %d per request",
+                    ROWS_MAX);
         } else {
             push_row(reader, sweep.run, number, rows);
         }

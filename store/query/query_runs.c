@@ -102,7 +102,7 @@ json_t *query_runs(struct store_reader *reader, struct json_reader *args)
     json_read_opt_bool(args, "folded", &is_folded);
     struct page page = arg_page(args);
     if (sweep != NULL && parent != NULL) {
-        json_reader_fail(args, ERR_USAGE, "give 'sweep' or 'parent', not both");
+        json_reader_fail(args, ERR_USAGE, "specify 'sweep' or 'parent', not both");
     }
     AUTO_REF struct ref ref =
         sweep != NULL ? ref_find_sweep(reader, sweep) : ref_find(reader, parent);

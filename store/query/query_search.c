@@ -17,7 +17,7 @@ add_order(struct json_reader *args, const json_t *item, struct search *search)
 {
     const char *text = json_string_value(item);
     if (text == NULL) {
-        json_reader_fail(args, ERR_INVALID, "order_by: expected text");
+        json_reader_fail(args, ERR_INVALID, "order_by: expected a string");
     } else if (args->code == ERR_OK) {
         args->code =
             filter_order_parse(search->of, str_from(text), &search->order, args->err);

@@ -320,11 +320,10 @@ static json_t *find_best(struct store_reader *reader,
     *list_out = ask->count > 0;
     if (!judged_read(&reader->db, sweep->run, &judged)) {
         if (ask->prefer != NULL) {
-            db_fail(
-                &reader->db, ERR_INVALID,
-                "sweep '%s' has one objective and no constraint: there is nothing to "
-                "prefer",
-                sweep->name);
+            db_fail(&reader->db, ERR_INVALID,
+                    "a preference requires several objectives or a constraint, but "
+                    "sweep '%s' has a single objective",
+                    sweep->name);
         }
         return best_by_one(reader, sweep->run, ask);
     }
@@ -332,7 +331,7 @@ static json_t *find_best(struct store_reader *reader,
     json_t *best = judged_best(reader, &judged, ask->count, ask->prefer);
     if (ask->prefer != NULL && json_array_size(best) == 0 && judged.trials.len > 0) {
         db_fail(&reader->db, ERR_NOTFOUND, "no trial %swith %s",
-                judged.spec->more_len > 0 ? "on the front " : "", ask->prefer);
+                judged.spec->more_len > 0 ? "on the Pareto front " : "", ask->prefer);
     }
     return best;
 }

@@ -79,11 +79,12 @@ static enum err_code bring_up_to_date(const char *home, struct err *err)
     struct err why = { 0 };
     enum err_code code = store_open(home, &store, &why);
     store_close(store);
-    return code == ERR_OK ? ERR_OK
-                          : err_set(err, code,
-                                    "'%s' was written by an older winnow and cannot be "
-                                    "brought up to date now: %s",
-                                    home, why.msg);
+    return code == ERR_OK
+               ? ERR_OK
+               : err_set(
+                   err, code,
+                   "'%s' was written by an older winnow and cannot be upgraded now: %s",
+                   home, why.msg);
 }
 
 enum err_code
@@ -162,7 +163,7 @@ enum err_code reader_end(struct store_reader *reader, struct err *err)
     db_reset(&reader->db);
     enum err_code end = stmt_run(stmt_use(&reader->db, SQL_READ_END), NULL);
     return code == ERR_OK && end != ERR_OK
-               ? err_set(err, end, "cannot end reading '%s'", reader->db.path)
+               ? err_set(err, end, "cannot finish reading '%s'", reader->db.path)
                : code;
 }
 
@@ -263,7 +264,7 @@ enum err_code store_query_text(struct store_reader *reader,
     reader->spilled = false;
     if (code == ERR_OK && out->toobig) {
         return err_set(err, ERR_TOOBIG,
-                       "the answer has more than %zu bytes: ask for less at a time",
+                       "the response exceeds %zu bytes: request less at a time",
                        out->max);
     }
     return code;

@@ -167,7 +167,8 @@ static uint64_t find_prefix(struct store_reader *reader, const char *prefix)
         find_in_trials(reader, prefix, &hits);
     }
     if (hits.count > 1) {
-        db_fail(&reader->db, ERR_INVALID, "'%s' fits several runs: give more digits",
+        db_fail(&reader->db, ERR_INVALID,
+                "'%s' is ambiguous: it matches several runs; use more digits of the id",
                 prefix);
     }
     return hits.run == 0 && hits.count == 1 ? trial_key(reader, hits.sweep, hits.number)
@@ -215,8 +216,8 @@ find_trial(struct store_reader *reader, const char *text, const char *slash)
     uint64_t number = 0;
     uint64_t repeat = 1;
     if (!read_number(slash + 1, &number, &repeat)) {
-        db_fail(&reader->db, ERR_INVALID,
-                "'%s': expected a trial's number behind the '/'", text);
+        db_fail(&reader->db, ERR_INVALID, "'%s': expected a trial number after the '/'",
+                text);
     }
     AUTO_REF struct ref sweep = ref_find_sweep(reader, sweep_text);
     uint64_t trial = trial_key(reader, sweep.run, (uint32_t)number);

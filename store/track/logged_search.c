@@ -86,7 +86,8 @@ static void read_datasets(struct search_models *s)
         }
     }
     if (len > DATASETS_MAX) {
-        db_fail(s->t->db, ERR_INVALID, "datasets: more than %d at once", DATASETS_MAX);
+        db_fail(s->t->db, ERR_INVALID, "datasets: at most %d per request",
+                DATASETS_MAX);
     }
 }
 

@@ -29,7 +29,8 @@ static void check_is_same(struct track *t, int64_t model, int64_t version)
 {
     struct stmt *row = registry_stmt(t->db, SQL_VERSION_ROW, model, version);
     if (stmt_next(row) && col_i64(row, 8) != track_i64(t, "creation_timestamp")) {
-        db_fail(t->db, ERR_EXISTS, "version %lld of '%.150s' is another one here",
+        db_fail(t->db, ERR_EXISTS,
+                "a different version %lld of '%.150s' already exists in this home",
                 (long long)version, track_text(t, "name"));
     }
     stmt_end(row);
@@ -40,7 +41,7 @@ static void import_version(struct track *t)
     int64_t version = track_i64(t, "version");
     const char *said = track_text(t, "current_stage");
     if (version < 1) {
-        db_fail(t->db, ERR_INVALID, "a version's number is above 0");
+        db_fail(t->db, ERR_INVALID, "a version number must be positive");
     }
     enum model_stage stage = said != NULL ? stage_parse(t, said) : STAGE_NONE;
     struct registry_model model = registry_model(t);

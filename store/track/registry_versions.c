@@ -195,7 +195,7 @@ static void request(struct track *t)
 {
     struct moving moving = read_moving(t);
     if (find_request(t, &moving) != 0) {
-        db_fail(t->db, ERR_EXISTS, "a request for stage %s is open already",
+        db_fail(t->db, ERR_EXISTS, "a request for stage %s is already open",
                 stage_name(moving.stage));
     }
     struct stmt *stmt = moving_stmt(t, SQL_REQUEST_INSERT, &moving);

@@ -259,8 +259,8 @@ enum err_code search_token_parse(const char *text,
     if (!good) {
         search_row_fini(&row, values_len);
         return err_set(err, ERR_INVALID,
-                       "page_token: not one that this search gave (same filter, order "
-                       "and runs)");
+                       "page_token: not from this search; use the same filter, order "
+                       "and runs for every page");
     }
     *row_out = row;
     return ERR_OK;

@@ -54,7 +54,7 @@ static void run_fn(struct track *t)
         strbuf_adds(t->out, "{}");
     }
     if (t->out->toobig) {
-        db_fail(t->db, ERR_TOOBIG, "the answer is larger than %zu bytes", t->out->max);
+        db_fail(t->db, ERR_TOOBIG, "the response exceeds %zu bytes", t->out->max);
     }
 }
 

@@ -95,7 +95,7 @@ static void make_run(struct track *t)
 {
     const char *id = track_text(t, "run_id");
     if (!run_id_is_valid(id)) {
-        db_fail(t->db, ERR_INVALID, "run id '%.64s' has not 32 hexadecimal digits", id);
+        db_fail(t->db, ERR_INVALID, "run id '%.64s' must be 32 hexadecimal digits", id);
         return;
     }
     struct track_run run = track_find_run(t->db, id);

@@ -86,7 +86,8 @@ static int64_t put_dataset(struct db *db, int64_t experiment, const json_t *data
     stmt_do(stmt);
     id = stmt_i64(dataset_stmt(db, SQL_DATASET_ONE, experiment, dataset), 0);
     if (id == 0) {
-        db_fail(db, ERR_CORRUPT, "a dataset that was written is not there");
+        db_fail(db, ERR_CORRUPT,
+                "a dataset is missing from the store after it was written");
     }
     return id;
 }

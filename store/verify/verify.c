@@ -77,9 +77,9 @@ static const struct {
     bool is_damage;
 } findings[] = {
     [FILE_MISSING] = { "missing", "; lost, or never delivered by an agent", true },
-    [FILE_CHANGED] = { "damaged", "; the bytes do not match the hash", true },
+    [FILE_CHANGED] = { "damaged", "; the content does not match the hash", true },
     [FILE_UNREADABLE] = { "unreadable", "", true },
-    [FILE_PENDING] = { "missing so far", "; an agent may still deliver the bytes",
+    [FILE_PENDING] = { "missing so far", "; an agent may still deliver the content",
                        false },
     [FILE_REMOVED] = { "gone", "; removed from the home in the meantime", false },
 };

@@ -301,23 +301,23 @@ static char *hello_objection(const struct engine *engine,
     }
     if (hello->user != NULL && !key_speaks_for(hello->user, hello->agent_id)) {
         *code_out = ERR_DENIED;
-        return mem_printf("key '%s' may not speak as agent '%s'", hello->user,
+        return mem_printf("key '%s' is not authorized for agent '%s'", hello->user,
                           hello->agent_id);
     }
     const struct agent *known =
         map_str_get(&engine->agents_by_id, str_from(hello->agent_id));
     if (known != NULL && hello->boot < known->boot) {
         *code_out = ERR_STATE;
-        return mem_printf(
-            "a newer process of agent '%s' was seen (boot %llu, yours %llu)",
-            hello->agent_id, (unsigned long long)known->boot,
-            (unsigned long long)hello->boot);
+        return mem_printf("a newer process of agent '%s' has already connected (boot "
+                          "%llu; this process has boot %llu)",
+                          hello->agent_id, (unsigned long long)known->boot,
+                          (unsigned long long)hello->boot);
     }
     if (known != NULL && is_copy(known, hello)) {
         *code_out = ERR_STATE;
         return mem_printf(
-            "agent '%s' is process %u on '%s'; this one has a copy of its "
-            "work-dir: remove the file 'identity' there",
+            "agent '%s' is already running as process %u on '%s', and this agent uses "
+            "a copy of its work-dir: remove the file 'identity' from the copy",
             known->id, known->pid, known->host);
     }
     return NULL;

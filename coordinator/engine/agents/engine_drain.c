@@ -71,8 +71,9 @@ find_agent(const struct engine *engine, const char *text, struct err *err)
     }
     const char *near = nearest(engine, text);
     if (len > 1) {
-        err_set(err, ERR_NOTFOUND, "'%s' begins the names of %zu agents; give more",
-                text, len);
+        err_set(err, ERR_NOTFOUND,
+                "'%s' is ambiguous: it matches %zu agents; use a longer prefix", text,
+                len);
     } else if (near != NULL) {
         err_set(err, ERR_NOTFOUND, "no agent '%s', did you mean '%s'?", text, near);
     } else {
@@ -114,8 +115,8 @@ void engine_on_drain(struct engine *engine,
     }
     if (agent->only_sweep != 0) {
         engine_reply(effects, event->token, ERR_STATE,
-                     mem_printf("agent '%s' asks for each trial by itself: end that "
-                                "program instead",
+                     mem_printf("cannot drain agent '%s', which is an ask-and-tell "
+                                "client: stop that program instead",
                                 agent->id));
         return;
     }

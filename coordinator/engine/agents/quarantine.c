@@ -253,7 +253,7 @@ static void set_aside(struct engine *engine,
     }
     engine_warn(effects,
                 mem_printf("agent %s id=%s cause=\"%s\"",
-                           aside ? "set aside" : "released", agent->id, cause));
+                           aside ? "quarantined" : "released", agent->id, cause));
 }
 
 static void judge(struct engine *engine, struct agent *agent, struct effects *effects)

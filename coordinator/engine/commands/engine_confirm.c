@@ -29,22 +29,24 @@ check(const struct sweep *sweep, struct trial *const *best, size_t len, struct e
 {
     const char *name = sweep->spec->name;
     if (sweep->misfit) {
-        return err_set(err, ERR_STATE, "the records of sweep '%s' do not fit together",
-                       name);
+        return err_set(err, ERR_STATE,
+                       "the stored events of sweep '%s' are inconsistent", name);
     }
     if (sweep->state == SWEEP_STOPPED || sweep->state == SWEEP_FAILED) {
-        return err_set(err, ERR_STATE,
-                       "sweep '%s' is %s and would go on: end it with winnow edit %s "
-                       "--resume --set budget.trials=%u",
-                       name, sweep_state_name(sweep->state), name,
-                       sweep->counts[TRIAL_FINISHED] + sweep->counts[TRIAL_PRUNED]);
+        return err_set(
+            err, ERR_STATE,
+            "sweep '%s' is %s, and confirming would resume its search: finish it first "
+            "with winnow edit %s --resume --set budget.trials=%u",
+            name, sweep_state_name(sweep->state), name,
+            sweep->counts[TRIAL_FINISHED] + sweep->counts[TRIAL_PRUNED]);
     }
     if (len == 0) {
         return err_set(err, ERR_STATE, "sweep '%s' has no finished trial yet", name);
     }
     for (size_t i = 0; i < len; i++) {
         if (best[i]->number >= RUNS_TRIALS_MAX) {
-            return err_set(err, ERR_TOOBIG, "only the first %u trials can run again",
+            return err_set(err, ERR_TOOBIG,
+                           "only the first %u trials of a sweep can be repeated",
                            RUNS_TRIALS_MAX);
         }
     }

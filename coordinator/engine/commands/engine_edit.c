@@ -107,16 +107,14 @@ static enum err_code check_objective(const struct edit *edit, struct err *err)
         if (sweep_gathers(edit->sweep, spec) || has_no_results(edit->sweep)) {
             return ERR_OK;
         }
-        return err_set(
-            err, ERR_STATE,
-            "'constraints' can only name what the file named before, because "
-            "the trials so far were not asked for more; submit the file with "
-            "--new");
+        return err_set(err, ERR_STATE,
+                       "'constraints' cannot use a new metric, because earlier trials "
+                       "did not record it as a result; submit the file with --new");
     }
     key = key != NULL ? key : "objectives";
     return err_set(err, ERR_STATE,
-                   "'%s' cannot be edited, because the values of the trials so far "
-                   "could not be compared with new ones; submit the file with --new",
+                   "'%s' cannot be edited, because earlier results would not be "
+                   "comparable with new ones; submit the file with --new",
                    key);
 }
 
@@ -136,7 +134,7 @@ static enum err_code check_changes(const struct edit *edit, struct err *err)
 {
     if (strcmp(edit->was->name, edit->spec->name) != 0) {
         return err_set(err, ERR_STATE,
-                       "'name' cannot be edited, because it says which sweep this is; "
+                       "'name' cannot be edited, because it identifies the sweep; "
                        "submit the file as another sweep with --new");
     }
     enum err_code code = check_objective(edit, err);
@@ -144,9 +142,10 @@ static enum err_code check_changes(const struct edit *edit, struct err *err)
         return code;
     }
     if (!same_checkpoint(&edit->was->run, &edit->spec->run)) {
-        return err_set(err, ERR_STATE,
-                       "'run.checkpoint' cannot be edited, because trials could not go "
-                       "on from what they have; submit the file with --new");
+        return err_set(
+            err, ERR_STATE,
+            "'run.checkpoint' cannot be edited, because trials could not resume from "
+            "their existing checkpoints; submit the file with --new");
     }
     if (!same_prints(edit, sweep_spec_print_imports)) {
         return err_set(
@@ -158,8 +157,8 @@ static enum err_code check_changes(const struct edit *edit, struct err *err)
     bool grid = enumerates(edit->was) || enumerates(edit->spec);
     if (grid && (edit->space || edit->sampler) && edit->sweep->trials.len > 0) {
         return err_set(err, ERR_STATE,
-                       "%s cannot be edited in a sweep with '%s', because cells would "
-                       "be left out or run twice; submit the file with --new",
+                       "%s cannot be edited in a sweep with '%s', because grid points "
+                       "would be skipped or run twice; submit the file with --new",
                        edit->space ? "'space' and 'forbid'" : "'search.sampler'",
                        enumerates(edit->was) ? edit->was->sampler->name
                                              : edit->spec->sampler->name);
@@ -177,17 +176,19 @@ check_state(const struct sweep *sweep, const struct steer_edit *ev, struct err *
     if ((sweep->state == SWEEP_STOPPED || sweep->state == SWEEP_FAILED)
         && !ev->resume) {
         return err_set(err, ERR_STATE,
-                       "sweep '%s' is %s; with --resume it is edited and runs again",
+                       "sweep '%s' is %s; pass --resume to edit and resume it",
                        sweep->spec->name, sweep_state_name(sweep->state));
     }
     if (ev->revision != 0 && ev->revision != sweep->revisions.len) {
         return err_set(err, ERR_STATE,
-                       "sweep '%s' was edited meanwhile: it has revision %zu, this was "
-                       "made from %u",
+                       "sweep '%s' was edited concurrently: it is at revision %zu, but "
+                       "this edit is based on revision %u; repeat the edit",
                        sweep->spec->name, sweep->revisions.len, ev->revision);
     }
     if (sweep->revisions.len >= REVISIONS_MAX) {
-        return err_set(err, ERR_TOOBIG, "sweep '%s' has %d revisions, no more are kept",
+        return err_set(err, ERR_TOOBIG,
+                       "sweep '%s' has reached the limit of %d revisions; submit the "
+                       "file with --new",
                        sweep->spec->name, REVISIONS_MAX);
     }
     return ERR_OK;

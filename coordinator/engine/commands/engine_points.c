@@ -88,7 +88,8 @@ static enum err_code on_enqueue(struct engine *engine,
 {
     size_t len = json_array_size(list);
     if (sweep->misfit) {
-        return err_set(err, ERR_STATE, "the records of sweep '%s' do not fit together",
+        return err_set(err, ERR_STATE,
+                       "the stored events of sweep '%s' are inconsistent",
                        sweep->spec->name);
     }
     if (len == 0) {
@@ -386,15 +387,14 @@ static enum err_code on_import(struct engine *engine,
 {
     const char *sampler = sweep->spec->sampler->name;
     if (sweep_state_is_final(sweep->state)) {
-        return err_set(
-            err, ERR_STATE,
-            "sweep '%s' is %s: to start a new one from earlier results, name "
-            "them under 'import' in its sweep file, or continue this one with "
-            "winnow edit",
-            sweep->spec->name, sweep_state_name(sweep->state));
+        return err_set(err, ERR_STATE,
+                       "sweep '%s' is %s: continue it with winnow edit, or list the "
+                       "results under 'import' in the file of a new sweep",
+                       sweep->spec->name, sweep_state_name(sweep->state));
     }
     if (sweep->misfit) {
-        return err_set(err, ERR_STATE, "the records of sweep '%s' do not fit together",
+        return err_set(err, ERR_STATE,
+                       "the stored events of sweep '%s' are inconsistent",
                        sweep->spec->name);
     }
     if (!sweep->spec->sampler->learns && !has_only_related(list)) {
@@ -420,8 +420,8 @@ enum err_code engine_read_imports(const struct ev_submit *submit,
     }
     if (submit->imports == NULL) {
         return err_set(err, ERR_INVALID,
-                       "the results that 'import' names were not sent with the sweep "
-                       "file: start it with winnow run, submit or ask-tell");
+                       "the results listed under 'import' were not sent with the sweep "
+                       "file: start the sweep with winnow run, submit or ask-tell");
     }
     return json_parse(submit->imports, strlen(submit->imports), list_out, err);
 }

@@ -24,15 +24,19 @@ enum err_code engine_remove_begin(struct engine *engine,
     }
     const char *name = sweep->spec->name;
     if (!sweep_state_is_final(sweep->state)) {
-        return err_set(err, ERR_STATE, "sweep '%s' is %s: end it first, winnow stop %s",
-                       name, sweep_state_name(sweep->state), name);
+        return err_set(err, ERR_STATE,
+                       "sweep '%s' is %s: stop it first with winnow stop %s", name,
+                       sweep_state_name(sweep->state), name);
     }
     if (sweep->live > 0) {
-        return err_set(err, ERR_STATE, "%u attempts of sweep '%s' have not ended yet",
+        return err_set(err, ERR_STATE,
+                       "%u attempts of sweep '%s' are still running; try again when "
+                       "they have exited",
                        sweep->live, name);
     }
     if (sweep->suggesting) {
-        return err_set(err, ERR_AGAIN, "the sampler of sweep '%s' is still at work",
+        return err_set(err, ERR_AGAIN,
+                       "the sampler of sweep '%s' is still running; try again shortly",
                        name);
     }
     sweep->leaving = true;

@@ -128,8 +128,7 @@ static enum err_code filter_init(struct filter *filter,
     if (end != NULL) {
         param_set_names(end, end_name_of, ATTEMPT_END_NR - 1);
     }
-    IGNORE_ERR(filter_word(filter, "number", word_number) == NULL,
-               "a parameter's name");
+    IGNORE_ERR(filter_word(filter, "number", word_number) == NULL, "a parameter name");
     size_t at = 0;
     struct err problem = { 0 };
     enum err_code code =
@@ -172,13 +171,14 @@ check_named(const struct trial *trial, unsigned states, struct err *err)
                        trial->number, name, trial_state_name(trial->state));
     }
     if ((states >> trial->state & 1u) == 0) {
-        return err_set(err, ERR_STATE,
-                       "trial %u of sweep '%s' is %s, not in the states "
-                       "asked for",
-                       trial->number, name, trial_state_name(trial->state));
+        return err_set(
+            err, ERR_STATE,
+            "trial %u of sweep '%s' is %s, which is not one of the requested states",
+            trial->number, name, trial_state_name(trial->state));
     }
     if (trial->attempts >= ATTEMPTS_MAX) {
-        return err_set(err, ERR_STATE, "trial %u of sweep '%s' was given out %d times",
+        return err_set(err, ERR_STATE,
+                       "trial %u of sweep '%s' has reached the limit of %d attempts",
                        trial->number, name, ATTEMPTS_MAX);
     }
     return ERR_OK;
@@ -218,7 +218,8 @@ static enum err_code check_retry(const struct sweep *sweep,
         }
     }
     if (sweep->misfit) {
-        return err_set(err, ERR_STATE, "the records of sweep '%s' do not fit together",
+        return err_set(err, ERR_STATE,
+                       "the stored events of sweep '%s' are inconsistent",
                        sweep->spec->name);
     }
     return check_ranges(sweep, retry, states, err);

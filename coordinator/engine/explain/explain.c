@@ -44,7 +44,7 @@ static bool why_sampler(const struct asking *ask)
     const struct sweep *sweep = ask->sweep;
     if (sweep->suggesting && list_is_empty(&sweep->queue)) {
         because(ask, EXPLAIN_SAMPLER,
-                mem_printf("waits for the sampler '%s'", sweep->spec->sampler->name),
+                mem_printf("waiting for the sampler '%s'", sweep->spec->sampler->name),
                 NULL);
     }
     return false;
@@ -55,7 +55,8 @@ static bool why_working(const struct asking *ask)
     uint32_t n = ask->sweep->occupying;
     if (n > 0) {
         because(ask, EXPLAIN_WORKING,
-                mem_printf("%u attempt%s", n, n == 1 ? " runs" : "s run"), NULL);
+                mem_printf("%u attempt%s", n, n == 1 ? " is running" : "s are running"),
+                NULL);
     }
     return false;
 }
@@ -66,14 +67,13 @@ static bool why_suspect(const struct asking *ask)
 {
     const struct attempt *attempt = ask->trial->live;
     if (attempt != NULL) {
-        because(
-            ask, EXPLAIN_SUSPECT,
-            mem_printf("agent '%s', which has attempt %u, was silent for %lld s; if "
-                       "it comes back before the trial is given out again, the "
-                       "attempt goes on",
-                       attempt->agent->id, attempt->number,
-                       (long long)(ask->engine->lease_ms / MS_PER_S)),
-            NULL);
+        because(ask, EXPLAIN_SUSPECT,
+                mem_printf("agent '%s', which has attempt %u, did not respond for %lld "
+                           "s; the attempt continues if the agent reconnects before "
+                           "the trial is reassigned",
+                           attempt->agent->id, attempt->number,
+                           (long long)(ask->engine->lease_ms / MS_PER_S)),
+                NULL);
     }
     return false;
 }
@@ -97,8 +97,8 @@ static bool why_away(const struct asking *ask)
         return false;
     }
     because(ask, EXPLAIN_AWAY,
-            mem_printf("agent '%s' is not connected; what it runs goes on there, and "
-                       "the trial is queued again when it is silent for %lld s",
+            mem_printf("agent '%s' is not connected; its attempts keep running, and "
+                       "the trial is requeued after %lld s without contact",
                        agent->id, (long long)(ask->engine->lease_ms / MS_PER_S)),
             NULL);
     return true;
@@ -110,12 +110,11 @@ static bool why_prefetched(const struct asking *ask)
     if (!attempt->prefetch) {
         return false;
     }
-    because(
-        ask, EXPLAIN_PREFETCHED,
-        mem_printf("attempt %u waits at agent '%s' and begins when one of this sweep "
-                   "ends there",
-                   attempt->number, attempt->agent->id),
-        NULL);
+    because(ask, EXPLAIN_PREFETCHED,
+            mem_printf("attempt %u is queued on agent '%s' and starts when another "
+                       "attempt of this sweep finishes there",
+                       attempt->number, attempt->agent->id),
+            NULL);
     return true;
 }
 
@@ -125,12 +124,11 @@ static bool why_preparing(const struct asking *ask)
     if (attempt->started) {
         return false;
     }
-    because(
-        ask, EXPLAIN_PREPARING,
-        mem_printf("attempt %u was given to agent '%s', which prepares it: its program "
-                   "does not run yet",
-                   attempt->number, attempt->agent->id),
-        NULL);
+    because(ask, EXPLAIN_PREPARING,
+            mem_printf("attempt %u is being prepared on agent '%s'; its program has "
+                       "not started yet",
+                       attempt->number, attempt->agent->id),
+            NULL);
     return true;
 }
 
@@ -141,17 +139,18 @@ static const char *start_of(const struct trial *trial)
         return ", from its checkpoint";
     }
     if (trial->joined != NULL && trial->joined->from_scratch) {
-        return ", from scratch: reports that led up to its checkpoint were lost";
+        return ", from scratch: the metrics reported before its checkpoint were lost";
     }
-    return trial->live->fresh ? ", anew: the agent that has its checkpoint was not free"
-                              : "";
+    return trial->live->fresh
+               ? ", from scratch: the agent that has its checkpoint was not available"
+               : "";
 }
 
 static bool why_running(const struct asking *ask)
 {
     const struct attempt *attempt = ask->trial->live;
     because(ask, EXPLAIN_RUNNING,
-            mem_printf("attempt %u runs at agent '%s'%s", attempt->number,
+            mem_printf("attempt %u is running on agent '%s'%s", attempt->number,
                        attempt->agent->id, start_of(ask->trial)),
             NULL);
     return true;
@@ -166,7 +165,7 @@ static char *retry_command(const struct asking *ask)
     const struct trial *trial = ask->trial;
     const char *edit = NULL;
     if (trial->outside != 0) {
-        edit = ", so that the space allows its point";
+        edit = ", so that the space includes its parameters";
     } else if (trial->state == TRIAL_FAILED && trial->last_end == END_TIMEOUT) {
         edit = " --set run.time_limit=DURATION";
     } else if (trial->state == TRIAL_FAILED && trial->last_end == END_OOM) {
@@ -209,7 +208,7 @@ static bool why_retry_limit(const struct asking *ask)
 static bool why_not_retried(const struct asking *ask)
 {
     because(ask, EXPLAIN_NOT_RETRIED,
-            mem_printf("a %s trial does not run again by itself",
+            mem_printf("a %s trial is not retried automatically",
                        trial_state_name(ask->trial->state)),
             retry_command(ask));
     return true;
@@ -232,19 +231,20 @@ static char *model_text(const struct sweep *sweep)
 {
     const struct model_rule *model = &sweep->spec->model;
     if (!sweep_state_is_final(sweep->state)) {
-        return mem_printf("when it ends, '%s' of the best trial%s becomes a version of "
-                          "'%s'",
+        return mem_printf("when the sweep finishes, '%s' of the best trial%s is "
+                          "registered as a version of '%s'",
                           model->path,
                           sweep->spec->more_len > 0 ? " by the first objective" : "",
                           model->name);
     }
     if (sweep->state == SWEEP_FAILED) {
-        return mem_printf("'%s' got no version: the sweep failed", model->name);
+        return mem_printf("no version of '%s' was registered, because the sweep failed",
+                          model->name);
     }
     return sweep->model.known
                ? mem_strdup(sweep->model.cause)
-               : mem_printf("'%s' gets a version of the best trial as soon as a "
-                            "coordinator runs",
+               : mem_printf("the best trial's model is registered as a version of '%s' "
+                            "as soon as a coordinator runs",
                             model->name);
 }
 

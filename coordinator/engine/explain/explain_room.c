@@ -22,7 +22,7 @@
 
 /* One line. */
 #define TEXT_BYTES_MAX 1024u
-#define ANOTHER_AGENT  "another agent: winnow agent --connect tcp://HOST:PORT"
+#define ANOTHER_AGENT  "start another agent: winnow agent --connect tcp://HOST:PORT"
 
 static void tell_drained(const struct asking *ask, const struct resources *need);
 
@@ -51,27 +51,27 @@ static void tell_pool(const struct asking *ask, const struct pool *pool)
     }
     if (pool->stopped != NULL) {
         because(ask, EXPLAIN_JOBS,
-                mem_printf("pool '%s' asks for no more jobs: %s", pool->spec->name,
-                           pool->stopped),
+                mem_printf("pool '%s' has stopped submitting jobs: %s",
+                           pool->spec->name, pool->stopped),
                 mem_printf("winnow pool start %s", pool->spec->name));
     } else if (waiting > 0) {
         because(ask, EXPLAIN_JOBS,
-                mem_printf("%zu job%s of pool '%s' wait%s%s%s%s%s", waiting,
+                mem_printf("%zu job%s of pool '%s' %s pending%s%s%s%s", waiting,
                            waiting == 1 ? "" : "s", pool->spec->name,
-                           waiting == 1 ? "s" : "", id != NULL ? ", as " : "",
+                           waiting == 1 ? "is" : "are", id != NULL ? ", including " : "",
                            id != NULL ? id : "", words != NULL ? ": " : "",
                            words != NULL ? words : ""),
                 NULL);
     } else if (pool->limit != NULL) {
         because(ask, EXPLAIN_JOBS,
-                mem_printf("pool '%s' waits at a submit limit: %s", pool->spec->name,
+                mem_printf("pool '%s' has reached a submit limit: %s", pool->spec->name,
                            pool->limit),
                 NULL);
     } else if (pool->fails > 0) {
         because(ask, EXPLAIN_JOBS,
-                mem_printf("pool '%s' asks for a job again soon; the last came to "
-                           "nothing: %s",
-                           pool->spec->name, pool->last_words),
+                mem_printf(
+                    "pool '%s' will submit another job soon; the last one failed: %s",
+                    pool->spec->name, pool->last_words),
                 NULL);
     }
 }
@@ -210,9 +210,9 @@ static void print_lacks(const struct engine *engine,
         if (offered(best, i) < needed(need, i)) {
             strbuf_adds(out, out->len > 0 ? "; " : "");
             print_amount(i, needed(need, i), out);
-            strbuf_adds(out, " asked for, the biggest offer is ");
+            strbuf_adds(out, " requested, but the most available is ");
             print_amount(i, offered(best, i), out);
-            strbuf_addf(out, " at agent '%s'", best->id);
+            strbuf_addf(out, " on agent '%s'", best->id);
         }
     }
 }
@@ -257,8 +257,9 @@ static char *print_way_out(const struct asking *ask, const struct job *job)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_BYTES_MAX);
     uint64_t nodes = offered(biggest(ask->engine, RESOURCE_NODES), RESOURCE_NODES);
-    strbuf_adds(&text, nodes < job->need->nodes ? "an agent in a job of more machines"
-                                                : "an agent on a bigger machine");
+    strbuf_adds(&text, nodes < job->need->nodes
+                           ? "start an agent in a job with more nodes"
+                           : "start an agent on a larger machine");
     if (job->file != sweep_newest(ask->sweep)) {
         return strbuf_take(&text);
     }
@@ -305,9 +306,9 @@ static void tell_drained(const struct asking *ask, const struct resources *need)
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_BYTES_MAX);
     strbuf_addf(&text, "agent '%s'", first->id);
     if (n > 1) {
-        strbuf_addf(&text, " (as %zu more)", n - 1);
+        strbuf_addf(&text, " (and %zu more)", n - 1);
     }
-    strbuf_adds(&text, " is drained: it gets nothing new");
+    strbuf_adds(&text, " is drained and receives no new trials");
     because(ask, EXPLAIN_DRAINED, strbuf_take(&text),
             mem_printf("winnow drain %s --undo", first->id));
 }
@@ -325,7 +326,7 @@ static void tell_resources(const struct asking *ask, const struct job *job)
     print_lacks(ask->engine, job->need, &lacks);
     if (lacks.len == 0) {
         print_needs(job->need, &lacks);
-        strbuf_adds(&lacks, " are not at one agent together");
+        strbuf_adds(&lacks, " are not available together on any one agent");
     }
     strbuf_adds(&text, strbuf_cstr(&lacks));
     because(ask, EXPLAIN_RESOURCES, strbuf_take(&text), print_way_out(ask, job));
@@ -354,11 +355,12 @@ bool why_behind(const struct asking *ask)
     ASSERT(next.trial != NULL); /* the one asked about is in the queue */
     AUTO_STRBUF struct strbuf needs = STRBUF_INIT(TEXT_BYTES_MAX);
     print_needs(next.need, &needs);
-    because(ask, EXPLAIN_BEHIND,
-            mem_printf("trial %u is ahead of it and needs other room: %s",
-                       next.trial->number,
-                       needs.len > 0 ? strbuf_cstr(&needs) : "a slot only"),
-            NULL);
+    because(
+        ask, EXPLAIN_BEHIND,
+        mem_printf(
+            "trial %u is ahead of it in the queue and needs different resources: %s",
+            next.trial->number, needs.len > 0 ? strbuf_cstr(&needs) : "only a slot"),
+        NULL);
     if (anybody_could(ask->engine, next.need)) {
         return false;
     }
@@ -372,12 +374,12 @@ bool why_parallel(const struct asking *ask)
         return false;
     }
     because(ask, EXPLAIN_PARALLEL,
-            mem_printf("%u attempt%s, as many as run.parallel allows",
+            mem_printf("%u attempt%s, the maximum that run.parallel allows",
                        ask->sweep->occupying,
-                       ask->sweep->occupying == 1 ? " runs" : "s run"),
-            mem_printf("the next attempt that ends, or winnow edit %s --set "
-                       "run.parallel=N",
-                       ask->name));
+                       ask->sweep->occupying == 1 ? " is running" : "s are running"),
+            mem_printf(
+                "wait for an attempt to finish, or winnow edit %s --set run.parallel=N",
+                ask->name));
     return true;
 }
 
@@ -389,11 +391,11 @@ bool why_user_slots(const struct asking *ask)
         return false;
     }
     because(ask, EXPLAIN_USER_SLOTS,
-            mem_printf("sweeps of %s%s%s hold %u slots, as many as one user may have",
+            mem_printf("sweeps of %s%s%s use %u slots, the limit per user",
                        own ? "the coordinator's own user" : "user '", user->name,
                        own ? "" : "'", user->load),
-            mem_strdup("the next attempt of theirs that ends, or another limit: winnow "
-                       "coordinator --user-slots N"));
+            mem_strdup("wait for one of that user's attempts to finish, or raise the "
+                       "limit: winnow coordinator --user-slots N"));
     return true;
 }
 
@@ -423,8 +425,8 @@ static char *print_turn(const struct sweep *next, const struct sweep *mine)
             next->spec->name, a->priority, b->priority);
     }
     if (next->load * b->weight >= mine->load * a->weight) {
-        return mem_printf("the next free slot goes to sweep '%s', which was given less "
-                          "of its share so far",
+        return mem_printf("the next free slot goes to sweep '%s', which has used less "
+                          "of its fair share",
                           next->spec->name);
     }
     char weights[2][NUM_TEXT_SIZE + 16] = { "", "" };
@@ -432,19 +434,20 @@ static char *print_turn(const struct sweep *next, const struct sweep *mine)
         (void)snprintf(weights[0], sizeof weights[0], " at weight %g", a->weight);
         (void)snprintf(weights[1], sizeof weights[1], " at weight %g", b->weight);
     }
-    return mem_printf("the next free slot goes to sweep '%s', which holds %u%s; this "
-                      "one holds %u%s",
-                      next->spec->name, next->load, weights[0], mine->load, weights[1]);
+    return mem_printf(
+        "the next free slot goes to sweep '%s', which uses %u%s; this one uses %u%s",
+        next->spec->name, next->load, weights[0], mine->load, weights[1]);
 }
 
 static void tell_turn(const struct asking *ask)
 {
     const struct sweep *next = next_in_turn(ask->engine);
     if (next != NULL && next != ask->sweep) {
-        because(ask, EXPLAIN_OTHER_SWEEP, print_turn(next, ask->sweep),
-                mem_printf("winnow pause %s, or run.weight and run.priority: winnow "
-                           "edit %s",
-                           next->spec->name, ask->name));
+        because(
+            ask, EXPLAIN_OTHER_SWEEP, print_turn(next, ask->sweep),
+            mem_printf(
+                "winnow pause %s, or raise run.weight or run.priority: winnow edit %s",
+                next->spec->name, ask->name));
     }
 }
 
@@ -458,7 +461,7 @@ static void
 tell_full(const struct asking *ask, const struct resources *need, struct taken taken)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_BYTES_MAX);
-    strbuf_addf(&text, "%llu of %llu slot%s at %zu agent%s %s taken, %u by this sweep",
+    strbuf_addf(&text, "%llu of %llu slot%s on %zu agent%s %s in use, %u by this sweep",
                 (unsigned long long)taken.used, (unsigned long long)taken.slots,
                 plural(taken.slots), taken.agents, plural(taken.agents),
                 taken.used == 1 ? "is" : "are", ask->sweep->occupying);
@@ -466,13 +469,14 @@ tell_full(const struct asking *ask, const struct resources *need, struct taken t
     if (lacks) {
         AUTO_STRBUF struct strbuf needs = STRBUF_INIT(TEXT_BYTES_MAX);
         print_needs(need, &needs);
-        strbuf_addf(&text, ", and where one is free, %s is not", strbuf_cstr(&needs));
+        strbuf_addf(&text, ", and no agent with a free slot has %s available",
+                    strbuf_cstr(&needs));
     }
     because(ask, EXPLAIN_AGENTS_FULL, strbuf_take(&text),
-            lacks ? mem_printf("the next attempt that ends, less in run.resources: "
-                               "winnow edit %s, or " ANOTHER_AGENT,
+            lacks ? mem_printf("wait for an attempt to finish, reduce run.resources "
+                               "with winnow edit %s, or " ANOTHER_AGENT,
                                ask->name)
-                  : mem_strdup("the next attempt that ends, or " ANOTHER_AGENT));
+                  : mem_strdup("wait for an attempt to finish, or " ANOTHER_AGENT));
 }
 
 /* Agents that could run it, but get nothing of it, because all failed there. */
@@ -496,18 +500,20 @@ static void tell_aside(const struct asking *ask, const struct resources *need)
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_BYTES_MAX);
     strbuf_addf(&text, "agent '%s'", first->id);
     if (n > 1) {
-        strbuf_addf(&text, " (as %zu more)", n - 1);
+        strbuf_addf(&text, " (and %zu more)", n - 1);
     }
     int64_t left_ms = mono_until_ms(first->probe_at, ask->engine->now);
     char left[NUM_TEXT_SIZE];
     times_format_span(left_ms > 0 ? left_ms : 0, left);
     strbuf_addf(&text,
-                " is set aside: %s; it gets what no other agent can run, and %s%s",
-                first->aside_cause != NULL ? first->aside_cause : "all failed there",
-                left_ms > 0 ? "one attempt in " : "one attempt at a time",
+                " is quarantined: %s; it receives only trials that no other agent can "
+                "run, and %s%s",
+                first->aside_cause != NULL ? first->aside_cause
+                                           : "all of its attempts failed",
+                left_ms > 0 ? "one test attempt in " : "one test attempt at a time",
                 left_ms > 0 ? left : "");
     because(ask, EXPLAIN_ASIDE, strbuf_take(&text),
-            mem_strdup("an attempt that ends well there, or starting that agent anew"));
+            mem_strdup("wait for an attempt to succeed there, or restart that agent"));
 }
 
 /* Room that is kept: for this sweep, or at its cost (see placement.c). */
@@ -515,10 +521,11 @@ static void tell_kept(const struct asking *ask, const struct resources *need)
 {
     const struct sweep *sweep = ask->sweep;
     if (sweep->keeper != NULL) {
-        because(ask, EXPLAIN_KEPT,
-                mem_printf("agent '%s' keeps for it what comes free there",
-                           sweep->keeper->id),
-                NULL);
+        because(
+            ask, EXPLAIN_KEPT,
+            mem_printf("agent '%s' is reserving resources for it as they become free",
+                       sweep->keeper->id),
+            NULL);
         return;
     }
     if (sweep->is_short) {
@@ -526,8 +533,8 @@ static void tell_kept(const struct asking *ask, const struct resources *need)
         char left[NUM_TEXT_SIZE];
         times_format_span(left_ms > 0 ? left_ms : 0, left);
         because(ask, EXPLAIN_KEPT,
-                mem_printf("others leave no room for it: in %s an agent begins to keep "
-                           "some",
+                mem_printf("other sweeps leave too few resources for it; in %s an "
+                           "agent starts to reserve them",
                            left),
                 NULL);
     }
@@ -538,13 +545,13 @@ static void tell_kept(const struct asking *ask, const struct resources *need)
         if (agent->keeps_for != NULL && agent_could(agent, need)) {
             AUTO_STRBUF struct strbuf kept = STRBUF_INIT(TEXT_BYTES_MAX);
             print_needs(sweep_next_needs(agent->keeps_for), &kept);
-            because(ask, EXPLAIN_KEPT,
-                    mem_printf("agent '%s' keeps %s for sweep '%s', which others left "
-                               "no room for",
-                               agent->id, strbuf_cstr(&kept),
-                               agent->keeps_for->spec->name),
-                    mem_printf("the start of its trial, or winnow pause %s",
-                               agent->keeps_for->spec->name));
+            because(
+                ask, EXPLAIN_KEPT,
+                mem_printf("agent '%s' is reserving %s for sweep '%s', which could not "
+                           "get enough resources",
+                           agent->id, strbuf_cstr(&kept), agent->keeps_for->spec->name),
+                mem_printf("wait for that sweep's trial to start, or winnow pause %s",
+                           agent->keeps_for->spec->name));
         }
     }
 }
@@ -556,22 +563,21 @@ static void tell_unprepared(const struct asking *ask)
         const struct unprepared *lacks = &ask->sweep->unprepared.ptr[i];
         const struct agent *agent = lacks->agent;
         if (agent_is_usable(agent) && lacks->excluded) {
-            because(
-                ask, EXPLAIN_EXCLUDED,
-                mem_printf("agent '%s' was excluded from this sweep by on_log: %s",
-                           agent->id,
-                           lacks->cause != NULL ? lacks->cause : "no line is known"),
-                mem_printf("winnow pause %s and winnow resume %s",
-                           ask->sweep->spec->name, ask->sweep->spec->name));
+            because(ask, EXPLAIN_EXCLUDED,
+                    mem_printf("agent '%s' was excluded from this sweep by on_log: %s",
+                               agent->id,
+                               lacks->cause != NULL ? lacks->cause
+                                                    : "the matching line is unknown"),
+                    mem_printf("winnow pause %s, then winnow resume %s",
+                               ask->sweep->spec->name, ask->sweep->spec->name));
         } else if (agent_is_usable(agent) && agent_rests(ask->engine, agent, ask->sweep)
                    && agent_lacks(ask->engine, agent, ask->sweep) == lacks) {
-            because(
-                ask, EXPLAIN_UNPREPARED,
-                mem_printf("agent '%s' could not prepare it: %s; it gets nothing of "
-                           "this sweep that others can run",
-                           agent->id,
-                           lacks->cause != NULL ? lacks->cause : "no reason given"),
-                mem_strdup("starting that agent anew, or ten minutes"));
+            because(ask, EXPLAIN_UNPREPARED,
+                    mem_printf("agent '%s' could not prepare it: %s; that agent "
+                               "receives no trials of this sweep that others can run",
+                               agent->id,
+                               lacks->cause != NULL ? lacks->cause : "no reason given"),
+                    mem_strdup("restart that agent, or wait ten minutes"));
         }
     }
 }
@@ -623,13 +629,13 @@ bool why_checkpoint(const struct asking *ask)
     num_format_duration_ms(left_ms > 0 ? left_ms : 0, left);
     because(ask, EXPLAIN_CHECKPOINT,
             left_ms > 0
-                ? mem_printf("agent '%s' has its checkpoint and is %s; in %s it begins "
-                             "anew elsewhere",
+                ? mem_printf("agent '%s' has its checkpoint and is %s; in %s the trial "
+                             "restarts from scratch on another agent",
                              holder, is, left)
-                : mem_printf("agent '%s' has its checkpoint and is %s; it begins anew "
-                             "where there is room first",
+                : mem_printf("agent '%s' has its checkpoint and is %s; the trial "
+                             "restarts from scratch on the first free agent",
                              holder, is),
-            mem_strdup(usable ? "the next attempt that ends there"
-                              : "the return of that agent"));
+            mem_strdup(usable ? "wait for an attempt to finish on that agent"
+                              : "make that agent available again"));
     return false;
 }

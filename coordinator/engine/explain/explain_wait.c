@@ -49,9 +49,9 @@ static bool tell_last(const struct asking *ask, enum sweep_end end)
     if (ask->trial == NULL || !ask->trial->retried) {
         uint32_t n = spares ? sweep->retried_open : sweep->live;
         because(ask, EXPLAIN_OVER,
-                mem_printf("%s; %u %s%s%s to end", sweep_end_text(end), n,
-                           spares ? "trial" : "attempt", plural(n),
-                           spares ? " that the user asked for" : ""),
+                mem_printf("%s; waiting for %u %s%s%s to finish", sweep_end_text(end),
+                           n, spares ? "trial" : "attempt", plural(n),
+                           spares ? " requested by the user" : ""),
                 print_edit(ask, end));
     }
     return !spares;
@@ -67,7 +67,7 @@ bool why_over(const struct asking *ask)
     if (!sweep_state_is_final(sweep->state)) {
         return tell_last(ask, end);
     }
-    static const char another[] = "a new sweep: winnow run FILE";
+    static const char another[] = "start a new sweep: winnow run FILE";
     AUTO_FREE char *edit = print_edit(ask, sweep->end);
     because(ask, EXPLAIN_OVER,
             mem_printf("the sweep is %s%s%s", sweep_state_name(sweep->state),
@@ -92,13 +92,12 @@ bool why_budget(const struct asking *ask)
     }
     uint32_t begun = sweep->counts[TRIAL_RUNNING] + sweep->counts[TRIAL_FINISHED]
                      + sweep->counts[TRIAL_PRUNED];
-    because(
-        ask, EXPLAIN_BUDGET,
-        mem_printf("%u trial%s under way or done and budget.trials is %u; %s begins "
-                   "only if fewer come to a good end",
-                   begun, begun == 1 ? " is" : "s are", sweep->spec->budget.trials,
-                   ask->trial != NULL ? "it" : "what is queued"),
-        print_edit(ask, SWEEP_END_TRIALS));
+    because(ask, EXPLAIN_BUDGET,
+            mem_printf("%u trial%s running or complete and budget.trials is %u; %s "
+                       "starts only if enough running trials fail",
+                       begun, begun == 1 ? " is" : "s are", sweep->spec->budget.trials,
+                       ask->trial != NULL ? "it" : "a queued trial"),
+            print_edit(ask, SWEEP_END_TRIALS));
     return ask->trial != NULL;
 }
 
@@ -111,8 +110,8 @@ bool why_paused(const struct asking *ask)
     const char *cause = sweep->cause != NULL ? sweep->cause : "no cause was given";
     char *text = sweep->paused_by_user
                      ? mem_printf("the sweep is paused: %s", cause)
-                     : mem_printf("the sweep paused itself: %s; when it goes on, "
-                                  "failures are counted anew",
+                     : mem_printf("the sweep was paused automatically: %s; resuming it "
+                                  "resets the failure count",
                                   cause);
     because(ask, EXPLAIN_PAUSED, text, mem_printf("winnow resume %s", ask->name));
     return ask->engine->started;
@@ -126,15 +125,16 @@ bool why_ask_tell(const struct asking *ask)
     }
     const struct trial *trial = ask->trial;
     bool is_open = trial != NULL && trial->state == TRIAL_RUNNING;
-    because(ask, EXPLAIN_ASK_TELL,
-            is_open
-                ? mem_printf("attempt %u was handed to whoever asked and is open until "
-                             "it is told",
-                             trial->attempts)
-                : mem_strdup("its points are for whoever asks for them"),
-            is_open ? mem_printf(
-                "{\"tell\":%u,\"value\":VALUE} to winnow ask-tell FILE", trial->number)
-                    : mem_strdup("{\"ask\":true} to winnow ask-tell FILE"));
+    because(
+        ask, EXPLAIN_ASK_TELL,
+        is_open ? mem_printf(
+            "attempt %u was returned by ask and stays open until tell sends its result",
+            trial->attempts)
+                : mem_strdup("this is an ask-and-tell sweep: another program evaluates "
+                             "its trials"),
+        is_open ? mem_printf(
+            "send {\"tell\":%u,\"value\":VALUE} to winnow ask-tell FILE", trial->number)
+                : mem_strdup("send {\"ask\":true} to winnow ask-tell FILE"));
     return true;
 }
 
@@ -146,8 +146,8 @@ bool why_no_coordinator(const struct asking *ask)
     const struct trial *trial = ask->trial;
     bool held = trial != NULL && trial->live != NULL && !trial->live->suspect;
     because(ask, EXPLAIN_NO_COORDINATOR,
-            held ? mem_printf("no coordinator is running; attempt %u stays with agent "
-                              "'%s', which reports it to the next one",
+            held ? mem_printf("no coordinator is running; attempt %u stays on agent "
+                              "'%s', which will report it to the next coordinator",
                               trial->live->number, trial->live->agent->id)
                  : mem_strdup("no coordinator is running"),
             mem_printf("winnow resume %s", ask->name));
@@ -157,9 +157,10 @@ bool why_no_coordinator(const struct asking *ask)
 bool why_disk_full(const struct asking *ask)
 {
     if (ask->engine->disk_full) {
-        because(ask, EXPLAIN_DISK_FULL,
-                mem_strdup("the disk of the home is full; nothing is given out"),
-                mem_strdup("free space there; it goes on by itself"));
+        because(
+            ask, EXPLAIN_DISK_FULL,
+            mem_strdup("the home's disk is full, so no trials are started"),
+            mem_strdup("free some disk space; the sweep then continues automatically"));
     }
     return false;
 }
@@ -167,9 +168,11 @@ bool why_disk_full(const struct asking *ask)
 bool why_shutting_down(const struct asking *ask)
 {
     if (ask->engine->draining) {
-        because(ask, EXPLAIN_SHUTTING_DOWN,
-                mem_strdup("the coordinator is shutting down; nothing is given out"),
-                mem_printf("winnow resume %s, once it has ended", ask->name));
+        because(
+            ask, EXPLAIN_SHUTTING_DOWN,
+            mem_strdup("the coordinator is shutting down, so no trials are started"),
+            mem_printf("winnow resume %s, after the coordinator has exited",
+                       ask->name));
     }
     return false;
 }
@@ -187,7 +190,7 @@ bool why_back_off(const struct asking *ask)
     const struct sweep *sweep = ask->sweep;
     if (trial != NULL && trial->past != NULL && trial->past->held) {
         because(ask, EXPLAIN_BACK_OFF,
-                mem_printf("waits for another %lld s, since attempt %u ended: %s",
+                mem_printf("retrying in %lld s; attempt %u ended: %s",
                            seconds_left(ask, &trial->past->node), trial->attempts,
                            attempt_end_name((enum attempt_end)trial->last_end)),
                 NULL);
@@ -197,9 +200,9 @@ bool why_back_off(const struct asking *ask)
     if (trial == NULL && first != NULL) {
         size_t n = sweep->holds.len;
         because(ask, EXPLAIN_BACK_OFF,
-                mem_printf("%zu trial%s for run.retry.backoff, the first for another "
-                           "%lld s",
-                           n, n == 1 ? " waits" : "s wait", seconds_left(ask, first)),
+                mem_printf(
+                    "%zu trial%s for run.retry.backoff; the next retry is in %lld s", n,
+                    n == 1 ? " is waiting" : "s are waiting", seconds_left(ask, first)),
                 NULL);
     }
     return false;
@@ -214,7 +217,7 @@ bool why_under_way(const struct asking *ask)
         return false;
     }
     because(ask, EXPLAIN_UNDER_WAY,
-            mem_printf("the last %u trial%s under way", sweep->live,
+            mem_printf("the last %u trial%s running", sweep->live,
                        sweep->live == 1 ? " is" : "s are"),
             NULL);
     return true;

@@ -188,7 +188,7 @@ static void check_enqueued(struct replay_check *check, const struct record *reco
         return; /* the point itself is the user's: there is nothing to derive it from */
     }
     if (check->enqueued_used >= spec->enqueued_len) {
-        tell_none(check, record, "the file's list is used up");
+        tell_none(check, record, "the file has no more enqueued points");
         return;
     }
     compare_point(check, record,
@@ -210,7 +210,7 @@ static void check_suggested(struct replay_check *check, const struct record *rec
                               .history_len = record->as.trial_created.history };
     check->cursor = record->as.trial_created.cursor;
     if (ask.history_len > known.history->len) {
-        tell_none(check, record, "it claims to know more trials than had ended");
+        tell_none(check, record, "its recorded history has more trials than had ended");
         return;
     }
     if (spec->sampler->learns) {

@@ -55,7 +55,7 @@ static void put_rung(const struct rec_rung *rung, struct strbuf *out)
         strbuf_addf(out, " of bracket %u", rung->key.bracket);
     }
     if (rung->key.leaf != 0) {
-        strbuf_addf(out, " of rule %u", rung->key.leaf);
+        strbuf_addf(out, " of pruner %u", rung->key.leaf);
     }
     strbuf_addf(out, " at step %lld, value ", (long long)rung->step);
     put_number(rung->value, out);
@@ -64,7 +64,7 @@ static void put_rung(const struct rec_rung *rung, struct strbuf *out)
 /* "asha at rung 1, step 9, value 0.5, threshold 0.7, compared 12" */
 static void put_stop(const struct rec_verdict *said, struct strbuf *out)
 {
-    strbuf_adds(out, said->rule != NULL ? said->rule : "no rule");
+    strbuf_adds(out, said->rule != NULL ? said->rule : "no pruner");
     if (said->rung >= 0) {
         strbuf_addf(out, " at rung %d", said->rung);
     }
@@ -295,7 +295,7 @@ static void ask(struct replay_stop *stop,
     int64_t step = rung ? record->as.rung.step : record->as.stop_requested.verdict.step;
     size_t at = 0;
     if (trial->live->stop == STOP_PRUNED) {
-        tell_surplus(stop, record, "nothing, it had been told to stop");
+        tell_surplus(stop, record, "nothing, the trial was already being stopped");
         return;
     }
     if (!find_step(trial, step, &at)) {
@@ -378,7 +378,7 @@ static void check_promotion(struct replay_stop *stop,
     if (want.rule != NULL) {
         put_stop(&want, &derived);
     } else {
-        strbuf_adds(&derived, "nothing, it may not go on");
+        strbuf_adds(&derived, "nothing, the trial cannot be promoted");
     }
     tell(stop, record, strbuf_cstr(&stored), strbuf_cstr(&derived));
 }
@@ -394,7 +394,7 @@ static void check_nobody_left(const struct replay_stop *stop,
     if (done && sweep_goes_on(sweep)) {
         struct record missing = { .kind = REC_ASSIGNED, .key = record->key };
         missing.key.trial = sweep_promotions(sweep)->now.ptr[0].trial;
-        tell(stop, &missing, NOTHING, "it may go on, and the sweep ends");
+        tell(stop, &missing, NOTHING, "a promotion before the sweep finishes");
     }
 }
 
@@ -409,7 +409,7 @@ static void check_pruned(const struct replay_stop *stop,
     bool program = ended->max_rss_bytes != 0;
     if (ended->state == TRIAL_PRUNED && attempt->stop != STOP_PRUNED && program
         && stop->stop_missed != record->key.trial + 1) {
-        tell(stop, &missing, NOTHING, "a stop, for the trial ended pruned");
+        tell(stop, &missing, NOTHING, "a stop, because the trial was pruned");
     }
 }
 

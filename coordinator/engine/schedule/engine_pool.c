@@ -344,7 +344,7 @@ void engine_on_pool_said(struct engine *engine,
     bool limited = said->limited && said->call == POOL_ASK;
     if (pool != NULL && limited && !pool->limit_warned) {
         pool->limit_warned = true;
-        engine_warn(effects, mem_printf("pool '%s' waits at a submit limit: %s",
+        engine_warn(effects, mem_printf("pool '%s' has reached a submit limit: %s",
                                         pool->spec->name, said->text));
     } else if (pool != NULL && !limited && !said->ok) {
         engine_warn(effects, mem_printf("pool '%s': %s", pool->spec->name, said->text));
@@ -390,8 +390,8 @@ static enum err_code add_pool(struct engine *engine,
     const struct pool *pool = find_by_name(engine, spec->name, NULL);
     if (pool != NULL && pool->sweep != 0) {
         return err_set(err, ERR_STATE,
-                       "pool '%s' stands in the file of a sweep: edit that, or give "
-                       "this one another --name",
+                       "pool '%s' is already defined in a sweep file: edit that sweep, "
+                       "or choose another --name",
                        spec->name);
     }
     struct rec_pool made = { .pool = pool != NULL ? pool->key : engine->pools.next_pool,
@@ -411,8 +411,8 @@ static enum err_code change_pool(struct engine *engine,
     }
     if (ev->verb == POOL_VERB_REMOVE && pool->sweep != 0 && !pool->unused) {
         return err_set(err, ERR_STATE,
-                       "pool '%s' stands in the file of sweep '%s': take it out there "
-                       "with winnow edit, or use winnow pool stop %s",
+                       "pool '%s' is defined in the file of sweep '%s': remove it "
+                       "there with winnow edit, or use winnow pool stop %s",
                        pool->spec->name, engine_sweep(engine, pool->sweep)->spec->name,
                        pool->spec->name);
     }

@@ -46,13 +46,13 @@ void engine_on_posted(struct engine *engine,
     const struct attempt *attempt = running_attempt(engine, &ev->run_id);
     if (attempt == NULL) {
         engine_reply(effects, event->token, ERR_NOTFOUND,
-                     mem_strdup("the trial does not run"));
+                     mem_strdup("the trial is not running"));
         return;
     }
     if (attempt->suspect || attempt->agent->peer == 0
         || engine->posted.len >= POSTED_MAX) {
         engine_reply(effects, event->token, ERR_AGAIN,
-                     mem_strdup("the trial's agent is away or busy"));
+                     mem_strdup("the trial's agent is disconnected or busy"));
         return;
     }
     struct record points = { .kind = REC_POINTS,
@@ -109,7 +109,8 @@ void engine_settle_posted(struct engine *engine, struct effects *effects)
             /* Its last report is recorded, and did not have them. */
             answer(engine, i - 1, ERR_NOTFOUND, "the trial has ended", effects);
         } else if (live->suspect || live->agent->peer != posted->peer) {
-            answer(engine, i - 1, ERR_AGAIN, "the trial's agent is away", effects);
+            answer(engine, i - 1, ERR_AGAIN, "the trial's agent is disconnected",
+                   effects);
         }
     }
 }

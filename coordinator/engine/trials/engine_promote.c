@@ -230,15 +230,14 @@ void standby_print(const struct trial *trial, struct strbuf *out)
     struct prune_pass pass = pass_at(sweep, rung);
     char least[NUM_TEXT_SIZE];
     if (trial_is_promotable(trial)) {
-        strbuf_adds(out, "it goes on from its checkpoint as soon as there is room: ");
+        strbuf_adds(out, "it resumes from its checkpoint as soon as a slot is free: ");
         IGNORE_ERR(trial_promotion(trial, out).rule == NULL, "the words are wanted");
         return;
     }
-    strbuf_addf(
-        out,
-        "it goes on from its checkpoint if it comes to be among the best at rung "
-        "%d: now %u of %u are",
-        rung, pass.places, pass.reached);
+    strbuf_addf(out,
+                "it resumes from its checkpoint if it becomes one of the best at rung "
+                "%d: currently %u of %u qualify",
+                rung, pass.places, pass.reached);
     if (pass.places > 0) {
         num_format_f64_about(sweep->spec->stop_goal == GOAL_MAX ? -pass.now : pass.now,
                              least);
