@@ -26,8 +26,8 @@ copy_bucket(const char *home, const char *to, const char *address, struct err *e
 {
     AUTO_FREE char *from = mem_printf("%s/bucket/away", home);
     AUTO_FREE char *copy = mem_printf("%s/bucket/away", to);
-    AUTO_FREE char *server = away_server(home);
-    enum err_code code = away_set_address(to, address, server, err);
+    AUTO_FREE char *server = offloaded_server(home);
+    enum err_code code = offloaded_set_address(to, address, server, err);
     return code == ERR_OK && fsx_exists(from) ? fsx_copy_tree(from, copy, NULL, 0, err)
                                               : code;
 }
@@ -79,7 +79,7 @@ static enum err_code
 copy_home(const char *home, const char *to, bool keep_going, struct err *err)
 {
     static const char *const first[] = { "keys", "blobs", "artifacts" };
-    AUTO_FREE char *address = away_address(home);
+    AUTO_FREE char *address = offloaded_address(home);
     enum err_code code = fsx_mkdirs(to, 0700, err);
     for (size_t i = 0; i < ARRAY_LEN(first) && code == ERR_OK; i++) {
         code = copy_directory(home, to, first[i], err);
@@ -167,7 +167,7 @@ int cmd_backup(const struct opts *opts)
         || back_up(where.home, to, opt_given(opts, OPT_KEEP_GOING), &err) != ERR_OK) {
         return output_fail(&err);
     }
-    AUTO_FREE char *address = away_address(to);
+    AUTO_FREE char *address = offloaded_address(to);
     if (address != NULL) {
         output_say(
             "artifacts in %s were not copied or verified; the copy reads them there",

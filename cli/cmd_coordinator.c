@@ -184,7 +184,7 @@ static const char *http_of(const struct opts *opts)
 {
     const char *given = opts->values[OPT_HTTP];
     if (given == NULL) {
-        return FRONT_HTTP;
+        return HTTP_DEFAULT_ADDRESS;
     }
     return strcmp(given, "none") == 0 ? NULL : given;
 }
@@ -207,7 +207,7 @@ static enum err_code serve_open(struct serve *serve,
                   : serve->invites            ? LISTEN_INVITE
                                               : LISTEN_DEFAULT,
         .listen_is_default = !opt_given(opts, OPT_LISTEN),
-        .front = &http_front,
+        .http_ops = &http_thread_ops,
         .http = http_of(opts),
         .http_optional = !opt_given(opts, OPT_HTTP),
         .log_level_max = LOG_LEVEL_INFO,

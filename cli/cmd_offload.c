@@ -133,7 +133,7 @@ int cmd_offload(const struct opts *opts)
     if (where_check_home(&where, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    AUTO_FREE char *address = away_address(where.home);
+    AUTO_FREE char *address = offloaded_address(where.home);
     enum err_code code = store_open(where.home, &store, &err);
     if (code == ERR_LOCKED && !back) {
         code = tell_held(where.home, address, &err);

@@ -17,18 +17,18 @@
 /* A batch system under load may take a minute to answer. */
 #define CALL_MS 120000
 /* What a program says of thousands of jobs. */
-#define SAID_BYTES_MAX ((size_t)4 * 1024 * 1024)
+#define OUTPUT_BYTES_MAX ((size_t)4 * 1024 * 1024)
 
 struct run {
     struct list_node node;
-    struct site *site;
+    struct batch_system *batch_system;
     struct pool_call *call;
     struct subprocess *process;
     struct strbuf out, err;
 };
 
-struct site {
-    struct site_config config; /* texts are owned */
+struct batch_system {
+    struct batch_system_config config; /* texts are owned */
     struct list runs;
     void (*closed)(void *ctx);
     void *closed_ctx;
@@ -36,29 +36,29 @@ struct site {
 
 extern char **environ;
 
-struct site *site_create(const struct site_config *config)
+struct batch_system *batch_system_create(const struct batch_system_config *config)
 {
-    struct site *site = mem_alloc(sizeof *site);
-    site->config = *config;
-    site->config.programs = mem_strdup(config->programs);
-    site->config.folder = mem_strdup(config->folder);
-    site->config.winnow = mem_strdup(config->winnow);
-    site->config.connect = host_connect_address(config->connect);
-    site->config.key = mem_strdup(config->key);
-    site->config.access = mem_strdup(config->access);
-    list_init(&site->runs);
-    return site;
+    struct batch_system *batch_system = mem_alloc(sizeof *batch_system);
+    batch_system->config = *config;
+    batch_system->config.programs = mem_strdup(config->programs);
+    batch_system->config.folder = mem_strdup(config->folder);
+    batch_system->config.winnow = mem_strdup(config->winnow);
+    batch_system->config.connect = host_connect_address(config->connect);
+    batch_system->config.key = mem_strdup(config->key);
+    batch_system->config.access = mem_strdup(config->access);
+    list_init(&batch_system->runs);
+    return batch_system;
 }
 
-static void site_destroy(struct site *site)
+static void batch_system_destroy(struct batch_system *batch_system)
 {
-    mem_free(mem_take(&site->config.programs));
-    mem_free(mem_take(&site->config.folder));
-    mem_free(mem_take(&site->config.winnow));
-    mem_free(mem_take(&site->config.connect));
-    mem_free(mem_take(&site->config.key));
-    mem_free(mem_take(&site->config.access));
-    mem_free(site);
+    mem_free(mem_take(&batch_system->config.programs));
+    mem_free(mem_take(&batch_system->config.folder));
+    mem_free(mem_take(&batch_system->config.winnow));
+    mem_free(mem_take(&batch_system->config.connect));
+    mem_free(mem_take(&batch_system->config.key));
+    mem_free(mem_take(&batch_system->config.access));
+    mem_free(batch_system);
 }
 
 /* ---- what is heard ---- */
@@ -76,19 +76,20 @@ static char *last_line(struct str text)
     return mem_strndup(last.ptr, last.len);
 }
 
-static char *find_program(const struct site *site, const char *kind)
+static char *find_program(const struct batch_system *batch_system, const char *kind)
 {
     if (strchr(kind, '/') != NULL) {
         return mem_strdup(kind);
     }
-    return fsx_path_join(site->config.programs != NULL ? site->config.programs : ".",
-                         kind);
+    return fsx_path_join(
+        batch_system->config.programs != NULL ? batch_system->config.programs : ".",
+        kind);
 }
 
 static char *describe_failure(struct run *run, const struct subprocess_result *result)
 {
     if (result->start_error != NULL) {
-        AUTO_FREE char *program = find_program(run->site, run->call->program);
+        AUTO_FREE char *program = find_program(run->batch_system, run->call->program);
         return mem_printf("'%s' cannot be run: %s", program, result->start_error);
     }
     if (result->timed_out) {
@@ -100,7 +101,7 @@ static char *describe_failure(struct run *run, const struct subprocess_result *r
 
 static void tell(struct run *run, const struct subprocess_result *result)
 {
-    const struct site *site = run->site;
+    const struct batch_system *batch_system = run->batch_system;
     bool exited =
         result->start_error == NULL && !result->timed_out && result->signal == 0;
     bool ok = exited && result->status == 0;
@@ -113,25 +114,25 @@ static void tell(struct run *run, const struct subprocess_result *result)
                                   .limited =
                                       exited && result->status == POOL_EXIT_LIMIT,
                                   .text = ok ? strbuf_cstr(&run->out) : failure };
-    if (site->closed == NULL) {
-        site->config.said(site->config.ctx, &answer);
+    if (batch_system->closed == NULL) {
+        batch_system->config.on_response(batch_system->config.ctx, &answer);
     }
 }
 
 static void on_end(void *ctx, const struct subprocess_result *result)
 {
     struct run *run = ctx;
-    struct site *site = run->site;
+    struct batch_system *batch_system = run->batch_system;
     tell(run, result);
-    list_remove(&site->runs, &run->node);
+    list_remove(&batch_system->runs, &run->node);
     strbuf_fini(&run->out);
     strbuf_fini(&run->err);
     pool_call_destroy(run->call);
     mem_free(run);
-    if (site->closed != NULL && list_is_empty(&site->runs)) {
-        void (*closed)(void *) = site->closed;
-        void *closed_ctx = site->closed_ctx;
-        site_destroy(site);
+    if (batch_system->closed != NULL && list_is_empty(&batch_system->runs)) {
+        void (*closed)(void *) = batch_system->closed;
+        void *closed_ctx = batch_system->closed_ctx;
+        batch_system_destroy(batch_system);
         closed(closed_ctx);
     }
 }
@@ -160,7 +161,7 @@ static void add(words *to, char *word_taken)
 /* Behind those of this process, which they replace. */
 static void make_env(const struct run *run, words *out)
 {
-    const struct site_config *config = &run->site->config;
+    const struct batch_system_config *config = &run->batch_system->config;
     for (char **at = environ; *at != NULL; at++) {
         if (strncmp(*at, "WINNOW_", 7) != 0) {
             add(out, mem_strdup(*at));
@@ -194,16 +195,16 @@ static void spawn(struct run *run)
 {
     words args = { 0 };
     words env = { 0 };
-    add(&args, find_program(run->site, run->call->program));
+    add(&args, find_program(run->batch_system, run->call->program));
     for (size_t i = 0; i < run->call->words.len; i++) {
         add(&args, mem_strdup(run->call->words.ptr[i]));
     }
     add(&args, NULL);
     make_env(run, &env);
-    struct subprocess_config config = { .loop = run->site->config.loop,
+    struct subprocess_config config = { .loop = run->batch_system->config.loop,
                                         .argv = args.ptr,
                                         .env = env.ptr,
-                                        .cwd = run->site->config.folder,
+                                        .cwd = run->batch_system->config.folder,
                                         .timeout_ms = CALL_MS,
                                         .on_stdout = on_stdout,
                                         .on_stderr = on_stderr,
@@ -214,27 +215,29 @@ static void spawn(struct run *run)
     words_free(&env);
 }
 
-void site_call(struct site *site, struct pool_call *call)
+void batch_system_call(struct batch_system *batch_system, struct pool_call *call)
 {
     struct run *run = mem_alloc(sizeof *run);
-    run->site = site;
+    run->batch_system = batch_system;
     run->call = call;
-    strbuf_init(&run->out, SAID_BYTES_MAX);
-    strbuf_init(&run->err, SAID_BYTES_MAX);
-    list_add_tail(&site->runs, &run->node);
+    strbuf_init(&run->out, OUTPUT_BYTES_MAX);
+    strbuf_init(&run->err, OUTPUT_BYTES_MAX);
+    list_add_tail(&batch_system->runs, &run->node);
     spawn(run);
 }
 
-void site_close(struct site *site, void (*closed)(void *ctx), void *ctx)
+void batch_system_close(struct batch_system *batch_system,
+                        void (*closed)(void *ctx),
+                        void *ctx)
 {
-    site->closed = closed;
-    site->closed_ctx = ctx;
-    if (list_is_empty(&site->runs)) {
-        site_destroy(site);
+    batch_system->closed = closed;
+    batch_system->closed_ctx = ctx;
+    if (list_is_empty(&batch_system->runs)) {
+        batch_system_destroy(batch_system);
         closed(ctx);
         return;
     }
-    LIST_FOREACH (node, &site->runs) {
+    LIST_FOREACH (node, &batch_system->runs) {
         struct run *run = container_of(node, struct run, node);
         subprocess_kill(run->process, SIGTERM);
     }

@@ -7,11 +7,11 @@
 #include "base/compiler.h"
 #include "coordinator/pool/pool_call.h"
 
-struct site;
+struct batch_system;
 struct uv_loop_s;
 
 /* What the programs are told beside the call, and where they are. Texts are copied. */
-struct site_config {
+struct batch_system_config {
     struct uv_loop_s *loop; /* borrowed */
     const char *programs;   /* folder of those for each kind; NULL: there are none */
     const char *folder;     /* that the site's machines share, where they are run; NULL:
@@ -22,15 +22,17 @@ struct site_config {
     const char *access;     /* absolute path of this coordinator's access file; NULL:
                                none */
     /* A call has ended; borrowed for the call. */
-    void (*said)(void *ctx, const struct pool_answer *answer);
+    void (*on_response)(void *ctx, const struct pool_answer *answer);
     void *ctx;
 };
 
-struct site *site_create(const struct site_config *config);
+struct batch_system *batch_system_create(const struct batch_system_config *config);
 /* Takes it; `said` comes later, never from inside. */
-void site_call(struct site *site, struct pool_call *call);
+void batch_system_call(struct batch_system *batch_system, struct pool_call *call);
 /* Calls under way are ended and nothing more is said; `closed` once. A job that was
  * asked for meanwhile is found by the next coordinator. */
-void site_close(struct site *site, void (*closed)(void *ctx), void *ctx);
+void batch_system_close(struct batch_system *batch_system,
+                        void (*closed)(void *ctx),
+                        void *ctx);
 
 #endif

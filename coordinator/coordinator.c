@@ -134,13 +134,13 @@ static void item_run(struct coordinator *c, const struct item *item)
         call_run(c, item->as.call);
         return;
     case ITEM_JOBS:
-        jobs_step(c, item->as.jobs);
+        pool_jobs_step(c, item->as.jobs);
         return;
     case ITEM_POSTING:
         posting_run(c, item->as.posting);
         return;
     case ITEM_REGISTERED:
-        registering_step(c, item->as.registered);
+        model_registration_step(c, item->as.registered);
         return;
     case ITEM_COLLECTING:
     case ITEM_COLLECTED:
@@ -163,7 +163,7 @@ static void item_fini(const struct item *item)
     } else if (item->kind == ITEM_CALL) {
         call_destroy(item->as.call);
     } else if (item->kind == ITEM_JOBS) {
-        jobs_answer_destroy(item->as.jobs);
+        pool_jobs_answer_destroy(item->as.jobs);
     } else if (item->kind == ITEM_REGISTERED) {
         registered_destroy(item->as.registered);
     }
@@ -276,14 +276,14 @@ static void on_committed(void *ctx)
     if (c->outbox_sealed) {
         outbox_committed(c->outbox);
     }
-    if (c->movers != NULL) { /* runs may have got files, or let go of some */
-        movers_kick(c->movers);
+    if (c->offloader != NULL) { /* runs may have got files, or let go of some */
+        offloader_kick(c->offloader);
     }
-    notices_tell_models(c);
+    notices_send_models(c);
     tracking_committed(&c->tracking);
     removals_committed(c);
-    if (c->front != NULL) {
-        c->front_ops->committed(c->front);
+    if (c->http != NULL) {
+        c->http_ops->committed(c->http);
     }
     coordinator_wake(c);
 }
@@ -379,8 +379,8 @@ on_upload_answer(void *ctx, uint64_t peer, const struct upload_answer *answer)
                                   .resend = answer->resend,
                                   .refused = answer->refused,
                                   .text = answer->text };
-    if (answer->whole && c->movers != NULL) {
-        movers_kick(c->movers);
+    if (answer->whole && c->offloader != NULL) {
+        offloader_kick(c->offloader);
     }
     if (session != NULL && wire_pack_blob_have(&have, &data, &len, NULL) == ERR_OK) {
         IGNORE_ERR(session_send(session, data, len),
@@ -412,15 +412,15 @@ static void on_bucket(void *ctx, const char *why, uint64_t files, uint64_t bytes
 
 static void open_bucket(struct coordinator *c)
 {
-    AUTO_FREE char *address = away_address(c->home);
-    struct movers_config config = { .loop = c->loop,
-                                    .home = c->home,
-                                    .home_id = c->home_id,
-                                    .trouble = on_bucket,
-                                    .ctx = c };
+    AUTO_FREE char *address = offloaded_address(c->home);
+    struct offloader_config config = { .loop = c->loop,
+                                       .home = c->home,
+                                       .home_id = c->home_id,
+                                       .on_error = on_bucket,
+                                       .ctx = c };
     if (address != NULL) {
-        c->movers = movers_create(&config);
-        c->far_reads = far_reads_create(c->loop, c->home, on_query_done, c);
+        c->offloader = offloader_create(&config);
+        c->s3_reads = s3_reads_create(c->loop, c->home, on_query_done, c);
     }
 }
 
@@ -434,7 +434,7 @@ static struct uploads *make_uploads(struct coordinator *c, uint64_t quota_bytes)
     struct uploads_config config = { .loop = c->loop,
                                      .home = c->home,
                                      .quota_bytes = quota_bytes,
-                                     .drains = c->movers != NULL,
+                                     .drains = c->offloader != NULL,
                                      .answer = on_upload_answer,
                                      .no_room = on_no_room,
                                      .ended = on_upload_ended,
@@ -448,8 +448,8 @@ static void coordinator_free(struct coordinator *c)
 {
     tracking_fini(&c->tracking); /* the writer has ended: nobody else looks at them */
     removal_destroy(c->removals.removal);
-    if (c->front != NULL) {
-        c->front_ops->destroy(c->front);
+    if (c->http != NULL) {
+        c->http_ops->destroy(c->http);
     }
     uploads_destroy(c->uploads);
     outbox_destroy(c->outbox);
@@ -465,13 +465,13 @@ static void coordinator_free(struct coordinator *c)
     downloads_destroy(c->downloads);
     wire_fini(&c->wire);
     map_u64_fini(&c->pending);
-    map_u64_fini(&c->strangers);
+    map_u64_fini(&c->rejected_uids);
     mem_free(c->home);
     mem_free(c->blobs_dir);
     mem_free(c->home_id);
     mem_free(c->ipc_endpoint);
     mem_free(c->keys_dir);
-    guests_drop(c);
+    join_requests_drop(c);
     mem_free(c);
 }
 
@@ -514,8 +514,8 @@ static bool is_flushed(const struct coordinator *c)
 /* Moves closing on as far as it goes now. */
 static void close_step(struct coordinator *c)
 {
-    if (c->phase == PHASE_FLUSH && c->front != NULL) {
-        c->front_ops->stop(c->front); /* what it has asked for is still written */
+    if (c->phase == PHASE_FLUSH && c->http != NULL) {
+        c->http_ops->stop(c->http); /* what it has asked for is still written */
     }
     if (c->phase == PHASE_FLUSH && collector_finish(c->collector) && is_flushed(c)) {
         c->phase = PHASE_WORKERS;
@@ -537,22 +537,22 @@ static void close_step(struct coordinator *c)
         uploads_destroy(c->uploads);
         c->uploads = NULL;
         c->handles_open = 6;
-        site_close(c->site, on_part_closed, c);
+        batch_system_close(c->batch_system, on_part_closed, c);
         notifier_close(c->notifier, on_part_closed, c);
         if (c->collector != NULL) {
             c->handles_open++;
             collector_close(c->collector, on_part_closed, c);
         }
-        if (c->movers != NULL) {
+        if (c->offloader != NULL) {
             c->handles_open += 2;
-            movers_close(c->movers, on_part_closed, c);
-            far_reads_close(c->far_reads, on_part_closed, c);
-            c->movers = NULL;
-            c->far_reads = NULL;
+            offloader_close(c->offloader, on_part_closed, c);
+            s3_reads_close(c->s3_reads, on_part_closed, c);
+            c->offloader = NULL;
+            c->s3_reads = NULL;
         }
-        if (c->front != NULL) {
+        if (c->http != NULL) {
             c->handles_open++;
-            c->front_ops->close(c->front, on_part_closed, c);
+            c->http_ops->close(c->http, on_part_closed, c);
         }
         store_thread_close(c->store, on_part_closed, c);
         uv_close((uv_handle_t *)&c->idle, on_handle_closed);
@@ -638,7 +638,7 @@ static struct coordinator *coordinator_new(const struct coordinator_config *conf
     int64_t lease_ms =
         config->lease_ms > 0 ? config->lease_ms : COORDINATOR_LEASE_MS_DEFAULT;
     c->loop = config->loop;
-    list_init(&c->guests);
+    list_init(&c->join_requests);
     c->home = home_taken;
     c->blobs_dir = fsx_path_join(home_taken, "blobs");
     c->wire.blobs_dir = c->blobs_dir;
@@ -652,22 +652,22 @@ static struct coordinator *coordinator_new(const struct coordinator_config *conf
     return c;
 }
 
-static enum err_code open_front(struct coordinator *c,
-                                const struct coordinator_config *config,
-                                struct err *err)
+static enum err_code open_http(struct coordinator *c,
+                               const struct coordinator_config *config,
+                               struct err *err)
 {
-    struct front_config front = { .coordinator = c,
-                                  .home = c->home,
-                                  .listen = config->http,
-                                  .token = config->http_token,
-                                  .prefix = config->http_prefix,
-                                  .quota_bytes = config->artifact_quota_bytes };
-    c->front_ops = config->front;
+    struct http_thread_config http = { .coordinator = c,
+                                       .home = c->home,
+                                       .listen = config->http,
+                                       .token = config->http_token,
+                                       .prefix = config->http_prefix,
+                                       .quota_bytes = config->artifact_quota_bytes };
+    c->http_ops = config->http_ops;
     c->http_has_token = config->http_token != NULL;
-    enum err_code code = c->front_ops->create(&front, &c->front, err);
+    enum err_code code = c->http_ops->create(&http, &c->http, err);
     if (code == ERR_EXISTS && config->http_else != NULL) {
-        front.listen = config->http_else;
-        code = c->front_ops->create(&front, &c->front, err);
+        http.listen = config->http_else;
+        code = c->http_ops->create(&http, &c->http, err);
     }
     if (code == ERR_EXISTS && config->http_optional) {
         COORDINATOR_LOG(c, LOG_LEVEL_WARN, "no_http", "port_taken=%s", config->http);
@@ -702,7 +702,7 @@ enum err_code coordinator_create(const struct coordinator_config *config,
         code = links_open(c, config, store, err);
     }
     if (code == ERR_OK && config->http != NULL) {
-        code = open_front(c, config, err);
+        code = open_http(c, config, err);
     }
     if (code == ERR_OK) {
         code = open_store_thread(c, store, err);
@@ -719,12 +719,12 @@ enum err_code coordinator_create(const struct coordinator_config *config,
     c->uploads = make_uploads(c, config->artifact_quota_bytes);
     queries_init(&c->packages, c->loop, c->home, on_query_done, c);
     notices_open(c);
-    jobs_open(c, config);
+    pool_jobs_open(c, config);
     inbox_add(&c->inbox, (struct item){ .kind = ITEM_START });
     c->collector = collector_open(c, config->pools.access);
     coordinator_wake(c);
-    if (c->front != NULL) {
-        c->front_ops->run(c->front);
+    if (c->http != NULL) {
+        c->http_ops->run(c->http);
     }
     *out = c;
     return ERR_OK;
@@ -740,7 +740,7 @@ void coordinator_shutdown(struct coordinator *c, bool drain)
 
 const char *coordinator_http_address(const struct coordinator *c)
 {
-    return c->front != NULL ? c->front_ops->address(c->front) : NULL;
+    return c->http != NULL ? c->http_ops->address(c->http) : NULL;
 }
 
 const char *coordinator_home_id(const struct coordinator *c)

@@ -42,7 +42,7 @@ struct coordinator_callbacks {
     void (*on_fatal)(void *ctx, const struct err *err);
 };
 
-struct front_ops;
+struct http_ops;
 
 struct coordinator_config {
     struct uv_loop_s *loop; /* borrowed; must outlive the coordinator */
@@ -53,8 +53,8 @@ struct coordinator_config {
     /* The user did not choose `listen`, so the control port of a shared home
      * (control.h) listens on all addresses instead of the same one. */
     bool listen_is_default;
-    const char *keys_dir;          /* NULL: HOME/keys */
-    const struct front_ops *front; /* answers HTTP; needed with `http` */
+    const char *keys_dir;            /* NULL: HOME/keys */
+    const struct http_ops *http_ops; /* answers HTTP; needed with `http` */
     const char *http;        /* "HOST:PORT" for the tracking interface; NULL: none */
     const char *http_else;   /* where else, when that port is taken; NULL: nowhere */
     const char *http_token;  /* asked of its clients; NULL: none, on loopback only */

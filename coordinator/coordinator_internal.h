@@ -35,10 +35,10 @@
 #include "proto/codec.h"
 
 struct collector;
-struct far_reads;
-struct movers;
+struct s3_reads;
+struct offloader;
 struct notifier;
-struct site;
+struct batch_system;
 struct zmq_hub;
 
 /* Server transports: winnow.sock, TCP, in-process. */
@@ -108,23 +108,23 @@ struct coordinator {
     struct tracking tracking;
     struct removals removals;
     struct notifier *notifier;
-    struct site *site;
-    const struct front_ops *front_ops;
-    struct front *front; /* NULL: no HTTP */
-    bool http_has_token; /* others than the coordinator's user may have it */
-    bool committing;     /* a batch is with the writer … */
-    bool outbox_sealed;  /* … and holds records of the outbox */
+    struct batch_system *batch_system;
+    const struct http_ops *http_ops;
+    struct http_thread *http; /* NULL: no HTTP */
+    bool http_has_token;      /* others than the coordinator's user may have it */
+    bool committing;          /* a batch is with the writer … */
+    bool outbox_sealed;       /* … and holds records of the outbox */
     struct store_thread *store;
-    bool failed;         /* the store failed: nothing moves any more */
-    bool disk_full;      /* the batch in flight waits for space */
-    bool guests_at_work; /* some of `guests` are being admitted */
+    bool failed;               /* the store failed: nothing moves any more */
+    bool disk_full;            /* the batch in flight waits for space */
+    bool join_request_running; /* some of `guests` are being admitted */
 
     struct zmq_hub *hub;
     struct zmq_hub *control_hub; /* a hub authenticates for one TCP server only */
     struct link links[LINK_NR];
     struct sessions sessions;
-    struct list guests;       /* who want to join, see guests.c */
-    struct map_u64 strangers; /* users whom the log has heard of; values unused */
+    struct list join_requests;    /* who want to join, see guests.c */
+    struct map_u64 rejected_uids; /* users whom the log has heard of; values unused */
     struct codec_decoder *decoder;
     struct wire wire;
     uint64_t garbage;          /* frames refused so far */
@@ -150,8 +150,8 @@ struct coordinator {
     struct downloads *downloads;
     struct uploads *uploads;
     struct collector *collector; /* NULL: no directory was ever shared */
-    struct movers *movers;       /* NULL: the home has no bucket, … */
-    struct far_reads *far_reads; /* … as here */
+    struct offloader *offloader; /* NULL: the home has no bucket, … */
+    struct s3_reads *s3_reads;   /* … as here */
     unsigned works;              /* suggestions and the collector on the pool */
     bool drained;                /* on_drained was called */
 

@@ -186,13 +186,13 @@ static void effect_run(struct coordinator *c, struct effect *effect)
         fx_sweep_ended(c, &effect->as.sweep_ended);
         return;
     case FX_NOTIFY:
-        notices_tell(c, &effect->as.notify);
+        notices_send(c, &effect->as.notify);
         return;
     case FX_REGISTER:
-        registering_start(c, &effect->as.registers);
+        model_registration_start(c, &effect->as.registers);
         return;
     case FX_POOL:
-        jobs_call(c, mem_take(&effect->as.pool));
+        pool_jobs_call(c, mem_take(&effect->as.pool));
         return;
     case FX_DRAINED:
         effects_drained(c);

@@ -11,9 +11,9 @@
 #include "base/err.h"
 
 struct coordinator;
-struct front;
+struct http_thread;
 
-struct front_config {
+struct http_thread_config {
     struct coordinator *coordinator; /* its loop must run until `stop` */
     const char *home;                /* copied */
     const char *listen;              /* "HOST:PORT" */
@@ -22,25 +22,25 @@ struct front_config {
     uint64_t quota_bytes;            /* all artifacts together; 0: as the disk allows */
 };
 
-struct front_ops {
+struct http_ops {
     /* Listens; answers from `run` on.
      *   ERR_DENIED  it would be reachable from outside without a token
      *   ERR_EXISTS  the port is taken */
-    enum err_code (*create)(const struct front_config *config,
-                            struct front **out,
+    enum err_code (*create)(const struct http_thread_config *config,
+                            struct http_thread **out,
                             struct err *err);
-    void (*run)(struct front *front);
+    void (*run)(struct http_thread *http);
     /* "HOST:PORT". Borrowed. */
-    const char *(*address)(const struct front *front);
+    const char *(*address)(const struct http_thread *http);
     /* Something was committed. */
-    void (*committed)(struct front *front);
+    void (*committed)(struct http_thread *http);
     /* Answers nothing more; returns when its thread has ended. Harmless twice. */
-    void (*stop)(struct front *front);
+    void (*stop)(struct http_thread *http);
     /* After `stop`: closes what it has on the coordinator's loop; the callback comes
      * from there. */
-    void (*close)(struct front *front, void (*closed)(void *ctx), void *ctx);
+    void (*close)(struct http_thread *http, void (*closed)(void *ctx), void *ctx);
     /* Frees it, when the coordinator has let go of every request. */
-    void (*destroy)(struct front *front);
+    void (*destroy)(struct http_thread *http);
 };
 
 #endif

@@ -21,7 +21,7 @@
 /* Names, a cause and a value. */
 #define TEXT_BYTES_MAX ((size_t)2048)
 
-static void on_trouble(void *ctx, const char *target, const char *words)
+static void on_delivery_error(void *ctx, const char *target, const char *words)
 {
     const struct coordinator *c = ctx;
     char to[256];
@@ -34,7 +34,7 @@ static void on_trouble(void *ctx, const char *target, const char *words)
 void notices_open(struct coordinator *c)
 {
     struct notifier_config config = {
-        .loop = c->loop, .home = c->home, .trouble = on_trouble, .ctx = c
+        .loop = c->loop, .home = c->home, .on_error = on_delivery_error, .ctx = c
     };
     c->notifier = notifier_create(&config);
 }
@@ -106,7 +106,7 @@ static void tell(struct coordinator *c,
                   event, line);
 }
 
-void notices_tell(struct coordinator *c, const struct fx_notify *fx)
+void notices_send(struct coordinator *c, const struct fx_notify *fx)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_BYTES_MAX);
     const struct sweep_spec *spec = engine_spec(c->engine, fx->sweep);
@@ -167,7 +167,7 @@ static void tell_model(struct coordinator *c, const struct track_op *op)
     tell(c, &summary, NOTIFY_MODEL, body);
 }
 
-void notices_tell_models(struct coordinator *c)
+void notices_send_models(struct coordinator *c)
 {
     for (size_t i = 0; i < c->tracking.flight.len; i++) {
         const struct track_op *op = c->tracking.flight.ptr[i].op;

@@ -11,10 +11,10 @@ struct fx_notify;
 /* Makes c->notifier. */
 void notices_open(struct coordinator *c);
 /* Tells what the engine says. */
-void notices_tell(struct coordinator *c, const struct fx_notify *fx);
+void notices_send(struct coordinator *c, const struct fx_notify *fx);
 /* Tells which registered models the tracking requests in flight have changed; they are
  * on disk and not yet answered. */
-void notices_tell_models(struct coordinator *c);
+void notices_send_models(struct coordinator *c);
 /* Adds "notify" to the answer of `explain` if something could not be delivered. */
 void notices_explain(const struct coordinator *c, const char *sweep, json_t *answer);
 

@@ -7,7 +7,7 @@
 #include "coordinator/batch_system.h"
 #include "coordinator/coordinator_internal.h"
 
-static void on_said(void *ctx, const struct pool_answer *answer)
+static void on_response(void *ctx, const struct pool_answer *answer)
 {
     struct coordinator *c = ctx;
     struct pool_answer *kept = mem_dup(answer, sizeof *answer);
@@ -17,33 +17,33 @@ static void on_said(void *ctx, const struct pool_answer *answer)
     coordinator_wake(c);
 }
 
-void jobs_answer_destroy(struct pool_answer *answer)
+void pool_jobs_answer_destroy(struct pool_answer *answer)
 {
     mem_free(mem_take(&answer->jobs));
     mem_free(mem_take(&answer->text));
     mem_free(answer);
 }
 
-void jobs_open(struct coordinator *c, const struct coordinator_config *config)
+void pool_jobs_open(struct coordinator *c, const struct coordinator_config *config)
 {
-    struct site_config site = { .loop = c->loop,
-                                .programs = config->pools.programs,
-                                .folder = config->pools.folder,
-                                .winnow = config->pools.winnow,
-                                .connect = coordinator_endpoint(c),
-                                .key = config->pools.key,
-                                .access = config->pools.access,
-                                .said = on_said,
-                                .ctx = c };
-    c->site = site_create(&site);
+    struct batch_system_config batch_system = { .loop = c->loop,
+                                                .programs = config->pools.programs,
+                                                .folder = config->pools.folder,
+                                                .winnow = config->pools.winnow,
+                                                .connect = coordinator_endpoint(c),
+                                                .key = config->pools.key,
+                                                .access = config->pools.access,
+                                                .on_response = on_response,
+                                                .ctx = c };
+    c->batch_system = batch_system_create(&batch_system);
 }
 
-void jobs_call(struct coordinator *c, struct pool_call *call)
+void pool_jobs_call(struct coordinator *c, struct pool_call *call)
 {
-    site_call(c->site, call);
+    batch_system_call(c->batch_system, call);
 }
 
-void jobs_step(struct coordinator *c, const struct pool_answer *answer)
+void pool_jobs_step(struct coordinator *c, const struct pool_answer *answer)
 {
     struct event event = coordinator_event(c, EV_POOL_SAID, 0);
     event.as.pool_said = *answer;
@@ -81,7 +81,7 @@ const char *coordinator_pools_stuck(const struct coordinator *c)
     return engine_agents_connected(c->engine) == 0 ? why : NULL;
 }
 
-static json_t *look_job(const struct coordinator *c, const struct pool_job *job)
+static json_t *job_json(const struct coordinator *c, const struct pool_job *job)
 {
     char name[POOL_JOB_NAME_SIZE];
     json_t *object = json_object();
@@ -109,7 +109,7 @@ static const char *pool_state(const struct pool *pool)
     return pool->stopped != NULL ? "stopped" : "in use";
 }
 
-static json_t *look_pool(const struct coordinator *c, const struct pool *pool)
+static json_t *pool_json(const struct coordinator *c, const struct pool *pool)
 {
     json_t *object = json_object();
     json_t *jobs = json_array();
@@ -132,7 +132,7 @@ static json_t *look_pool(const struct coordinator *c, const struct pool *pool)
     }
     json_put(object, "jobs", jobs);
     for (size_t i = 0; i < pool->jobs.len; i++) {
-        json_push(jobs, look_job(c, pool->jobs.ptr[i]));
+        json_push(jobs, job_json(c, pool->jobs.ptr[i]));
     }
     if (pool->spec->max_waiting > 0) {
         json_put_i64(object, "max_waiting", pool->spec->max_waiting);
@@ -143,12 +143,12 @@ static json_t *look_pool(const struct coordinator *c, const struct pool *pool)
     return object;
 }
 
-json_t *jobs_look(const struct coordinator *c)
+json_t *pool_jobs_json(const struct coordinator *c)
 {
     const struct pools *pools = engine_pools(c->engine);
     json_t *all = json_array();
     for (size_t i = 0; i < pools->list.len; i++) {
-        json_push(all, look_pool(c, pools->list.ptr[i]));
+        json_push(all, pool_json(c, pools->list.ptr[i]));
     }
     return all;
 }

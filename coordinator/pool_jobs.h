@@ -13,16 +13,16 @@ struct pool_answer;
 struct pool_call;
 struct request_words;
 
-void jobs_open(struct coordinator *c, const struct coordinator_config *config);
+void pool_jobs_open(struct coordinator *c, const struct coordinator_config *config);
 /* FX_POOL; takes it. */
-void jobs_call(struct coordinator *c, struct pool_call *call);
+void pool_jobs_call(struct coordinator *c, struct pool_call *call);
 /* ITEM_JOBS: steps the engine with it. */
-void jobs_step(struct coordinator *c, const struct pool_answer *answer);
-void jobs_answer_destroy(struct pool_answer *answer);
+void pool_jobs_step(struct coordinator *c, const struct pool_answer *answer);
+void pool_jobs_answer_destroy(struct pool_answer *answer);
 
 /* [{"name", "kind", "sweep"?, "state": "in use" | "stopped" | "leaving", "cause"?,
  * "max_jobs", "ended", "last"?, "fails", "jobs": [{"name", "id"?, "state", "agent",
  * "words"?}], "max_waiting"?, "limit"?}] */
-json_t *jobs_look(const struct coordinator *c) MUST_USE;
+json_t *pool_jobs_json(const struct coordinator *c) MUST_USE;
 
 #endif

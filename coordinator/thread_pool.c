@@ -9,14 +9,14 @@
 #include "base/sys/mpsc.h"
 
 struct hand {
-    struct crew *crew;
+    struct thread_pool *thread_pool;
     uv_thread_t thread;
     struct mpsc *jobs; /* NULL: it has not begun */
     bool busy;
 };
 
-struct crew {
-    struct hand hands[CREW_MAX];
+struct thread_pool {
+    struct hand hands[THREAD_POOL_MAX];
     struct mpsc *results;
     uv_async_t async;
     bool closing, ended;
@@ -29,40 +29,40 @@ static void work(void *arg)
     struct hand *hand = arg;
     void *item = NULL;
     while (mpsc_pop_all(hand->jobs, &item, 1) == 1) {
-        struct crew_job *job = item;
+        struct thread_pool_job *job = item;
         job->run(job);
-        IGNORE_ERR(mpsc_push(hand->crew->results, item),
+        IGNORE_ERR(mpsc_push(hand->thread_pool->results, item),
                    "closed only when nobody listens");
-        uv_async_send(&hand->crew->async);
+        uv_async_send(&hand->thread_pool->async);
     }
 }
 
 static void on_closed(uv_handle_t *handle)
 {
-    struct crew *crew = handle->data;
-    void (*closed)(void *ctx) = crew->closed;
-    void *ctx = crew->closed_ctx;
-    mpsc_destroy(crew->results);
-    mem_free(crew);
+    struct thread_pool *thread_pool = handle->data;
+    void (*closed)(void *ctx) = thread_pool->closed;
+    void *ctx = thread_pool->closed_ctx;
+    mpsc_destroy(thread_pool->results);
+    mem_free(thread_pool);
     if (closed != NULL) {
         closed(ctx);
     }
 }
 
 /* Once, when no job runs. */
-static void end(struct crew *crew)
+static void end(struct thread_pool *thread_pool)
 {
-    for (unsigned i = 0; i < CREW_MAX; i++) {
-        if (crew->hands[i].busy) {
+    for (unsigned i = 0; i < THREAD_POOL_MAX; i++) {
+        if (thread_pool->hands[i].busy) {
             return;
         }
     }
-    if (crew->ended) {
+    if (thread_pool->ended) {
         return;
     }
-    crew->ended = true;
-    for (unsigned i = 0; i < CREW_MAX; i++) {
-        struct hand *hand = &crew->hands[i];
+    thread_pool->ended = true;
+    for (unsigned i = 0; i < THREAD_POOL_MAX; i++) {
+        struct hand *hand = &thread_pool->hands[i];
         if (hand->jobs != NULL) {
             mpsc_close(hand->jobs);
             int rc = uv_thread_join(&hand->thread);
@@ -70,44 +70,46 @@ static void end(struct crew *crew)
             mpsc_destroy(hand->jobs);
         }
     }
-    uv_close((uv_handle_t *)&crew->async, on_closed);
+    uv_close((uv_handle_t *)&thread_pool->async, on_closed);
 }
 
 static void on_results(uv_async_t *async)
 {
-    struct crew *crew = async->data;
+    struct thread_pool *thread_pool = async->data;
     void *item = NULL;
-    while (mpsc_try_pop_all(crew->results, &item, 1) == 1) {
-        struct crew_job *job = item;
-        crew->hands[job->thread].busy = false;
+    while (mpsc_try_pop_all(thread_pool->results, &item, 1) == 1) {
+        struct thread_pool_job *job = item;
+        thread_pool->hands[job->thread].busy = false;
         job->done(job);
     }
-    if (crew->closing) {
-        end(crew);
+    if (thread_pool->closing) {
+        end(thread_pool);
     }
 }
 
-struct crew *crew_create(struct uv_loop_s *loop)
+struct thread_pool *thread_pool_create(struct uv_loop_s *loop)
 {
-    struct crew *crew = mem_alloc(sizeof *crew);
-    crew->results = mpsc_create(CREW_MAX);
-    int rc = uv_async_init(loop, &crew->async, on_results);
+    struct thread_pool *thread_pool = mem_alloc(sizeof *thread_pool);
+    thread_pool->results = mpsc_create(THREAD_POOL_MAX);
+    int rc = uv_async_init(loop, &thread_pool->async, on_results);
     ASSERT(rc == 0);
-    crew->async.data = crew;
-    return crew;
+    thread_pool->async.data = thread_pool;
+    return thread_pool;
 }
 
-bool crew_is_free(const struct crew *crew, unsigned thread)
+bool thread_pool_is_free(const struct thread_pool *thread_pool, unsigned thread)
 {
-    return !crew->hands[thread].busy && !crew->closing;
+    return !thread_pool->hands[thread].busy && !thread_pool->closing;
 }
 
-void crew_give(struct crew *crew, unsigned thread, struct crew_job *job)
+void thread_pool_submit(struct thread_pool *thread_pool,
+                        unsigned thread,
+                        struct thread_pool_job *job)
 {
-    struct hand *hand = &crew->hands[thread];
-    ASSERT(crew_is_free(crew, thread));
+    struct hand *hand = &thread_pool->hands[thread];
+    ASSERT(thread_pool_is_free(thread_pool, thread));
     if (hand->jobs == NULL) {
-        hand->crew = crew;
+        hand->thread_pool = thread_pool;
         hand->jobs = mpsc_create(1);
         int rc = uv_thread_create(&hand->thread, work, hand);
         ASSERT(rc == 0);
@@ -118,10 +120,12 @@ void crew_give(struct crew *crew, unsigned thread, struct crew_job *job)
     ASSERT(code == ERR_OK);
 }
 
-void crew_close(struct crew *crew, void (*closed)(void *ctx), void *ctx)
+void thread_pool_close(struct thread_pool *thread_pool,
+                       void (*closed)(void *ctx),
+                       void *ctx)
 {
-    crew->closing = true;
-    crew->closed = closed;
-    crew->closed_ctx = ctx;
-    end(crew);
+    thread_pool->closing = true;
+    thread_pool->closed = closed;
+    thread_pool->closed_ctx = ctx;
+    end(thread_pool);
 }

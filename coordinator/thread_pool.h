@@ -9,25 +9,29 @@
 
 #include "base/compiler.h"
 
-struct crew;
+struct thread_pool;
 struct uv_loop_s;
 
-#define CREW_MAX 4
+#define THREAD_POOL_MAX 4
 
 /* Part of whatever the owner needs; borrowed until `done`. */
-struct crew_job {
-    void (*run)(struct crew_job *job);  /* on the thread … */
-    void (*done)(struct crew_job *job); /* … and then on the loop */
-    unsigned thread;                    /* that has it */
+struct thread_pool_job {
+    void (*run)(struct thread_pool_job *job);  /* on the thread … */
+    void (*done)(struct thread_pool_job *job); /* … and then on the loop */
+    unsigned thread;                           /* that has it */
 };
 
-struct crew *crew_create(struct uv_loop_s *loop) MUST_USE;
+struct thread_pool *thread_pool_create(struct uv_loop_s *loop) MUST_USE;
 /* Whether thread number `thread` has nothing to do. */
-bool crew_is_free(const struct crew *crew, unsigned thread);
+bool thread_pool_is_free(const struct thread_pool *thread_pool, unsigned thread);
 /* Gives the job to a free thread. */
-void crew_give(struct crew *crew, unsigned thread, struct crew_job *job);
+void thread_pool_submit(struct thread_pool *thread_pool,
+                        unsigned thread,
+                        struct thread_pool_job *job);
 /* Waits for jobs that run, whose `done` is called, then frees it and calls closed from
  * the loop, never from inside this call. */
-void crew_close(struct crew *crew, void (*closed)(void *ctx), void *ctx);
+void thread_pool_close(struct thread_pool *thread_pool,
+                       void (*closed)(void *ctx),
+                       void *ctx);
 
 #endif

@@ -166,12 +166,12 @@ static void remove_bytes(const struct store *store, const struct artifact_hash *
     IGNORE_ERR(home_remove_file(store->home, path, NULL), "it may never have arrived");
     unlink(refused);
     artifact_hash_print(hash, hex);
-    away_release(store->home, hex);
+    offloaded_release(store->home, hex);
 }
 
 void artifacts_committed(struct store *store)
 {
-    AUTO_FD int lock = store->released.len > 0 ? away_lock(store->home) : -1;
+    AUTO_FD int lock = store->released.len > 0 ? offloaded_lock(store->home) : -1;
     UNUSED(lock); /* -1: no bucket, and nobody else takes files away */
     for (size_t i = 0; i < store->released.len; i++) {
         bool wanted = artifact_is_wanted(&store->db, &store->released.ptr[i]);

@@ -320,7 +320,7 @@ put_body(const struct record *record, struct event_row *row, struct strbuf *blob
         return;
     case REC_POOL:
     case REC_JOB:
-        event_put_site(record, row, blob);
+        event_put_pool(record, row, blob);
         return;
     case REC_SESSION:
         put_session(&record->as.session, row);
@@ -708,7 +708,7 @@ static bool get_body(struct stmt *row,
         return true;
     case REC_POOL:
     case REC_JOB:
-        event_get_site(row, in, out);
+        event_get_pool(row, in, out);
         return true;
     case REC_SESSION:
         get_session(row, &out->as.session);

@@ -88,9 +88,9 @@ void event_get_stop(struct stmt *row,
 void event_get_rung(struct stmt *row, struct rec_rung *out);
 
 /* events_site.c: pools and their jobs. */
-void event_put_site(const struct record *record,
+void event_put_pool(const struct record *record,
                     struct event_row *row,
                     struct strbuf *blob);
-void event_get_site(struct stmt *row, struct blob_reader *in, struct record *out);
+void event_get_pool(struct stmt *row, struct blob_reader *in, struct record *out);
 
 #endif

@@ -27,7 +27,7 @@ put_job(const struct rec_job *job, struct event_row *row, struct strbuf *blob)
     blob_put_u64(blob, job->size.nodes);
 }
 
-void event_put_site(const struct record *record,
+void event_put_pool(const struct record *record,
                     struct event_row *row,
                     struct strbuf *blob)
 {
@@ -62,7 +62,7 @@ static void get_job(struct stmt *row, struct blob_reader *in, struct rec_job *ou
     out->size.nodes = in->at < in->len ? (uint32_t)blob_get_u64(in) : 0;
 }
 
-void event_get_site(struct stmt *row, struct blob_reader *in, struct record *out)
+void event_get_pool(struct stmt *row, struct blob_reader *in, struct record *out)
 {
     if (out->kind == REC_POOL) {
         get_pool(row, in, &out->as.pool);

@@ -21,7 +21,7 @@
 
 #define ADDRESS_BYTES_MAX ((size_t)4096)
 
-char *away_dir(const char *home)
+char *offloaded_dir(const char *home)
 {
     return fsx_path_join(home, "bucket");
 }
@@ -60,21 +60,21 @@ static char *address_line(const char *home, size_t at)
     return NULL;
 }
 
-char *away_address(const char *home)
+char *offloaded_address(const char *home)
 {
     return address_line(home, 0);
 }
 
-char *away_server(const char *home)
+char *offloaded_server(const char *home)
 {
     char *line = address_line(home, 1);
     return line != NULL ? line : mem_strdup("");
 }
 
-enum err_code away_set_address(const char *home,
-                               const char *address,
-                               const char *server,
-                               struct err *err)
+enum err_code offloaded_set_address(const char *home,
+                                    const char *address,
+                                    const char *server,
+                                    struct err *err)
 {
     AUTO_FREE char *path = address_path(home);
     AUTO_FREE char *gone = mem_printf("%s/bucket/gone", home);
@@ -86,29 +86,30 @@ enum err_code away_set_address(const char *home,
 
 /* ---- links ---- */
 
-static bool read_link(const char *path, struct away *out)
+static bool read_link(const char *path, struct offloaded *out)
 {
     char text[PATH_MAX];
-    struct away away = { .size = 0 };
+    struct offloaded offloaded = { .size = 0 };
     ssize_t n = readlink(path, text, sizeof text);
     struct str whole = str_from_n(text, n > 0 ? (size_t)n : 0);
     size_t slash = str_chr(whole, '/');
-    if (slash + 1 != sizeof away.folder
-        || num_parse_u64(str_sub(whole, slash + 1, whole.len), &away.size) != ERR_OK) {
+    if (slash + 1 != sizeof offloaded.folder
+        || num_parse_u64(str_sub(whole, slash + 1, whole.len), &offloaded.size)
+               != ERR_OK) {
         return false;
     }
-    memcpy(away.folder, text, slash);
+    memcpy(offloaded.folder, text, slash);
     if (out != NULL) {
-        *out = away;
+        *out = offloaded;
     }
     return true;
 }
 
 static enum err_code
-write_link(const char *path, const struct away *away, struct err *err)
+write_link(const char *path, const struct offloaded *offloaded, struct err *err)
 {
     AUTO_FREE char *text =
-        mem_printf("%s/%llu", away->folder, (unsigned long long)away->size);
+        mem_printf("%s/%llu", offloaded->folder, (unsigned long long)offloaded->size);
     AUTO_FREE char *folder = mem_strndup(path, (size_t)(strrchr(path, '/') - path));
     enum err_code code = fsx_mkdirs(folder, 0700, err);
     if (code == ERR_OK && symlink(text, path) != 0 && errno != EEXIST) {
@@ -117,7 +118,7 @@ write_link(const char *path, const struct away *away, struct err *err)
     return code == ERR_OK ? fsx_sync_parent(path, err) : code;
 }
 
-bool away_find(const char *home, const char *hex, struct away *out)
+bool offloaded_find(const char *home, const char *hex, struct offloaded *out)
 {
     AUTO_FREE char *path = link_path(home, hex);
     return read_link(path, out);
@@ -128,7 +129,7 @@ bool away_find(const char *home, const char *hex, struct away *out)
 static char *lock_path(const char *home)
 {
     AUTO_HOLDER struct holder holder = { .state = HOLDER_NONE };
-    AUTO_FREE char *dir = away_dir(home);
+    AUTO_FREE char *dir = offloaded_dir(home);
     if (!fsx_exists(dir)) {
         return NULL;
     }
@@ -138,7 +139,7 @@ static char *lock_path(const char *home)
                     : fsx_path_join(dir, "lock");
 }
 
-int away_lock(const char *home)
+int offloaded_lock(const char *home)
 {
     AUTO_FREE char *path = lock_path(home);
     int fd =
@@ -152,61 +153,63 @@ int away_lock(const char *home)
     return fd;
 }
 
-enum err_code
-away_put(const char *home, const char *hex, const struct away *away, struct err *err)
+enum err_code offloaded_put(const char *home,
+                            const char *hex,
+                            const struct offloaded *offloaded,
+                            struct err *err)
 {
     AUTO_FREE char *path = link_path(home, hex);
     AUTO_FREE char *gone = gone_path(home, hex);
-    enum err_code code = write_link(path, away, err);
+    enum err_code code = write_link(path, offloaded, err);
     if (code == ERR_OK) {
         unlink(gone); /* of the same bytes, which came again */
     }
     return code;
 }
 
-void away_release(const char *home, const char *hex)
+void offloaded_release(const char *home, const char *hex)
 {
     AUTO_FREE char *path = link_path(home, hex);
     AUTO_FREE char *gone = gone_path(home, hex);
     IGNORE_ERR(home_rename_file(home, path, gone, NULL), "it is not away");
 }
 
-void away_drop(const char *home, const char *hex)
+void offloaded_drop(const char *home, const char *hex)
 {
     AUTO_FREE char *path = link_path(home, hex);
     unlink(path);
 }
 
-void away_removed(const char *home, const char *hex)
+void offloaded_removed(const char *home, const char *hex)
 {
     AUTO_FREE char *gone = gone_path(home, hex);
     unlink(gone);
 }
 
-enum err_code away_put_gone(const char *home,
-                            const char *hex,
-                            const struct away *away,
-                            struct err *err)
+enum err_code offloaded_put_gone(const char *home,
+                                 const char *hex,
+                                 const struct offloaded *offloaded,
+                                 struct err *err)
 {
     AUTO_FREE char *gone = gone_path(home, hex);
-    return write_link(gone, away, err);
+    return write_link(gone, offloaded, err);
 }
 
 /* ---- lists ---- */
 
-static void each_in(const char *folder, away_fn fn, void *ctx)
+static void each_in(const char *folder, offloaded_fn fn, void *ctx)
 {
     AUTO_DIR struct dir dir = dir_open(folder);
     while (dir_next(&dir)) {
-        struct away away;
+        struct offloaded offloaded;
         AUTO_FREE char *path = fsx_path_join(folder, dir.name);
-        if (strlen(dir.name) == AWAY_HEX_LEN && read_link(path, &away)) {
-            fn(ctx, dir.name, &away);
+        if (strlen(dir.name) == OFFLOADED_HEX_LEN && read_link(path, &offloaded)) {
+            fn(ctx, dir.name, &offloaded);
         }
     }
 }
 
-void away_each(const char *home, away_fn fn, void *ctx)
+void offloaded_each(const char *home, offloaded_fn fn, void *ctx)
 {
     static const char digits[] = "0123456789abcdef";
     for (unsigned i = 0; i < 256; i++) {
@@ -216,7 +219,7 @@ void away_each(const char *home, away_fn fn, void *ctx)
     }
 }
 
-void away_each_gone(const char *home, away_fn fn, void *ctx)
+void offloaded_each_gone(const char *home, offloaded_fn fn, void *ctx)
 {
     AUTO_FREE char *folder = mem_printf("%s/bucket/gone", home);
     each_in(folder, fn, ctx);

@@ -22,55 +22,57 @@
 #include "base/compiler.h"
 #include "base/err.h"
 
-#define AWAY_HEX_LEN 64
+#define OFFLOADED_HEX_LEN 64
 
 /* Where the bytes are. */
-struct away {
+struct offloaded {
     char folder[33]; /* in the bucket, below its prefix: id of the home that put it */
     uint64_t size;
 };
 
 /* HOME/bucket (mem_free). */
-char *away_dir(const char *home) MUST_USE;
+char *offloaded_dir(const char *home) MUST_USE;
 /* The address; owned; NULL: the home has no bucket. */
-char *away_address(const char *home) MUST_USE;
+char *offloaded_address(const char *home) MUST_USE;
 /* The second line; owned; "" when there is none. */
-char *away_server(const char *home) MUST_USE;
+char *offloaded_server(const char *home) MUST_USE;
 /* Remembers both; makes the folders. */
-enum err_code away_set_address(const char *home,
-                               const char *address,
-                               const char *server,
-                               struct err *err) MUST_USE;
+enum err_code offloaded_set_address(const char *home,
+                                    const char *address,
+                                    const char *server,
+                                    struct err *err) MUST_USE;
 
 /* hex: 64 digits. out may be NULL. */
-bool away_find(const char *home, const char *hex, struct away *out);
+bool offloaded_find(const char *home, const char *hex, struct offloaded *out);
 /* Waits for the lock; close gives it back. -1: the home has no bucket. */
-int away_lock(const char *home) MUST_USE;
+int offloaded_lock(const char *home) MUST_USE;
 
 /* ---- with the lock ---- */
 
 /* Notes, durably, that the bytes are there. */
-enum err_code away_put(const char *home,
-                       const char *hex,
-                       const struct away *away,
-                       struct err *err) MUST_USE;
+enum err_code offloaded_put(const char *home,
+                            const char *hex,
+                            const struct offloaded *offloaded,
+                            struct err *err) MUST_USE;
 /* No run has the file any more: if it is away, it is to be removed there. */
-void away_release(const char *home, const char *hex);
+void offloaded_release(const char *home, const char *hex);
 /* Forgets it, as its bytes are here again, or gone there. */
-void away_drop(const char *home, const char *hex);
+void offloaded_drop(const char *home, const char *hex);
 
 /* ---- lists ---- */
 
 /* Calls for all that are away; fn may release or drop them. */
-typedef void (*away_fn)(void *ctx, const char *hex, const struct away *away);
-void away_each(const char *home, away_fn fn, void *ctx);
-/* The same for those that are to be removed; away_removed says that one is. */
-void away_each_gone(const char *home, away_fn fn, void *ctx);
-void away_removed(const char *home, const char *hex);
+typedef void (*offloaded_fn)(void *ctx,
+                             const char *hex,
+                             const struct offloaded *offloaded);
+void offloaded_each(const char *home, offloaded_fn fn, void *ctx);
+/* The same for those that are to be removed; offloaded_removed says that one is. */
+void offloaded_each_gone(const char *home, offloaded_fn fn, void *ctx);
+void offloaded_removed(const char *home, const char *hex);
 /* Leaves a link there for a file that nobody wants although it has arrived. */
-enum err_code away_put_gone(const char *home,
-                            const char *hex,
-                            const struct away *away,
-                            struct err *err) MUST_USE;
+enum err_code offloaded_put_gone(const char *home,
+                                 const char *hex,
+                                 const struct offloaded *offloaded,
+                                 struct err *err) MUST_USE;
 
 #endif

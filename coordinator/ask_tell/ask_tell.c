@@ -324,7 +324,7 @@ static enum err_code report_value(struct ask_tell *study,
     }
     ASSERT(point.name != NULL);
     point.value = given.value;
-    trial->told |= told_bits(study->spec, point.name);
+    trial->told |= reported_bits(study->spec, point.name);
     if (strcmp(point.name, study->spec->objective.metric) == 0) {
         trial->reported = true;
         trial->step = point.step;
@@ -340,8 +340,8 @@ static enum err_code on_report(struct ask_tell *study,
                                struct strbuf *answers,
                                struct err *err)
 {
-    struct told_report report;
-    enum err_code code = told_report_read(study->spec, request, &report, err);
+    struct reported_metrics report;
+    enum err_code code = reported_metrics_read(study->spec, request, &report, err);
     for (size_t i = 0; code == ERR_OK && i < report.len; i++) {
         code = report_value(study, trial, report.points[i],
                             report.has_step ? &report.step : NULL, err);
@@ -417,11 +417,11 @@ static enum err_code on_tell(struct ask_tell *study,
                                  .step = trial->reported ? trial->step : 0 };
     struct rec_ended ended = { .end = END_NONE };
     bool has_value = json_object_get(request, "value") != NULL;
-    if (has_value && told_value(request, &point.value, err) != ERR_OK) {
+    if (has_value && reported_value(request, &point.value, err) != ERR_OK) {
         return err->code;
     }
-    struct told_values more;
-    if (told_values_read(study->spec, request, &more, err) != ERR_OK) {
+    struct reported_values more;
+    if (reported_values_read(study->spec, request, &more, err) != ERR_OK) {
         return err->code;
     }
     has_value = has_value || more.has_first;
@@ -430,7 +430,8 @@ static enum err_code on_tell(struct ask_tell *study,
     has_value = has_value && !(isnan(point.value) && is_given(request, "state"));
     if (tell_end(trial, request, has_value, &ended, err) != ERR_OK
         || (ended.end == END_EXITED
-            && told_all(study->spec, trial->told | more.told, err) != ERR_OK)) {
+            && reported_check_complete(study->spec, trial->told | more.told, err)
+                   != ERR_OK)) {
         return err->code;
     }
     for (size_t i = 0; i < more.len; i++) {
@@ -519,7 +520,7 @@ on_best(const struct ask_tell *study, struct strbuf *answers, struct err *err)
     const char *quote = isfinite(summary.best_value) ? "" : "\"";
     strbuf_addf(answers, "{\"trial\":%" PRIu32 ",\"value\":%s%s%s", summary.best_trial,
                 quote, value, quote);
-    told_front_print(study->engine, study->sweep, answers);
+    reported_print_pareto(study->engine, study->sweep, answers);
     strbuf_adds(answers, "}\n");
     return ERR_OK;
 }

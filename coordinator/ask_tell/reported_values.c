@@ -19,7 +19,7 @@ static bool read_number(const json_t *value, double *out)
                         : json_is_number(value) || json_is_null(value);
 }
 
-enum err_code told_value(const json_t *request, double *value_out, struct err *err)
+enum err_code reported_value(const json_t *request, double *value_out, struct err *err)
 {
     const json_t *value = json_object_get(request, "value");
     const char *text = json_string_value(value);
@@ -32,7 +32,7 @@ enum err_code told_value(const json_t *request, double *value_out, struct err *e
                          "value: expected a number such as 0.5, got \"%s\"", text);
 }
 
-uint64_t told_bits(const struct sweep_spec *spec, const char *metric)
+uint64_t reported_bits(const struct sweep_spec *spec, const char *metric)
 {
     uint64_t bits = 0;
     for (size_t i = 1; i < results_len(spec); i++) {
@@ -42,15 +42,15 @@ uint64_t told_bits(const struct sweep_spec *spec, const char *metric)
     return bits;
 }
 
-enum err_code told_values_read(const struct sweep_spec *spec,
-                               const json_t *request,
-                               struct told_values *out,
-                               struct err *err)
+enum err_code reported_values_read(const struct sweep_spec *spec,
+                                   const json_t *request,
+                                   struct reported_values *out,
+                                   struct err *err)
 {
     const json_t *values = json_object_get(request, "values");
     const char *name = NULL;
     json_t *value = NULL;
-    *out = (struct told_values){ .len = 0 };
+    *out = (struct reported_values){ .len = 0 };
     if (values != NULL && !json_is_object(values)) {
         return err_set(err, ERR_INVALID,
                        "values: expected an object such as {\"%s\": 0.5}",
@@ -59,7 +59,7 @@ enum err_code told_values_read(const struct sweep_spec *spec,
     /* It is not changed. NOLINTNEXTLINE(performance-no-int-to-ptr) */
     json_object_foreach((json_t *)(uintptr_t)values, name, value)
     {
-        uint64_t bits = told_bits(spec, name);
+        uint64_t bits = reported_bits(spec, name);
         double number = 0;
         if (json_is_null(value) || !read_number(value, &number)) {
             return err_set(err, ERR_INVALID, "values: '%s' must be a number", name);
@@ -81,7 +81,7 @@ enum err_code told_values_read(const struct sweep_spec *spec,
 }
 
 static void
-add_point(struct told_report *report, struct agent_point point, const char *last)
+add_point(struct reported_metrics *report, struct agent_point point, const char *last)
 {
     size_t at = report->len++;
     if (at > 0 && last != NULL && strcmp(report->points[at - 1].name, last) == 0) {
@@ -91,23 +91,23 @@ add_point(struct told_report *report, struct agent_point point, const char *last
     report->points[at] = point;
 }
 
-enum err_code told_report_read(const struct sweep_spec *spec,
-                               const json_t *request,
-                               struct told_report *out,
-                               struct err *err)
+enum err_code reported_metrics_read(const struct sweep_spec *spec,
+                                    const json_t *request,
+                                    struct reported_metrics *out,
+                                    struct err *err)
 {
     const json_t *step = json_object_get(request, "step");
     struct agent_point single = { .name = spec->objective.metric };
-    struct told_values values;
-    *out = (struct told_report){ .has_step = step != NULL && !json_is_null(step) };
-    if (told_values_read(spec, request, &values, err) != ERR_OK) {
+    struct reported_values values;
+    *out = (struct reported_metrics){ .has_step = step != NULL && !json_is_null(step) };
+    if (reported_values_read(spec, request, &values, err) != ERR_OK) {
         return err->code;
     }
     bool has_single = json_object_get(request, "value") != NULL
                       || json_object_get(request, "metric") != NULL
                       || (values.len == 0 && !values.has_first);
     if (json_opt_str(request, "metric", "", &single.name, err) != ERR_OK
-        || (has_single && told_value(request, &single.value, err) != ERR_OK)
+        || (has_single && reported_value(request, &single.value, err) != ERR_OK)
         || json_opt_i64(request, "step", "", &out->step, err) != ERR_OK) {
         return err->code;
     }
@@ -137,14 +137,16 @@ enum err_code told_report_read(const struct sweep_spec *spec,
     return ERR_OK;
 }
 
-void told_front_print(const struct engine *engine, uint32_t sweep, struct strbuf *out)
+void reported_print_pareto(const struct engine *engine,
+                           uint32_t sweep,
+                           struct strbuf *out)
 {
-    size_t len = engine_front(engine, sweep, NULL, 0);
+    size_t len = engine_pareto(engine, sweep, NULL, 0);
     AUTO_FREE uint32_t *numbers = mem_alloc_array(len, sizeof *numbers);
     if (engine_spec(engine, sweep)->more_len == 0) {
         return;
     }
-    (void)engine_front(engine, sweep, numbers, len);
+    (void)engine_pareto(engine, sweep, numbers, len);
     strbuf_adds(out, ",\"front\":[");
     for (size_t i = 0; i < len; i++) {
         strbuf_addf(out, "%s%u", i > 0 ? "," : "", (unsigned)numbers[i]);
@@ -152,7 +154,8 @@ void told_front_print(const struct engine *engine, uint32_t sweep, struct strbuf
     strbuf_addc(out, ']');
 }
 
-enum err_code told_all(const struct sweep_spec *spec, uint64_t told, struct err *err)
+enum err_code
+reported_check_complete(const struct sweep_spec *spec, uint64_t told, struct err *err)
 {
     for (size_t i = 1; i < results_len(spec); i++) {
         const char *metric = results_at(spec, i)->metric;

@@ -10,7 +10,7 @@
 #include "coordinator/engine/engine.h"
 #include "core/spec/results.h"
 
-struct told_values {
+struct reported_values {
     bool has_first;
     double first;                           /* of the objective */
     struct agent_point points[RESULTS_MAX]; /* of the others; names are the spec's */
@@ -21,15 +21,15 @@ struct told_values {
 /* The request's `value` as clients write it. null is what some make of a loss that is
  * not a number, and others of one that they do not have: NaN either way, never 0. */
 enum err_code
-told_value(const json_t *request, double *value_out, struct err *err) MUST_USE;
+reported_value(const json_t *request, double *value_out, struct err *err) MUST_USE;
 /* The request's `values`, if it has any: each of a result that the sweep file names. */
-enum err_code told_values_read(const struct sweep_spec *spec,
-                               const json_t *request,
-                               struct told_values *out,
-                               struct err *err) MUST_USE;
+enum err_code reported_values_read(const struct sweep_spec *spec,
+                                   const json_t *request,
+                                   struct reported_values *out,
+                                   struct err *err) MUST_USE;
 
 /* What a `report` request brings: `value` of `metric`, or `values`, or both. */
-struct told_report {
+struct reported_metrics {
     /* The pruner's metric is last, so that its verdict knows the others. */
     struct agent_point points[RESULTS_MAX + 2];
     size_t len;
@@ -37,18 +37,21 @@ struct told_report {
     int64_t step;
 };
 
-enum err_code told_report_read(const struct sweep_spec *spec,
-                               const json_t *request,
-                               struct told_report *out,
-                               struct err *err) MUST_USE;
+enum err_code reported_metrics_read(const struct sweep_spec *spec,
+                                    const json_t *request,
+                                    struct reported_metrics *out,
+                                    struct err *err) MUST_USE;
 
 /* Bits of the results, but the first, that a metric of that name is. */
-uint64_t told_bits(const struct sweep_spec *spec, const char *metric);
+uint64_t reported_bits(const struct sweep_spec *spec, const char *metric);
 /* A finished trial needs all of them. */
-enum err_code
-told_all(const struct sweep_spec *spec, uint64_t told, struct err *err) MUST_USE;
+enum err_code reported_check_complete(const struct sweep_spec *spec,
+                                      uint64_t told,
+                                      struct err *err) MUST_USE;
 
 /* Appends `,"front":[3,1]` when the sweep has several objectives. */
-void told_front_print(const struct engine *engine, uint32_t sweep, struct strbuf *out);
+void reported_print_pareto(const struct engine *engine,
+                           uint32_t sweep,
+                           struct strbuf *out);
 
 #endif

@@ -329,11 +329,11 @@ enum err_code where_track(const struct where *where,
 
 /* From the home's bucket: whoever holds the home has keys for it, which this process
  * may not have. */
-static enum err_code read_far(struct look *look,
-                              const struct artifact_piece *piece,
-                              const json_t *args,
-                              struct strbuf *out,
-                              struct err *err)
+static enum err_code read_from_s3(struct look *look,
+                                  const struct artifact_piece *piece,
+                                  const json_t *args,
+                                  struct strbuf *out,
+                                  struct err *err)
 {
     const struct where where = { .home = look->home };
     if (look->holder == NULL && look->source.bucket == NULL
@@ -343,7 +343,7 @@ static enum err_code read_far(struct look *look,
     }
     return look->holder != NULL
                ? client_request_bytes(look->holder, ARTIFACT_READ_VERB, args, out, err)
-               : far_read(&look->source, piece, out, err);
+               : s3_read(&look->source, piece, out, err);
 }
 
 /* Appends up to ARTIFACT_READ_MAX bytes from offset on; none: it ends there. */
@@ -362,7 +362,7 @@ static enum err_code read_piece(struct look *look,
     struct artifact_piece piece;
     enum err_code code = artifact_piece_parse(args, &piece, err);
     code = code == ERR_OK ? artifact_read(look->home, &piece, out, err) : code;
-    return code == ERR_NOTFOUND ? read_far(look, &piece, args, out, err) : code;
+    return code == ERR_NOTFOUND ? read_from_s3(look, &piece, args, out, err) : code;
 }
 
 enum err_code look_receive(struct look *look, const char *hash, int fd, struct err *err)

@@ -339,7 +339,7 @@ static void check_files(struct doctor *doctor, struct store_reader *reader)
 
 static void probe_bucket(struct doctor *doctor, struct store_reader *reader)
 {
-    AUTO_FREE char *address = away_address(doctor->home);
+    AUTO_FREE char *address = offloaded_address(doctor->home);
     AUTO_FREE char *home_id = NULL;
     if (address != NULL && store_reader_home_id(reader, &home_id, NULL) == ERR_OK) {
         bucket_check_server(&doctor->bucket, home_id);
@@ -393,7 +393,7 @@ static void check_keys(struct doctor *doctor)
 
 static void check_bucket(struct doctor *doctor)
 {
-    AUTO_FREE char *address = away_address(doctor->home);
+    AUTO_FREE char *address = offloaded_address(doctor->home);
     AUTO_FREE char *trouble = bucket_trouble(doctor->home);
     if (address == NULL) {
         return;

@@ -72,9 +72,9 @@ static void agent_destroy(struct agent *agent)
 {
     mem_free(agent->id);
     mem_free(agent->host);
-    mem_free(agent->aside_cause);
+    mem_free(agent->quarantine_cause);
     map_u64_fini(&agent->sweeps_sent);
-    vec_fini(&agent->strikes);
+    vec_fini(&agent->failure_streak);
     mem_free(agent);
 }
 
@@ -85,7 +85,7 @@ void engine_destroy(struct engine *engine)
     }
     size_t pos = 0;
     void *item = NULL;
-    standings_fini(engine);
+    snapshots_fini(engine);
     while (map_u64_next(&engine->sweeps, &pos, NULL, &item)) {
         sweep_destroy(item);
     }
@@ -358,15 +358,15 @@ static void on_start(struct engine *engine, struct effects *effects)
         }
     }
     engine_resume_holds(engine);
-    engine_stir_all(engine);
+    engine_mark_all_dirty(engine);
     LIST_FOREACH (node, &engine->watched) {
         agent_rest(engine, container_of(node, struct agent, watched_node));
     }
     for (size_t i = 0; i < engine->active.len; i++) {
         struct sweep *sweep = engine->active.ptr[i];
         engine_notify_nothing_old(sweep);
-        sweep->rest_told = sweep->state != SWEEP_RUNNING && sweep->live == 0
-                           && !sweep_registers(sweep);
+        sweep->rest_notified = sweep->state != SWEEP_RUNNING && sweep->live == 0
+                               && !sweep_registers(sweep);
         vec_reset(&sweep->stopping.let_go); /* asked about by those who have files */
     }
 }
@@ -396,7 +396,7 @@ take_time(struct engine *engine, const struct event *event, struct effects *effe
         };
         engine->clock_offset_ms = offset_ms;
         engine_emit(engine, effects, &record);
-        engine_stir_all(engine);
+        engine_mark_all_dirty(engine);
     }
 }
 
@@ -415,7 +415,7 @@ static void on_hold(struct engine *engine, const struct event *event)
         engine->collector = event->peer;
         engine->collecting = event->as.collecting;
     }
-    engine_stir_all(engine);
+    engine_mark_all_dirty(engine);
 }
 
 static void
@@ -471,7 +471,7 @@ take_event(struct engine *engine, const struct event *event, struct effects *eff
         engine_on_pool(engine, event, effects);
         return;
     case EV_POOL_SAID:
-        engine_on_pool_said(engine, event, effects);
+        engine_on_pool_response(engine, event, effects);
         return;
     case EV_REGISTERED:
         engine_on_registered(engine, event, effects);
@@ -491,9 +491,9 @@ take_event(struct engine *engine, const struct event *event, struct effects *eff
 
 static void tell_drained(struct engine *engine, struct effects *effects)
 {
-    if (engine->draining && !engine->drained_told
+    if (engine->draining && !engine->drained_notified
         && engine_attempts_live(engine) == 0) {
-        engine->drained_told = true;
+        engine->drained_notified = true;
         struct effect effect = { .kind = FX_DRAINED, .after_commit = true };
         vec_push(&effects->list, effect);
     }
@@ -507,7 +507,7 @@ void engine_step(struct engine *engine,
     take_time(engine, event, effects);
     engine_expire_leases(engine, effects);
     take_event(engine, event, effects);
-    engine_stir_due(engine);
+    engine_mark_due_dirty(engine);
     engine_release_holds(engine);
     engine_watch_agents(engine, effects);
     engine_reconcile_sweeps(engine, effects);

@@ -148,8 +148,9 @@ void engine_replay_curve(struct engine *engine,
 struct agent_summary {
     const char *id, *host;
     bool connected, leaving;
-    bool drained;            /* a user said that it gets nothing new */
-    const char *aside_cause; /* it gets nothing that others can run; NULL: it does */
+    bool drained; /* a user said that it gets nothing new */
+    const char
+        *quarantine_cause; /* it gets nothing that others can run; NULL: it does */
     uint32_t slots, cpus, used_cpus;
     uint64_t memory_bytes, used_memory;
     uint64_t gpu_mask, used_gpus; /* bit i: device i */
@@ -175,10 +176,10 @@ size_t engine_sweeps_active(const struct engine *engine, uint32_t *keys, size_t 
 /* Agents that are connected now, and attempts assigned to all agents. */
 /* Numbers of the trials on the front of a sweep with several objectives, the first
  * objective's best first; gives how many there are. */
-size_t engine_front(const struct engine *engine,
-                    uint32_t sweep,
-                    uint32_t *numbers,
-                    size_t max);
+size_t engine_pareto(const struct engine *engine,
+                     uint32_t sweep,
+                     uint32_t *numbers,
+                     size_t max);
 size_t engine_agents_connected(const struct engine *engine);
 size_t engine_attempts_live(const struct engine *engine);
 

@@ -152,12 +152,12 @@ static void check_agent(const struct engine *engine, const struct agent *agent)
     ASSERT(agent->used_memory == memory);
     ASSERT(agent->prefetched == prefetched);
     ASSERT(agent->used_gpus == gpus);
-    ASSERT(agent->strikes.len <= STRIKES_KEPT_MAX);
+    ASSERT(agent->failure_streak.len <= FAILURE_STREAK_MAX);
     ASSERT(list_node_is_linked(&agent->watched_node) == agent_is_watched(agent));
-    for (size_t i = 0; i < agent->strikes.len; i++) {
-        const struct strike *strike = &agent->strikes.ptr[i];
-        ASSERT(strike->attempt <= strike->trial->attempts);
-        ASSERT(i == 0 || strike[-1].at < strike->at);
+    for (size_t i = 0; i < agent->failure_streak.len; i++) {
+        const struct failed_attempt *failed_attempt = &agent->failure_streak.ptr[i];
+        ASSERT(failed_attempt->attempt <= failed_attempt->trial->attempts);
+        ASSERT(i == 0 || failed_attempt[-1].at < failed_attempt->at);
     }
     ASSERT(agent->expected == heap_node_is_queued(&agent->lease_node));
     ASSERT(agent->peer == 0 || map_u64_get(&engine->peers, agent->peer) == agent);
@@ -167,10 +167,10 @@ static void check_agent(const struct engine *engine, const struct agent *agent)
 static void check_standing(const struct engine *engine, size_t i)
 {
     const struct sweep *sweep = engine->active.ptr[i];
-    const struct standing *at = &engine->standings.ptr[i];
+    const struct sweep_snapshot *at = &engine->snapshots.ptr[i];
     ASSERT(sweep->at == i);
     ASSERT(i == 0 || engine->active.ptr[i - 1]->key < sweep->key);
-    if (!at->stirred) {
+    if (!at->dirty) {
         ASSERT(at->occupying == sweep->occupying);
         ASSERT(!heap_node_is_queued(&sweep->gives_node)
                || sweep->gives_node.key <= sweep_turn_key(engine, sweep));
@@ -197,15 +197,15 @@ static void check_index(const struct engine *engine, const struct sweep *sweep)
     while (map_u64_next(&engine->peers, &pos, NULL, &item)) {
         const struct agent *agent = item;
         uint64_t room = agent_room(engine, agent, sweep);
-        bool best_struck = best != NULL && agent_is_struck(best);
-        bool better =
-            agent_is_struck(agent) == best_struck ? room > best_room : best_struck;
+        bool best_struck = best != NULL && agent_at_failure_limit(best);
+        bool better = agent_at_failure_limit(agent) == best_struck ? room > best_room
+                                                                   : best_struck;
         if (room > 0 && (best == NULL || better)) {
             best = agent;
             best_room = room;
         }
         all_room += room;
-        slots += agent_is_usable(agent) && !agent->aside ? agent->slots : 0;
+        slots += agent_is_usable(agent) && !agent->quarantined ? agent->slots : 0;
         on_demand = on_demand || agent->only_sweep == sweep->key;
     }
     ASSERT(engine_emptiest(engine, sweep) == best);
@@ -225,7 +225,7 @@ void engine_check(const struct engine *engine)
     while (map_u64_next(&engine->agents, &pos, NULL, &item)) {
         check_agent(engine, item);
     }
-    ASSERT(engine->standings.len == engine->active.len);
+    ASSERT(engine->snapshots.len == engine->active.len);
     for (size_t i = 0; i < engine->active.len; i++) {
         check_standing(engine, i);
         check_index(engine, engine->active.ptr[i]);

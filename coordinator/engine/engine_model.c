@@ -21,7 +21,7 @@ static const struct trial *best_of(const struct sweep *sweep)
 {
     const struct trial *best = sweep->best;
     if (sweep->spec->more_len > 0) {
-        best = sweep->front.len > 0 ? sweep->front.ptr[0] : NULL;
+        best = sweep->pareto.len > 0 ? sweep->pareto.ptr[0] : NULL;
     }
     return best != NULL && trial_missed(best) == 0.0 ? best : NULL;
 }

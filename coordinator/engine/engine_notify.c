@@ -28,9 +28,9 @@ static bool wants(const struct sweep *sweep, enum notify_event event)
 void engine_notify_nothing_old(struct sweep *sweep)
 {
     bool good = sweep->best != NULL && trial_missed(sweep->best) == 0.0;
-    sweep->best_told = good ? sweep->best->value : (double)NAN;
-    for (size_t i = 0; i < sweep->front.len; i++) {
-        sweep->front.ptr[i]->told = true;
+    sweep->best_notified = good ? sweep->best->value : (double)NAN;
+    for (size_t i = 0; i < sweep->pareto.len; i++) {
+        sweep->pareto.ptr[i]->told = true;
     }
 }
 
@@ -73,10 +73,10 @@ tell_best(const struct sweep *sweep, const struct trial *best, struct effects *e
 }
 
 /* Each that came to the front, once. */
-static void notify_front(struct sweep *sweep, struct effects *effects)
+static void notify_pareto(struct sweep *sweep, struct effects *effects)
 {
-    for (size_t i = 0; i < sweep->front.len; i++) {
-        struct trial *trial = sweep->front.ptr[i];
+    for (size_t i = 0; i < sweep->pareto.len; i++) {
+        struct trial *trial = sweep->pareto.ptr[i];
         if (!trial->told && trial_missed(trial) == 0.0) {
             trial->told = true;
             tell_best(sweep, trial, effects);
@@ -91,25 +91,25 @@ void engine_notify_best(struct sweep *sweep, struct effects *effects)
         return;
     }
     if (sweep->spec->more_len > 0) {
-        notify_front(sweep, effects);
+        notify_pareto(sweep, effects);
         return;
     }
-    if (!objective_better(&sweep->spec->objective, best->value, sweep->best_told)) {
+    if (!objective_better(&sweep->spec->objective, best->value, sweep->best_notified)) {
         return;
     }
-    sweep->best_told = best->value;
+    sweep->best_notified = best->value;
     tell_best(sweep, best, effects);
 }
 
-void engine_notify_aside(const struct agent *agent,
-                         const char *cause,
-                         struct effects *effects)
+void engine_notify_quarantine(const struct agent *agent,
+                              const char *cause,
+                              struct effects *effects)
 {
-    for (size_t i = 0; i < agent->strikes.len; i++) {
-        const struct sweep *sweep = agent->strikes.ptr[i].trial->sweep;
+    for (size_t i = 0; i < agent->failure_streak.len; i++) {
+        const struct sweep *sweep = agent->failure_streak.ptr[i].trial->sweep;
         bool told = false;
         for (size_t k = 0; k < i && !told; k++) {
-            told = agent->strikes.ptr[k].trial->sweep == sweep;
+            told = agent->failure_streak.ptr[k].trial->sweep == sweep;
         }
         if (!told && wants(sweep, NOTIFY_ASIDE)) {
             tell(sweep,

@@ -83,7 +83,7 @@ struct attempt {
     struct objective_seen *more; /* … and of what else the sweep gathers; owned */
     struct list_node agent_node;
     /* not recorded: */
-    uint64_t limits_told; /* digest of the limits pushed last */
+    uint64_t limits_sent; /* digest of the limits pushed last */
     struct mono since;    /* it was given out then; 0: before the coordinator began */
     bool steps_counted;   /* as its last report has it, while that is judged */
     uint32_t size;        /* slots that it leaves to nobody else, at least 1 */
@@ -117,7 +117,7 @@ struct past {
 };
 
 /* An attempt that failed, see strikes.c. */
-struct strike {
+struct failed_attempt {
     struct trial *trial;
     uint32_t attempt;
     uint64_t at; /* engine.ends when it ended */
@@ -143,12 +143,12 @@ struct unprepared {
 #define UNPREPARED_REST_MS ((int64_t)10 * 60 * MS_PER_S)
 
 /* Strikes in a row, and different trials among them, that set an agent aside. */
-#define STRIKES_OUT    5u
-#define STRIKES_TRIALS 3u
+#define QUARANTINE_FAILURES 5u
+#define QUARANTINE_TRIALS   3u
 /* Strikes that an agent's books keep: the trials that may be given back. */
-#define STRIKES_KEPT_MAX 64u
+#define FAILURE_STREAK_MAX 64u
 /* An agent that is aside rests so long before it gets a probe. */
-#define ASIDE_REST_MS ((int64_t)10 * 60 * MS_PER_S)
+#define QUARANTINE_REST_MS ((int64_t)10 * 60 * MS_PER_S)
 
 /* Further runs of a trial's point, see repeats/runs.h. */
 struct runs {
@@ -291,10 +291,10 @@ struct sweep {
     struct trial *best;                 /* of those that rank; NULL: none */
     struct improvements improved;       /* how it got there */
     VEC(struct trial *) leaders;        /* the best ones, see retention.c */
-    VEC(struct trial *) front; /* with several objectives: whom none of them beats … */
-    VEC(struct trial *) left;  /* … and who left it by the newest end */
-    struct run_noise noise;    /* of trials that ran several times */
-    struct knowledge *known;   /* in the newest space */
+    VEC(struct trial *) pareto; /* with several objectives: whom none of them beats … */
+    VEC(struct trial *) left;   /* … and who left it by the newest end */
+    struct run_noise noise;     /* of trials that ran several times */
+    struct knowledge *known;    /* in the newest space */
     struct stopping stopping;
     struct map_str names;     /* metric names reported so far, bounded */
     int64_t elapsed_ms;       /* time running, up to running_since */
@@ -309,10 +309,10 @@ struct sweep {
     struct knowledge *lent; /* what FX_SUGGEST reads since an edit made a new one */
     bool suggesting;        /* FX_SUGGEST is out, the history is frozen */
     bool exhausted;         /* the sampler has no more points */
-    double best_told;       /* value of the best trial that somebody was told of */
+    double best_notified;   /* value of the best trial that somebody was told of */
     uint32_t stops_sent;    /* bit for each stop_reason sent to all its attempts */
-    bool idle_gpus_told;    /* its trials leave a job's GPUs idle */
-    bool rest_told;         /* FX_SWEEP_ENDED was sent for this state */
+    bool idle_gpus_warned;  /* its trials leave a job's GPUs idle */
+    bool rest_notified;     /* FX_SWEEP_ENDED was sent for this state */
     size_t at;              /* index in engine.active while it is there */
     struct heap_node due_node, ends_node; /* standing.c: while it is active, in
                                              engine.due and engine.time_ends … */
@@ -350,12 +350,13 @@ struct agent {
     char *id;
     char *host;
     uint64_t boot;
-    struct list attempts;          /* live attempts given to it, also suspect ones */
-    VEC(struct strike) strikes;    /* its newest attempts, all failed; oldest first */
+    struct list attempts; /* live attempts given to it, also suspect ones */
+    VEC(struct failed_attempt)
+    failure_streak;                /* its newest attempts, all failed; oldest first */
     bool proven;                   /* its process has run something well */
-    bool aside;                    /* gets nothing that others can run */
-    char *aside_cause;             /* what told against it; NULL: nothing */
-    int64_t aside_ms;              /* wall clock: when its rest began */
+    bool quarantined;              /* gets nothing that others can run */
+    char *quarantine_cause;        /* what told against it; NULL: nothing */
+    int64_t quarantine_ms;         /* wall clock: when its rest began */
     bool drained;                  /* by a user: gets nothing more */
     uint32_t unprepared;           /* sweeps that have it in sweep.unprepared */
     struct list_node watched_node; /* in engine.watched */
@@ -383,11 +384,11 @@ struct agent {
 };
 
 /* How an active sweep stood when it was looked at last, see standing.c. */
-struct standing {
+struct sweep_snapshot {
     uint32_t occupying; /* as in its sweep … */
     uint32_t load;      /* … likewise */
     uint32_t needs;     /* index in engine.needs */
-    bool stirred;       /* something has changed since */
+    bool dirty;         /* something has changed since */
     bool works;         /* it has trials to give out, or may make some */
     bool blocked;       /* sched.c: it found no place in this round */
     bool odd;           /* its room is not that of others with the same needs */
@@ -444,7 +445,7 @@ struct engine {
     struct map_u64 peers; /* connection → struct agent */
     struct agent_index *index; /* the same agents by free capacity; owned */
     struct heap leases;
-    struct list watched; /* agents that are drained, aside or have STRIKES_OUT
+    struct list watched; /* agents that are drained, aside or have QUARANTINE_FAILURES
                             strikes */
     uint64_t ends;       /* attempts that ended */
     uint64_t next_run_key;
@@ -460,14 +461,14 @@ struct engine {
     bool disk_full;
     bool collecting;    /* see EV_COLLECTING */
     uint64_t collector; /* its peer; 0: none */
-    bool draining, drained_told;
+    bool draining, drained_notified;
     struct mono patience; /* sched.c: the first wait for a checkpoint's agent to end */
     bool waits;           /* … there is one */
     VEC(struct posted) posted;
     uint64_t last_ticket;
     /* standing.c: */
-    VEC(struct standing) standings; /* of active sweeps, in the same order */
-    VEC(uint32_t) stirred;          /* keys of sweeps to look at in this step */
+    VEC(struct sweep_snapshot) snapshots; /* of active sweeps, in the same order */
+    VEC(uint32_t) dirty;                  /* keys of sweeps to look at in this step */
     VEC(struct needs) needs;
     struct heap due;       /* sweeps to be looked at again, by the time on `now` … */
     struct heap time_ends; /* … and by the wall clock, when their time budget ends */

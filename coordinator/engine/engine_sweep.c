@@ -268,10 +268,10 @@ void engine_recall_sweep(struct engine *engine,
 
 static void tell_rest(struct sweep *sweep, struct effects *effects)
 {
-    if (sweep->rest_told) {
+    if (sweep->rest_notified) {
         return;
     }
-    sweep->rest_told = true;
+    sweep->rest_notified = true;
     engine_notify_rest(sweep, effects);
     struct effect effect = { .kind = FX_SWEEP_ENDED,
                              .after_commit = true,
@@ -379,8 +379,8 @@ reconcile_sweep(struct engine *engine, struct sweep *sweep, struct effects *effe
 void engine_reconcile_sweeps(struct engine *engine, struct effects *effects)
 {
     bool ended = false;
-    for (size_t i = 0; i < engine->stirred.len; i++) {
-        struct sweep *sweep = engine_sweep(engine, engine->stirred.ptr[i]);
+    for (size_t i = 0; i < engine->dirty.len; i++) {
+        struct sweep *sweep = engine_sweep(engine, engine->dirty.ptr[i]);
         reconcile_sweep(engine, sweep, effects);
         ended = ended || (sweep_state_is_final(sweep->state) && sweep->live == 0);
     }
@@ -411,7 +411,7 @@ void engine_check_failures(struct engine *engine,
         return;
     }
     /* Those that may be the fault of a machine wait until others have shown it. */
-    uint32_t doubted = failures_doubted(engine, sweep);
+    uint32_t doubted = failures_on_suspected_agents(engine, sweep);
     doubted = doubted < failed ? doubted : failed; /* some are from before a resume */
     if (fails_too_often(sweep, failed - doubted, ended - doubted)) {
         AUTO_FREE char *cause =

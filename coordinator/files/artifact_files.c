@@ -80,18 +80,19 @@ static uint64_t tidy_folder(const char *home,
     return bytes;
 }
 
-struct away_tidy {
+struct offloaded_tidy {
     const char *home;
     struct store_reader *reader;
 };
 
-static void tidy_away(void *ctx, const char *hex, const struct away *away)
+static void
+tidy_offloaded(void *ctx, const char *hex, const struct offloaded *offloaded)
 {
-    const struct away_tidy *tidy = ctx;
+    const struct offloaded_tidy *tidy = ctx;
     struct blob_hash hash;
-    UNUSED(away);
+    UNUSED(offloaded);
     if (blob_hash_parse(str_from(hex), &hash) && !is_wanted(tidy->reader, &hash)) {
-        away_release(tidy->home, hex);
+        offloaded_release(tidy->home, hex);
     }
 }
 
@@ -99,10 +100,10 @@ void artifact_files_release(const char *home, const struct blob_hash *hash)
 {
     AUTO_FREE char *dir = artifact_files_dir(home);
     AUTO_FREE char *path = blob_path(dir, hash);
-    AUTO_FD int lock = away_lock(home);
+    AUTO_FD int lock = offloaded_lock(home);
     IGNORE_ERR(home_remove_file(home, path, NULL), "it only takes space");
     if (lock >= 0) {
-        away_release(home, hash->hex);
+        offloaded_release(home, hash->hex);
     }
 }
 
@@ -110,7 +111,7 @@ bool artifact_files_have(const char *home, const struct blob_hash *hash)
 {
     AUTO_FREE char *dir = artifact_files_dir(home);
     return blob_size(dir, hash, NULL, NULL) == ERR_OK
-           || away_find(home, hash->hex, NULL);
+           || offloaded_find(home, hash->hex, NULL);
 }
 
 uint64_t artifact_files_tidy(const char *home,
@@ -119,10 +120,10 @@ uint64_t artifact_files_tidy(const char *home,
 {
     AUTO_FREE char *path = artifact_files_dir(home);
     uint64_t bytes = 0;
-    AUTO_FD int lock = reader != NULL ? away_lock(home) : -1;
+    AUTO_FD int lock = reader != NULL ? offloaded_lock(home) : -1;
     if (lock >= 0) {
-        struct away_tidy tidy = { .home = home, .reader = reader };
-        away_each(home, tidy_away, &tidy);
+        struct offloaded_tidy tidy = { .home = home, .reader = reader };
+        offloaded_each(home, tidy_offloaded, &tidy);
     }
     AUTO_DIR struct dir dir = dir_open(path);
     while (dir_next(&dir)) {

@@ -14,8 +14,8 @@
 #include "store/s3/uploader.h"
 
 /* Between two passes at least, and without a word from anybody. */
-#define AGAIN_MS 1000
-#define LOOK_MS  30000
+#define RETRY_MS 1000
+#define POLL_MS  30000
 /* After an error, doubled each time. */
 #define PAUSE_MS     1000
 #define PAUSE_MS_MAX 60000
@@ -25,8 +25,8 @@
 
 /* One share of the files. */
 struct share {
-    struct crew_job job;
-    struct movers *owner;
+    struct thread_pool_job job;
+    struct offloader *owner;
     uv_timer_t timer;
     struct mover mover;
     enum err_code code; /* of the last pass */
@@ -42,19 +42,19 @@ struct share {
     bool stall_seen;     /* the loop's copy */
 };
 
-struct movers {
-    struct movers_config config;
-    struct crew *crew;
+struct offloader {
+    struct offloader_config config;
+    struct thread_pool *thread_pool;
     struct share shares[MOVER_SHARES];
     atomic_bool stop;
-    struct movers_sums sums;
-    bool told;
+    struct offloader_stats sums;
+    bool reported;
     unsigned open; /* handles and crew */
     void (*closed)(void *ctx);
     void *closed_ctx;
 };
 
-static_assert(MOVER_SHARES <= CREW_MAX, "a thread for each");
+static_assert(MOVER_SHARES <= THREAD_POOL_MAX, "a thread for each");
 
 static void on_stalled(void *ctx, const char *message)
 {
@@ -75,7 +75,7 @@ static void on_moved(void *ctx, uint64_t bytes)
     atomic_store(&share->stalled, false);
 }
 
-static void on_run(struct crew_job *job)
+static void on_run(struct thread_pool_job *job)
 {
     struct share *share = container_of(job, struct share, job);
     const char *home = share->owner->config.home;
@@ -88,25 +88,25 @@ static void on_run(struct crew_job *job)
 }
 
 /* What all shares together say of the bucket. */
-static void tell(struct movers *movers, const char *why)
+static void tell(struct offloader *offloader, const char *why)
 {
-    struct movers_sums *sums = &movers->sums;
+    struct offloader_stats *sums = &offloader->sums;
     sums->waiting_files = 0;
     sums->waiting_bytes = 0;
     sums->failing = false;
     for (unsigned i = 0; i < MOVER_SHARES; i++) {
-        const struct share *share = &movers->shares[i];
+        const struct share *share = &offloader->shares[i];
         sums->failing = sums->failing || share->pause_ms > 0 || share->stall_seen;
         sums->waiting_files += share->known.files;
         sums->waiting_bytes += share->known.bytes;
     }
-    if (sums->failing != movers->told) {
-        movers->told = sums->failing;
+    if (sums->failing != offloader->reported) {
+        offloader->reported = sums->failing;
         if (!sums->failing) {
-            bucket_trouble_note(movers->config.home, NULL);
+            bucket_trouble_note(offloader->config.home, NULL);
         }
-        movers->config.trouble(movers->config.ctx, sums->failing ? why : NULL,
-                               sums->waiting_files, sums->waiting_bytes);
+        offloader->config.on_error(offloader->config.ctx, sums->failing ? why : NULL,
+                                   sums->waiting_files, sums->waiting_bytes);
     }
 }
 
@@ -120,16 +120,16 @@ static void on_watch(uv_timer_t *timer)
     tell(share->owner, share->stall_seen ? share->stall.msg : "");
 }
 
-static void on_done(struct crew_job *job);
+static void on_done(struct thread_pool_job *job);
 
 static void begin(struct share *share)
 {
-    if (crew_is_free(share->owner->crew, share->mover.share)) {
+    if (thread_pool_is_free(share->owner->thread_pool, share->mover.share)) {
         share->kicked = false;
         share->stall.code = ERR_OK;
         atomic_store(&share->stalled, false);
-        share->job = (struct crew_job){ .run = on_run, .done = on_done };
-        crew_give(share->owner->crew, share->mover.share, &share->job);
+        share->job = (struct thread_pool_job){ .run = on_run, .done = on_done };
+        thread_pool_submit(share->owner->thread_pool, share->mover.share, &share->job);
         uv_timer_start(&share->timer, on_watch, WATCH_MS, WATCH_MS);
     }
 }
@@ -139,61 +139,61 @@ static void on_timer(uv_timer_t *timer)
     begin(timer->data);
 }
 
-static void on_done(struct crew_job *job)
+static void on_done(struct thread_pool_job *job)
 {
     struct share *share = container_of(job, struct share, job);
-    struct movers *movers = share->owner;
-    uint64_t next_ms = LOOK_MS;
+    struct offloader *offloader = share->owner;
+    uint64_t next_ms = POLL_MS;
     share->known = share->waiting;
     share->stall_seen = false;
-    movers->sums.files += share->mover.files;
-    movers->sums.bytes += share->mover.bytes;
-    if (atomic_load(&movers->stop)) {
+    offloader->sums.files += share->mover.files;
+    offloader->sums.bytes += share->mover.bytes;
+    if (atomic_load(&offloader->stop)) {
         return;
     }
     if (share->code == ERR_OK) {
         share->pause_ms = 0;
-        next_ms = share->kicked ? AGAIN_MS : LOOK_MS;
+        next_ms = share->kicked ? RETRY_MS : POLL_MS;
     } else {
         share->pause_ms = share->pause_ms == 0 ? PAUSE_MS : 2 * share->pause_ms;
         share->pause_ms =
             share->pause_ms < PAUSE_MS_MAX ? share->pause_ms : PAUSE_MS_MAX;
-        next_ms = share->kicked && !share->mover.blocked ? AGAIN_MS : share->pause_ms;
+        next_ms = share->kicked && !share->mover.blocked ? RETRY_MS : share->pause_ms;
     }
-    if (share->code == ERR_OK && share->stall.code != ERR_OK && !movers->told) {
-        bucket_trouble_note(movers->config.home, NULL); /* over before it was seen */
+    if (share->code == ERR_OK && share->stall.code != ERR_OK && !offloader->reported) {
+        bucket_trouble_note(offloader->config.home, NULL); /* over before it was seen */
     }
-    tell(movers, share->err.msg);
+    tell(offloader, share->err.msg);
     uv_timer_start(&share->timer, on_timer, next_ms, 0);
 }
 
-void movers_kick(struct movers *movers)
+void offloader_kick(struct offloader *offloader)
 {
     for (unsigned i = 0; i < MOVER_SHARES; i++) {
-        struct share *share = &movers->shares[i];
-        bool waits =
-            !share->kicked && crew_is_free(movers->crew, i) && !share->mover.blocked;
+        struct share *share = &offloader->shares[i];
+        bool waits = !share->kicked && thread_pool_is_free(offloader->thread_pool, i)
+                     && !share->mover.blocked;
         share->kicked = true;
         if (waits) {
-            uv_timer_start(&share->timer, on_timer, AGAIN_MS, 0);
+            uv_timer_start(&share->timer, on_timer, RETRY_MS, 0);
         }
     }
 }
 
-struct movers *movers_create(const struct movers_config *config)
+struct offloader *offloader_create(const struct offloader_config *config)
 {
-    struct movers *movers = mem_alloc(sizeof *movers);
-    movers->config = *config;
-    movers->crew = crew_create(config->loop);
-    movers->open = 1;
-    atomic_init(&movers->stop, false);
+    struct offloader *offloader = mem_alloc(sizeof *offloader);
+    offloader->config = *config;
+    offloader->thread_pool = thread_pool_create(config->loop);
+    offloader->open = 1;
+    atomic_init(&offloader->stop, false);
     for (unsigned i = 0; i < MOVER_SHARES; i++) {
-        struct share *share = &movers->shares[i];
-        share->owner = movers;
+        struct share *share = &offloader->shares[i];
+        share->owner = offloader;
         share->mover = (struct mover){ .home = config->home,
                                        .folder = config->home_id,
                                        .share = i,
-                                       .stop = &movers->stop,
+                                       .stop = &offloader->stop,
                                        .moved = on_moved,
                                        .stalled = on_stalled,
                                        .ctx = share,
@@ -202,32 +202,32 @@ struct movers *movers_create(const struct movers_config *config)
         int rc = uv_timer_init(config->loop, &share->timer);
         ASSERT(rc == 0);
         share->timer.data = share;
-        movers->open++;
+        offloader->open++;
     }
     for (unsigned i = 0; i < MOVER_SHARES; i++) {
-        begin(&movers->shares[i]);
+        begin(&offloader->shares[i]);
     }
-    return movers;
+    return offloader;
 }
 
-struct movers_sums movers_sums(const struct movers *movers)
+struct offloader_stats offloader_stats(const struct offloader *offloader)
 {
-    return movers->sums;
+    return offloader->sums;
 }
 
 /* ---- closing ---- */
 
-static void part_closed(struct movers *movers)
+static void part_closed(struct offloader *offloader)
 {
-    if (--movers->open > 0) {
+    if (--offloader->open > 0) {
         return;
     }
-    void (*closed)(void *ctx) = movers->closed;
-    void *ctx = movers->closed_ctx;
+    void (*closed)(void *ctx) = offloader->closed;
+    void *ctx = offloader->closed_ctx;
     for (unsigned i = 0; i < MOVER_SHARES; i++) {
-        mover_fini(&movers->shares[i].mover);
+        mover_fini(&offloader->shares[i].mover);
     }
-    mem_free(movers);
+    mem_free(offloader);
     closed(ctx);
 }
 
@@ -237,18 +237,18 @@ static void on_timer_closed(uv_handle_t *handle)
     part_closed(share->owner);
 }
 
-static void on_crew_closed(void *ctx)
+static void on_threads_closed(void *ctx)
 {
     part_closed(ctx);
 }
 
-void movers_close(struct movers *movers, void (*closed)(void *ctx), void *ctx)
+void offloader_close(struct offloader *offloader, void (*closed)(void *ctx), void *ctx)
 {
-    atomic_store(&movers->stop, true);
-    movers->closed = closed;
-    movers->closed_ctx = ctx;
+    atomic_store(&offloader->stop, true);
+    offloader->closed = closed;
+    offloader->closed_ctx = ctx;
     for (unsigned i = 0; i < MOVER_SHARES; i++) {
-        uv_close((uv_handle_t *)&movers->shares[i].timer, on_timer_closed);
+        uv_close((uv_handle_t *)&offloader->shares[i].timer, on_timer_closed);
     }
-    crew_close(movers->crew, on_crew_closed, movers);
+    thread_pool_close(offloader->thread_pool, on_threads_closed, offloader);
 }

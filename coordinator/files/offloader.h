@@ -11,31 +11,31 @@
 #include "base/compiler.h"
 #include "base/err.h"
 
-struct movers;
+struct offloader;
 struct uv_loop_s;
 
-struct movers_config {
+struct offloader_config {
     struct uv_loop_s *loop; /* borrowed */
     const char *home;       /* borrowed */
     const char *home_id;    /* borrowed */
     /* The bucket does not take files (why: so many wait), once until it does again
      * (NULL). */
-    void (*trouble)(void *ctx, const char *why, uint64_t files, uint64_t bytes);
+    void (*on_error)(void *ctx, const char *why, uint64_t files, uint64_t bytes);
     void *ctx;
 };
 
-struct movers *movers_create(const struct movers_config *config) MUST_USE;
+struct offloader *offloader_create(const struct offloader_config *config) MUST_USE;
 /* Perhaps there is something new. */
-void movers_kick(struct movers *movers);
+void offloader_kick(struct offloader *offloader);
 
-struct movers_sums {
+struct offloader_stats {
     uint64_t files, bytes;                 /* moved so far */
     uint64_t waiting_files, waiting_bytes; /* for the bucket to take them again */
     bool failing;
 };
-struct movers_sums movers_sums(const struct movers *movers);
+struct offloader_stats offloader_stats(const struct offloader *offloader);
 
 /* Ends what is under way, which goes on with the next coordinator. */
-void movers_close(struct movers *movers, void (*closed)(void *ctx), void *ctx);
+void offloader_close(struct offloader *offloader, void (*closed)(void *ctx), void *ctx);
 
 #endif

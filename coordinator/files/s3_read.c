@@ -14,21 +14,21 @@
 #include "store/s3/bucket.h"
 #include "store/s3/home.h"
 
-struct far_reads {
-    struct crew *crew;
+struct s3_reads {
+    struct thread_pool *thread_pool;
     queries_done_fn done;
     void *ctx;
     struct list waiting;
-    struct bucket_source sources[CREW_MAX]; /* of each thread */
+    struct bucket_source sources[THREAD_POOL_MAX]; /* of each thread */
     atomic_bool stop;
     void (*closed)(void *ctx);
     void *closed_ctx;
 };
 
 struct piece_read {
-    struct crew_job job;
+    struct thread_pool_job job;
     struct list_node node;
-    struct far_reads *owner;
+    struct s3_reads *owner;
     uint64_t peer, id;
     struct artifact_piece piece;
     struct strbuf text;
@@ -37,10 +37,10 @@ struct piece_read {
 };
 
 /* Files go there while they are read, but never before a link says so. */
-enum err_code far_read(struct bucket_source *source,
-                       const struct artifact_piece *piece,
-                       struct strbuf *out,
-                       struct err *err)
+enum err_code s3_read(struct bucket_source *source,
+                      const struct artifact_piece *piece,
+                      struct strbuf *out,
+                      struct err *err)
 {
     const struct bucket_piece there = { .hash = piece->hash.hex,
                                         .offset = piece->offset,
@@ -55,20 +55,20 @@ static void read_destroy(struct piece_read *read)
     mem_free(read);
 }
 
-static void on_run(struct crew_job *job)
+static void on_run(struct thread_pool_job *job)
 {
     struct piece_read *read = container_of(job, struct piece_read, job);
-    struct far_reads *reads = read->owner;
+    struct s3_reads *reads = read->owner;
     read->code =
-        far_read(&reads->sources[job->thread], &read->piece, &read->text, &read->err);
+        s3_read(&reads->sources[job->thread], &read->piece, &read->text, &read->err);
 }
 
-static void start(struct far_reads *reads);
+static void start(struct s3_reads *reads);
 
-static void on_done(struct crew_job *job)
+static void on_done(struct thread_pool_job *job)
 {
     struct piece_read *read = container_of(job, struct piece_read, job);
-    struct far_reads *reads = read->owner;
+    struct s3_reads *reads = read->owner;
     if (!atomic_load(&reads->stop)) {
         if (read->code != ERR_OK) {
             strbuf_fini(&read->text);
@@ -83,41 +83,41 @@ static void on_done(struct crew_job *job)
     start(reads);
 }
 
-static void start(struct far_reads *reads)
+static void start(struct s3_reads *reads)
 {
-    for (unsigned i = 0; i < CREW_MAX && !list_is_empty(&reads->waiting); i++) {
-        if (crew_is_free(reads->crew, i)) {
+    for (unsigned i = 0; i < THREAD_POOL_MAX && !list_is_empty(&reads->waiting); i++) {
+        if (thread_pool_is_free(reads->thread_pool, i)) {
             struct piece_read *read =
                 container_of(list_pop_head(&reads->waiting), struct piece_read, node);
-            crew_give(reads->crew, i, &read->job);
+            thread_pool_submit(reads->thread_pool, i, &read->job);
         }
     }
 }
 
-struct far_reads *far_reads_create(struct uv_loop_s *loop,
-                                   const char *home,
-                                   queries_done_fn done,
-                                   void *ctx)
+struct s3_reads *s3_reads_create(struct uv_loop_s *loop,
+                                 const char *home,
+                                 queries_done_fn done,
+                                 void *ctx)
 {
-    struct far_reads *reads = mem_alloc(sizeof *reads);
-    reads->crew = crew_create(loop);
+    struct s3_reads *reads = mem_alloc(sizeof *reads);
+    reads->thread_pool = thread_pool_create(loop);
     reads->done = done;
     reads->ctx = ctx;
     list_init(&reads->waiting);
     atomic_init(&reads->stop, false);
-    for (unsigned i = 0; i < CREW_MAX; i++) {
+    for (unsigned i = 0; i < THREAD_POOL_MAX; i++) {
         reads->sources[i] =
             (struct bucket_source){ .home = home, .stop = &reads->stop };
     }
     return reads;
 }
 
-bool far_reads_add(struct far_reads *reads,
-                   uint64_t peer,
-                   uint64_t id,
-                   const struct artifact_piece *piece)
+bool s3_reads_add(struct s3_reads *reads,
+                  uint64_t peer,
+                  uint64_t id,
+                  const struct artifact_piece *piece)
 {
-    if (reads->waiting.len >= FAR_READS_WAITING_MAX || atomic_load(&reads->stop)) {
+    if (reads->waiting.len >= S3_READS_WAITING_MAX || atomic_load(&reads->stop)) {
         return false;
     }
     struct piece_read *read = mem_alloc(sizeof *read);
@@ -134,10 +134,10 @@ bool far_reads_add(struct far_reads *reads,
 
 static void on_closed(void *ctx)
 {
-    struct far_reads *reads = ctx;
+    struct s3_reads *reads = ctx;
     void (*closed)(void *ctx) = reads->closed;
     void *closed_ctx = reads->closed_ctx;
-    for (unsigned i = 0; i < CREW_MAX; i++) {
+    for (unsigned i = 0; i < THREAD_POOL_MAX; i++) {
         bucket_close(reads->sources[i].bucket);
     }
     mem_free(reads);
@@ -146,7 +146,7 @@ static void on_closed(void *ctx)
     }
 }
 
-void far_reads_close(struct far_reads *reads, void (*closed)(void *ctx), void *ctx)
+void s3_reads_close(struct s3_reads *reads, void (*closed)(void *ctx), void *ctx)
 {
     atomic_store(&reads->stop, true);
     while (!list_is_empty(&reads->waiting)) {
@@ -155,5 +155,5 @@ void far_reads_close(struct far_reads *reads, void (*closed)(void *ctx), void *c
     }
     reads->closed = closed;
     reads->closed_ctx = ctx;
-    crew_close(reads->crew, on_closed, reads);
+    thread_pool_close(reads->thread_pool, on_closed, reads);
 }

@@ -14,32 +14,32 @@
 
 struct artifact_piece;
 struct bucket_source;
-struct far_reads;
+struct s3_reads;
 struct uv_loop_s;
 
 /* Pieces that wait; more are refused. */
-#define FAR_READS_WAITING_MAX 4096
+#define S3_READS_WAITING_MAX 4096
 
 /* `done` is called as by queries.h, with the bytes. home is borrowed. */
-struct far_reads *far_reads_create(struct uv_loop_s *loop,
-                                   const char *home,
-                                   queries_done_fn done,
-                                   void *ctx) MUST_USE;
+struct s3_reads *s3_reads_create(struct uv_loop_s *loop,
+                                 const char *home,
+                                 queries_done_fn done,
+                                 void *ctx) MUST_USE;
 
 /* As artifact_read. False: too many wait, and done is not called. */
-bool far_reads_add(struct far_reads *reads,
-                   uint64_t peer,
-                   uint64_t id,
-                   const struct artifact_piece *piece) MUST_USE;
+bool s3_reads_add(struct s3_reads *reads,
+                  uint64_t peer,
+                  uint64_t id,
+                  const struct artifact_piece *piece) MUST_USE;
 
 /* As artifact_read, also of a file in the bucket, which may take long. Any thread. */
-enum err_code far_read(struct bucket_source *source,
-                       const struct artifact_piece *piece,
-                       struct strbuf *out,
-                       struct err *err) MUST_USE;
+enum err_code s3_read(struct bucket_source *source,
+                      const struct artifact_piece *piece,
+                      struct strbuf *out,
+                      struct err *err) MUST_USE;
 
 /* Drops what waits. Running ones end, without `done`; then it is freed, and closed (may
  * be NULL) is called from the loop. */
-void far_reads_close(struct far_reads *reads, void (*closed)(void *ctx), void *ctx);
+void s3_reads_close(struct s3_reads *reads, void (*closed)(void *ctx), void *ctx);
 
 #endif

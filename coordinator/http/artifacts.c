@@ -39,7 +39,7 @@
 
 struct transfer {
     uv_work_t work;
-    struct front *front;
+    struct http_thread *http;
     uint64_t id;
     char *run, *path; /* of the file */
     char *arrived;    /* where its bytes are; NULL: it has none */
@@ -58,7 +58,7 @@ static void transfer_release_quota(struct transfer *transfer, bool stored)
 {
     if (transfer->reserved) {
         transfer->reserved = false;
-        quota_release(&transfer->front->room.quota, &transfer->hash, transfer->size,
+        quota_release(&transfer->http->room.quota, &transfer->hash, transfer->size,
                       stored);
     }
 }
@@ -113,29 +113,32 @@ static struct track_op *op_of(enum endpoint_id endpoint, json_t *fields)
 }
 
 /* A file's entry is known: its hash is the answer. */
-static void send_file(
-    void *ctx, struct front *front, uint64_t id, enum err_code code, const char *text)
+static void send_file(void *ctx,
+                      struct http_thread *http,
+                      uint64_t id,
+                      enum err_code code,
+                      const char *text)
 {
     AUTO_FREE char *name = ctx;
     struct blob_hash hash;
-    if (front == NULL || code != ERR_OK || !blob_hash_parse(str_from(text), &hash)) {
-        if (front != NULL) {
-            front_answer_err(front, id, code != ERR_OK ? code : ERR_CORRUPT, text);
+    if (http == NULL || code != ERR_OK || !blob_hash_parse(str_from(text), &hash)) {
+        if (http != NULL) {
+            http_thread_answer_err(http, id, code != ERR_OK ? code : ERR_CORRUPT, text);
         }
         return;
     }
-    AUTO_FREE char *dir = artifact_files_dir(front->home);
+    AUTO_FREE char *dir = artifact_files_dir(http->home);
     AUTO_FREE char *path = blob_path(dir, &hash);
     AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
     struct stat status;
-    struct away away;
-    if (fd < 0 && away_find(front->home, hash.hex, &away)) {
-        far_file_answer(front, id, name, &hash, away.size);
+    struct offloaded offloaded;
+    if (fd < 0 && offloaded_find(http->home, hash.hex, &offloaded)) {
+        s3_download_answer(http, id, name, &hash, offloaded.size);
         return;
     }
     if (fd < 0 || fstat(fd, &status) != 0) {
-        front_answer_err(front, id, ERR_NOTFOUND,
-                         "the file's content has not been uploaded yet");
+        http_thread_answer_err(http, id, ERR_NOTFOUND,
+                               "the file's content has not been uploaded yet");
         return;
     }
     AUTO_FREE char *attachment = http_attachment(name);
@@ -148,29 +151,32 @@ static void send_file(
                                   .headers = &header,
                                   .headers_len = 1 };
     answer.fd = fsx_fd_take(&fd);
-    http_answer(front->server, id, &answer);
+    http_answer(http->server, id, &answer);
 }
 
-void artifacts_send(struct front *front,
+void artifacts_send(struct http_thread *http,
                     uint64_t id,
                     enum endpoint_id finds,
                     json_t *fields)
 {
     const char *path = json_string_value(json_object_get(fields, "path"));
     const char *slash = strrchr(path, '/');
-    front_then(front, id, send_file, mem_strdup(slash != NULL ? slash + 1 : path));
-    front_read(front, id, op_of(finds, fields));
+    http_thread_then(http, id, send_file, mem_strdup(slash != NULL ? slash + 1 : path));
+    http_thread_read(http, id, op_of(finds, fields));
 }
 
-static void send_list(
-    void *ctx, struct front *front, uint64_t id, enum err_code code, const char *text)
+static void send_list(void *ctx,
+                      struct http_thread *http,
+                      uint64_t id,
+                      enum err_code code,
+                      const char *text)
 {
     UNUSED(ctx);
-    if (front != NULL && code != ERR_OK) {
-        front_answer_err(front, id, code, text);
-    } else if (front != NULL) {
+    if (http != NULL && code != ERR_OK) {
+        http_thread_answer_err(http, id, code, text);
+    } else if (http != NULL) {
         AUTO_FREE char *body = artifact_list_names(text);
-        front_answer_text(front, id, 200, NULL, body);
+        http_thread_answer_text(http, id, 200, NULL, body);
     }
 }
 
@@ -179,14 +185,14 @@ static void send_list(
 static void
 transfer_next(struct transfer *transfer, uv_work_cb run, uv_after_work_cb after)
 {
-    int rc = uv_queue_work(&transfer->front->loop, &transfer->work, run, after);
+    int rc = uv_queue_work(&transfer->http->loop, &transfer->work, run, after);
     ASSERT(rc == 0);
 }
 
 static void place_run(uv_work_t *work)
 {
     struct transfer *transfer = container_of(work, struct transfer, work);
-    AUTO_FREE char *dir = artifact_files_dir(transfer->front->home);
+    AUTO_FREE char *dir = artifact_files_dir(transfer->http->home);
     AUTO_FREE char *path = blob_path(dir, &transfer->hash);
     AUTO_FREE char *folder = mem_strndup(path, (size_t)(strrchr(path, '/') - path));
     transfer->code = fsx_mkdirs(folder, 0700, &transfer->err);
@@ -202,27 +208,30 @@ static void place_run(uv_work_t *work)
 static void place_done(uv_work_t *work, int status)
 {
     struct transfer *transfer = container_of(work, struct transfer, work);
-    struct front *front = transfer->front;
+    struct http_thread *http = transfer->http;
     UNUSED(status);
     transfer_release_quota(transfer, transfer->code == ERR_OK);
-    if (!front->stopping && transfer->code == ERR_OK) {
-        front_answer_text(front, transfer->id, 200, NULL, "{}");
-    } else if (!front->stopping) {
-        front_answer_err(front, transfer->id, transfer->code, transfer->err.msg);
+    if (!http->stopping && transfer->code == ERR_OK) {
+        http_thread_answer_text(http, transfer->id, 200, NULL, "{}");
+    } else if (!http->stopping) {
+        http_thread_answer_err(http, transfer->id, transfer->code, transfer->err.msg);
     }
     transfer_destroy(transfer);
 }
 
-static void entry_done(
-    void *ctx, struct front *front, uint64_t id, enum err_code code, const char *text)
+static void entry_done(void *ctx,
+                       struct http_thread *http,
+                       uint64_t id,
+                       enum err_code code,
+                       const char *text)
 {
     struct transfer *transfer = ctx;
-    if (front != NULL && code == ERR_OK) {
+    if (http != NULL && code == ERR_OK) {
         transfer_next(transfer, place_run, place_done);
         return;
     }
-    if (front != NULL) {
-        front_answer_err(front, id, code, text);
+    if (http != NULL) {
+        http_thread_answer_err(http, id, code, text);
     }
     transfer_destroy(transfer);
 }
@@ -245,41 +254,41 @@ static void count_run(uv_work_t *work)
 {
     struct transfer *transfer = container_of(work, struct transfer, work);
     transfer->used_bytes =
-        artifact_files_tidy(transfer->front->home, NULL, &transfer->count.skip);
+        artifact_files_tidy(transfer->http->home, NULL, &transfer->count.skip);
     transfer->counted = true;
 }
 
-static bool has_bucket(const struct front *front)
+static bool has_bucket(const struct http_thread *http)
 {
-    AUTO_FREE char *address = away_address(front->home);
+    AUTO_FREE char *address = offloaded_address(http->home);
     return address != NULL;
 }
 
 /* Whether the file fits the quota; *again_out: the artifacts must be counted first. */
 static enum err_code take_room(struct transfer *transfer, bool *again_out)
 {
-    struct front *front = transfer->front;
+    struct http_thread *http = transfer->http;
     char quota[NUM_TEXT_SIZE];
-    if (front->room.quota_bytes == 0) {
+    if (http->room.quota_bytes == 0) {
         return ERR_OK;
     }
     struct mono now = clock_mono();
-    uint64_t used = front->room.quota.stored_bytes + front->room.quota.reserved_bytes
+    uint64_t used = http->room.quota.stored_bytes + http->room.quota.reserved_bytes
                     + transfer->size;
-    bool over = used > front->room.quota_bytes;
-    bool old = front->room.counted_at.ns == 0
-               || mono_diff_ms(now, front->room.counted_at) >= COUNT_AGAIN_MS;
+    bool over = used > http->room.quota_bytes;
+    bool old = http->room.counted_at.ns == 0
+               || mono_diff_ms(now, http->room.counted_at) >= COUNT_AGAIN_MS;
     *again_out = !transfer->counted && (over || old);
     if (*again_out) {
         return ERR_OK;
     }
     if (!over) {
         transfer->reserved = true;
-        quota_reserve(&front->room.quota, &transfer->hash, transfer->size);
+        quota_reserve(&http->room.quota, &transfer->hash, transfer->size);
         return ERR_OK;
     }
-    (void)num_format_size_bytes(front->room.quota_bytes, quota);
-    if (transfer->size <= front->room.quota_bytes && has_bucket(front)) {
+    (void)num_format_size_bytes(http->room.quota_bytes, quota);
+    if (transfer->size <= http->room.quota_bytes && has_bucket(http)) {
         return err_set(&transfer->err, ERR_AGAIN,
                        "the artifact quota of %s is used up by files waiting for "
                        "upload to the bucket; try again later",
@@ -293,24 +302,25 @@ static enum err_code take_room(struct transfer *transfer, bool *again_out)
 static void hash_done(uv_work_t *work, int status)
 {
     struct transfer *transfer = container_of(work, struct transfer, work);
-    struct front *front = transfer->front;
+    struct http_thread *http = transfer->http;
     bool again = false;
     UNUSED(status);
     if (transfer->counted) {
-        quota_count_end(&front->room.quota, &transfer->count, transfer->used_bytes);
-        front->room.counted_at = clock_mono();
+        quota_count_end(&http->room.quota, &transfer->count, transfer->used_bytes);
+        http->room.counted_at = clock_mono();
     }
-    if (!front->stopping && transfer->code == ERR_OK) {
+    if (!http->stopping && transfer->code == ERR_OK) {
         transfer->code = take_room(transfer, &again);
     }
     if (again) {
-        quota_count_begin(&front->room.quota, &transfer->count);
+        quota_count_begin(&http->room.quota, &transfer->count);
         transfer_next(transfer, count_run, hash_done);
         return;
     }
-    if (front->stopping || transfer->code != ERR_OK) {
-        if (!front->stopping) {
-            front_answer_err(front, transfer->id, transfer->code, transfer->err.msg);
+    if (http->stopping || transfer->code != ERR_OK) {
+        if (!http->stopping) {
+            http_thread_answer_err(http, transfer->id, transfer->code,
+                                   transfer->err.msg);
         }
         transfer_destroy(transfer);
         return;
@@ -320,18 +330,18 @@ static void hash_done(uv_work_t *work, int status)
     json_put_str(fields, "path", transfer->path);
     json_put_str(fields, "hash", transfer->hash.hex);
     json_put_i64(fields, "size", (int64_t)transfer->size);
-    front_then(front, transfer->id, entry_done, transfer);
-    front_write(front, transfer->id, op_of(EP_ARTIFACT_KEEP, fields));
+    http_thread_then(http, transfer->id, entry_done, transfer);
+    http_thread_write(http, transfer->id, op_of(EP_ARTIFACT_KEEP, fields));
 }
 
-void artifacts_receive(struct front *front,
+void artifacts_receive(struct http_thread *http,
                        struct http_request *request,
                        const json_t *fields)
 {
     const char *arrived = NULL;
     int fd = http_request_file(request, &arrived);
     struct transfer *transfer = mem_alloc(sizeof *transfer);
-    transfer->front = front;
+    transfer->http = http;
     transfer->id = http_request_id(request);
     transfer->run = mem_strdup(json_string_value(json_object_get(fields, "run_id")));
     transfer->path = mem_strdup(json_string_value(json_object_get(fields, "path")));
@@ -339,14 +349,14 @@ void artifacts_receive(struct front *front,
     /* Its own: the request may end before the pool does. */
     transfer->fd = fd >= 0 ? fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1;
     if (fd >= 0 && transfer->fd < 0) {
-        front_answer_err(front, transfer->id, ERR_AGAIN, "too many open files");
+        http_thread_answer_err(http, transfer->id, ERR_AGAIN, "too many open files");
         transfer_destroy(transfer);
         return;
     }
     transfer_next(transfer, hash_run, hash_done);
 }
 
-void artifacts_begin(struct front *front,
+void artifacts_begin(struct http_thread *http,
                      struct http_request *request,
                      struct http_body_plan *plan)
 {
@@ -360,60 +370,60 @@ void artifacts_begin(struct front *front,
     if (said != NULL) {
         IGNORE_ERR(num_parse_u64(str_from(said), &bytes), "the library has read it");
     }
-    enum err_code code = artifact_files_fit(front->home, bytes, &err);
+    enum err_code code = artifact_files_fit(http->home, bytes, &err);
     if (code != ERR_OK) {
-        front_answer_err(front, http_request_id(request), code, err.msg);
+        http_thread_answer_err(http, http_request_id(request), code, err.msg);
         return;
     }
     *plan = (struct http_body_plan){ .kind = HTTP_BODY_FILE,
                                      .bytes_max = bytes,
-                                     .dir = front->incoming };
+                                     .dir = http->incoming };
 }
 
 /* ---- the requests ---- */
 
 static void
-handle_place(struct front *front, struct http_request *request, const char *place)
+handle_place(struct http_thread *http, struct http_request *request, const char *place)
 {
     AUTO_JSON json_t *fields = fields_of(place);
     uint64_t id = http_request_id(request);
     const char *method = http_request_method(request);
     if (strcmp(method, "GET") == 0) {
-        artifacts_send(front, id, EP_ARTIFACT_FIND, fields);
+        artifacts_send(http, id, EP_ARTIFACT_FIND, fields);
     } else if (strcmp(method, "PUT") == 0) {
-        artifacts_receive(front, request, fields);
+        artifacts_receive(http, request, fields);
     } else if (strcmp(method, "DELETE") == 0) {
-        front_write(front, id, op_of(EP_ARTIFACT_DROP, fields));
+        http_thread_write(http, id, op_of(EP_ARTIFACT_DROP, fields));
     } else {
-        front_answer_text(front, id, 405, "text/plain", "Method Not Allowed\n");
+        http_thread_answer_text(http, id, 405, "text/plain", "Method Not Allowed\n");
     }
 }
 
-static void handle_list(struct front *front, struct http_request *request)
+static void handle_list(struct http_thread *http, struct http_request *request)
 {
     struct err err = { 0 };
     AUTO_JSON json_t *args = NULL;
     uint64_t id = http_request_id(request);
     enum err_code code = http_args(request, &args, &err);
     if (code != ERR_OK) {
-        front_answer_err(front, id, code, err.msg);
+        http_thread_answer_err(http, id, code, err.msg);
         return;
     }
     const char *place = json_string_value(json_object_get(args, "path"));
     AUTO_JSON json_t *fields = fields_of(place != NULL ? place : "");
-    front_then(front, id, send_list, NULL);
-    front_read(front, id, op_of(EP_ARTIFACT_LIST, fields));
+    http_thread_then(http, id, send_list, NULL);
+    http_thread_read(http, id, op_of(EP_ARTIFACT_LIST, fields));
 }
 
-void artifacts_handle(struct front *front, struct http_request *request)
+void artifacts_handle(struct http_thread *http, struct http_request *request)
 {
     const char *rest = artifact_path_rest(http_request_path(request));
     if (strcmp(rest, "artifacts") == 0) {
-        handle_list(front, request);
+        handle_list(http, request);
     } else if (str_starts(str_from(rest), STR_LIT("artifacts/"))) {
-        handle_place(front, request, rest + strlen("artifacts/"));
+        handle_place(http, request, rest + strlen("artifacts/"));
     } else {
-        front_answer_err(front, http_request_id(request), ERR_UNSUPPORTED,
-                         MLFLOW_NO_MULTIPART);
+        http_thread_answer_err(http, http_request_id(request), ERR_UNSUPPORTED,
+                               MLFLOW_NO_MULTIPART);
     }
 }

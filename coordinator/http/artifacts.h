@@ -15,7 +15,7 @@
 #include "core/tracking/endpoint.h"
 #include "http/server.h"
 
-struct front;
+struct http_thread;
 
 /* The folder where bodies arrive, made anew; mem_free. */
 char *artifacts_incoming(const char *home) MUST_USE;
@@ -23,20 +23,20 @@ char *artifacts_incoming(const char *home) MUST_USE;
 /* Whether the request is about the bytes or names of files. */
 bool artifacts_is_asked(const struct http_request *request);
 /* Where the body of such a request goes; answers at once if it has no room. */
-void artifacts_begin(struct front *front,
+void artifacts_begin(struct http_thread *http,
                      struct http_request *request,
                      struct http_body_plan *plan);
 /* Answers with the bytes of the file that the endpoint finds by these fields; `path` is
  * one of them. */
-void artifacts_send(struct front *front,
+void artifacts_send(struct http_thread *http,
                     uint64_t id,
                     enum endpoint_id finds,
                     json_t *fields);
 /* Keeps the request's body as the file {run_id, path}, then answers. */
-void artifacts_receive(struct front *front,
+void artifacts_receive(struct http_thread *http,
                        struct http_request *request,
                        const json_t *fields);
 /* Answers it, now or later. */
-void artifacts_handle(struct front *front, struct http_request *request);
+void artifacts_handle(struct http_thread *http, struct http_request *request);
 
 #endif

@@ -21,24 +21,24 @@
  * a second. */
 #define LOG_AGAIN_MS 60000
 
-static void log_refusal(struct front *front,
+static void log_refusal(struct http_thread *http,
                         const struct http_request *request,
                         enum access_verdict verdict)
 {
     char path[128];
     struct mono now = clock_mono();
-    struct mono last = front->refused[verdict].logged_at;
+    struct mono last = http->refused[verdict].logged_at;
     if (last.ns != 0 && mono_diff_ms(now, last) < LOG_AGAIN_MS) {
-        front->refused[verdict].unsaid++;
+        http->refused[verdict].unsaid++;
         return;
     }
-    COORDINATOR_LOG(front->coordinator, LOG_LEVEL_WARN, "http_refused",
+    COORDINATOR_LOG(http->coordinator, LOG_LEVEL_WARN, "http_refused",
                     "reason=%s method=%s path=%s more_since_last=%" PRIu64,
                     access_name(verdict), http_request_method(request),
                     log_quote(str_from(http_request_path(request)), path, sizeof path),
-                    front->refused[verdict].unsaid);
-    front->refused[verdict].logged_at = now;
-    front->refused[verdict].unsaid = 0;
+                    http->refused[verdict].unsaid);
+    http->refused[verdict].logged_at = now;
+    http->refused[verdict].unsaid = 0;
 }
 
 static bool is_owner(struct http_request *request)
@@ -48,7 +48,7 @@ static bool is_owner(struct http_request *request)
 }
 
 static bool
-admit_owner(struct front *front, struct http_request *request, bool takes_file)
+admit_owner(struct http_thread *http, struct http_request *request, bool takes_file)
 {
     struct access_head head = {
         .method = http_request_method(request),
@@ -65,21 +65,21 @@ admit_owner(struct front *front, struct http_request *request, bool takes_file)
     if (verdict == ACCESS_GIVEN) {
         return true;
     }
-    log_refusal(front, request, verdict);
-    front_answer_err(front, http_request_id(request),
-                     verdict == ACCESS_NOT_JSON ? ERR_INVALID : ERR_DENIED,
-                     access_reason(verdict));
+    log_refusal(http, request, verdict);
+    http_thread_answer_err(http, http_request_id(request),
+                           verdict == ACCESS_NOT_JSON ? ERR_INVALID : ERR_DENIED,
+                           access_reason(verdict));
     return false;
 }
 
 static bool
-admit_token(struct front *front, struct http_request *request, const char *token)
+admit_token(struct http_thread *http, struct http_request *request, const char *token)
 {
     static const struct http_header ask = { "WWW-Authenticate", "Bearer" };
     static const char text[] =
         "{\"error_code\": \"UNAUTHENTICATED\", \"message\": \"the server requires "
         "authentication: send its token\"}";
-    if ((token != NULL && http_token_eq(front->token, token))
+    if ((token != NULL && http_token_eq(http->token, token))
         || strcmp(http_request_path(request), "/health") == 0
         || page_is_asked(request)) {
         return true;
@@ -89,15 +89,15 @@ admit_token(struct front *front, struct http_request *request, const char *token
                                   .body_len = sizeof text - 1,
                                   .headers = &ask,
                                   .headers_len = 1 };
-    http_answer(front->server, http_request_id(request), &answer);
+    http_answer(http->server, http_request_id(request), &answer);
     return false;
 }
 
-bool admit(struct front *front, struct http_request *request, bool takes_file)
+bool auth_check(struct http_thread *http, struct http_request *request, bool takes_file)
 {
-    if (front->token == NULL) {
-        return admit_owner(front, request, takes_file);
+    if (http->token == NULL) {
+        return admit_owner(http, request, takes_file);
     }
     AUTO_FREE char *token = http_token(request);
-    return admit_token(front, request, token);
+    return admit_token(http, request, token);
 }

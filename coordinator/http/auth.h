@@ -6,11 +6,13 @@
 
 #include <stdbool.h>
 
-struct front;
+struct http_thread;
 struct http_request;
 
 /* Looks at a request's head. False: it was answered with the reason. `takes_file`: its
  * body is a file of any type. */
-bool admit(struct front *front, struct http_request *request, bool takes_file);
+bool auth_check(struct http_thread *http,
+                struct http_request *request,
+                bool takes_file);
 
 #endif

@@ -23,7 +23,7 @@ struct listener {
 };
 
 struct events {
-    struct front *front;
+    struct http_thread *http;
     VEC(struct listener) listeners;
     atomic_size_t listeners_len; /* for events_notify */
     uv_async_t committed;
@@ -50,7 +50,7 @@ static void look_run(uv_work_t *work)
     struct events *events = container_of(work, struct events, work);
     AUTO_JSON json_t *args = json_object();
     if (events->reader == NULL
-        && store_reader_open(events->front->home, &events->reader, NULL) != ERR_OK) {
+        && store_reader_open(events->http->home, &events->reader, NULL) != ERR_OK) {
         return;
     }
     if (events->after >= 0) {
@@ -78,13 +78,13 @@ static bool tell(struct events *events, struct listener *listener, const json_t 
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(HTTP_STREAM_BYTES_MAX);
     strbuf_addf(&text, "id: %lld\nevent: %s\ndata: %s\n\n", (long long)id,
                 json_string_value(json_object_get(event, "kind")), data);
-    return http_stream_write(events->front->server, listener->id, strbuf_str(&text));
+    return http_stream_write(events->http->server, listener->id, strbuf_str(&text));
 }
 
 /* From now on nothing is missed. */
 static void greet(struct events *events, uint64_t id)
 {
-    IGNORE_ERR(!http_stream_write(events->front->server, id, STR_LIT(":\n\n")),
+    IGNORE_ERR(!http_stream_write(events->http->server, id, STR_LIT(":\n\n")),
                "a client that has left is found out later");
 }
 
@@ -120,12 +120,12 @@ static void look_done(uv_work_t *work, int status)
     struct events *events = container_of(work, struct events, work);
     UNUSED(status);
     events->looking = false;
-    if (events->found != NULL && !events->front->stopping) {
+    if (events->found != NULL && !events->http->stopping) {
         tell_all(events);
     }
     json_decref(events->found);
     events->found = NULL;
-    if (events->again && !events->front->stopping) {
+    if (events->again && !events->http->stopping) {
         look(events);
     }
 }
@@ -147,7 +147,7 @@ static void look(struct events *events)
         events->after = after < events->after ? after : events->after;
     }
     events->looking = true;
-    int rc = uv_queue_work(&events->front->loop, &events->work, look_run, look_done);
+    int rc = uv_queue_work(&events->http->loop, &events->work, look_run, look_done);
     ASSERT(rc == 0);
 }
 
@@ -169,7 +169,7 @@ static void on_alive(uv_timer_t *timer)
 {
     struct events *events = timer->data;
     for (size_t i = events->listeners.len; i > 0; i--) {
-        if (!http_stream_write(events->front->server, events->listeners.ptr[i - 1].id,
+        if (!http_stream_write(events->http->server, events->listeners.ptr[i - 1].id,
                                STR_LIT(":\n\n"))) {
             listener_drop(events, i - 1);
         }
@@ -179,7 +179,7 @@ static void on_alive(uv_timer_t *timer)
 void events_listen(struct events *events, uint64_t id, int64_t after, const char *sweep)
 {
     struct listener listener = { .id = id, .after = after, .sweep = mem_strdup(sweep) };
-    if (!http_stream_begin(events->front->server, id, "text/event-stream")) {
+    if (!http_stream_begin(events->http->server, id, "text/event-stream")) {
         mem_free(listener.sweep);
         return;
     }
@@ -193,14 +193,14 @@ void events_listen(struct events *events, uint64_t id, int64_t after, const char
 
 /* ---- life ---- */
 
-struct events *events_create(struct front *front)
+struct events *events_create(struct http_thread *http)
 {
     struct events *events = mem_alloc(sizeof *events);
-    events->front = front;
-    int rc = uv_async_init(&front->loop, &events->committed, on_committed);
+    events->http = http;
+    int rc = uv_async_init(&http->loop, &events->committed, on_committed);
     ASSERT(rc == 0);
     events->committed.data = events;
-    rc = uv_timer_init(&front->loop, &events->alive);
+    rc = uv_timer_init(&http->loop, &events->alive);
     ASSERT(rc == 0);
     events->alive.data = events;
     rc = uv_timer_start(&events->alive, on_alive, ALIVE_MS, ALIVE_MS);

@@ -8,9 +8,9 @@
 #include <stdint.h>
 
 struct events;
-struct front;
+struct http_thread;
 
-struct events *events_create(struct front *front);
+struct events *events_create(struct http_thread *http);
 
 /* Makes request `id` a stream of events behind `after` (-1: from now on), all or those
  * of one sweep by its name (copied; NULL: all). */

@@ -93,17 +93,18 @@ static const char *missing_of(const struct http_request *request, const json_t *
                : NULL;
 }
 
-static void take(struct front *front, struct http_request *request, const json_t *args)
+static void
+take(struct http_thread *http, struct http_request *request, const json_t *args)
 {
     const char *missing = missing_of(request, args);
     if (missing != NULL) {
-        front_answer_err(front, http_request_id(request), ERR_INVALID, missing);
+        http_thread_answer_err(http, http_request_id(request), ERR_INVALID, missing);
     } else {
-        artifacts_receive(front, request, args);
+        artifacts_receive(http, request, args);
     }
 }
 
-void file_links_handle(struct front *front, struct http_request *request)
+void file_links_handle(struct http_thread *http, struct http_request *request)
 {
     struct err err = { 0 };
     AUTO_JSON json_t *args = json_object();
@@ -116,13 +117,13 @@ void file_links_handle(struct front *front, struct http_request *request)
         }
     }
     if (link->finds == EP_ARTIFACT_KEEP) {
-        take(front, request, args);
+        take(http, request, args);
         return;
     }
     enum err_code code = endpoint_check(link->finds, args, &err);
     if (code != ERR_OK) {
-        front_answer_err(front, http_request_id(request), code, err.msg);
+        http_thread_answer_err(http, http_request_id(request), code, err.msg);
     } else {
-        artifacts_send(front, http_request_id(request), link->finds, args);
+        artifacts_send(http, http_request_id(request), link->finds, args);
     }
 }

@@ -14,12 +14,12 @@
 
 #include "http/server.h"
 
-struct front;
+struct http_thread;
 
 bool file_links_is_asked(const struct http_request *request);
 /* Whether the request brings a file as its body. */
 bool file_links_brings(const struct http_request *request);
 /* Answers it, now or later. */
-void file_links_handle(struct front *front, struct http_request *request);
+void file_links_handle(struct http_thread *http, struct http_request *request);
 
 #endif

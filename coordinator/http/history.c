@@ -17,7 +17,7 @@
 
 /* Lives until its request is over and no page is being read. */
 struct history {
-    struct front *front;
+    struct http_thread *http;
     uint64_t id;
     json_t *request;
     bool begun;   /* the answer has */
@@ -38,8 +38,11 @@ static void history_destroy(struct history *history)
     mem_free(history);
 }
 
-static void on_page(
-    void *ctx, struct front *front, uint64_t id, enum err_code code, const char *text);
+static void on_page(void *ctx,
+                    struct http_thread *http,
+                    uint64_t id,
+                    enum err_code code,
+                    const char *text);
 
 static void read_page(struct history *history)
 {
@@ -47,8 +50,8 @@ static void read_page(struct history *history)
     op->endpoint = EP_METRIC_HISTORY;
     op->request = json_copy(history->request);
     history->reading = true;
-    front_then(history->front, history->id, on_page, history);
-    front_read(history->front, history->id, op);
+    http_thread_then(history->http, history->id, on_page, history);
+    http_thread_read(history->http, history->id, op);
 }
 
 static void on_wanted(void *ctx, uint64_t id)
@@ -97,18 +100,18 @@ static bool begin(struct history *history)
                                   .ctx = history };
     const struct http_answer head = { .type = "application/json" };
     history->begun =
-        http_stream_from(history->front->server, history->id, &head, &source);
+        http_stream_from(history->http->server, history->id, &head, &source);
     if (!history->begun) {
         history_destroy(history);
         return false;
     }
-    return http_stream_write(history->front->server, history->id,
+    return http_stream_write(history->http->server, history->id,
                              STR_LIT("{\"metrics\": ["));
 }
 
 static void pass_on(struct history *history, struct page page)
 {
-    struct http_server *server = history->front->server;
+    struct http_server *server = history->http->server;
     uint64_t id =
         history->id; /* the stream may end with a write, and the history too */
     bool first = !history->begun;
@@ -131,35 +134,37 @@ static void pass_on(struct history *history, struct page page)
     }
 }
 
-static void on_page(
-    void *ctx, struct front *front, uint64_t id, enum err_code code, const char *text)
+static void on_page(void *ctx,
+                    struct http_thread *http,
+                    uint64_t id,
+                    enum err_code code,
+                    const char *text)
 {
     struct history *history = ctx;
     history->reading = false;
-    if (front == NULL || history->over) {
+    if (http == NULL || history->over) {
         history_destroy(history);
         return;
     }
     struct page page = page_of(text);
     if (history->begun && code != ERR_OK) {
-        http_stream_break(front->server, id);
+        http_stream_break(http->server, id);
     } else if (history->begun || (code == ERR_OK && page.token.len > 0)) {
         pass_on(history, page);
     } else if (code == ERR_OK) {
-        front_answer_text(front, id, 200, NULL, text);
+        http_thread_answer_text(http, id, 200, NULL, text);
         history_destroy(history);
     } else {
-        front_answer_err(front, id, code, text);
+        http_thread_answer_err(http, id, code, text);
         history_destroy(history);
     }
 }
 
-void history_answer(struct front *front, uint64_t id, struct track_op *op)
+void history_answer(struct http_thread *http, uint64_t id, struct track_op *op)
 {
     struct history *history = mem_alloc(sizeof *history);
-    *history = (struct history){ .front = front,
-                                 .id = id,
-                                 .request = json_incref(op->request) };
+    *history =
+        (struct history){ .http = http, .id = id, .request = json_incref(op->request) };
     json_put_i64(history->request, "max_results", PAGE_POINTS);
     track_op_destroy(op);
     read_page(history);

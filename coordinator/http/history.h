@@ -8,12 +8,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct front;
+struct http_thread;
 struct track_op;
 
 /* Whether the request is of that kind. */
 bool history_is_whole(const struct track_op *op);
 /* Answers it; takes op. */
-void history_answer(struct front *front, uint64_t id, struct track_op *op);
+void history_answer(struct http_thread *http, uint64_t id, struct track_op *op);
 
 #endif

@@ -38,72 +38,78 @@ struct errand {
 
 /* ---- answers ---- */
 
-void front_answer_text(struct front *front,
-                       uint64_t id,
-                       unsigned status,
-                       const char *type,
-                       const char *text)
+void http_thread_answer_text(struct http_thread *http,
+                             uint64_t id,
+                             unsigned status,
+                             const char *type,
+                             const char *text)
 {
     struct http_answer answer = { .status = status,
                                   .type = type,
                                   .body = mem_strdup(text),
                                   .body_len = strlen(text) };
-    http_answer(front->server, id, &answer);
+    http_answer(http->server, id, &answer);
 }
 
-void front_answer_err(struct front *front,
-                      uint64_t id,
-                      enum err_code code,
-                      const char *text)
+void http_thread_answer_err(struct http_thread *http,
+                            uint64_t id,
+                            enum err_code code,
+                            const char *text)
 {
     AUTO_STRBUF struct strbuf body = STRBUF_INIT(JSON_BYTES_MAX);
     strbuf_addf(&body, "{\"error_code\": \"%s\", \"message\": ", err_mlflow_code(code));
     json_emit_str(str_from(text), &body);
     strbuf_addc(&body, '}');
-    front_answer_text(front, id, (unsigned)err_http_status(code), NULL,
-                      strbuf_cstr(&body));
+    http_thread_answer_text(http, id, (unsigned)err_http_status(code), NULL,
+                            strbuf_cstr(&body));
 }
 
 /* Who hears of the outcome of a request instead of its client. */
 struct then {
-    front_then_fn fn;
+    http_thread_then_fn fn;
     void *ctx;
 };
 
-void front_then(struct front *front, uint64_t id, front_then_fn fn, void *ctx)
+void http_thread_then(struct http_thread *http,
+                      uint64_t id,
+                      http_thread_then_fn fn,
+                      void *ctx)
 {
     struct then *then = mem_alloc(sizeof *then);
     *then = (struct then){ .fn = fn, .ctx = ctx };
-    map_u64_set(&front->thens, id, then);
+    map_u64_set(&http->thens, id, then);
 }
 
-static void forget_thens(struct front *front)
+static void forget_thens(struct http_thread *http)
 {
     size_t at = 0;
     uint64_t id = 0;
     void *item = NULL;
-    while (map_u64_next(&front->thens, &at, &id, &item)) {
+    while (map_u64_next(&http->thens, &at, &id, &item)) {
         const struct then *then = item;
         then->fn(then->ctx, NULL, id, ERR_CLOSED, "");
         mem_free(item);
     }
-    map_u64_fini(&front->thens);
+    map_u64_fini(&http->thens);
 }
 
 /* What a request came to: to whoever waits for that, else to its client. */
-static void answer_outcome(
-    struct front *front, uint64_t id, enum err_code code, char *text_taken, size_t len)
+static void answer_outcome(struct http_thread *http,
+                           uint64_t id,
+                           enum err_code code,
+                           char *text_taken,
+                           size_t len)
 {
-    struct then *then = map_u64_del(&front->thens, id);
+    struct then *then = map_u64_del(&http->thens, id);
     if (then == NULL && code == ERR_OK) {
         struct http_answer answer = { .body = text_taken, .body_len = len };
-        http_answer(front->server, id, &answer);
+        http_answer(http->server, id, &answer);
         return;
     }
     if (then == NULL) {
-        front_answer_err(front, id, code, text_taken);
+        http_thread_answer_err(http, id, code, text_taken);
     } else {
-        then->fn(then->ctx, front, id, code, text_taken);
+        then->fn(then->ctx, http, id, code, text_taken);
         mem_free(then);
     }
     mem_free(text_taken);
@@ -121,10 +127,10 @@ static void errand_destroy(struct errand *errand)
 }
 
 /* On the coordinator's loop: brings it back. */
-static void errand_return(struct front *front, struct errand *errand)
+static void errand_return(struct http_thread *http, struct errand *errand)
 {
-    if (mpsc_try_push(front->answers, errand) == ERR_OK) {
-        uv_async_send(&front->answered);
+    if (mpsc_try_push(http->answers, errand) == ERR_OK) {
+        uv_async_send(&http->answered);
     } else {
         errand_destroy(errand); /* the front has stopped: nobody waits any more */
     }
@@ -149,60 +155,62 @@ static void on_verb(void *ctx, uint64_t id, enum err_code code, char *text, size
 /* On the coordinator's loop. */
 static void on_errands(uv_async_t *async)
 {
-    struct front *front = async->data;
+    struct http_thread *http = async->data;
     void *item = NULL;
-    while (mpsc_try_pop_all(front->errands, &item, 1) == 1) {
+    while (mpsc_try_pop_all(http->errands, &item, 1) == 1) {
         struct errand *errand = item;
         if (errand->op != NULL) {
             struct track_op *op = mem_take(&errand->op);
-            tracking_add(front->coordinator, op, on_tracked, front, errand->id);
+            tracking_add(http->coordinator, op, on_tracked, http, errand->id);
         } else {
-            call_ask(front->coordinator, front->peer, errand->id,
-                     mem_take(&errand->verb), mem_take(&errand->args));
+            call_ask(http->coordinator, http->peer, errand->id, mem_take(&errand->verb),
+                     mem_take(&errand->args));
         }
         errand_destroy(errand);
     }
 }
 
-static void errand_send(struct front *front, struct errand *errand)
+static void errand_send(struct http_thread *http, struct errand *errand)
 {
     uint64_t id = errand->id;
-    if (mpsc_try_push(front->errands, errand) == ERR_OK) {
-        uv_async_send(&front->asked);
+    if (mpsc_try_push(http->errands, errand) == ERR_OK) {
+        uv_async_send(&http->asked);
         return;
     }
     errand_destroy(errand);
-    answer_outcome(front, id, ERR_AGAIN, mem_strdup("too many requests are waiting"),
-                   0);
+    answer_outcome(http, id, ERR_AGAIN, mem_strdup("too many requests are waiting"), 0);
 }
 
-void front_write(struct front *front, uint64_t id, struct track_op *op)
+void http_thread_write(struct http_thread *http, uint64_t id, struct track_op *op)
 {
     struct errand *errand = mem_alloc(sizeof *errand);
     *errand = (struct errand){ .id = id, .op = op };
-    errand_send(front, errand);
+    errand_send(http, errand);
 }
 
-void front_ask(struct front *front, uint64_t id, const char *verb, const json_t *args)
+void http_thread_ask(struct http_thread *http,
+                     uint64_t id,
+                     const char *verb,
+                     const json_t *args)
 {
     struct errand *errand = mem_alloc(sizeof *errand);
     *errand = (struct errand){ .id = id,
                                .verb = mem_strdup(verb),
                                .args = json_dump_line(args) };
-    errand_send(front, errand);
+    errand_send(http, errand);
 }
 
-void front_ask_gauges(struct front *front, uint64_t id)
+void http_thread_ask_gauges(struct http_thread *http, uint64_t id)
 {
     struct errand *errand = mem_alloc(sizeof *errand);
     *errand = (struct errand){ .id = id | GAUGES_BIT,
                                .verb = mem_strdup("gauges"),
                                .args = mem_strdup("{}") };
-    errand_send(front, errand);
+    errand_send(http, errand);
 }
 
 /* {"agents": 3} as "winnow_agents 3". */
-static void answer_gauges(struct front *front, uint64_t id, const char *text)
+static void answer_gauges(struct http_thread *http, uint64_t id, const char *text)
 {
     const char *name = NULL;
     json_t *value = NULL;
@@ -215,31 +223,32 @@ static void answer_gauges(struct front *front, uint64_t id, const char *text)
         json_emit(value, &out, false);
         strbuf_addc(&out, '\n');
     }
-    front_answer_text(front, id, 200, "text/plain; version=0.0.4", strbuf_cstr(&out));
+    http_thread_answer_text(http, id, 200, "text/plain; version=0.0.4",
+                            strbuf_cstr(&out));
 }
 
-static void errand_answer(struct front *front, struct errand *errand)
+static void errand_answer(struct http_thread *http, struct errand *errand)
 {
     struct track_op *op = errand->op;
     enum err_code code = op != NULL ? op->code : errand->code;
     char *text = op != NULL ? mem_take(&op->text) : mem_take(&errand->text);
     if (code == ERR_OK && (errand->id & GAUGES_BIT) != 0) {
-        answer_gauges(front, errand->id & ~GAUGES_BIT, text);
+        answer_gauges(http, errand->id & ~GAUGES_BIT, text);
         mem_free(text);
         return;
     }
-    answer_outcome(front, errand->id & ~GAUGES_BIT, code, text,
+    answer_outcome(http, errand->id & ~GAUGES_BIT, code, text,
                    op != NULL ? strlen(text) : errand->len);
 }
 
 static void on_answered(uv_async_t *async)
 {
-    struct front *front = async->data;
+    struct http_thread *http = async->data;
     void *item = NULL;
-    while (mpsc_try_pop_all(front->answers, &item, 1) == 1) {
+    while (mpsc_try_pop_all(http->answers, &item, 1) == 1) {
         struct errand *errand = item;
-        if (!front->stopping) { /* else its connection is gone */
-            errand_answer(front, errand);
+        if (!http->stopping) { /* else its connection is gone */
+            errand_answer(http, errand);
         }
         errand_destroy(errand);
     }
@@ -250,36 +259,39 @@ static void on_answered(uv_async_t *async)
 static void on_read(
     void *ctx, uint64_t peer, uint64_t id, enum err_code code, char *text, size_t len)
 {
-    struct front *front = ctx;
+    struct http_thread *http = ctx;
     UNUSED(peer);
-    if (front->stopping) { /* its connection is gone */
+    if (http->stopping) { /* its connection is gone */
         mem_free(text);
     } else {
-        answer_outcome(front, id, code, text, len);
+        answer_outcome(http, id, code, text, len);
     }
 }
 
 static void on_read_file(void *ctx, uint64_t id, int fd, uint64_t len)
 {
-    struct front *front = ctx;
+    struct http_thread *http = ctx;
     struct http_answer answer = { .is_file = true, .fd = fd, .file_len = len };
-    if (front->stopping) {
+    if (http->stopping) {
         close(fd);
     } else {
-        http_answer(front->server, id, &answer);
+        http_answer(http->server, id, &answer);
     }
 }
 
-void front_read(struct front *front, uint64_t id, struct track_op *op)
+void http_thread_read(struct http_thread *http, uint64_t id, struct track_op *op)
 {
-    queries_add_op(&front->reads, id, op);
+    queries_add_op(&http->reads, id, op);
 }
 
-void front_list(struct front *front, uint64_t id, const char *verb, const json_t *args)
+void http_thread_list(struct http_thread *http,
+                      uint64_t id,
+                      const char *verb,
+                      const json_t *args)
 {
     AUTO_FREE char *text = json_dump_line(args);
-    if (queries_add(&front->reads, 0, id, verb, text, STR_LIT("")) != ERR_OK) {
-        front_answer_err(front, id, ERR_AGAIN, "too many requests are waiting");
+    if (queries_add(&http->reads, 0, id, verb, text, STR_LIT("")) != ERR_OK) {
+        http_thread_answer_err(http, id, ERR_AGAIN, "too many requests are waiting");
     }
 }
 
@@ -287,20 +299,20 @@ void front_list(struct front *front, uint64_t id, const char *verb, const json_t
 
 static void on_stop(uv_async_t *async)
 {
-    struct front *front = async->data;
-    front->stopping = true;
-    queries_cancel(&front->reads);
-    http_server_close(front->server, NULL, NULL);
-    events_stop(front->events);
-    far_reads_close(front->far_reads, NULL, NULL);
-    uv_close((uv_handle_t *)&front->answered, NULL);
-    uv_close((uv_handle_t *)&front->stop, NULL);
+    struct http_thread *http = async->data;
+    http->stopping = true;
+    queries_cancel(&http->reads);
+    http_server_close(http->server, NULL, NULL);
+    events_stop(http->events);
+    s3_reads_close(http->s3_reads, NULL, NULL);
+    uv_close((uv_handle_t *)&http->answered, NULL);
+    uv_close((uv_handle_t *)&http->stop, NULL);
 }
 
 static void thread_main(void *arg)
 {
-    struct front *front = arg;
-    int open = uv_run(&front->loop, UV_RUN_DEFAULT);
+    struct http_thread *http = arg;
+    int open = uv_run(&http->loop, UV_RUN_DEFAULT);
     ASSERT(open == 0);
 }
 
@@ -313,36 +325,36 @@ static void queue_destroy(struct mpsc *queue)
     mpsc_destroy(queue);
 }
 
-static void front_destroy(struct front *front)
+static void http_thread_destroy(struct http_thread *http)
 {
-    ASSERT(!front->runs);
-    if (front->server != NULL) { /* it never ran */
-        http_server_close(front->server, NULL, NULL);
-        uv_run(&front->loop, UV_RUN_DEFAULT);
+    ASSERT(!http->runs);
+    if (http->server != NULL) { /* it never ran */
+        http_server_close(http->server, NULL, NULL);
+        uv_run(&http->loop, UV_RUN_DEFAULT);
     }
-    int rc = uv_loop_close(&front->loop);
+    int rc = uv_loop_close(&http->loop);
     ASSERT(rc == 0);
-    queue_destroy(front->answers);
-    queue_destroy(front->errands);
-    mem_free(front->home);
-    mem_free(front->token);
-    mem_free(front->prefix);
-    mem_free(front->incoming);
-    quota_fini(&front->room.quota);
-    mem_free(front);
+    queue_destroy(http->answers);
+    queue_destroy(http->errands);
+    mem_free(http->home);
+    mem_free(http->token);
+    mem_free(http->prefix);
+    mem_free(http->incoming);
+    quota_fini(&http->room.quota);
+    mem_free(http);
 }
 
-static enum err_code
-open_server(struct front *front, const struct front_config *asked, struct err *err)
+static enum err_code open_server(struct http_thread *http,
+                                 const struct http_thread_config *asked,
+                                 struct err *err)
 {
-    struct http_config config = { .loop = &front->loop,
+    struct http_config config = { .loop = &http->loop,
                                   .listen = asked->listen,
                                   .prefix = asked->prefix,
-                                  .cb = front_callbacks,
-                                  .ctx = front };
-    enum err_code code = http_server_create(&config, &front->server, err);
-    if (code == ERR_OK && front->token == NULL
-        && !http_server_is_local(front->server)) {
+                                  .cb = http_thread_callbacks,
+                                  .ctx = http };
+    enum err_code code = http_server_create(&config, &http->server, err);
+    if (code == ERR_OK && http->token == NULL && !http_server_is_local(http->server)) {
         code = err_set(err, ERR_DENIED,
                        "serving HTTP on '%s' requires a token for authentication: pass "
                        "--http-token-file",
@@ -351,104 +363,106 @@ open_server(struct front *front, const struct front_config *asked, struct err *e
     return code;
 }
 
-static enum err_code
-front_create(const struct front_config *config, struct front **out, struct err *err)
+static enum err_code http_thread_create(const struct http_thread_config *config,
+                                        struct http_thread **out,
+                                        struct err *err)
 {
-    struct front *front = mem_alloc(sizeof *front);
-    front->coordinator = config->coordinator;
-    front->home = mem_strdup(config->home);
-    front->token = mem_strdup(config->token);
-    front->prefix = mem_strdup(config->prefix);
-    front->incoming = artifacts_incoming(config->home);
-    front->room.quota_bytes = config->quota_bytes;
-    front->answers = mpsc_create(FRONT_QUEUE);
-    front->errands = mpsc_create(FRONT_QUEUE);
-    map_str_init(&front->views);
-    map_u64_init(&front->thens);
-    map_u64_init(&front->far_files);
-    queries_init(&front->reads, &front->loop, front->home, on_read, front);
-    queries_to_files(&front->reads, front->incoming, on_read_file);
-    int rc = uv_loop_init(&front->loop);
+    struct http_thread *http = mem_alloc(sizeof *http);
+    http->coordinator = config->coordinator;
+    http->home = mem_strdup(config->home);
+    http->token = mem_strdup(config->token);
+    http->prefix = mem_strdup(config->prefix);
+    http->incoming = artifacts_incoming(config->home);
+    http->room.quota_bytes = config->quota_bytes;
+    http->answers = mpsc_create(HTTP_QUEUE_MAX);
+    http->errands = mpsc_create(HTTP_QUEUE_MAX);
+    map_str_init(&http->views);
+    map_u64_init(&http->thens);
+    map_u64_init(&http->s3_downloads);
+    queries_init(&http->reads, &http->loop, http->home, on_read, http);
+    queries_to_files(&http->reads, http->incoming, on_read_file);
+    int rc = uv_loop_init(&http->loop);
     ASSERT(rc == 0);
-    enum err_code code = open_server(front, config, err);
+    enum err_code code = open_server(http, config, err);
     if (code != ERR_OK) {
-        front_destroy(front);
+        http_thread_destroy(http);
         return code;
     }
-    *out = front;
+    *out = http;
     return ERR_OK;
 }
 
-static void front_run(struct front *front)
+static void http_thread_run(struct http_thread *http)
 {
-    int rc = uv_async_init(&front->loop, &front->answered, on_answered);
+    int rc = uv_async_init(&http->loop, &http->answered, on_answered);
     ASSERT(rc == 0);
-    front->answered.data = front;
-    front->events = events_create(front);
-    front->far_reads =
-        far_reads_create(&front->loop, front->home, far_file_piece, front);
-    rc = uv_async_init(&front->loop, &front->stop, on_stop);
+    http->answered.data = http;
+    http->events = events_create(http);
+    http->s3_reads =
+        s3_reads_create(&http->loop, http->home, s3_download_on_chunk, http);
+    rc = uv_async_init(&http->loop, &http->stop, on_stop);
     ASSERT(rc == 0);
-    front->stop.data = front;
-    rc = uv_async_init(front->coordinator->loop, &front->asked, on_errands);
+    http->stop.data = http;
+    rc = uv_async_init(http->coordinator->loop, &http->asked, on_errands);
     ASSERT(rc == 0);
-    front->asked.data = front;
-    uv_unref((uv_handle_t *)&front->asked);
-    front->peer = sessions_add_inside(&front->coordinator->sessions, on_verb, front);
-    rc = uv_thread_create(&front->thread, thread_main, front);
+    http->asked.data = http;
+    uv_unref((uv_handle_t *)&http->asked);
+    http->peer = sessions_add_inside(&http->coordinator->sessions, on_verb, http);
+    rc = uv_thread_create(&http->thread, thread_main, http);
     ASSERT(rc == 0);
-    front->runs = true;
+    http->runs = true;
 }
 
-static const char *front_address(const struct front *front)
+static const char *http_thread_address(const struct http_thread *http)
 {
-    return http_server_address(front->server);
+    return http_server_address(http->server);
 }
 
-static void front_committed(struct front *front)
+static void http_thread_committed(struct http_thread *http)
 {
-    if (front->events != NULL) {
-        events_notify(front->events);
+    if (http->events != NULL) {
+        events_notify(http->events);
     }
 }
 
-static void front_stop(struct front *front)
+static void http_thread_stop(struct http_thread *http)
 {
-    if (!front->runs) {
+    if (!http->runs) {
         return;
     }
-    uv_async_send(&front->stop);
-    uv_thread_join(&front->thread);
-    front->runs = false;
-    front->server = NULL; /* closed by its thread */
-    mpsc_close(front->answers);
-    forget_thens(front);
-    far_files_fini(front);
-    trial_view_fini(front);
-    events_destroy(front->events);
-    front->events = NULL;
-    queries_fini(&front->reads);
+    uv_async_send(&http->stop);
+    uv_thread_join(&http->thread);
+    http->runs = false;
+    http->server = NULL; /* closed by its thread */
+    mpsc_close(http->answers);
+    forget_thens(http);
+    s3_downloads_fini(http);
+    trial_view_fini(http);
+    events_destroy(http->events);
+    http->events = NULL;
+    queries_fini(&http->reads);
 }
 
 static void on_asked_closed(uv_handle_t *handle)
 {
-    const struct front *front = handle->data;
-    front->closed(front->closed_ctx);
+    const struct http_thread *http = handle->data;
+    http->closed(http->closed_ctx);
 }
 
-static void front_close(struct front *front, void (*closed)(void *ctx), void *ctx)
+static void
+http_thread_close(struct http_thread *http, void (*closed)(void *ctx), void *ctx)
 {
-    front->closed = closed;
-    front->closed_ctx = ctx;
-    uv_close((uv_handle_t *)&front->asked, on_asked_closed);
+    http->closed = closed;
+    http->closed_ctx = ctx;
+    uv_close((uv_handle_t *)&http->asked, on_asked_closed);
 }
 
-const struct front_ops http_front = {
-    .create = front_create,
-    .run = front_run,
-    .address = front_address,
-    .committed = front_committed,
-    .stop = front_stop,
-    .close = front_close,
-    .destroy = front_destroy,
+const struct http_ops http_thread_ops = {
+    .create = http_thread_create,
+    .run = http_thread_run,
+    .address = http_thread_address,
+    .committed = http_thread_committed,
+    .stop = http_thread_stop,
+    .close = http_thread_close,
+    .destroy = http_thread_destroy,
 };

@@ -8,9 +8,9 @@
 #include "coordinator/http_ops.h"
 
 /* Where it listens unless something else is said, and where if that is taken. */
-#define FRONT_HTTP     "127.0.0.1:5000"
-#define FRONT_HTTP_ANY "127.0.0.1:0"
+#define HTTP_DEFAULT_ADDRESS  "127.0.0.1:5000"
+#define HTTP_ANY_PORT_ADDRESS "127.0.0.1:0"
 
-extern const struct front_ops http_front;
+extern const struct http_ops http_thread_ops;
 
 #endif

@@ -20,11 +20,11 @@
 #include "store/store.h"
 
 /* Requests between the two threads, each way: more than connections there can be. */
-#define FRONT_QUEUE 8192
+#define HTTP_QUEUE_MAX 8192
 
-struct far_reads;
+struct s3_reads;
 
-struct front {
+struct http_thread {
     struct coordinator *coordinator;
     char *home;
     char *token;    /* NULL: none asked for */
@@ -54,42 +54,55 @@ struct front {
     void (*closed)(void *ctx);
     void *closed_ctx;
     struct map_str views; /* run of a trial → see trial_view.h */
-    struct map_u64 thens; /* request → who hears of its outcome, see front_then */
-    struct queries reads; /* on its own loop, as … */
-    struct far_reads *far_reads; /* … these of files in the home's bucket … */
-    struct map_u64 far_files;    /* … for answers under way: see far_file.h */
+    struct map_u64 thens; /* request → who hears of its outcome, see http_thread_then */
+    struct queries reads;        /* on its own loop, as … */
+    struct s3_reads *s3_reads;   /* … these of files in the home's bucket … */
+    struct map_u64 s3_downloads; /* … for answers under way: see far_file.h */
 };
 
 /* ---- front.c ---- */
 
 /* Hands the request to the coordinator; its answer follows by itself. Takes op. */
-void front_write(struct front *front, uint64_t id, struct track_op *op);
+void http_thread_write(struct http_thread *http, uint64_t id, struct track_op *op);
 /* Asks the coordinator for a verb of requests.h; the answer follows by itself. */
-void front_ask(struct front *front, uint64_t id, const char *verb, const json_t *args);
+void http_thread_ask(struct http_thread *http,
+                     uint64_t id,
+                     const char *verb,
+                     const json_t *args);
 /* Answers with the gauges as Prometheus reads them. */
-void front_ask_gauges(struct front *front, uint64_t id);
+void http_thread_ask_gauges(struct http_thread *http, uint64_t id);
 /* Looks it up on the pool; the answer follows by itself. Takes op. */
-void front_read(struct front *front, uint64_t id, struct track_op *op);
+void http_thread_read(struct http_thread *http, uint64_t id, struct track_op *op);
 /* The same for a look-up of store_query that may give a long list. */
-void front_list(struct front *front, uint64_t id, const char *verb, const json_t *args);
-/* What the next front_write or front_read of the request comes to is told to fn, which
- * answers. Without a front, which is then stopping, it only lets go of ctx. */
-typedef void (*front_then_fn)(
-    void *ctx, struct front *front, uint64_t id, enum err_code code, const char *text);
-void front_then(struct front *front, uint64_t id, front_then_fn fn, void *ctx);
-/* Answers now. */
-void front_answer_text(struct front *front,
-                       uint64_t id,
-                       unsigned status,
-                       const char *type,
-                       const char *text);
-void front_answer_err(struct front *front,
+void http_thread_list(struct http_thread *http,
                       uint64_t id,
-                      enum err_code code,
-                      const char *text);
+                      const char *verb,
+                      const json_t *args);
+/* What the next http_thread_write or http_thread_read of the request comes to is told
+ * to fn, which answers. Without a front, which is then stopping, it only lets go of
+ * ctx. */
+typedef void (*http_thread_then_fn)(void *ctx,
+                                    struct http_thread *http,
+                                    uint64_t id,
+                                    enum err_code code,
+                                    const char *text);
+void http_thread_then(struct http_thread *http,
+                      uint64_t id,
+                      http_thread_then_fn fn,
+                      void *ctx);
+/* Answers now. */
+void http_thread_answer_text(struct http_thread *http,
+                             uint64_t id,
+                             unsigned status,
+                             const char *type,
+                             const char *text);
+void http_thread_answer_err(struct http_thread *http,
+                            uint64_t id,
+                            enum err_code code,
+                            const char *text);
 
 /* ---- routes.c ---- */
 
-extern const struct http_callbacks front_callbacks;
+extern const struct http_callbacks http_thread_callbacks;
 
 #endif

@@ -94,19 +94,19 @@ bool page_is_asked(const struct http_request *request)
            && (is_bare(request) || find(http_request_path(request)) != NULL);
 }
 
-static void add_slash(struct front *front, const struct http_request *request)
+static void add_slash(struct http_thread *http, const struct http_request *request)
 {
-    const char *last = strrchr(front->prefix, '/');
+    const char *last = strrchr(http->prefix, '/');
     AUTO_FREE char *to = mem_printf("%s/", last + 1);
     const struct http_header header = { "Location", to };
     struct http_answer answer = { .status = 308, .headers = &header, .headers_len = 1 };
-    http_answer(front->server, http_request_id(request), &answer);
+    http_answer(http->server, http_request_id(request), &answer);
 }
 
-void page_answer(struct front *front, struct http_request *request)
+void page_answer(struct http_thread *http, struct http_request *request)
 {
     if (is_bare(request)) {
-        add_slash(front, request);
+        add_slash(http, request);
         return;
     }
     const struct file *file = find(http_request_path(request));
@@ -127,7 +127,7 @@ void page_answer(struct front *front, struct http_request *request)
     } else {
         answer.body = inflated(file, &answer.body_len);
     }
-    http_answer(front->server, http_request_id(request), &answer);
+    http_answer(http->server, http_request_id(request), &answer);
 }
 
 char *page_file(const char *name, size_t *len_out)

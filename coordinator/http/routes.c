@@ -67,7 +67,7 @@ read_request(struct http_request *request, struct track_op *op, struct err *err)
 }
 
 static void
-answer_api(struct front *front, struct http_request *request, enum endpoint_id id)
+answer_api(struct http_thread *http, struct http_request *request, enum endpoint_id id)
 {
     struct err err = { 0 };
     uint64_t ticket = http_request_id(request);
@@ -76,15 +76,15 @@ answer_api(struct front *front, struct http_request *request, enum endpoint_id i
     op->user = http_user(request);
     enum err_code code = read_request(request, op, &err);
     if (code != ERR_OK) {
-        front_answer_err(front, ticket, code, err.msg);
+        http_thread_answer_err(http, ticket, code, err.msg);
         track_op_destroy(op);
     } else if (history_is_whole(op)) {
-        history_answer(front, ticket, op);
+        history_answer(http, ticket, op);
     } else if (endpoint_get(id)->writes) {
-        front_write(front, ticket, op);
+        http_thread_write(http, ticket, op);
     } else {
-        trial_view_expect(front, request, op);
-        front_read(front, ticket, op);
+        trial_view_expect(http, request, op);
+        http_thread_read(http, ticket, op);
     }
 }
 
@@ -129,7 +129,7 @@ static void on_query_field(void *ctx, const char *name, const char *value)
 
 /* Answers when the query has a field that nobody would read: half a request must not be
  * taken for a whole one. */
-static bool refuse_query(struct front *front,
+static bool refuse_query(struct http_thread *http,
                          struct http_request *request,
                          const char *const *known,
                          const char *hint)
@@ -143,32 +143,32 @@ static bool refuse_query(struct front *front,
     enum err_code code =
         err_set(&err, ERR_USAGE, "unknown argument '%.64s' in the query string%s",
                 stranger.name, hint);
-    front_answer_err(front, http_request_id(request), code, err.msg);
+    http_thread_answer_err(http, http_request_id(request), code, err.msg);
     return true;
 }
 
 /* ?after=ID, or the Last-Event-ID that browsers send when they come back. */
-static void answer_events(struct front *front, struct http_request *request)
+static void answer_events(struct http_thread *http, struct http_request *request)
 {
     static const char *const known[] = { "after", "sweep", NULL };
     const char *text = http_request_query(request, "after");
     int64_t after = -1;
-    if (refuse_query(front, request, known, "; expected 'after' or 'sweep'")) {
+    if (refuse_query(http, request, known, "; expected 'after' or 'sweep'")) {
         return;
     }
     text = text != NULL ? text : http_request_header(request, "Last-Event-ID");
     if (text != NULL
         && (num_parse_i64(str_from(text), &after) != ERR_OK || after < 0)) {
-        front_answer_err(front, http_request_id(request), ERR_INVALID,
-                         "after: expected the id of an event");
+        http_thread_answer_err(http, http_request_id(request), ERR_INVALID,
+                               "after: expected the id of an event");
         return;
     }
-    events_listen(front->events, http_request_id(request), after,
+    events_listen(http->events, http_request_id(request), after,
                   http_request_query(request, "sweep"));
 }
 
 static void
-answer_v1(struct front *front, struct http_request *request, struct str path)
+answer_v1(struct http_thread *http, struct http_request *request, struct str path)
 {
     static const char *const none[] = { NULL };
     struct err err = { 0 };
@@ -177,24 +177,24 @@ answer_v1(struct front *front, struct http_request *request, struct str path)
     bool known = false;
     AUTO_JSON json_t *args = NULL;
     if (strcmp(method, "GET") != 0
-        && refuse_query(front, request, none, "; send arguments in the JSON body")) {
+        && refuse_query(http, request, none, "; send arguments in the JSON body")) {
         return;
     }
     enum err_code code = http_args(request, &args, &err);
     type_fields(args);
     if (code != ERR_OK) {
-        front_answer_err(front, ticket, code, err.msg);
+        http_thread_answer_err(http, ticket, code, err.msg);
         return;
     }
     const struct v1_route *route = v1_find(method, path, args, &known);
     http_request_pack(request);
     if (route != NULL && v1_gives_list(route)) {
-        front_list(front, ticket, route->verb, args);
+        http_thread_list(http, ticket, route->verb, args);
     } else if (route != NULL) {
-        front_ask(front, ticket, route->verb, args);
+        http_thread_ask(http, ticket, route->verb, args);
     } else {
-        front_answer_text(front, ticket, known ? 405 : 404, "text/plain",
-                          known ? "Method Not Allowed\n" : "Not Found\n");
+        http_thread_answer_text(http, ticket, known ? 405 : 404, "text/plain",
+                                known ? "Method Not Allowed\n" : "Not Found\n");
     }
 }
 
@@ -202,49 +202,51 @@ answer_v1(struct front *front, struct http_request *request, struct str path)
 
 static void begin(void *ctx, struct http_request *request, struct http_body_plan *plan)
 {
-    struct front *front = ctx;
+    struct http_thread *http = ctx;
     bool takes_file = artifacts_is_asked(request) || file_links_brings(request);
     plan->bytes_max = BODY_BYTES_MAX;
-    if (admit(front, request, takes_file) && takes_file) {
-        artifacts_begin(front, request, plan);
+    if (auth_check(http, request, takes_file) && takes_file) {
+        artifacts_begin(http, request, plan);
     }
 }
 
 static void handle(void *ctx, struct http_request *request)
 {
-    struct front *front = ctx;
+    struct http_thread *http = ctx;
     const char *path = http_request_path(request);
     uint64_t ticket = http_request_id(request);
     const char *method = http_request_method(request);
     bool known = strcmp(method, "OPTIONS") == 0; /* no other site's page may do more */
     enum endpoint_id id = known ? EP_NR : endpoint_find(method, path, &known);
     if (id != EP_NR) {
-        answer_api(front, request, id);
+        answer_api(http, request, id);
     } else if (known) {
-        front_answer_text(front, ticket, 405, "text/plain", "Method Not Allowed\n");
+        http_thread_answer_text(http, ticket, 405, "text/plain",
+                                "Method Not Allowed\n");
     } else if (artifacts_is_asked(request)) {
-        artifacts_handle(front, request);
+        artifacts_handle(http, request);
     } else if (file_links_is_asked(request)) {
-        file_links_handle(front, request);
+        file_links_handle(http, request);
     } else if (strcmp(path, V1_PREFIX "events") == 0) {
-        answer_events(front, request);
+        answer_events(http, request);
     } else if (page_is_asked(request)) {
-        page_answer(front, request);
+        page_answer(http, request);
     } else if (strcmp(path, "/openapi.json") == 0) {
         AUTO_JSON json_t *page = openapi_describe();
         AUTO_FREE char *text = json_dump_line(page);
-        front_answer_text(front, ticket, 200, "application/json", text);
+        http_thread_answer_text(http, ticket, 200, "application/json", text);
     } else if (strcmp(path, "/metrics") == 0) {
-        front_ask_gauges(front, ticket);
+        http_thread_ask_gauges(http, ticket);
     } else if (str_starts(str_from(path), STR_LIT(V1_PREFIX))) {
-        answer_v1(front, request, str_from(path + strlen(V1_PREFIX)));
+        answer_v1(http, request, str_from(path + strlen(V1_PREFIX)));
     } else if (strcmp(path, "/health") == 0) {
-        front_answer_text(front, ticket, 200, "text/plain", "OK");
+        http_thread_answer_text(http, ticket, 200, "text/plain", "OK");
     } else if (strcmp(path, "/version") == 0) {
-        front_answer_text(front, ticket, 200, "text/plain", MLFLOW_VERSION);
+        http_thread_answer_text(http, ticket, 200, "text/plain", MLFLOW_VERSION);
     } else {
-        front_answer_text(front, ticket, 404, "text/plain", "Not Found\n");
+        http_thread_answer_text(http, ticket, 404, "text/plain", "Not Found\n");
     }
 }
 
-const struct http_callbacks front_callbacks = { .begin = begin, .handle = handle };
+const struct http_callbacks http_thread_callbacks = { .begin = begin,
+                                                      .handle = handle };

@@ -16,8 +16,8 @@
 #define PIECE_BYTES (HTTP_STREAM_BYTES_MAX / 2)
 
 /* Lives until its request is over and no piece is being read. */
-struct far_file {
-    struct front *front;
+struct s3_download {
+    struct http_thread *http;
     uint64_t id;
     char *name;
     struct blob_hash hash;
@@ -31,34 +31,34 @@ struct far_file {
     bool over;    /* the request is */
 };
 
-static void far_file_free(struct far_file *file)
+static void s3_download_free(struct s3_download *file)
 {
     mem_free(file->name);
     mem_free(file->held);
     mem_free(file);
 }
 
-static void far_file_destroy(struct far_file *file)
+static void s3_download_destroy(struct s3_download *file)
 {
-    map_u64_del(&file->front->far_files, file->id);
-    far_file_free(file);
+    map_u64_del(&file->http->s3_downloads, file->id);
+    s3_download_free(file);
 }
 
-void far_files_fini(struct front *front)
+void s3_downloads_fini(struct http_thread *http)
 {
     size_t at = 0;
     void *item = NULL;
-    while (map_u64_next(&front->far_files, &at, NULL, &item)) {
-        far_file_free(item);
+    while (map_u64_next(&http->s3_downloads, &at, NULL, &item)) {
+        s3_download_free(item);
     }
-    map_u64_fini(&front->far_files);
+    map_u64_fini(&http->s3_downloads);
 }
 
-static void go_on(struct far_file *file);
+static void go_on(struct s3_download *file);
 
 static void on_wanted(void *ctx, uint64_t id)
 {
-    struct far_file *file = ctx;
+    struct s3_download *file = ctx;
     UNUSED(id);
     file->wanted = true;
     go_on(file);
@@ -66,14 +66,14 @@ static void on_wanted(void *ctx, uint64_t id)
 
 static void on_over(void *ctx)
 {
-    struct far_file *file = ctx;
+    struct s3_download *file = ctx;
     file->over = true;
     if (!file->reading) {
-        far_file_destroy(file);
+        s3_download_destroy(file);
     }
 }
 
-static bool begin(struct far_file *file)
+static bool begin(struct s3_download *file)
 {
     struct http_source source = { .wanted = on_wanted, .over = on_over, .ctx = file };
     AUTO_FREE char *attachment = http_attachment(file->name);
@@ -85,24 +85,24 @@ static bool begin(struct far_file *file)
                                       .etag = etag,
                                       .headers = &header,
                                       .headers_len = 1 };
-    file->begun = http_stream_from(file->front->server, file->id, &head, &source);
+    file->begun = http_stream_from(file->http->server, file->id, &head, &source);
     if (!file->begun) {
-        far_file_destroy(file);
+        s3_download_destroy(file);
     }
     return file->begun;
 }
 
-static void fail(struct far_file *file, enum err_code code, const char *words)
+static void fail(struct s3_download *file, enum err_code code, const char *words)
 {
     if (file->begun) {
-        http_stream_break(file->front->server, file->id);
+        http_stream_break(file->http->server, file->id);
     } else {
-        front_answer_err(file->front, file->id, code, words);
-        far_file_destroy(file);
+        http_thread_answer_err(file->http, file->id, code, words);
+        s3_download_destroy(file);
     }
 }
 
-static void read_next(struct far_file *file)
+static void read_next(struct s3_download *file)
 {
     uint64_t left = file->end - file->at;
     struct artifact_piece piece = { .hash = file->hash,
@@ -110,16 +110,16 @@ static void read_next(struct far_file *file)
                                     .limit = left < PIECE_BYTES ? (size_t)left
                                                                 : PIECE_BYTES };
     file->reading = true;
-    if (!far_reads_add(file->front->far_reads, 0, file->id, &piece)) {
+    if (!s3_reads_add(file->http->s3_reads, 0, file->id, &piece)) {
         file->reading = false;
         fail(file, ERR_AGAIN, "too many files are being read");
     }
 }
 
 /* Passes on what is there, if it is wanted, and reads what comes behind it. */
-static void go_on(struct far_file *file)
+static void go_on(struct s3_download *file)
 {
-    struct http_server *server = file->front->server;
+    struct http_server *server = file->http->server;
     uint64_t id = file->id;
     if (file->wanted && file->held != NULL) {
         AUTO_FREE char *piece = mem_take(&file->held);
@@ -136,16 +136,16 @@ static void go_on(struct far_file *file)
     }
 }
 
-void far_file_piece(
+void s3_download_on_chunk(
     void *ctx, uint64_t peer, uint64_t id, enum err_code code, char *text, size_t len)
 {
-    struct front *front = ctx;
-    struct far_file *file = map_u64_get(&front->far_files, id);
+    struct http_thread *http = ctx;
+    struct s3_download *file = map_u64_get(&http->s3_downloads, id);
     AUTO_FREE char *piece = text;
     UNUSED(peer);
     file->reading = false;
     if (file->over) {
-        far_file_destroy(file);
+        s3_download_destroy(file);
         return;
     }
     if (code != ERR_OK || len == 0) {
@@ -160,30 +160,30 @@ void far_file_piece(
     }
 }
 
-void far_file_answer(struct front *front,
-                     uint64_t id,
-                     const char *name,
-                     const struct blob_hash *hash,
-                     uint64_t size)
+void s3_download_answer(struct http_thread *http,
+                        uint64_t id,
+                        const char *name,
+                        const struct blob_hash *hash,
+                        uint64_t size)
 {
     uint64_t offset = 0;
     uint64_t len = 0;
     AUTO_FREE char *etag = mem_printf("\"%s\"", hash->hex);
-    if (!http_part_wanted(front->server, id, etag, size, &offset, &len)) {
+    if (!http_part_wanted(http->server, id, etag, size, &offset, &len)) {
         return;
     }
-    struct far_file *file = mem_alloc(sizeof *file);
-    *file = (struct far_file){ .front = front,
-                               .id = id,
-                               .name = mem_strdup(name),
-                               .hash = *hash,
-                               .size = size,
-                               .at = offset,
-                               .end = offset + len };
-    map_u64_set(&front->far_files, id, file);
+    struct s3_download *file = mem_alloc(sizeof *file);
+    *file = (struct s3_download){ .http = http,
+                                  .id = id,
+                                  .name = mem_strdup(name),
+                                  .hash = *hash,
+                                  .size = size,
+                                  .at = offset,
+                                  .end = offset + len };
+    map_u64_set(&http->s3_downloads, id, file);
     if (len > 0) {
         read_next(file);
     } else if (begin(file)) {
-        http_stream_end(front->server, id);
+        http_stream_end(http->server, id);
     }
 }

@@ -9,20 +9,20 @@
 #include "base/err.h"
 #include "project/package/blob.h"
 
-struct front;
+struct http_thread;
 
 /* Answers with the file, which the client knows as `name`. */
-void far_file_answer(struct front *front,
-                     uint64_t id,
-                     const char *name,
-                     const struct blob_hash *hash,
-                     uint64_t size);
+void s3_download_answer(struct http_thread *http,
+                        uint64_t id,
+                        const char *name,
+                        const struct blob_hash *hash,
+                        uint64_t size);
 
 /* Forgets those whose pieces will never come. */
-void far_files_fini(struct front *front);
+void s3_downloads_fini(struct http_thread *http);
 
 /* A piece was read, or could not be: `done` of the front's reads. Takes text. */
-void far_file_piece(
+void s3_download_on_chunk(
     void *ctx, uint64_t peer, uint64_t id, enum err_code code, char *text, size_t len);
 
 #endif

@@ -29,34 +29,37 @@ static char *run_of_asker(struct http_request *request)
     return run_id_is_valid(token) ? mem_take(&token) : NULL;
 }
 
-void trial_view_fini(struct front *front)
+void trial_view_fini(struct http_thread *http)
 {
     size_t pos = 0;
     void *experiment = NULL;
-    while (map_str_next(&front->views, &pos, NULL, &experiment)) {
+    while (map_str_next(&http->views, &pos, NULL, &experiment)) {
         mem_free(experiment);
     }
-    map_str_fini(&front->views);
+    map_str_fini(&http->views);
 }
 
-static void remember(struct front *front, const char *run, const char *experiment)
+static void remember(struct http_thread *http, const char *run, const char *experiment)
 {
-    if (map_str_len(&front->views) >= VIEWS_MAX) {
-        trial_view_fini(front);
-        map_str_init(&front->views);
+    if (map_str_len(&http->views) >= VIEWS_MAX) {
+        trial_view_fini(http);
+        map_str_init(&http->views);
     }
-    mem_free(map_str_set(&front->views, str_from(run), mem_strdup(experiment)));
+    mem_free(map_str_set(&http->views, str_from(run), mem_strdup(experiment)));
 }
 
 /* {"experiment": …} goes to a program: it may set this one. */
-static void on_experiment(
-    void *ctx, struct front *front, uint64_t id, enum err_code code, const char *text)
+static void on_experiment(void *ctx,
+                          struct http_thread *http,
+                          uint64_t id,
+                          enum err_code code,
+                          const char *text)
 {
     AUTO_FREE char *run = ctx;
     AUTO_JSON json_t *said = NULL;
-    if (front == NULL || code != ERR_OK) {
-        if (front != NULL) {
-            front_answer_err(front, id, code, text);
+    if (http == NULL || code != ERR_OK) {
+        if (http != NULL) {
+            http_thread_answer_err(http, id, code, text);
         }
         return;
     }
@@ -64,34 +67,37 @@ static void on_experiment(
         const json_t *experiment = json_object_get(said, "experiment");
         const char *found =
             json_string_value(json_object_get(experiment, "experiment_id"));
-        remember(front, run, found != NULL ? found : "");
+        remember(http, run, found != NULL ? found : "");
     }
-    front_answer_text(front, id, 200, NULL, text);
+    http_thread_answer_text(http, id, 200, NULL, text);
 }
 
 /* {"run": …} of the program's own trial. */
-static void on_run(
-    void *ctx, struct front *front, uint64_t id, enum err_code code, const char *text)
+static void on_run(void *ctx,
+                   struct http_thread *http,
+                   uint64_t id,
+                   enum err_code code,
+                   const char *text)
 {
     AUTO_FREE char *experiment = ctx;
     AUTO_JSON json_t *said = NULL;
-    if (front == NULL || code != ERR_OK) {
-        if (front != NULL) {
-            front_answer_err(front, id, code, text);
+    if (http == NULL || code != ERR_OK) {
+        if (http != NULL) {
+            http_thread_answer_err(http, id, code, text);
         }
         return;
     }
     if (json_parse(text, strlen(text), &said, NULL) != ERR_OK) {
-        front_answer_text(front, id, 200, NULL, text);
+        http_thread_answer_text(http, id, 200, NULL, text);
         return;
     }
     json_t *info = json_object_get(json_object_get(said, "run"), "info");
     json_put_str(info, "experiment_id", experiment);
     AUTO_FREE char *shown = json_dump_line(said);
-    front_answer_text(front, id, 200, NULL, shown);
+    http_thread_answer_text(http, id, 200, NULL, shown);
 }
 
-void trial_view_expect(struct front *front,
+void trial_view_expect(struct http_thread *http,
                        struct http_request *request,
                        const struct track_op *op)
 {
@@ -106,12 +112,12 @@ void trial_view_expect(struct front *front,
         return;
     }
     if (is_experiment) {
-        front_then(front, id, on_experiment, mem_take(&run));
+        http_thread_then(http, id, on_experiment, mem_take(&run));
         return;
     }
     const char *asked = json_string_value(json_object_get(op->request, "run_id"));
-    const char *experiment = map_str_get(&front->views, str_from(run));
+    const char *experiment = map_str_get(&http->views, str_from(run));
     if (experiment != NULL && strcmp(asked, run) == 0) {
-        front_then(front, id, on_run, mem_strdup(experiment));
+        http_thread_then(http, id, on_run, mem_strdup(experiment));
     }
 }

@@ -12,14 +12,14 @@
 #include "core/tracking/endpoint.h"
 #include "http/server.h"
 
-struct front;
+struct http_thread;
 struct track_op;
 
 /* Before the request is handed on: hears of its outcome, if it is one of those. */
-void trial_view_expect(struct front *front,
+void trial_view_expect(struct http_thread *http,
                        struct http_request *request,
                        const struct track_op *op);
 /* Forgets what programs have looked up. */
-void trial_view_fini(struct front *front);
+void trial_view_fini(struct http_thread *http);
 
 #endif

@@ -22,11 +22,11 @@ local_cluster_defaults(struct uv_loop_s *loop,
     return (struct coordinator_config){
         .loop = loop,
         .home = config->home,
-        .front = &http_front,
+        .http_ops = &http_thread_ops,
         .http = !has_http      ? NULL
                 : http != NULL ? http
-                               : FRONT_HTTP,
-        .http_else = http == NULL ? FRONT_HTTP_ANY : NULL,
+                               : HTTP_DEFAULT_ADDRESS,
+        .http_else = http == NULL ? HTTP_ANY_PORT_ADDRESS : NULL,
         .http_optional = http == NULL,
         .samplers = &sampler_registry_all,
         .log_level_max = LOG_LEVEL_WARN,

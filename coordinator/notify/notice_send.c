@@ -127,7 +127,7 @@ send_to_url(const struct notice *notice, int64_t limit_ms, struct err *err)
 {
     AUTO_STRBUF struct strbuf url = STRBUF_INIT(PATH_BYTES_MAX);
     enum err_code code = expand(notice->url, &url, err);
-    return code == ERR_OK ? web_post(strbuf_cstr(&url), notice->body, limit_ms, err)
+    return code == ERR_OK ? webhook_post(strbuf_cstr(&url), notice->body, limit_ms, err)
                           : code;
 }
 

@@ -29,7 +29,7 @@ struct delivery {
     struct err err;
 };
 
-struct trouble {
+struct failure {
     uint32_t sweep;
     char *target, *words;
 };
@@ -37,7 +37,7 @@ struct trouble {
 struct notifier {
     struct notifier_config config;
     struct notice_queue queue;
-    VEC(struct trouble) troubles;
+    VEC(struct failure) failures;
     struct delivery delivery; /* lent to the thread while `out` */
     bool out;
     bool runs; /* the thread, with all below */
@@ -70,50 +70,50 @@ static void deliver_all(void *arg)
 
 /* ---- what failed ---- */
 
-static void trouble_fini(struct trouble *trouble)
+static void failure_fini(struct failure *failure)
 {
-    mem_free(trouble->target);
-    mem_free(trouble->words);
+    mem_free(failure->target);
+    mem_free(failure->words);
 }
 
 /* Forgets it; false: there was none. */
-static bool trouble_over(struct notifier *notifier, uint32_t sweep, const char *target)
+static bool failure_over(struct notifier *notifier, uint32_t sweep, const char *target)
 {
-    for (size_t i = 0; i < notifier->troubles.len; i++) {
-        struct trouble *trouble = &notifier->troubles.ptr[i];
-        if (trouble->sweep == sweep && strcmp(trouble->target, target) == 0) {
-            trouble_fini(trouble);
-            *trouble = notifier->troubles.ptr[--notifier->troubles.len];
+    for (size_t i = 0; i < notifier->failures.len; i++) {
+        struct failure *failure = &notifier->failures.ptr[i];
+        if (failure->sweep == sweep && strcmp(failure->target, target) == 0) {
+            failure_fini(failure);
+            *failure = notifier->failures.ptr[--notifier->failures.len];
             return true;
         }
     }
     return false;
 }
 
-static void trouble_note(struct notifier *notifier,
+static void failure_note(struct notifier *notifier,
                          const struct notice *notice,
                          const char *target,
                          const char *words)
 {
-    if (!trouble_over(notifier, notice->sweep, target)) {
-        notifier->config.trouble(notifier->config.ctx, target, words);
+    if (!failure_over(notifier, notice->sweep, target)) {
+        notifier->config.on_error(notifier->config.ctx, target, words);
     }
-    struct trouble trouble = { .sweep = notice->sweep,
+    struct failure failure = { .sweep = notice->sweep,
                                .target = mem_strdup(target),
                                .words = mem_strdup(words) };
-    vec_push(&notifier->troubles, trouble);
+    vec_push(&notifier->failures, failure);
 }
 
 json_t *notifier_troubles(const struct notifier *notifier, uint32_t sweep)
 {
     json_t *list = NULL;
-    for (size_t i = 0; i < notifier->troubles.len; i++) {
-        const struct trouble *trouble = &notifier->troubles.ptr[i];
-        if (trouble->sweep == sweep) {
+    for (size_t i = 0; i < notifier->failures.len; i++) {
+        const struct failure *failure = &notifier->failures.ptr[i];
+        if (failure->sweep == sweep) {
             json_t *row = json_object();
             list = list != NULL ? list : json_array();
-            json_put_str(row, "to", trouble->target);
-            json_put_str(row, "error", trouble->words);
+            json_put_str(row, "to", failure->target);
+            json_put_str(row, "error", failure->words);
             json_push(list, row);
         }
     }
@@ -126,10 +126,10 @@ static void notifier_free(struct notifier *notifier)
 {
     void (*closed)(void *ctx) = notifier->closed;
     void *ctx = notifier->closed_ctx;
-    for (size_t i = 0; i < notifier->troubles.len; i++) {
-        trouble_fini(&notifier->troubles.ptr[i]);
+    for (size_t i = 0; i < notifier->failures.len; i++) {
+        failure_fini(&notifier->failures.ptr[i]);
     }
-    vec_fini(&notifier->troubles);
+    vec_fini(&notifier->failures);
     notice_queue_fini(&notifier->queue);
     mpsc_destroy(notifier->jobs);
     mpsc_destroy(notifier->results);
@@ -218,9 +218,9 @@ static void on_delivered(uv_async_t *async)
     AUTO_FREE char *target = notice_target(notice->command, notice->url);
     notifier->out = false;
     if (delivery->code == ERR_OK) {
-        trouble_over(notifier, notice->sweep, target);
+        failure_over(notifier, notice->sweep, target);
     } else {
-        trouble_note(notifier, notice, target, delivery->err.msg);
+        failure_note(notifier, notice, target, delivery->err.msg);
     }
     bool again = delivery->code != ERR_OK && delivery->code != ERR_INVALID
                  && !notifier->closing
@@ -264,8 +264,8 @@ void notifier_tell(struct notifier *notifier,
         notice->url = mem_strdup(rule->url);
         notice->body = mem_strdup(body);
         if (!notice_queue_add(&notifier->queue, notice, clock_mono())) {
-            notifier->config.trouble(notifier->config.ctx, "all",
-                                     "the notification queue is full");
+            notifier->config.on_error(notifier->config.ctx, "all",
+                                      "the notification queue is full");
         }
     }
     pump(notifier);

@@ -19,7 +19,7 @@ struct notifier_config {
     struct uv_loop_s *loop; /* borrowed */
     const char *home;       /* borrowed */
     /* Something could not be delivered; said once for each target, until it works. */
-    void (*trouble)(void *ctx, const char *target, const char *words);
+    void (*on_error)(void *ctx, const char *target, const char *words);
     void *ctx;
 };
 struct notifier *notifier_create(const struct notifier_config *config) MUST_USE;

@@ -41,7 +41,7 @@ static enum err_code judge(const struct libcurl *lib,
 }
 
 enum err_code
-web_post(const char *url, const char *json, int64_t limit_ms, struct err *err)
+webhook_post(const char *url, const char *json, int64_t limit_ms, struct err *err)
 {
     struct libcurl lib = { .init = NULL };
     char words[CURL_ERROR_SIZE] = "";

@@ -9,7 +9,9 @@
 
 /* Only http and https, also behind redirects; the answer is dropped. ERR_INVALID:
  * another try would come to the same. */
-enum err_code
-web_post(const char *url, const char *json, int64_t limit_ms, struct err *err) MUST_USE;
+enum err_code webhook_post(const char *url,
+                           const char *json,
+                           int64_t limit_ms,
+                           struct err *err) MUST_USE;
 
 #endif

@@ -83,10 +83,10 @@ static void on_work(uv_work_t *work)
     struct joins *joins = container_of(work, struct joins, work);
     LIST_FOREACH (node, &joins->list) {
         struct join *join = container_of(node, struct join, node);
-        struct invite_applicant guest = { .name = join->name,
-                                          .public_key = join->public_key,
-                                          .time_ms = join->time_ms };
-        join->code = invites_admit(join->keys_dir, join->invite, &guest,
+        struct invite_applicant applicant = { .name = join->name,
+                                              .public_key = join->public_key,
+                                              .time_ms = join->time_ms };
+        join->code = invites_admit(join->keys_dir, join->invite, &applicant,
                                    clock_wall().ms, join->given, &join->err);
     }
 }
@@ -99,7 +99,7 @@ static void on_admitted(uv_work_t *work, int status)
     struct coordinator *c = joins->owner;
     UNUSED(status);
     c->works--;
-    c->guests_at_work = false;
+    c->join_request_running = false;
     for (struct list_node *node = list_first(&joins->list); node != NULL;
          node = list_first(&joins->list)) {
         struct join *join = container_of(node, struct join, node);
@@ -115,20 +115,21 @@ static void on_admitted(uv_work_t *work, int status)
 /* One at a time counts uses; files are synced, which may take long. */
 static void admit_next(struct coordinator *c)
 {
-    if (c->guests_at_work || list_is_empty(&c->guests) || c->phase != PHASE_RUN) {
+    if (c->join_request_running || list_is_empty(&c->join_requests)
+        || c->phase != PHASE_RUN) {
         return;
     }
     struct joins *joins = mem_alloc(sizeof *joins);
     joins->owner = c;
     list_init(&joins->list);
-    for (struct list_node *node = list_first(&c->guests); node != NULL;
-         node = list_first(&c->guests)) {
-        list_remove(&c->guests, node);
+    for (struct list_node *node = list_first(&c->join_requests); node != NULL;
+         node = list_first(&c->join_requests)) {
+        list_remove(&c->join_requests, node);
         list_add_tail(&joins->list, node);
     }
     int rc = uv_queue_work(c->loop, &joins->work, on_work, on_admitted);
     ASSERT(rc == 0);
-    c->guests_at_work = true;
+    c->join_request_running = true;
     c->works++;
 }
 
@@ -179,17 +180,17 @@ hear(struct coordinator *c, const Winnow__Request *request, struct join *from)
     } else {
         struct join *join = mem_dup(from, sizeof *from);
         join->keys_dir = c->keys_dir;
-        list_add_tail(&c->guests, &join->node);
+        list_add_tail(&c->join_requests, &join->node);
         admit_next(c);
     }
 }
 
-void guests_answer(struct coordinator *c,
-                   struct transport *transport,
-                   uint64_t peer,
-                   const uint8_t *data,
-                   size_t len,
-                   const char *invite)
+void join_requests_handle(struct coordinator *c,
+                          struct transport *transport,
+                          uint64_t peer,
+                          const uint8_t *data,
+                          size_t len,
+                          const char *invite)
 {
     struct codec_message msg;
     struct join from = { .transport = transport, .peer = peer };
@@ -203,11 +204,11 @@ void guests_answer(struct coordinator *c,
     hear(c, msg.env->request, &from);
 }
 
-void guests_drop(struct coordinator *c)
+void join_requests_drop(struct coordinator *c)
 {
-    for (struct list_node *node = list_first(&c->guests); node != NULL;
-         node = list_first(&c->guests)) {
-        list_remove(&c->guests, node);
+    for (struct list_node *node = list_first(&c->join_requests); node != NULL;
+         node = list_first(&c->join_requests)) {
+        list_remove(&c->join_requests, node);
         mem_free(container_of(node, struct join, node));
     }
 }

@@ -14,14 +14,14 @@ struct transport;
  * now on, under that name; see invites_admit in proto/invites.h Anything else is
  * refused. Says in the log who joined, and who was not let in and why. invite: id of
  * its token's invite. */
-void guests_answer(struct coordinator *c,
-                   struct transport *transport,
-                   uint64_t peer,
-                   const uint8_t *data,
-                   size_t len,
-                   const char *invite);
+void join_requests_handle(struct coordinator *c,
+                          struct transport *transport,
+                          uint64_t peer,
+                          const uint8_t *data,
+                          size_t len,
+                          const char *invite);
 
 /* Forgets those that wait; for a coordinator that is freed. */
-void guests_drop(struct coordinator *c);
+void join_requests_drop(struct coordinator *c);
 
 #endif

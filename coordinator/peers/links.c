@@ -94,7 +94,7 @@ static void on_stranger(void *ctx, uint64_t transport_peer, uint32_t uid)
 {
     struct link *link = ctx;
     if (link->owner->phase == PHASE_RUN) {
-        strangers_answer(link->owner, link->transport, transport_peer, uid);
+        unauthenticated_reject(link->owner, link->transport, transport_peer, uid);
     }
 }
 
@@ -106,7 +106,8 @@ static void on_guest(void *ctx,
 {
     struct link *link = ctx;
     if (link->owner->phase == PHASE_RUN) {
-        guests_answer(link->owner, link->transport, transport_peer, data, len, invite);
+        join_requests_handle(link->owner, link->transport, transport_peer, data, len,
+                             invite);
     }
 }
 

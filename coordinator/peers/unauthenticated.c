@@ -15,10 +15,10 @@
 static void log_once(struct coordinator *c, uint32_t uid)
 {
     char quoted[ERR_MSG_SIZE];
-    if (map_u64_has(&c->strangers, uid)) {
+    if (map_u64_has(&c->rejected_uids, uid)) {
         return;
     }
-    map_u64_set(&c->strangers, uid, NULL);
+    map_u64_set(&c->rejected_uids, uid, NULL);
     AUTO_FREE char *name =
         uid != TRANSPORT_UID_UNKNOWN ? user_name(uid) : mem_strdup("unknown");
     COORDINATOR_LOG(c, LOG_LEVEL_WARN, "stranger_refused", "user=%s reason=%s",
@@ -27,10 +27,10 @@ static void log_once(struct coordinator *c, uint32_t uid)
                     "logged once per user\"");
 }
 
-void strangers_answer(struct coordinator *c,
-                      struct transport *transport,
-                      uint64_t peer,
-                      uint32_t uid)
+void unauthenticated_reject(struct coordinator *c,
+                            struct transport *transport,
+                            uint64_t peer,
+                            uint32_t uid)
 {
     uint8_t *data = NULL;
     size_t len = 0;

@@ -12,9 +12,9 @@ struct transport;
 
 /* Tells the peer, an agent or a client, why it is not listened to. The log hears of
  * each user once. uid as in transport.h. */
-void strangers_answer(struct coordinator *c,
-                      struct transport *transport,
-                      uint64_t peer,
-                      uint32_t uid);
+void unauthenticated_reject(struct coordinator *c,
+                            struct transport *transport,
+                            uint64_t peer,
+                            uint32_t uid);
 
 #endif

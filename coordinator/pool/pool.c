@@ -574,7 +574,7 @@ bool pools_next(struct pools *pools,
     return found;
 }
 
-bool pools_stir(const struct pools *pools)
+bool pools_mark_dirty(const struct pools *pools)
 {
     for (size_t i = 0; i < pools->list.len; i++) {
         const struct pool *pool = pools->list.ptr[i];

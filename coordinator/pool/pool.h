@@ -7,7 +7,7 @@
  *
  *     pools_apply(record)*            what is on disk
  *     pools_next(…) → act             what is to be done now, one thing at a time
- *     pools_heard(answer) → records   what the site said
+ *     pools_handle_response(answer) → records   what the site said
  *
  * A job is recorded before the site is asked for it, under a name that is never used
  * again. So whatever is killed, the next look at the site tells whether it has the job.
@@ -157,7 +157,7 @@ struct pool_act {
 };
 
 /* The next thing to do; false: nothing now. The caller does it before it asks again,
- * and tells of each call's end by pools_heard. */
+ * and tells of each call's end by pools_handle_response. */
 bool pools_next(struct pools *pools,
                 const struct pool_need *needs,
                 size_t needs_len,
@@ -165,7 +165,7 @@ bool pools_next(struct pools *pools,
                 struct pool_act *out) MUST_USE;
 /* Whether there may be something to do without anything else happening: the caller asks
  * again after POOL_TICK_MS. */
-bool pools_stir(const struct pools *pools);
+bool pools_mark_dirty(const struct pools *pools);
 
 /* What a call came to. The engine of a pool that is gone is not told. */
 struct pool_answer {
@@ -185,10 +185,10 @@ struct pool_change {
 };
 typedef VEC(struct pool_change) pool_changes;
 void pool_changes_fini(pool_changes *changes);
-void pools_heard(struct pools *pools,
-                 const struct pool_answer *answer,
-                 struct mono now,
-                 pool_changes *out);
+void pools_handle_response(struct pools *pools,
+                           const struct pool_answer *answer,
+                           struct mono now,
+                           pool_changes *out);
 
 /* Whether the job is listed as running although its agent or its host has stopped
  * responding. */

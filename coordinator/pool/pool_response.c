@@ -197,10 +197,10 @@ static void job_found(struct pool *pool,
     }
 }
 
-static void heard_look(struct pool *pool,
-                       const struct pool_answer *answer,
-                       struct mono now,
-                       pool_changes *out)
+static void on_look_response(struct pool *pool,
+                             const struct pool_answer *answer,
+                             struct mono now,
+                             pool_changes *out)
 {
     pool->look_ms =
         pool->look_ms * 2 < POOL_LOOK_MS_MAX ? pool->look_ms * 2 : POOL_LOOK_MS_MAX;
@@ -230,11 +230,11 @@ static bool has_unreachable(const struct pool *pool)
 
 /* Also a refusal may be of a job that the site has: its controller was slow to say so.
  * The next looks tell. */
-static void heard_ask(struct pool *pool,
-                      struct pool_job *job,
-                      const struct pool_answer *answer,
-                      struct mono now,
-                      pool_changes *out)
+static void on_ask_response(struct pool *pool,
+                            struct pool_job *job,
+                            const struct pool_answer *answer,
+                            struct mono now,
+                            pool_changes *out)
 {
     if (answer->limited) {
         wait_at_limit(pool, answer->text, now);
@@ -261,7 +261,7 @@ static void heard_ask(struct pool *pool,
 }
 
 static void
-heard_back(struct pool *pool, const struct pool_answer *answer, struct mono now)
+on_back_response(struct pool *pool, const struct pool_answer *answer, struct mono now)
 {
     for (size_t i = 0; i < pool->jobs.len; i++) {
         struct pool_job *job = pool->jobs.ptr[i];
@@ -276,10 +276,10 @@ heard_back(struct pool *pool, const struct pool_answer *answer, struct mono now)
     pool->look_at = now;
 }
 
-void pools_heard(struct pools *pools,
-                 const struct pool_answer *answer,
-                 struct mono now,
-                 pool_changes *out)
+void pools_handle_response(struct pools *pools,
+                           const struct pool_answer *answer,
+                           struct mono now,
+                           pool_changes *out)
 {
     struct pool *pool = pools_find(pools, answer->pool);
     if (pool == NULL) {
@@ -287,13 +287,13 @@ void pools_heard(struct pools *pools,
     }
     pool->busy = false;
     if (answer->call == POOL_LOOK) {
-        heard_look(pool, answer, now, out);
+        on_look_response(pool, answer, now, out);
     } else if (answer->call == POOL_BACK) {
-        heard_back(pool, answer, now);
+        on_back_response(pool, answer, now);
     } else if (answer->jobs_len > 0) {
         struct pool_job *job = pools_job(pools, answer->jobs[0], NULL);
         if (job != NULL) {
-            heard_ask(pool, job, answer, now, out);
+            on_ask_response(pool, job, answer, now, out);
         }
     }
 }

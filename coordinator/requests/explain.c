@@ -194,12 +194,12 @@ static json_t *agent_json(const struct explain_agent *agent)
     json_put_i64(object, "used_gpus", agent->used_gpus);
     json_put_bool(object, "leaving", agent->leaving);
     json_put_bool(object, "drained", agent->drained);
-    json_put_bool(object, "aside", agent->aside);
-    if (agent->aside) {
+    json_put_bool(object, "aside", agent->quarantined);
+    if (agent->quarantined) {
         json_put_i64(object, "probe_left_ms", agent->probe_left_ms);
     }
-    if (agent->aside_cause != NULL) {
-        json_put_str(object, "aside_cause", agent->aside_cause);
+    if (agent->quarantine_cause != NULL) {
+        json_put_str(object, "aside_cause", agent->quarantine_cause);
     }
     return object;
 }

@@ -54,8 +54,8 @@ static void push_agent(void *ctx, const struct agent_summary *agent)
     json_put_i64(object, "used_memory", (int64_t)agent->used_memory);
     json_put_i64(object, "gpus", bits_in(agent->gpu_mask));
     json_put_i64(object, "used_gpus", bits_in(agent->used_gpus));
-    if (agent->aside_cause != NULL) {
-        json_put_str(object, "aside", agent->aside_cause);
+    if (agent->quarantine_cause != NULL) {
+        json_put_str(object, "aside", agent->quarantine_cause);
     }
     json_put(object, "trials", trials);
     engine_each_run_at(list->engine, agent->id, push_trial, trials);
@@ -81,14 +81,14 @@ json_t *look_agents(const struct coordinator *c)
 /* ---- gauges ---- */
 
 struct agent_sums {
-    int64_t connected, aside, slots, running;
+    int64_t connected, quarantined, slots, running;
 };
 
 static void sum_agent(void *ctx, const struct agent_summary *agent)
 {
     struct agent_sums *sums = ctx;
     sums->connected += agent->connected ? 1 : 0;
-    sums->aside += agent->aside_cause != NULL ? 1 : 0;
+    sums->quarantined += agent->quarantine_cause != NULL ? 1 : 0;
     sums->slots += agent->connected ? agent->slots : 0;
     sums->running += (int64_t)agent->attempts;
 }
@@ -114,8 +114,8 @@ static void put_sweep(json_t *gauges, const struct coordinator *c, uint32_t key)
 
 static void put_bucket(json_t *gauges, const struct coordinator *c)
 {
-    if (c->movers != NULL) {
-        struct movers_sums sums = movers_sums(c->movers);
+    if (c->offloader != NULL) {
+        struct offloader_stats sums = offloader_stats(c->offloader);
         json_put_i64(gauges, "bucket_failing", sums.failing ? 1 : 0);
         json_put_i64(gauges, "bucket_waiting_files", (int64_t)sums.waiting_files);
         json_put_i64(gauges, "bucket_waiting_bytes", (int64_t)sums.waiting_bytes);
@@ -132,7 +132,7 @@ json_t *look_gauges(const struct coordinator *c)
     size_t sweeps = engine_sweeps_active(c->engine, keys, SWEEPS_MAX);
     engine_each_agent(c->engine, sum_agent, &sums);
     json_put_i64(gauges, "agents", sums.connected);
-    json_put_i64(gauges, "agents_aside", sums.aside);
+    json_put_i64(gauges, "agents_aside", sums.quarantined);
     json_put_i64(gauges, "slots", sums.slots);
     json_put_i64(gauges, "attempts", sums.running);
     json_put_i64(gauges, "sweeps_active", (int64_t)sweeps);

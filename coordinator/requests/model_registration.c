@@ -47,7 +47,7 @@ static void on_written(void *ctx, uint64_t id, struct track_op *op)
     coordinator_wake(registered->c);
 }
 
-void registering_start(struct coordinator *c, const struct fx_register *fx)
+void model_registration_start(struct coordinator *c, const struct fx_register *fx)
 {
     const struct sweep_spec *spec = engine_spec(c->engine, fx->sweep);
     struct registered *registered = mem_alloc(sizeof *registered);
@@ -68,7 +68,7 @@ void registering_start(struct coordinator *c, const struct fx_register *fx)
     tracking_add(c, op, on_written, registered, 0);
 }
 
-void registering_step(struct coordinator *c, const struct registered *registered)
+void model_registration_step(struct coordinator *c, const struct registered *registered)
 {
     struct event event = coordinator_event(c, EV_REGISTERED, 0);
     event.as.registered = (struct ev_registered){ .sweep = registered->asked.sweep,

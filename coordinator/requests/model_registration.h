@@ -9,9 +9,10 @@ struct coordinator;
 struct fx_register;
 struct registered;
 
-void registering_start(struct coordinator *c, const struct fx_register *fx);
+void model_registration_start(struct coordinator *c, const struct fx_register *fx);
 /* Of the inbox: tells the engine. */
-void registering_step(struct coordinator *c, const struct registered *registered);
+void model_registration_step(struct coordinator *c,
+                             const struct registered *registered);
 void registered_destroy(struct registered *registered);
 
 #endif

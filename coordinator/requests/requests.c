@@ -103,7 +103,7 @@ static enum err_code on_agents(const struct request *request, struct err *err)
 
 static enum err_code on_pools(const struct request *request, struct err *err)
 {
-    AUTO_JSON json_t *pools = jobs_look(request->c);
+    AUTO_JSON json_t *pools = pool_jobs_json(request->c);
     return reply_plain(request, pools, err);
 }
 
@@ -639,14 +639,14 @@ static enum err_code on_artifact_bytes(const struct request *request, struct err
 {
     struct coordinator *c = request->c;
     struct artifact_piece piece;
-    if (c->far_reads == NULL) {
+    if (c->s3_reads == NULL) {
         return on_query(request, err);
     }
     enum err_code code = artifact_piece_parse(request->args, &piece, err);
     if (code != ERR_OK) {
         return code;
     }
-    if (!far_reads_add(c->far_reads, request->session->peer, request->id, &piece)) {
+    if (!s3_reads_add(c->s3_reads, request->session->peer, request->id, &piece)) {
         return err_set(err, ERR_AGAIN, "too many files are being read");
     }
     request->session->requests_open++;

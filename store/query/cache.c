@@ -12,41 +12,41 @@ struct mark {
     int64_t id, time_ms, run, seq;
 };
 
-struct kept {
+struct cache {
     uint64_t sweep_run; /* 0: none */
     struct mark last;   /* the columns are as after this event */
     struct columns columns;
-    uint64_t judged_run; /* 0: none */
-    struct mark judged_at;
-    struct judged judged;
+    uint64_t ranking_run; /* 0: none */
+    struct mark ranking_at;
+    struct ranking ranking;
 };
 
-struct kept *kept_create(void)
+struct cache *cache_create(void)
 {
-    return mem_alloc(sizeof(struct kept));
+    return mem_alloc(sizeof(struct cache));
 }
 
-static void forget(struct kept *kept)
+static void forget(struct cache *cache)
 {
-    columns_fini(&kept->columns);
-    kept->columns = (struct columns){ .rows = 0 };
-    kept->sweep_run = 0;
-    kept->last = (struct mark){ 0 };
+    columns_fini(&cache->columns);
+    cache->columns = (struct columns){ .rows = 0 };
+    cache->sweep_run = 0;
+    cache->last = (struct mark){ 0 };
 }
 
-static void forget_judged(struct kept *kept)
+static void forget_ranking(struct cache *cache)
 {
-    judged_fini(&kept->judged);
-    kept->judged = (struct judged){ .spec = NULL };
-    kept->judged_run = 0;
+    ranking_fini(&cache->ranking);
+    cache->ranking = (struct ranking){ .spec = NULL };
+    cache->ranking_run = 0;
 }
 
-void kept_destroy(struct kept *kept)
+void cache_destroy(struct cache *cache)
 {
-    if (kept != NULL) {
-        forget(kept);
-        forget_judged(kept);
-        mem_free(kept);
+    if (cache != NULL) {
+        forget(cache);
+        forget_ranking(cache);
+        mem_free(cache);
     }
 }
 
@@ -73,69 +73,71 @@ static bool too_many(struct store_reader *reader, uint64_t sweep_run)
     struct stmt *last = stmt_of(&reader->db, SQL_TRIAL_LAST, sweep_run);
     struct stmt *params = stmt_of(&reader->db, SQL_COLUMNS_PARAMS, sweep_run);
     size_t a_trial = 50 + sizeof(double) * (size_t)stmt_i64(params, 0);
-    return (size_t)stmt_i64(last, 0) > KEPT_BYTES_MAX / 2 / a_trial;
+    return (size_t)stmt_i64(last, 0) > CACHE_BYTES_MAX / 2 / a_trial;
 }
 
 /* Whether the columns could be brought up to now. */
-static bool
-follow(struct store_reader *reader, struct kept *kept, uint64_t sweep_run, int64_t now)
+static bool follow(struct store_reader *reader,
+                   struct cache *cache,
+                   uint64_t sweep_run,
+                   int64_t now)
 {
-    return kept->sweep_run == sweep_run && now >= kept->last.id
-           && same(mark_of(reader, kept->last.id), kept->last)
-           && (now == kept->last.id
-               || columns_follow(reader, sweep_run, kept->last.id, &kept->columns));
+    return cache->sweep_run == sweep_run && now >= cache->last.id
+           && same(mark_of(reader, cache->last.id), cache->last)
+           && (now == cache->last.id
+               || columns_follow(reader, sweep_run, cache->last.id, &cache->columns));
 }
 
-const struct columns *kept_columns(struct store_reader *reader, uint64_t sweep_run)
+const struct columns *cache_columns(struct store_reader *reader, uint64_t sweep_run)
 {
-    struct kept *kept = reader->kept;
-    if (kept == NULL || !db_ok(&reader->db)) {
+    struct cache *cache = reader->cache;
+    if (cache == NULL || !db_ok(&reader->db)) {
         return NULL;
     }
     int64_t now = stmt_i64(stmt_use(&reader->db, SQL_EVENT_LAST), 0);
-    if (!follow(reader, kept, sweep_run, now)) {
-        forget(kept);
+    if (!follow(reader, cache, sweep_run, now)) {
+        forget(cache);
         if (too_many(reader, sweep_run)) {
             return NULL;
         }
-        kept->columns = columns_read(reader, sweep_run);
+        cache->columns = columns_read(reader, sweep_run);
     }
-    if (!db_ok(&reader->db) || kept->columns.space == NULL) {
-        forget(kept);
+    if (!db_ok(&reader->db) || cache->columns.space == NULL) {
+        forget(cache);
         return NULL;
     }
-    kept->sweep_run = sweep_run;
-    kept->last = now == kept->last.id ? kept->last : mark_of(reader, now);
-    return &kept->columns;
+    cache->sweep_run = sweep_run;
+    cache->last = now == cache->last.id ? cache->last : mark_of(reader, now);
+    return &cache->columns;
 }
 
-const struct columns *kept_again(struct store_reader *reader, uint64_t sweep_run)
+const struct columns *cache_peek(struct store_reader *reader, uint64_t sweep_run)
 {
-    return reader->kept != NULL && reader->kept->sweep_run == sweep_run
-               ? kept_columns(reader, sweep_run)
+    return reader->cache != NULL && reader->cache->sweep_run == sweep_run
+               ? cache_columns(reader, sweep_run)
                : NULL;
 }
 
-const struct judged *
-kept_judged(struct store_reader *reader, uint64_t sweep_run, struct judged *own)
+const struct ranking *
+cache_ranking(struct store_reader *reader, uint64_t sweep_run, struct ranking *own)
 {
-    struct kept *kept = reader->kept;
-    if (kept == NULL || !db_ok(&reader->db)) {
-        return judged_read(&reader->db, sweep_run, own) ? own : NULL;
+    struct cache *cache = reader->cache;
+    if (cache == NULL || !db_ok(&reader->db)) {
+        return ranking_read(&reader->db, sweep_run, own) ? own : NULL;
     }
     struct mark now =
         mark_of(reader, stmt_i64(stmt_use(&reader->db, SQL_EVENT_LAST), 0));
-    if (kept->judged_run != sweep_run || !same(now, kept->judged_at)) {
-        forget_judged(kept);
-        bool judged = judged_read(&reader->db, sweep_run, own);
+    if (cache->ranking_run != sweep_run || !same(now, cache->ranking_at)) {
+        forget_ranking(cache);
+        bool ranking = ranking_read(&reader->db, sweep_run, own);
         size_t bytes = own->trials.len * sizeof *own->trials.ptr;
-        if (!db_ok(&reader->db) || bytes > KEPT_BYTES_MAX / 2) {
-            return judged ? own : NULL;
+        if (!db_ok(&reader->db) || bytes > CACHE_BYTES_MAX / 2) {
+            return ranking ? own : NULL;
         }
-        kept->judged = *own;
-        kept->judged_run = sweep_run;
-        kept->judged_at = now;
-        *own = (struct judged){ .spec = NULL };
+        cache->ranking = *own;
+        cache->ranking_run = sweep_run;
+        cache->ranking_at = now;
+        *own = (struct ranking){ .spec = NULL };
     }
-    return kept->judged.spec != NULL ? &kept->judged : NULL;
+    return cache->ranking.spec != NULL ? &cache->ranking : NULL;
 }

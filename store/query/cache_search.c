@@ -289,10 +289,10 @@ static void push_sorted(const struct columns *columns,
     }
 }
 
-bool kept_order(struct store_reader *reader,
-                const struct columns *columns,
-                const struct search *search,
-                json_t *numbers)
+bool cache_search(struct store_reader *reader,
+                  const struct columns *columns,
+                  const struct search *search,
+                  json_t *numbers)
 {
     AUTO_SIGHT struct sight sight = { .values = NULL };
     if (search->order.keys.len != 1 || search->token != NULL

@@ -6,7 +6,7 @@
 
 #define KEPT_PER_BUCKET 5
 
-static void thin_bucket(const double *values, size_t from, size_t to, bool *keep)
+static void downsample_bucket(const double *values, size_t from, size_t to, bool *keep)
 {
     size_t least = to;
     size_t most = to;
@@ -29,13 +29,13 @@ static void thin_bucket(const double *values, size_t from, size_t to, bool *keep
     }
 }
 
-void thin(const double *values, size_t n, size_t max, bool *keep)
+void downsample(const double *values, size_t n, size_t max, bool *keep)
 {
     size_t buckets = max < KEPT_PER_BUCKET ? 1 : max / KEPT_PER_BUCKET;
     for (size_t i = 0; n <= max && i < n; i++) {
         keep[i] = true;
     }
     for (size_t b = 0; n > max && b < buckets; b++) {
-        thin_bucket(values, b * n / buckets, (b + 1) * n / buckets, keep);
+        downsample_bucket(values, b * n / buckets, (b + 1) * n / buckets, keep);
     }
 }

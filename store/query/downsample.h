@@ -10,6 +10,6 @@
 
 /* Sets keep[i] for at most `max` of n rows (at least 5 when max is less); all when they
  * fit. A value is NaN when there is none. */
-void thin(const double *values, size_t n, size_t max, bool *keep);
+void downsample(const double *values, size_t n, size_t max, bool *keep);
 
 #endif

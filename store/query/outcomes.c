@@ -18,7 +18,7 @@
 
 size_t outcomes_objectives(const struct outcome_source *source)
 {
-    return source->judged != NULL ? objectives_len(source->judged->spec) : 1;
+    return source->ranking != NULL ? objectives_len(source->ranking->spec) : 1;
 }
 
 static bool has_outcome(const struct columns *columns, size_t row)
@@ -200,8 +200,8 @@ static void read_finals(const struct outcome_source *source,
     for (size_t i = 0; i < columns->rows; i++) {
         out->values[i] = objective == 0 ? columns->values[i] : (double)NAN;
     }
-    for (size_t k = 0; objective > 0 && k < source->judged->trials.len; k++) {
-        const struct judged_trial *trial = &source->judged->trials.ptr[k];
+    for (size_t k = 0; objective > 0 && k < source->ranking->trials.len; k++) {
+        const struct ranked_trial *trial = &source->ranking->trials.ptr[k];
         size_t row = columns_row(columns, (uint32_t)trial->number);
         out->values[row] = trial->results[objective]; /* or the spare element */
     }
@@ -229,7 +229,7 @@ bool outcomes_read(const struct outcome_source *source,
     put_objective(reader, first, source->sweep_run);
     struct objective about = objective == 0
                                  ? sweep_objective(reader, source->sweep_run)
-                                 : *results_at(source->judged->spec, objective);
+                                 : *results_at(source->ranking->spec, objective);
     out->metric =
         mem_strdup(objective == 0 ? json_text(first, "metric") : about.metric);
     if (is_plain(source, columns)) {

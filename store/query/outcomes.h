@@ -12,7 +12,7 @@
 struct outcome_source {
     struct store_reader *reader;
     uint64_t sweep_run;
-    const struct judged *judged; /* NULL: one objective and no constraint */
+    const struct ranking *ranking; /* NULL: one objective and no constraint */
     const struct columns *columns;
 };
 

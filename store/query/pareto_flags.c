@@ -12,15 +12,16 @@
 #include "store/query/query_results.h"
 
 enum mark {
-    MARK_MISSED = 1u << 0,
-    MARK_FRONT = 1u << 1
+    FLAG_MISSED = 1u << 0,
+    FLAG_PARETO = 1u << 1
 };
 
-static enum mark mark_of(const struct judged *judged, size_t i)
+static enum mark mark_of(const struct ranking *ranking, size_t i)
 {
-    bool front = judged->spec->more_len > 0 && i < judged->front;
-    return judged->trials.ptr[i].missed > 0.0 ? MARK_MISSED
-                                              : (enum mark)(front ? MARK_FRONT : 0);
+    bool on_pareto = ranking->spec->more_len > 0 && i < ranking->pareto_len;
+    return ranking->trials.ptr[i].missed > 0.0
+               ? FLAG_MISSED
+               : (enum mark)(on_pareto ? FLAG_PARETO : 0);
 }
 
 /* ---- tables ---- */
@@ -35,13 +36,13 @@ static void take_places(const json_t *numbers, struct map_u64 *places)
     }
 }
 
-void marks_order(const struct judged *judged, json_t *numbers)
+void pareto_flags_order(const struct ranking *ranking, json_t *numbers)
 {
     struct map_u64 places;
     take_places(numbers, &places);
     AUTO_JSON json_t *ordered = json_array();
-    for (size_t i = 0; i < judged->trials.len; i++) {
-        uint64_t number = (uint64_t)judged->trials.ptr[i].number;
+    for (size_t i = 0; i < ranking->trials.len; i++) {
+        uint64_t number = (uint64_t)ranking->trials.ptr[i].number;
         if (map_u64_del(&places, number) != NULL) {
             json_push(ordered, json_integer((json_int_t)number));
         }
@@ -57,7 +58,7 @@ void marks_order(const struct judged *judged, json_t *numbers)
     map_u64_fini(&places);
 }
 
-void marks_put_rows(const struct judged *judged, json_t *rows)
+void pareto_flags_put_rows(const struct ranking *ranking, json_t *rows)
 {
     AUTO_JSON json_t *numbers = json_array();
     struct map_u64 places;
@@ -66,11 +67,11 @@ void marks_put_rows(const struct judged *judged, json_t *rows)
                   json_incref(json_object_get(json_array_get(rows, i), "number")));
     }
     take_places(numbers, &places);
-    for (size_t i = 0; i < judged->trials.len; i++) {
+    for (size_t i = 0; i < ranking->trials.len; i++) {
         uintptr_t place =
-            (uintptr_t)map_u64_get(&places, (uint64_t)judged->trials.ptr[i].number);
+            (uintptr_t)map_u64_get(&places, (uint64_t)ranking->trials.ptr[i].number);
         if (place > 0) {
-            put_judged_trial(judged, i, json_array_get(rows, place - 1));
+            put_ranked_trial(ranking, i, json_array_get(rows, place - 1));
         }
     }
     map_u64_fini(&places);
@@ -79,82 +80,84 @@ void marks_put_rows(const struct judged *judged, json_t *rows)
 /* ---- plots ---- */
 
 /* Of each row. */
-static uint8_t *marks_of(const struct judged *judged, const struct columns *columns)
+static uint8_t *pareto_flags_of(const struct ranking *ranking,
+                                const struct columns *columns)
 {
     struct map_u64 rows;
-    uint8_t *marks = mem_alloc_array(columns->rows + 1, sizeof *marks);
+    uint8_t *flags = mem_alloc_array(columns->rows + 1, sizeof *flags);
     map_u64_init(&rows);
     for (size_t i = 0; i < columns->rows; i++) {
         map_u64_set(&rows, columns->numbers[i], map_number((uintptr_t)i + 1));
     }
-    for (size_t i = 0; i < judged->trials.len; i++) {
+    for (size_t i = 0; i < ranking->trials.len; i++) {
         uintptr_t row =
-            (uintptr_t)map_u64_get(&rows, (uint64_t)judged->trials.ptr[i].number);
+            (uintptr_t)map_u64_get(&rows, (uint64_t)ranking->trials.ptr[i].number);
         if (row > 0) {
-            marks[row - 1] = (uint8_t)mark_of(judged, i);
+            flags[row - 1] = (uint8_t)mark_of(ranking, i);
         }
     }
     map_u64_fini(&rows);
-    return marks;
+    return flags;
 }
 
-bool *marks_missed(const struct judged *judged, const struct columns *columns)
+bool *pareto_flags_missed(const struct ranking *ranking, const struct columns *columns)
 {
     bool *missed = mem_alloc_array(columns->rows + 1, sizeof *missed);
-    uint8_t *AUTO_FREE marks = judged != NULL ? marks_of(judged, columns) : NULL;
-    for (size_t i = 0; marks != NULL && i < columns->rows; i++) {
-        missed[i] = (marks[i] & MARK_MISSED) != 0;
+    uint8_t *AUTO_FREE flags =
+        ranking != NULL ? pareto_flags_of(ranking, columns) : NULL;
+    for (size_t i = 0; flags != NULL && i < columns->rows; i++) {
+        missed[i] = (flags[i] & FLAG_MISSED) != 0;
     }
     return missed;
 }
 
-void marks_thin(const struct judged *judged,
-                const struct columns *columns,
-                size_t max,
-                bool *keep)
+void pareto_flags_downsample(const struct ranking *ranking,
+                             const struct columns *columns,
+                             size_t max,
+                             bool *keep)
 {
-    if (judged == NULL) {
-        thin(columns->values, columns->rows, max, keep);
+    if (ranking == NULL) {
+        downsample(columns->values, columns->rows, max, keep);
         return;
     }
-    uint8_t *AUTO_FREE marks = marks_of(judged, columns);
+    uint8_t *AUTO_FREE flags = pareto_flags_of(ranking, columns);
     double *AUTO_FREE allowed = mem_alloc_array(columns->rows + 1, sizeof *allowed);
     for (size_t i = 0; i < columns->rows; i++) {
-        bool missed = (marks[i] & MARK_MISSED) != 0;
+        bool missed = (flags[i] & FLAG_MISSED) != 0;
         allowed[i] = missed ? (double)NAN : columns->values[i];
     }
-    thin(allowed, columns->rows, max, keep);
+    downsample(allowed, columns->rows, max, keep);
     for (size_t i = 0; i < columns->rows; i++) {
-        keep[i] = keep[i] || (marks[i] & MARK_FRONT) != 0;
+        keep[i] = keep[i] || (flags[i] & FLAG_PARETO) != 0;
     }
 }
 
 static void put_column(const char *name,
                        const struct columns *columns,
                        const bool *keep,
-                       const uint8_t *marks,
+                       const uint8_t *flags,
                        enum mark mark,
                        json_t *result)
 {
     json_t *column = put_array(result, name);
     for (size_t i = 0; i < columns->rows; i++) {
         if (keep[i]) {
-            json_push(column, json_boolean((marks[i] & mark) != 0));
+            json_push(column, json_boolean((flags[i] & mark) != 0));
         }
     }
 }
 
-void marks_put_columns(const struct judged *judged,
-                       const struct columns *columns,
-                       const bool *keep,
-                       json_t *result)
+void pareto_flags_put_columns(const struct ranking *ranking,
+                              const struct columns *columns,
+                              const bool *keep,
+                              json_t *result)
 {
-    if (judged == NULL) {
+    if (ranking == NULL) {
         return;
     }
-    uint8_t *AUTO_FREE marks = marks_of(judged, columns);
-    put_column("missed", columns, keep, marks, MARK_MISSED, result);
-    if (judged->spec->more_len > 0) {
-        put_column("front", columns, keep, marks, MARK_FRONT, result);
+    uint8_t *AUTO_FREE flags = pareto_flags_of(ranking, columns);
+    put_column("missed", columns, keep, flags, FLAG_MISSED, result);
+    if (ranking->spec->more_len > 0) {
+        put_column("front", columns, keep, flags, FLAG_PARETO, result);
     }
 }

@@ -10,29 +10,30 @@
 
 /* Brings an array of trials' numbers into the order of their results; those without
  * any stay behind. */
-void marks_order(const struct judged *judged, json_t *numbers);
+void pareto_flags_order(const struct ranking *ranking, json_t *numbers);
 
 /* Says it in objects of trials: `front`, and which constraints they miss in `missed`.
  */
-void marks_put_rows(const struct judged *judged, json_t *rows);
+void pareto_flags_put_rows(const struct ranking *ranking, json_t *rows);
 
 /* For plots `judged` may be NULL, where one objective judges alone. */
 
 /* For each row, whether it misses a constraint. The caller frees the array. */
-bool *marks_missed(const struct judged *judged, const struct columns *columns) MUST_USE;
+bool *pareto_flags_missed(const struct ranking *ranking,
+                          const struct columns *columns) MUST_USE;
 
 /* thin(), in which the front stays, and whatever was best so far of the trials that
  * keep the constraints. */
-void marks_thin(const struct judged *judged,
-                const struct columns *columns,
-                size_t max,
-                bool *keep);
+void pareto_flags_downsample(const struct ranking *ranking,
+                             const struct columns *columns,
+                             size_t max,
+                             bool *keep);
 
 /* Arrays `missed` and, of several objectives, `front` with a boolean for each row that
  * is kept. */
-void marks_put_columns(const struct judged *judged,
-                       const struct columns *columns,
-                       const bool *keep,
-                       json_t *result);
+void pareto_flags_put_columns(const struct ranking *ranking,
+                              const struct columns *columns,
+                              const bool *keep,
+                              json_t *result);
 
 #endif

@@ -48,7 +48,7 @@ static void put_state(const struct store_reader *reader,
     char hex[2 * ARTIFACT_HASH_BYTES + 1];
     artifact_hash_print(hash, hex);
     bool local = stat(file, &status) == 0;
-    if (local || away_find(reader->home, hex, NULL)) {
+    if (local || offloaded_find(reader->home, hex, NULL)) {
         json_put_str(object, "state", "here");
         if (!local) {
             json_put_str(object, "place", "bucket");

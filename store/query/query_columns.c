@@ -152,7 +152,7 @@ struct wanted {
 static void want(void *ctx, const struct columns *columns, bool *wanted_out)
 {
     struct wanted *wanted = ctx;
-    marks_thin(wanted->source.judged, columns, wanted->limit, wanted_out);
+    pareto_flags_downsample(wanted->source.ranking, columns, wanted->limit, wanted_out);
     if (wanted->important > 0) {
         outcomes_want(&wanted->source, columns, wanted_out);
     }
@@ -207,21 +207,21 @@ json_t *query_columns(struct store_reader *reader, struct json_reader *args)
     }
     AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
     AUTO_COLUMNS struct columns own = { .rows = 0 };
-    AUTO_JUDGED struct judged own_judged = { .spec = NULL };
-    const struct judged *judged = kept_judged(reader, sweep.run, &own_judged);
-    struct wanted wanted = { .source = { reader, sweep.run, judged, NULL },
+    AUTO_RANKING struct ranking own_ranking = { .spec = NULL };
+    const struct ranking *ranking = cache_ranking(reader, sweep.run, &own_ranking);
+    struct wanted wanted = { .source = { reader, sweep.run, ranking, NULL },
                              .limit = (size_t)limit,
                              .important =
                                  important > 0 && points != 0 ? (size_t)important : 0 };
     const struct columns *columns =
-        points != 0 ? kept_columns(reader, sweep.run) : NULL;
+        points != 0 ? cache_columns(reader, sweep.run) : NULL;
     if (columns == NULL) {
         own = points != 0 ? columns_read_some(reader, sweep.run, want, &wanted)
                           : columns_read_runs(reader, sweep.run);
         columns = &own;
     }
     AUTO_FREE bool *keep = mem_alloc_array(columns->rows + 1, sizeof *keep);
-    marks_thin(judged, columns, wanted.limit, keep);
+    pareto_flags_downsample(ranking, columns, wanted.limit, keep);
     json_t *result = json_object();
     put_objective(reader, result, sweep.run);
     struct objective objective = sweep_objective(reader, sweep.run);
@@ -230,7 +230,7 @@ json_t *query_columns(struct store_reader *reader, struct json_reader *args)
     }
     json_put_i64(result, "trials", (int64_t)columns->rows);
     json_put_i64(result, "rows", (int64_t)put_runs(columns, keep, result));
-    marks_put_columns(judged, columns, keep, result);
+    pareto_flags_put_columns(ranking, columns, keep, result);
     wanted.source.columns = columns;
     if (forecast != 0 && points != 0) {
         put_forecasts(&wanted.source, keep, result);

@@ -75,7 +75,7 @@ push_curve(struct store_reader *reader, uint64_t run, int64_t key, json_t *curve
     AUTO_FREE bool *keep = mem_alloc_array(steps.len + 1, sizeof *keep);
     json_t *x = put_array(curve, "step");
     json_t *y = put_array(curve, "value");
-    thin(values.ptr, steps.len, POINTS_PER_CURVE, keep);
+    downsample(values.ptr, steps.len, POINTS_PER_CURVE, keep);
     for (size_t i = 0; i < steps.len; i++) {
         if (keep[i]) {
             json_push(x, json_integer(steps.ptr[i]));
@@ -160,9 +160,9 @@ json_t *query_curves(struct store_reader *reader, struct json_reader *args)
         json_put_str(result, "metric", metric);
     }
     json_put_i64(result, "trials", (int64_t)columns.rows);
-    AUTO_JUDGED struct judged own = { .spec = NULL };
+    AUTO_RANKING struct ranking own = { .spec = NULL };
     AUTO_FREE bool *missed =
-        marks_missed(kept_judged(reader, sweep.run, &own), &columns);
+        pareto_flags_missed(cache_ranking(reader, sweep.run, &own), &columns);
     put_curves(reader, &columns, missed, sweep_objective(reader, sweep.run),
                (size_t)limit, result);
     return result;

@@ -42,7 +42,7 @@ struct inquiry {
     struct store_reader *reader;
     uint64_t sweep_run;
     struct objective objective;
-    struct judged judged; /* spec NULL: one objective and no constraint */
+    struct ranking ranking; /* spec NULL: one objective and no constraint */
     struct columns columns;
     size_t best[SAMPLE_BEST]; /* rows of the columns, in the order of `winnow best` */
     size_t best_len;
@@ -52,14 +52,14 @@ struct inquiry {
     size_t *rows; /* of the columns, ascending */
     uint8_t *states;
     double *values, *x;
-    const struct judged_trial **results; /* NULL entries: the trial has none */
+    const struct ranked_trial **results; /* NULL entries: the trial has none */
     struct noise noise;
     struct noise_pool pool;
 };
 
 static void inquiry_fini(struct inquiry *inquiry)
 {
-    judged_fini(&inquiry->judged);
+    ranking_fini(&inquiry->ranking);
     columns_fini(&inquiry->columns);
     mem_free(inquiry->wanted);
     mem_free(inquiry->rows);
@@ -78,7 +78,7 @@ static int by_row(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-static size_t row_of(const struct columns *columns, const struct judged_trial *trial)
+static size_t row_of(const struct columns *columns, const struct ranked_trial *trial)
 {
     size_t row = columns_row(columns, (uint32_t)trial->number);
     return row < columns->rows ? row : NO_ROW;
@@ -123,15 +123,16 @@ static void rank_state(struct inquiry *inquiry,
 /* Trials that miss a constraint are not among the best. */
 static void rank_trials(struct inquiry *inquiry, const struct columns *columns)
 {
-    const struct judged *judged = &inquiry->judged;
+    const struct ranking *ranking = &inquiry->ranking;
     inquiry->best_len = 0;
-    for (size_t i = 0; i < judged->trials.len && inquiry->best_len < SAMPLE_BEST; i++) {
-        size_t row = row_of(columns, &judged->trials.ptr[i]);
-        if (judged->trials.ptr[i].missed == 0.0 && row != NO_ROW) {
+    for (size_t i = 0; i < ranking->trials.len && inquiry->best_len < SAMPLE_BEST;
+         i++) {
+        size_t row = row_of(columns, &ranking->trials.ptr[i]);
+        if (ranking->trials.ptr[i].missed == 0.0 && row != NO_ROW) {
             inquiry->best[inquiry->best_len++] = row;
         }
     }
-    if (judged->spec == NULL) {
+    if (ranking->spec == NULL) {
         rank_state(inquiry, columns, TRIAL_FINISHED);
         if (inquiry->best_len == 0 || objective_keeps_best(&inquiry->objective)) {
             rank_state(inquiry, columns, TRIAL_PRUNED);
@@ -143,13 +144,13 @@ static void rank_trials(struct inquiry *inquiry, const struct columns *columns)
 static size_t
 best_in(const struct inquiry *inquiry, const struct columns *columns, size_t objective)
 {
-    const struct judged *judged = &inquiry->judged;
-    const struct judged_trial *best = judged->trials.ptr;
+    const struct ranking *ranking = &inquiry->ranking;
+    const struct ranked_trial *best = ranking->trials.ptr;
     if (objective == 0) {
         return inquiry->best[0];
     }
-    for (size_t i = 1; i < judged->front; i++) {
-        const struct judged_trial *trial = &judged->trials.ptr[i];
+    for (size_t i = 1; i < ranking->pareto_len; i++) {
+        const struct ranked_trial *trial = &ranking->trials.ptr[i];
         best = trial->losses[objective] < best->losses[objective] ? trial : best;
     }
     size_t row = row_of(columns, best);
@@ -158,7 +159,7 @@ best_in(const struct inquiry *inquiry, const struct columns *columns, size_t obj
 
 static size_t objectives_of(const struct inquiry *inquiry)
 {
-    return inquiry->judged.spec != NULL ? objectives_len(inquiry->judged.spec) : 1;
+    return inquiry->ranking.spec != NULL ? objectives_len(inquiry->ranking.spec) : 1;
 }
 
 static void want_sample(void *ctx, const struct columns *columns, bool *wanted_out)
@@ -189,20 +190,20 @@ static void want_sample(void *ctx, const struct columns *columns, bool *wanted_o
 static void select_result(struct inquiry *inquiry, size_t result, size_t best)
 {
     const struct columns *columns = &inquiry->columns;
-    const struct judged *judged =
-        inquiry->judged.spec != NULL ? &inquiry->judged : NULL;
+    const struct ranking *ranking =
+        inquiry->ranking.spec != NULL ? &inquiry->ranking : NULL;
     const struct outcome_source source = { .reader = inquiry->reader,
                                            .sweep_run = inquiry->sweep_run,
-                                           .judged = judged,
+                                           .ranking = ranking,
                                            .columns = columns };
     const struct objective *objective =
-        result > 0 ? results_at(inquiry->judged.spec, result) : &inquiry->objective;
+        result > 0 ? results_at(inquiry->ranking.spec, result) : &inquiry->objective;
     AUTO_OUTCOMES struct outcomes outcomes = { .metric = NULL };
     bool forecasts = memchr(inquiry->states, TRIAL_PRUNED, inquiry->trials.len) != NULL
                      && outcomes_read(&source, result, inquiry->wanted, &outcomes);
     inquiry->trials.maximize = objective->goal == GOAL_MAX;
     for (size_t i = 0; i < inquiry->trials.len; i++) {
-        const struct judged_trial *trial = inquiry->results[i];
+        const struct ranked_trial *trial = inquiry->results[i];
         size_t row = inquiry->rows[i];
         if (inquiry->states[i] == TRIAL_PRUNED && i != best) {
             inquiry->values[i] = forecasts ? outcomes.trials.values[row] : (double)NAN;
@@ -243,8 +244,8 @@ static void take_sample(struct inquiry *inquiry)
                    width * sizeof(double));
         }
     }
-    for (size_t i = 0; i < inquiry->judged.trials.len; i++) {
-        const struct judged_trial *trial = &inquiry->judged.trials.ptr[i];
+    for (size_t i = 0; i < inquiry->ranking.trials.len; i++) {
+        const struct ranked_trial *trial = &inquiry->ranking.trials.ptr[i];
         size_t at = sampled(inquiry, row_of(columns, trial));
         if (at != NO_ROW) {
             inquiry->results[at] = trial;
@@ -465,12 +466,13 @@ static void put_imported(const struct inquiry *inquiry, json_t *result)
 /* ---- the guess ---- */
 
 static const char *
-judge_on_front(const struct inquiry *inquiry, size_t at, json_t *guess)
+compare_on_pareto(const struct inquiry *inquiry, size_t at, json_t *guess)
 {
-    const struct judged *judged = &inquiry->judged;
-    for (size_t i = 0; i < judged->front; i++) {
-        const struct judged_trial *trial = &judged->trials.ptr[i];
-        if (results_beat(judged->spec, trial->results, inquiry->results[at]->results)) {
+    const struct ranking *ranking = &inquiry->ranking;
+    for (size_t i = 0; i < ranking->pareto_len; i++) {
+        const struct ranked_trial *trial = &ranking->trials.ptr[i];
+        if (results_beat(ranking->spec, trial->results,
+                         inquiry->results[at]->results)) {
             json_put_i64(guess, "by", trial->number);
             return "dominated";
         }
@@ -502,12 +504,12 @@ static const char *judge_guess(const struct inquiry *inquiry, size_t at, json_t 
         return "diverged";
     }
     json_put_f64(guess, "value", inquiry->values[at]);
-    if (inquiry->judged.spec != NULL
+    if (inquiry->ranking.spec != NULL
         && (inquiry->results[at] == NULL || inquiry->results[at]->missed != 0.0)) {
         return "infeasible";
     }
     if (several || row == inquiry->best[0]) {
-        return several ? judge_on_front(inquiry, at, guess) : "best";
+        return several ? compare_on_pareto(inquiry, at, guess) : "best";
     }
     json_put_f64(guess, "gain", gap_to(inquiry, row));
     put_within_noise(inquiry, row, luck_of_best(inquiry), guess);
@@ -566,7 +568,7 @@ static bool push_bounds(struct inquiry *inquiry, size_t objective, json_t *list)
         }
         if (objectives_of(inquiry) > 1) {
             json_put_str(item, "objective",
-                         results_at(inquiry->judged.spec, objective)->metric);
+                         results_at(inquiry->ranking.spec, objective)->metric);
         }
         json_push(list, item);
     }
@@ -607,7 +609,7 @@ static void put_forecast(const struct inquiry *inquiry, bool cornered, json_t *r
 static void put_ranges(struct inquiry *inquiry, json_t *result)
 {
     const struct space *space = inquiry->trials.space;
-    const struct sweep_spec *spec = inquiry->judged.spec;
+    const struct sweep_spec *spec = inquiry->ranking.spec;
     struct range *AUTO_FREE ranges = mem_alloc_array(space->len + 1, sizeof *ranges);
     bool *AUTO_FREE matters = mem_alloc_array(space->len + 1, sizeof *matters);
     for (size_t k = 0; k < (spec != NULL ? results_len(spec) : 1); k++) {
@@ -642,14 +644,14 @@ static void put_findings(struct inquiry *inquiry, json_t *result)
         put_runs(inquiry, result);
     }
     put_edit(inquiry, result);
-    if (inquiry->judged.spec == NULL) {
+    if (inquiry->ranking.spec == NULL) {
         put_imported(inquiry, result);
     }
     put_guess(inquiry, result);
     for (size_t k = 0; k < objectives_of(inquiry); k++) {
         cornered = push_bounds(inquiry, k, json_object_get(result, "bounds"));
     }
-    if (inquiry->judged.spec == NULL
+    if (inquiry->ranking.spec == NULL
         && sweep_has_forecast(inquiry->reader, inquiry->sweep_run)) {
         put_forecast(inquiry, cornered, result);
     }
@@ -667,7 +669,7 @@ json_t *query_findings(struct store_reader *reader, struct json_reader *args)
                     .objective = sweep_objective(reader, sweep.run) };
     json_t *result = json_object();
     json_put(result, "bounds", json_array());
-    (void)judged_read(&reader->db, sweep.run, &inquiry.judged);
+    (void)ranking_read(&reader->db, sweep.run, &inquiry.ranking);
     inquiry.columns = columns_read_some(reader, sweep.run, want_sample, &inquiry);
     if (db_ok(&reader->db) && inquiry.columns.space != NULL) {
         take_sample(&inquiry);

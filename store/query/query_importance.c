@@ -129,7 +129,7 @@ static size_t find_objective(const struct outcome_source *source, const char *me
     put_objective(source->reader, first, source->sweep_run);
     for (size_t i = 0; i < outcomes_objectives(source); i++) {
         const char *name = i == 0 ? json_text(first, "metric")
-                                  : results_at(source->judged->spec, i)->metric;
+                                  : results_at(source->ranking->spec, i)->metric;
         if (strcmp(name, metric) == 0) {
             return i;
         }
@@ -233,10 +233,11 @@ json_t *query_importance(struct store_reader *reader, struct json_reader *args)
     bool fast = read_method(args);
     json_read_opt_str(args, "metric", &metric);
     AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
-    AUTO_JUDGED struct judged own = { .spec = NULL };
+    AUTO_RANKING struct ranking own = { .spec = NULL };
     struct outcome_source source = { .reader = reader,
                                      .sweep_run = sweep.run,
-                                     .judged = kept_judged(reader, sweep.run, &own) };
+                                     .ranking =
+                                         cache_ranking(reader, sweep.run, &own) };
     AUTO_COLUMNS struct columns columns =
         columns_read_some(reader, sweep.run, outcomes_want, &source);
     source.columns = &columns;
@@ -339,10 +340,11 @@ json_t *query_effects(struct store_reader *reader, struct json_reader *args)
     const char *metric = NULL;
     json_read_opt_str(args, "metric", &metric);
     AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
-    AUTO_JUDGED struct judged own = { .spec = NULL };
+    AUTO_RANKING struct ranking own = { .spec = NULL };
     struct outcome_source source = { .reader = reader,
                                      .sweep_run = sweep.run,
-                                     .judged = kept_judged(reader, sweep.run, &own) };
+                                     .ranking =
+                                         cache_ranking(reader, sweep.run, &own) };
     AUTO_COLUMNS struct columns columns =
         columns_read_some(reader, sweep.run, outcomes_want, &source);
     source.columns = &columns;

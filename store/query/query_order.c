@@ -131,10 +131,10 @@ json_t *query_rows(struct store_reader *reader, struct json_reader *args)
             push_row(reader, sweep.run, number, rows);
         }
     }
-    AUTO_JUDGED struct judged own = { .spec = NULL };
-    const struct judged *judged = kept_judged(reader, sweep.run, &own);
-    if (judged != NULL) {
-        marks_put_rows(judged, rows);
+    AUTO_RANKING struct ranking own = { .spec = NULL };
+    const struct ranking *ranking = cache_ranking(reader, sweep.run, &own);
+    if (ranking != NULL) {
+        pareto_flags_put_rows(ranking, rows);
     }
     return rows;
 }
@@ -166,18 +166,18 @@ static void order_by_value(struct store_reader *reader, struct search *search)
 /* The numbers of all trials that fit, in the order of the search; `first` of them. */
 static json_t *find_numbers(struct store_reader *reader,
                             struct search *search,
-                            const struct judged *judged)
+                            const struct ranking *ranking)
 {
     json_t *numbers = json_array();
     size_t most = search->max;
     /* Which ones are the best is known only of all. */
-    search->max = judged != NULL ? TRIALS_MAX : most;
-    const struct columns *columns = kept_columns(reader, search->parent);
-    if (columns == NULL || !kept_order(reader, columns, search, numbers)) {
+    search->max = ranking != NULL ? TRIALS_MAX : most;
+    const struct columns *columns = cache_columns(reader, search->parent);
+    if (columns == NULL || !cache_search(reader, columns, search, numbers)) {
         order_in_store(reader, search, numbers);
     }
-    if (judged != NULL) {
-        marks_order(judged, numbers);
+    if (ranking != NULL) {
+        pareto_flags_order(ranking, numbers);
     }
     while (json_array_size(numbers) > most) {
         json_array_remove(numbers, json_array_size(numbers) - 1);
@@ -203,9 +203,9 @@ json_t *query_order(struct store_reader *reader, struct json_reader *args)
     if (json_object_get(args->object, "max_results") == NULL) {
         search.max = TRIALS_MAX;
     }
-    AUTO_JUDGED struct judged own = { .spec = NULL };
-    const struct judged *judged = kept_judged(reader, sweep.run, &own);
-    if (best != 0 && judged == NULL && search.order.keys.len == 0) {
+    AUTO_RANKING struct ranking own = { .spec = NULL };
+    const struct ranking *ranking = cache_ranking(reader, sweep.run, &own);
+    if (best != 0 && ranking == NULL && search.order.keys.len == 0) {
         order_by_value(reader, &search);
     }
     if (search.order.keys.len == 0) {
@@ -213,7 +213,7 @@ json_t *query_order(struct store_reader *reader, struct json_reader *args)
                                                &search.order, &reader->db.failure));
     }
     json_t *result = json_object();
-    json_t *numbers = find_numbers(reader, &search, best != 0 ? judged : NULL);
+    json_t *numbers = find_numbers(reader, &search, best != 0 ? ranking : NULL);
     json_put(result, "number", numbers);
     json_t *first = rows > 0 ? put_array(result, "rows") : NULL;
     for (size_t i = 0;
@@ -221,8 +221,8 @@ json_t *query_order(struct store_reader *reader, struct json_reader *args)
         json_int_t number = json_integer_value(json_array_get(numbers, i));
         push_trial_row(reader, sweep.run, (uint64_t)number, first);
     }
-    if (judged != NULL) {
-        marks_put_rows(judged, first);
+    if (ranking != NULL) {
+        pareto_flags_put_rows(ranking, first);
     }
     return result;
 }

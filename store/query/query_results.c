@@ -38,29 +38,30 @@ json_t *query_results(struct store_reader *reader, struct json_reader *args)
 {
     const char *text = json_read_str(args, "sweep");
     AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
-    AUTO_JUDGED struct judged judged;
-    if (!judged_read(&reader->db, sweep.run, &judged) || judged.spec->more_len == 0) {
+    AUTO_RANKING struct ranking ranking;
+    if (!ranking_read(&reader->db, sweep.run, &ranking)
+        || ranking.spec->more_len == 0) {
         db_fail(&reader->db, ERR_INVALID, "sweep '%s' has one objective", sweep.name);
         return NULL;
     }
     json_t *found = json_object();
-    size_t len = judged.trials.len;
-    bool good = len > 0 && judged.trials.ptr[0].missed == 0.0;
-    size_t front = good ? judged.front : 0;
-    size_t stride = 1 + (len - front) / RESULTS_SHOWN_MAX;
+    size_t len = ranking.trials.len;
+    bool good = len > 0 && ranking.trials.ptr[0].missed == 0.0;
+    size_t pareto_len = good ? ranking.pareto_len : 0;
+    size_t stride = 1 + (len - pareto_len) / RESULTS_SHOWN_MAX;
     json_t *numbers = put_array(found, "numbers");
     json_t *missed = put_array(found, "missed");
     json_t *values = put_array(found, "values");
-    json_put_i64(found, "front", (int64_t)front);
-    put_objectives(judged.spec, found);
-    for (size_t k = 0; k < objectives_len(judged.spec); k++) {
+    json_put_i64(found, "front", (int64_t)pareto_len);
+    put_objectives(ranking.spec, found);
+    for (size_t k = 0; k < objectives_len(ranking.spec); k++) {
         json_push(values, json_array());
     }
-    for (size_t i = 0; i < len; i += i < front ? 1 : stride) {
-        const struct judged_trial *trial = &judged.trials.ptr[i];
+    for (size_t i = 0; i < len; i += i < pareto_len ? 1 : stride) {
+        const struct ranked_trial *trial = &ranking.trials.ptr[i];
         json_push(numbers, json_integer(trial->number));
         json_push(missed, json_boolean(trial->missed > 0.0));
-        for (size_t k = 0; k < objectives_len(judged.spec); k++) {
+        for (size_t k = 0; k < objectives_len(ranking.spec); k++) {
             bool known = isfinite(trial->results[k]);
             json_push(json_array_get(values, k),
                       known ? json_real(trial->results[k]) : json_null());
@@ -70,14 +71,14 @@ json_t *query_results(struct store_reader *reader, struct json_reader *args)
 }
 
 static void put_missed(const struct sweep_spec *spec,
-                       const struct judged_trial *judged,
+                       const struct ranked_trial *ranking,
                        json_t *trial)
 {
     json_t *list = NULL;
     for (size_t i = 0; i < spec->constraints_len; i++) {
         const struct constraint *constraint = &spec->constraints[i];
         double missed =
-            constraint_missed(constraint, judged->results[objectives_len(spec) + i]);
+            constraint_missed(constraint, ranking->results[objectives_len(spec) + i]);
         if (missed <= 0.0) {
             continue;
         }
@@ -88,28 +89,28 @@ static void put_missed(const struct sweep_spec *spec,
     }
 }
 
-void put_judged_trial(const struct judged *judged, size_t i, json_t *trial)
+void put_ranked_trial(const struct ranking *ranking, size_t i, json_t *trial)
 {
-    const struct judged_trial *one = &judged->trials.ptr[i];
-    if (judged->spec->more_len > 0 && i < judged->front && one->missed == 0.0) {
+    const struct ranked_trial *one = &ranking->trials.ptr[i];
+    if (ranking->spec->more_len > 0 && i < ranking->pareto_len && one->missed == 0.0) {
         json_put_bool(trial, "front", true);
     }
-    put_missed(judged->spec, one, trial);
+    put_missed(ranking->spec, one, trial);
 }
 
-static void push_judged(struct store_reader *reader,
-                        const struct judged *judged,
-                        size_t i,
-                        json_t *list)
+static void push_ranking(struct store_reader *reader,
+                         const struct ranking *ranking,
+                         size_t i,
+                         json_t *list)
 {
-    const struct judged_trial *trial = &judged->trials.ptr[i];
+    const struct ranked_trial *trial = &ranking->trials.ptr[i];
     push_trials(reader, stmt_of(&reader->db, SQL_TRIAL_ONE, trial->run), list);
-    put_judged_trial(judged, i, json_array_get(list, json_array_size(list) - 1));
+    put_ranked_trial(ranking, i, json_array_get(list, json_array_size(list) - 1));
 }
 
 /* All conditions hold, of which `wanted` has the metrics' results. */
 static bool is_preferred(const struct sweep_spec *wanted,
-                         const struct judged_trial *trial,
+                         const struct ranked_trial *trial,
                          const int32_t *from)
 {
     bool good = true;
@@ -145,7 +146,7 @@ static bool find_wanted(struct store_reader *reader,
 }
 
 static void push_preferred(struct store_reader *reader,
-                           const struct judged *judged,
+                           const struct ranking *ranking,
                            const char *prefer,
                            json_t *list)
 {
@@ -156,29 +157,30 @@ static void push_preferred(struct store_reader *reader,
         db_fail(&reader->db, ERR_INVALID, "%s", err.msg);
         return;
     }
-    bool found = find_wanted(reader, judged->spec, wanted, from);
-    size_t len = judged->spec->more_len > 0 ? judged->front : judged->trials.len;
+    bool found = find_wanted(reader, ranking->spec, wanted, from);
+    size_t len =
+        ranking->spec->more_len > 0 ? ranking->pareto_len : ranking->trials.len;
     for (size_t i = 0; found && i < len; i++) {
-        if (is_preferred(wanted, &judged->trials.ptr[i], from)) {
-            push_judged(reader, judged, i, list);
+        if (is_preferred(wanted, &ranking->trials.ptr[i], from)) {
+            push_ranking(reader, ranking, i, list);
         }
     }
     sweep_spec_destroy(wanted);
 }
 
-json_t *judged_best(struct store_reader *reader,
-                    const struct judged *judged,
-                    int64_t count,
-                    const char *prefer)
+json_t *ranking_best(struct store_reader *reader,
+                     const struct ranking *ranking,
+                     int64_t count,
+                     const char *prefer)
 {
     json_t *list = json_array();
     if (prefer != NULL) {
-        push_preferred(reader, judged, prefer, list);
+        push_preferred(reader, ranking, prefer, list);
         return list;
     }
-    size_t len = count > 0 ? (size_t)count : judged->front;
-    for (size_t i = 0; i < len && i < judged->trials.len; i++) {
-        push_judged(reader, judged, i, list);
+    size_t len = count > 0 ? (size_t)count : ranking->pareto_len;
+    for (size_t i = 0; i < len && i < ranking->trials.len; i++) {
+        push_ranking(reader, ranking, i, list);
     }
     return list;
 }

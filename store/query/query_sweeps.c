@@ -117,7 +117,7 @@ static struct counts
 counts_read(struct store_reader *reader, uint64_t run, enum goal goal)
 {
     struct counts counts = { .finished = (double)NAN, .pruned = (double)NAN };
-    const struct columns *columns = kept_again(reader, run);
+    const struct columns *columns = cache_peek(reader, run);
     for (size_t i = 0; columns != NULL && i < columns->rows; i++) {
         count(&counts, columns->states[i], columns->values[i], columns->starts[i],
               columns->ends[i], goal);
@@ -153,29 +153,29 @@ static void put_best(json_t *sweep, struct stmt *row, const struct counts *count
 
 /* Of a sweep with several objectives or constraints: these, the first objective's best
  * value, and how many trials are on the front. */
-static bool put_judged(struct store_reader *reader, json_t *sweep, uint64_t run)
+static bool put_ranking(struct store_reader *reader, json_t *sweep, uint64_t run)
 {
-    AUTO_JUDGED struct judged own = { .spec = NULL };
-    const struct judged *judged = kept_judged(reader, run, &own);
-    if (judged == NULL) {
+    AUTO_RANKING struct ranking own = { .spec = NULL };
+    const struct ranking *ranking = cache_ranking(reader, run, &own);
+    if (ranking == NULL) {
         return false;
     }
-    bool good = judged->trials.len > 0 && judged->trials.ptr[0].missed == 0.0;
+    bool good = ranking->trials.len > 0 && ranking->trials.ptr[0].missed == 0.0;
     if (good) {
-        json_put_f64(sweep, "best", judged->trials.ptr[0].results[0]);
+        json_put_f64(sweep, "best", ranking->trials.ptr[0].results[0]);
     }
     json_t *constraints =
-        judged->spec->constraints_len > 0 ? put_array(sweep, "constraints") : NULL;
-    for (size_t i = 0; i < judged->spec->constraints_len; i++) {
+        ranking->spec->constraints_len > 0 ? put_array(sweep, "constraints") : NULL;
+    for (size_t i = 0; i < ranking->spec->constraints_len; i++) {
         AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
-        constraint_print(&judged->spec->constraints[i], &text);
+        constraint_print(&ranking->spec->constraints[i], &text);
         json_push(constraints, json_string(strbuf_cstr(&text)));
     }
-    if (judged->spec->more_len == 0) {
+    if (ranking->spec->more_len == 0) {
         return true;
     }
-    put_objectives(judged->spec, sweep);
-    json_put_i64(sweep, "front", good ? (int64_t)judged->front : 0);
+    put_objectives(ranking->spec, sweep);
+    json_put_i64(sweep, "front", good ? (int64_t)ranking->pareto_len : 0);
     return true;
 }
 
@@ -205,11 +205,11 @@ static void put_counts(struct store_reader *reader, json_t *sweep, struct stmt *
     uint64_t run = col_u64(of, COL_RUN);
     enum goal goal = objective_of(of, false).goal;
     const struct counts counts = counts_read(reader, run, goal);
-    bool judged = put_judged(reader, sweep, run);
-    json_t *forecast = !judged && goes_on_alike(of)
+    bool ranking = put_ranking(reader, sweep, run);
+    json_t *forecast = !ranking && goes_on_alike(of)
                            ? forecast_json(&counts.basis, goal == GOAL_MAX)
                            : NULL;
-    if (!judged) {
+    if (!ranking) {
         put_best(sweep, of, &counts);
     }
     if (forecast != NULL) {
@@ -230,7 +230,7 @@ static void put_counts(struct store_reader *reader, json_t *sweep, struct stmt *
 
 /* What its state alone does not tell: whether a person paused it, whether anybody is
  * there to run it. */
-static void put_standing(struct store_reader *reader, json_t *sweep, struct stmt *row)
+static void put_status(struct store_reader *reader, json_t *sweep, struct stmt *row)
 {
     uint32_t state = col_u32(row, COL_STATE);
     if (state == SWEEP_PAUSED) {
@@ -256,7 +256,7 @@ static json_t *sweep_json(struct store_reader *reader, struct stmt *row)
     } else {
         put_col_text(sweep, "cause", row, COL_CAUSE);
     }
-    put_standing(reader, sweep, row);
+    put_status(reader, sweep, row);
     json_put_str(sweep, "goal", goal_name(objective_of(row, false).goal));
     put_col_text(sweep, "metric", row, COL_METRIC);
     put_col_i64(sweep, "start_time", row, COL_CREATED);

@@ -218,7 +218,7 @@ static void push_best(struct store_reader *reader,
                       int64_t count,
                       json_t *found)
 {
-    const struct columns *columns = count == 1 ? kept_again(reader, sweep) : NULL;
+    const struct columns *columns = count == 1 ? cache_peek(reader, sweep) : NULL;
     if (columns != NULL) {
         uint64_t run = best_run(columns, state, objective);
         push_trials(reader, stmt_of(&reader->db, SQL_TRIAL_ONE, run), found);
@@ -256,9 +256,9 @@ static json_t *best_by_value(struct store_reader *reader, uint64_t sweep, int64_
 
 json_t *best_trials(struct store_reader *reader, uint64_t sweep, int64_t count)
 {
-    AUTO_JUDGED struct judged judged;
-    return judged_read(&reader->db, sweep, &judged)
-               ? judged_best(reader, &judged, count, NULL)
+    AUTO_RANKING struct ranking ranking;
+    return ranking_read(&reader->db, sweep, &ranking)
+               ? ranking_best(reader, &ranking, count, NULL)
                : best_by_value(reader, sweep, count);
 }
 
@@ -316,9 +316,9 @@ static json_t *find_best(struct store_reader *reader,
                          const struct best_ask *ask,
                          bool *list_out)
 {
-    AUTO_JUDGED struct judged judged;
+    AUTO_RANKING struct ranking ranking;
     *list_out = ask->count > 0;
-    if (!judged_read(&reader->db, sweep->run, &judged)) {
+    if (!ranking_read(&reader->db, sweep->run, &ranking)) {
         if (ask->prefer != NULL) {
             db_fail(&reader->db, ERR_INVALID,
                     "a preference requires several objectives or a constraint, but "
@@ -327,11 +327,11 @@ static json_t *find_best(struct store_reader *reader,
         }
         return best_by_one(reader, sweep->run, ask);
     }
-    *list_out = ask->prefer == NULL && (ask->count > 0 || judged.spec->more_len > 0);
-    json_t *best = judged_best(reader, &judged, ask->count, ask->prefer);
-    if (ask->prefer != NULL && json_array_size(best) == 0 && judged.trials.len > 0) {
+    *list_out = ask->prefer == NULL && (ask->count > 0 || ranking.spec->more_len > 0);
+    json_t *best = ranking_best(reader, &ranking, ask->count, ask->prefer);
+    if (ask->prefer != NULL && json_array_size(best) == 0 && ranking.trials.len > 0) {
         db_fail(&reader->db, ERR_NOTFOUND, "no trial %swith %s",
-                judged.spec->more_len > 0 ? "on the Pareto front " : "", ask->prefer);
+                ranking.spec->more_len > 0 ? "on the Pareto front " : "", ask->prefer);
     }
     return best;
 }

@@ -124,15 +124,15 @@ store_reader_home_id(struct store_reader *reader, char **out, struct err *err)
 
 void store_reader_keep(struct store_reader *reader)
 {
-    if (reader->kept == NULL) {
-        reader->kept = kept_create();
+    if (reader->cache == NULL) {
+        reader->cache = cache_create();
     }
 }
 
 void store_reader_close(struct store_reader *reader)
 {
     if (reader != NULL) {
-        kept_destroy(reader->kept);
+        cache_destroy(reader->cache);
         db_close(&reader->db);
         mem_free(reader->home);
         mem_free(reader->logs_dir);

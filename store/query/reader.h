@@ -22,7 +22,7 @@ struct store_reader {
     const struct store_text *to; /* gets long answers row by row; NULL: nobody wants
                                     text */
     bool spilled;                /* some rows are there already */
-    struct kept *kept;           /* NULL: the reader lives for one question */
+    struct cache *cache;         /* NULL: the reader lives for one question */
 };
 
 /* Between these two the reader sees one state of the store. The end gives the first

@@ -111,12 +111,12 @@ find_trial(struct store_reader *reader, const struct ref *sweep, const uint32_t 
 /* Where several results judge a trial, its value alone says nothing. */
 static void judge(struct store_reader *reader, struct siblings *out)
 {
-    AUTO_JUDGED struct judged judged;
-    if (!judged_read(&reader->db, out->sweep, &judged)) {
+    AUTO_RANKING struct ranking ranking;
+    if (!ranking_read(&reader->db, out->sweep, &ranking)) {
         return;
     }
-    const struct judged_trial *best = judged.trials.ptr;
-    out->has_best = judged.trials.len > 0 && best->missed == 0;
+    const struct ranked_trial *best = ranking.trials.ptr;
+    out->has_best = ranking.trials.len > 0 && best->missed == 0;
     if (out->has_best) {
         out->best_value = best->results[0];
         out->best_number = (uint32_t)best->number;

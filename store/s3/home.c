@@ -20,11 +20,11 @@
 /* Of a file that comes back. */
 #define PIECE_BYTES ((size_t)8 * 1024 * 1024)
 
-static void count(void *ctx, const char *hex, const struct away *away)
+static void count(void *ctx, const char *hex, const struct offloaded *offloaded)
 {
     size_t *files = ctx;
     UNUSED(hex);
-    UNUSED(away);
+    UNUSED(offloaded);
     (*files)++;
 }
 
@@ -33,8 +33,8 @@ enum err_code bucket_of_home(const char *home,
                              struct bucket **out,
                              struct err *err)
 {
-    AUTO_FREE char *address = away_address(home);
-    AUTO_FREE char *server = away_server(home);
+    AUTO_FREE char *address = offloaded_address(home);
+    AUTO_FREE char *server = offloaded_server(home);
     return address == NULL ? err_set(err, ERR_STATE, "the home has no bucket")
                            : bucket_open(address, server, stop, out, err);
 }
@@ -85,7 +85,7 @@ static enum err_code try_new(const char *home,
             "AWS_ENDPOINT_URL names now",
             files, address);
     }
-    return code == ERR_OK ? away_set_address(home, address, server, err) : code;
+    return code == ERR_OK ? offloaded_set_address(home, address, server, err) : code;
 }
 
 enum err_code bucket_choose(const char *home,
@@ -102,13 +102,13 @@ enum err_code bucket_choose(const char *home,
         return code;
     }
     AUTO_FREE char *text = bucket_address_print(&parsed);
-    AUTO_FREE char *now = away_address(home);
-    AUTO_FREE char *before = away_server(home);
+    AUTO_FREE char *now = offloaded_address(home);
+    AUTO_FREE char *before = offloaded_server(home);
     bool same = now != NULL && strcmp(now, text) == 0;
     if (same && is_same_server(server, before)) {
         return ERR_OK;
     }
-    away_each(home, count, &files);
+    offloaded_each(home, count, &files);
     if (now != NULL && !same && files > 0) {
         return err_set(err, ERR_STATE,
                        "%zu files of this home are in %.100s: winnow offload --undo "
@@ -130,12 +130,12 @@ enum err_code bucket_fetch(struct bucket_source *source,
                            struct strbuf *out,
                            struct err *err)
 {
-    struct away away;
-    if (!away_find(source->home, piece->hash, &away)) {
+    struct offloaded offloaded;
+    if (!offloaded_find(source->home, piece->hash, &offloaded)) {
         return err_set(err, ERR_NOTFOUND, "the file's bytes are not here (yet)");
     }
-    const struct bucket_file file = { .folder = away.folder, .hash = piece->hash };
-    uint64_t left = piece->offset < away.size ? away.size - piece->offset : 0;
+    const struct bucket_file file = { .folder = offloaded.folder, .hash = piece->hash };
+    uint64_t left = piece->offset < offloaded.size ? offloaded.size - piece->offset : 0;
     size_t len = left < piece->limit ? (size_t)left : piece->limit;
     enum err_code code = need_bucket(source, err);
     return code == ERR_OK
@@ -147,11 +147,12 @@ static enum err_code
 check_object(struct bucket_source *source, const char *hash, struct err *err)
 {
     AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(PIECE_BYTES);
-    struct away away = { .size = 0 };
+    struct offloaded offloaded = { .size = 0 };
     struct blob_hash found;
-    bool large = away_find(source->home, hash, &away) && away.size > PIECE_BYTES;
+    bool large =
+        offloaded_find(source->home, hash, &offloaded) && offloaded.size > PIECE_BYTES;
     const struct bucket_piece piece = { .hash = hash,
-                                        .offset = large ? away.size - 1 : 0,
+                                        .offset = large ? offloaded.size - 1 : 0,
                                         .limit = PIECE_BYTES };
     enum err_code code = bucket_fetch(source, &piece, &bytes, err);
     if (code != ERR_OK || large) {
@@ -196,11 +197,11 @@ struct back {
     VEC(struct blob_hash) files;
 };
 
-static void note_file(void *ctx, const char *hex, const struct away *away)
+static void note_file(void *ctx, const char *hex, const struct offloaded *offloaded)
 {
     struct back *back = ctx;
     struct blob_hash hash;
-    UNUSED(away);
+    UNUSED(offloaded);
     if (blob_hash_parse(str_from(hex), &hash)) {
         vec_push(&back->files, hash);
     }
@@ -268,24 +269,24 @@ enum err_code bucket_leave(const char *home,
     size_t failed = 0;
     enum err_code code = mover_clear(home, home_id, refusal, err);
     code = code == ERR_OK ? need_bucket(&source, err) : code;
-    away_each(home, note_file, &back);
+    offloaded_each(home, note_file, &back);
     for (size_t i = 0; i < back.files.len && code == ERR_OK; i++) {
         const struct blob_hash *hash = &back.files.ptr[i];
-        struct away away = { .size = 0 };
-        IGNORE_ERR(!away_find(home, hash->hex, &away), "it was listed");
-        code = bring_back(&source, hash, away.size, err);
+        struct offloaded offloaded = { .size = 0 };
+        IGNORE_ERR(!offloaded_find(home, hash->hex, &offloaded), "it was listed");
+        code = bring_back(&source, hash, offloaded.size, err);
         if (code == ERR_NOTFOUND || code == ERR_CORRUPT || bucket_is_refusal(code)) {
             progress->failed(progress->ctx, hash->hex, err->msg);
             failed++;
             code = ERR_OK;
             continue;
         }
-        if (code == ERR_OK && strcmp(away.folder, home_id) == 0) {
-            code = try_remove(source.bucket, away.folder, hash->hex, refusal, err);
+        if (code == ERR_OK && strcmp(offloaded.folder, home_id) == 0) {
+            code = try_remove(source.bucket, offloaded.folder, hash->hex, refusal, err);
         }
         if (code == ERR_OK) {
-            away_drop(home, hash->hex);
-            progress->fetched(progress->ctx, away.size);
+            offloaded_drop(home, hash->hex);
+            progress->fetched(progress->ctx, offloaded.size);
         }
     }
     if (code == ERR_OK && failed > 0) {
@@ -300,6 +301,6 @@ enum err_code bucket_leave(const char *home,
     }
     bucket_close(source.bucket);
     vec_fini(&back.files);
-    AUTO_FREE char *dir = away_dir(home);
+    AUTO_FREE char *dir = offloaded_dir(home);
     return code == ERR_OK ? fsx_remove_tree(dir, err) : code;
 }

@@ -115,7 +115,7 @@ enum err_code offload_files(const char *home,
 
 void offload_rest(const char *home, bool quiet, warn_fn *warn)
 {
-    AUTO_FREE char *address = away_address(home);
+    AUTO_FREE char *address = offloaded_address(home);
     struct mover_waiting all = { .files = 0 };
     struct offload_sums sums = { .files = 0 };
     struct store *store = NULL;

@@ -147,21 +147,22 @@ static enum err_code upload(struct mover *mover,
 static enum err_code
 let_go(const struct mover *mover, const char *path, const char *hex, uint64_t size)
 {
-    struct away away = { .size = size };
+    struct offloaded offloaded = { .size = size };
     struct err err = { 0 };
-    AUTO_FD int lock = away_lock(mover->home);
+    AUTO_FD int lock = offloaded_lock(mover->home);
     if (lock < 0) {
         return ERR_IO;
     }
-    memcpy(away.folder, mover->folder, sizeof away.folder);
-    if (away_find(mover->home, hex, NULL)) { /* a process ended between the steps */
+    memcpy(offloaded.folder, mover->folder, sizeof offloaded.folder);
+    if (offloaded_find(mover->home, hex,
+                       NULL)) { /* a process ended between the steps */
         unlink(path);
         return ERR_OK;
     }
     if (access(path, F_OK) != 0) { /* no run has it any more */
-        return away_put_gone(mover->home, hex, &away, &err);
+        return offloaded_put_gone(mover->home, hex, &offloaded, &err);
     }
-    enum err_code code = away_put(mover->home, hex, &away, &err);
+    enum err_code code = offloaded_put(mover->home, hex, &offloaded, &err);
     if (code == ERR_OK) {
         unlink(path);
     }
@@ -187,7 +188,7 @@ move_file(struct mover *mover, const char *folder, const char *hex, struct err *
                                       .fd = fd,
                                       .size = (uint64_t)status.st_size,
                                       .notes = notes };
-    bool there = away_find(mover->home, hex, NULL);
+    bool there = offloaded_find(mover->home, hex, NULL);
     enum err_code code = need_bucket(mover, err);
     if (code == ERR_OK && !there) {
         code = upload(mover, &file, status.st_ctim, err);
@@ -209,15 +210,15 @@ move_file(struct mover *mover, const char *folder, const char *hex, struct err *
 
 struct gone {
     const struct mover *mover;
-    VEC(struct away) places;
+    VEC(struct offloaded) places;
     struct names names;
 };
 
-static void note_gone(void *ctx, const char *hex, const struct away *away)
+static void note_gone(void *ctx, const char *hex, const struct offloaded *offloaded)
 {
     struct gone *gone = ctx;
     if (is_ours(gone->mover, hex)) {
-        vec_push(&gone->places, *away);
+        vec_push(&gone->places, *offloaded);
         vec_push(&gone->names.items, mem_strdup(hex));
     }
 }
@@ -240,12 +241,12 @@ static enum err_code
 remove_object(struct mover *mover, const char *hex, const char *folder, struct err *err)
 {
     enum err_code code = ERR_OK;
-    if (strcmp(folder, mover->folder) == 0 && !away_find(mover->home, hex, NULL)) {
+    if (strcmp(folder, mover->folder) == 0 && !offloaded_find(mover->home, hex, NULL)) {
         code = need_bucket(mover, err);
         code = code == ERR_OK ? bucket_remove(mover->bucket, folder, hex, err) : code;
     }
     if (code == ERR_OK) {
-        away_removed(mover->home, hex);
+        offloaded_removed(mover->home, hex);
     }
     return code;
 }
@@ -255,7 +256,7 @@ static enum err_code remove_gone(struct mover *mover, struct err *err)
     struct gone gone = { .mover = mover };
     enum err_code code = ERR_OK;
     size_t refusals = 0;
-    away_each_gone(mover->home, note_gone, &gone);
+    offloaded_each_gone(mover->home, note_gone, &gone);
     for (size_t n = 0; n < gone.places.len && code == ERR_OK
                        && (!mover->repeats || refusals < REFUSALS_MAX);
          n++) {

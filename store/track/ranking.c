@@ -22,10 +22,10 @@ enum {
     COL_RESULT,
 };
 
-void judged_fini(struct judged *judged)
+void ranking_fini(struct ranking *ranking)
 {
-    sweep_spec_destroy(judged->spec);
-    vec_fini(&judged->trials);
+    sweep_spec_destroy(ranking->spec);
+    vec_fini(&ranking->trials);
 }
 
 static struct sweep_spec *read_spec(struct db *db, uint64_t sweep_run)
@@ -42,27 +42,27 @@ static struct sweep_spec *read_spec(struct db *db, uint64_t sweep_run)
 /* ---- reading ---- */
 
 struct reading {
-    struct judged *judged;
+    struct ranking *ranking;
     bool finished; /* a trial has */
 };
 
 static void begin_trial(struct reading *reading, struct stmt *row)
 {
-    struct judged_trial trial = { .run = col_u64(row, COL_RUN),
+    struct ranked_trial trial = { .run = col_u64(row, COL_RUN),
                                   .number = col_i64(row, COL_NUMBER) };
     trial.pruned = col_u32(row, COL_STATE) != TRIAL_FINISHED;
     for (size_t i = 0; i < RESULTS_MAX; i++) {
         trial.results[i] = (double)NAN;
     }
     trial.results[0] = col_f64(row, COL_VALUE);
-    vec_push(&reading->judged->trials, trial);
+    vec_push(&reading->ranking->trials, trial);
     reading->finished = reading->finished || !trial.pruned;
 }
 
-static void add_result(struct judged *judged, struct stmt *row)
+static void add_result(struct ranking *ranking, struct stmt *row)
 {
-    const struct sweep_spec *spec = judged->spec;
-    struct judged_trial *trial = &judged->trials.ptr[judged->trials.len - 1];
+    const struct sweep_spec *spec = ranking->spec;
+    struct ranked_trial *trial = &ranking->trials.ptr[ranking->trials.len - 1];
     const char *metric = col_text(row, COL_METRIC);
     for (size_t i = 0; metric != NULL && i < results_len(spec); i++) {
         const struct objective *result = results_at(spec, i);
@@ -74,7 +74,7 @@ static void add_result(struct judged *judged, struct stmt *row)
 }
 
 /* Constraints may look at the objective, which is not among the rows. */
-static void judge(const struct sweep_spec *spec, struct judged_trial *trial)
+static void judge(const struct sweep_spec *spec, struct ranked_trial *trial)
 {
     const struct objective *first = &spec->objective;
     for (size_t i = 1; i < results_len(spec); i++) {
@@ -90,7 +90,7 @@ static void judge(const struct sweep_spec *spec, struct judged_trial *trial)
     }
 }
 
-static bool keeps_all(const struct sweep_spec *spec, const struct judged_trial *trial)
+static bool keeps_all(const struct sweep_spec *spec, const struct ranked_trial *trial)
 {
     bool keeps = true;
     for (size_t i = 0; i < results_len(spec); i++) {
@@ -101,7 +101,7 @@ static bool keeps_all(const struct sweep_spec *spec, const struct judged_trial *
 }
 
 static bool has_diverged(const struct sweep_spec *spec,
-                         const struct judged_trial *trial)
+                         const struct ranked_trial *trial)
 {
     bool diverged = false;
     for (size_t i = 0; i < objectives_len(spec); i++) {
@@ -113,18 +113,18 @@ static bool has_diverged(const struct sweep_spec *spec,
 
 static void drop_unranked(struct reading *reading)
 {
-    struct judged *judged = reading->judged;
+    struct ranking *ranking = reading->ranking;
     size_t kept = 0;
-    for (size_t i = 0; i < judged->trials.len; i++) {
-        struct judged_trial *trial = &judged->trials.ptr[i];
-        judge(judged->spec, trial);
-        if (!has_diverged(judged->spec, trial)
+    for (size_t i = 0; i < ranking->trials.len; i++) {
+        struct ranked_trial *trial = &ranking->trials.ptr[i];
+        judge(ranking->spec, trial);
+        if (!has_diverged(ranking->spec, trial)
             && (!trial->pruned || !reading->finished
-                || keeps_all(judged->spec, trial))) {
-            judged->trials.ptr[kept++] = *trial;
+                || keeps_all(ranking->spec, trial))) {
+            ranking->trials.ptr[kept++] = *trial;
         }
     }
-    judged->trials.len = kept;
+    ranking->trials.len = kept;
 }
 
 /* ---- the order ---- */
@@ -134,8 +134,8 @@ static void drop_unranked(struct reading *reading)
  */
 static int by_results(const void *a, const void *b)
 {
-    const struct judged_trial *x = a;
-    const struct judged_trial *y = b;
+    const struct ranked_trial *x = a;
+    const struct ranked_trial *y = b;
     if (x->missed != y->missed) {
         return x->missed < y->missed ? -1 : 1;
     }
@@ -150,7 +150,7 @@ static int by_results(const void *a, const void *b)
 }
 
 /* Of two trials in order: the first beats the second, unless they are equal. */
-static bool is_beaten(const struct judged_trial *a, const struct judged_trial *b)
+static bool is_beaten(const struct ranked_trial *a, const struct ranked_trial *b)
 {
     bool better = false;
     for (size_t i = 0; i < OBJECTIVES_MAX; i++) {
@@ -163,39 +163,39 @@ static bool is_beaten(const struct judged_trial *a, const struct judged_trial *b
 }
 
 /* Brings the front before all others; both keep their order. */
-static void find_front(struct judged *judged)
+static void find_pareto(struct ranking *ranking)
 {
-    VEC(struct judged_trial) rest = { 0 };
-    struct judged_trial *trials = judged->trials.ptr;
-    size_t front = 0;
-    for (size_t i = 0; i < judged->trials.len; i++) {
+    VEC(struct ranked_trial) rest = { 0 };
+    struct ranked_trial *trials = ranking->trials.ptr;
+    size_t pareto_len = 0;
+    for (size_t i = 0; i < ranking->trials.len; i++) {
         bool beaten = trials[i].missed != trials[0].missed;
-        for (size_t k = 0; k < front && !beaten; k++) {
+        for (size_t k = 0; k < pareto_len && !beaten; k++) {
             beaten = is_beaten(&trials[k], &trials[i]);
         }
         if (beaten) {
             vec_push(&rest, trials[i]);
         } else {
-            trials[front++] = trials[i];
+            trials[pareto_len++] = trials[i];
         }
     }
     if (rest.len > 0) {
-        memcpy(trials + front, rest.ptr, rest.len * sizeof *trials);
+        memcpy(trials + pareto_len, rest.ptr, rest.len * sizeof *trials);
     }
-    judged->front = front;
+    ranking->pareto_len = pareto_len;
     vec_fini(&rest);
 }
 
-bool judged_read(struct db *db, uint64_t sweep_run, struct judged *out)
+bool ranking_read(struct db *db, uint64_t sweep_run, struct ranking *out)
 {
-    *out = (struct judged){ .spec = read_spec(db, sweep_run) };
+    *out = (struct ranking){ .spec = read_spec(db, sweep_run) };
     if (out->spec == NULL) {
         return false;
     }
-    struct reading reading = { .judged = out };
+    struct reading reading = { .ranking = out };
     struct stmt *row = stmt_of(db, SQL_RESULTS_OF_SWEEP, sweep_run);
     while (stmt_next(row)) {
-        const struct judged_trial *last =
+        const struct ranked_trial *last =
             out->trials.len > 0 ? &out->trials.ptr[out->trials.len - 1] : NULL;
         if (last == NULL || last->run != col_u64(row, COL_RUN)) {
             begin_trial(&reading, row);
@@ -205,7 +205,7 @@ bool judged_read(struct db *db, uint64_t sweep_run, struct judged *out)
     drop_unranked(&reading);
     if (out->trials.len > 0) {
         qsort(out->trials.ptr, out->trials.len, sizeof *out->trials.ptr, by_results);
-        find_front(out);
+        find_pareto(out);
     }
     return true;
 }

@@ -7,7 +7,7 @@
 #include "core/spec/results.h"
 #include "store/stmt.h"
 
-struct judged_trial {
+struct ranked_trial {
     uint64_t run; /* its key */
     int64_t number;
     bool pruned;
@@ -16,16 +16,16 @@ struct judged_trial {
     double losses[OBJECTIVES_MAX]; /* of the objectives, less is better */
 };
 
-struct judged {
+struct ranking {
     struct sweep_spec *spec;         /* only its objectives and constraints; owned */
-    VEC(struct judged_trial) trials; /* that have results, the best first */
-    size_t front;                    /* so many of them are beaten by none … */
+    VEC(struct ranked_trial) trials; /* that have results, the best first */
+    size_t pareto_len;               /* so many of them are beaten by none … */
 };
 
 /* False: the sweep has one objective and no constraint, and nothing was read. Errors
  * are the connection's. */
-bool judged_read(struct db *db, uint64_t sweep_run, struct judged *out);
-void judged_fini(struct judged *judged);
-#define AUTO_JUDGED CLEANUP(judged_fini)
+bool ranking_read(struct db *db, uint64_t sweep_run, struct ranking *out);
+void ranking_fini(struct ranking *ranking);
+#define AUTO_RANKING CLEANUP(ranking_fini)
 
 #endif

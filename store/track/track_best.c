@@ -48,12 +48,12 @@ static void render_params(struct db *db, uint64_t trial, struct strbuf *out)
  * objective and no constraint. */
 static bool best_of_several(struct db *db, uint64_t sweep, uint64_t *trial_out)
 {
-    AUTO_JUDGED struct judged judged;
-    if (!judged_read(db, sweep, &judged)) {
+    AUTO_RANKING struct ranking ranking;
+    if (!ranking_read(db, sweep, &ranking)) {
         return false;
     }
-    bool good = judged.trials.len > 0 && judged.trials.ptr[0].missed == 0.0;
-    *trial_out = good ? judged.trials.ptr[0].run : 0;
+    bool good = ranking.trials.len > 0 && ranking.trials.ptr[0].missed == 0.0;
+    *trial_out = good ? ranking.trials.ptr[0].run : 0;
     return true;
 }
 

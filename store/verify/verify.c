@@ -150,15 +150,15 @@ static enum file_state check_bytes(struct verifier *verifier, const struct file 
 static enum file_state check_places(struct verifier *verifier, const struct file *file)
 {
     enum file_state state = check_bytes(verifier, file);
-    struct away away;
+    struct offloaded offloaded;
     if (state != FILE_MISSING || file->is_package
-        || !away_find(verifier->home, file->hash.hex, &away)) {
+        || !offloaded_find(verifier->home, file->hash.hex, &offloaded)) {
         return state;
     }
     enum err_code code = verifier->offloaded != NULL
                              ? verifier->offloaded(verifier->ctx, file->hash.hex)
                              : ERR_AGAIN;
-    verifier->bytes += code == ERR_OK ? away.size : 0;
+    verifier->bytes += code == ERR_OK ? offloaded.size : 0;
     return code == ERR_OK         ? FILE_INTACT
            : code == ERR_NOTFOUND ? FILE_MISSING
            : code == ERR_CORRUPT  ? FILE_CHANGED
@@ -168,7 +168,7 @@ static enum file_state check_places(struct verifier *verifier, const struct file
 static bool is_present(const char *home, const struct file *file)
 {
     return file_exists(home, file, "")
-           || (!file->is_package && away_find(home, file->hash.hex, NULL));
+           || (!file->is_package && offloaded_find(home, file->hash.hex, NULL));
 }
 
 static bool upload_has_begun(const char *home, const struct file *file)
@@ -189,14 +189,15 @@ static void copy_again(const struct verifier *verifier, const struct file *file)
     AUTO_FREE char *to = file_path(verifier->home, file, "");
     AUTO_FD int fd = open(from, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     struct blob_hash hash;
-    struct away away;
+    struct offloaded offloaded;
     uint64_t size = 0;
     if (fd >= 0 && make_parent(to)) {
         unlink(to);
         IGNORE_ERR(blob_copy_fd(fd, to, &hash, &size, NULL), "it is checked again");
     } else if (!file->is_package
-               && away_find(verifier->origin, file->hash.hex, &away)) {
-        IGNORE_ERR(away_put(verifier->home, file->hash.hex, &away, NULL), "likewise");
+               && offloaded_find(verifier->origin, file->hash.hex, &offloaded)) {
+        IGNORE_ERR(offloaded_put(verifier->home, file->hash.hex, &offloaded, NULL),
+                   "likewise");
     }
 }
 
@@ -211,7 +212,7 @@ static enum file_state explain_missing(const struct verifier *verifier,
     if (!wanted) {
         return FILE_REMOVED;
     }
-    if (away_find(verifier->home, file->hash.hex, NULL)) {
+    if (offloaded_find(verifier->home, file->hash.hex, NULL)) {
         return FILE_MISSING; /* it did arrive, but the bucket has lost it */
     }
     bool recent = file->ended_ms > clock_wall().ms - UPLOAD_MS;
@@ -392,12 +393,13 @@ static enum err_code open_copy(const char *copy, struct db *db, struct err *err)
 }
 
 /* The origin deletes the object of a file that it no longer has. */
-static void drop_if_released(void *ctx, const char *hex, const struct away *away)
+static void
+drop_if_released(void *ctx, const char *hex, const struct offloaded *offloaded)
 {
     const struct verifier *verifier = ctx;
-    UNUSED(away);
-    if (!away_find(verifier->origin, hex, NULL)) {
-        away_drop(verifier->home, hex);
+    UNUSED(offloaded);
+    if (!offloaded_find(verifier->origin, hex, NULL)) {
+        offloaded_drop(verifier->home, hex);
     }
 }
 
@@ -438,7 +440,7 @@ bool verify_complete_backup(const char *copy, const char *origin, struct db *sna
 {
     struct verifier verifier = { .home = copy, .origin = origin };
     IGNORE_ERR(list_files(&verifier, snapshot, NULL), "verify_backup reports it");
-    away_each(copy, drop_if_released, &verifier);
+    offloaded_each(copy, drop_if_released, &verifier);
     bool held =
         copy_lacking(&verifier, FILE_MISSING) > 0 && explain_all(&verifier, origin);
     bool current = copy_lacking(&verifier, FILE_REMOVED) == 0;

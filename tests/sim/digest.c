@@ -292,10 +292,10 @@ compare_sweeps(struct compare *compare, const struct sweep *a, const struct swee
     }
     expect(compare, "best", a->best != NULL ? (int64_t)a->best->number : -1,
            b->best != NULL ? (int64_t)b->best->number : -1);
-    expect(compare, "front", (int64_t)a->front.len, (int64_t)b->front.len);
-    for (size_t i = 0; i < a->front.len && compare->same; i++) {
-        expect(compare, "on the front", a->front.ptr[i]->number,
-               b->front.ptr[i]->number);
+    expect(compare, "front", (int64_t)a->pareto.len, (int64_t)b->pareto.len);
+    for (size_t i = 0; i < a->pareto.len && compare->same; i++) {
+        expect(compare, "on the front", a->pareto.ptr[i]->number,
+               b->pareto.ptr[i]->number);
     }
     expect(compare, "end", a->end, b->end);
     expect(compare, "cause",
@@ -323,11 +323,11 @@ compare_agents(struct compare *compare, const struct agent *a, const struct agen
     expect(compare, "agent's prefetched", a->prefetched, b->prefetched);
     expect(compare, "agent's gpus in use", (int64_t)a->used_gpus,
            (int64_t)b->used_gpus);
-    expect(compare, "agent's strikes", (int64_t)a->strikes.len,
-           (int64_t)b->strikes.len);
-    expect(compare, "agent aside", a->aside, b->aside);
+    expect(compare, "agent's strikes", (int64_t)a->failure_streak.len,
+           (int64_t)b->failure_streak.len);
+    expect(compare, "agent aside", a->quarantined, b->quarantined);
     expect(compare, "agent drained", a->drained, b->drained);
-    expect(compare, "agent's rest", a->aside_ms, b->aside_ms);
+    expect(compare, "agent's rest", a->quarantine_ms, b->quarantine_ms);
     expect(compare, "agent's attempts", (int64_t)a->attempts.len,
            (int64_t)b->attempts.len);
 }

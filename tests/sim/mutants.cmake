@@ -105,7 +105,7 @@ mutant(backoff_ignored coordinator/engine/schedule/backoff.c
   [==[if (base_ms == 0 || !backs_off(end) || sweep->key == 1) {]==])
 
 mutant(aside_ignored coordinator/engine/agents/quarantine.c
-  [==[(((agent->aside && !probe) || lacks != NULL)]==]
+  [==[(((agent->quarantined && !probe) || lacks != NULL)]==]
   [==[((lacks != NULL)]==])
 
 mutant(points_not_replayed coordinator/engine/apply/apply_points.c
@@ -297,14 +297,14 @@ mutant(copy_takes_over coordinator/engine/agents/engine_agent.c
   [==[return hello->boot == known->boot && known->pid != 0 && hello->pid != 0]==]
   [==[return hello->boot == known->boot && known->pid != 0 && hello->pid == 0]==])
 
-# Failures cost no try at an agent that is set aside, and only there.
+# Failures cost no try at an agent that is quarantined, and only there.
 mutant(failures_forgiven coordinator/engine/trials/engine_trial.c
-  [==[    if (failed && attempt->agent->aside && attempt->stop == STOP_NONE]==]
-  [==[    if (failed && attempt->agent->strikes.len > 2 && attempt->stop == STOP_NONE]==])
+  [==[    if (failed && attempt->agent->quarantined && attempt->stop == STOP_NONE]==]
+  [==[    if (failed && attempt->agent->failure_streak.len > 2 && attempt->stop == STOP_NONE]==])
 
 mutant(failures_aside_cost_tries coordinator/engine/trials/engine_trial.c
-  [==[    if (failed && attempt->agent->aside && attempt->stop == STOP_NONE]==]
-  [==[    if (failed && attempt->agent->aside && attempt->stop == STOP_CANCELLED]==])
+  [==[    if (failed && attempt->agent->quarantined && attempt->stop == STOP_NONE]==]
+  [==[    if (failed && attempt->agent->quarantined && attempt->stop == STOP_CANCELLED]==])
 
 # Nor do they pause the sweep, while another agent can still tell whose fault they are.
 mutant(doubted_failures_pause coordinator/engine/engine_sweep.c

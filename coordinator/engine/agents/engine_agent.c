@@ -42,7 +42,7 @@ static void agent_forget_peer(struct engine *engine, struct agent *agent)
         map_u64_del(&engine->peers, agent->peer);
         agent_index_remove(agent);
         agent->peer = 0;
-        engine_stir_all(engine);
+        engine_mark_all_dirty(engine);
     }
 }
 
@@ -184,7 +184,7 @@ void engine_on_heartbeat(struct engine *engine,
     if (agent != NULL && event->as.leaving) {
         agent->leaving = true;
         agent_reindex(agent);
-        engine_stir_all(engine);
+        engine_mark_all_dirty(engine);
     }
 }
 
@@ -556,7 +556,7 @@ void engine_on_hello(struct engine *engine,
     agent->leaving = false;
     agent_index_add(engine->index, agent);
     agent_touch(engine, agent);
-    engine_stir_all(engine);
+    engine_mark_all_dirty(engine);
 
     struct verdict *verdicts = mem_alloc_array(hello->held_len, sizeof *verdicts);
     for (size_t i = 0; i < hello->held_len; i++) {

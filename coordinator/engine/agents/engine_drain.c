@@ -122,11 +122,11 @@ void engine_on_drain(struct engine *engine,
     }
     if (agent->drained == drain->undo) {
         /* The newest record of an agent that is aside says why it is. */
-        const char *cause = agent->aside ? agent->aside_cause : drain->cause;
+        const char *cause = agent->quarantined ? agent->quarantine_cause : drain->cause;
         struct record record = { .kind = REC_AGENT_STATE,
                                  .cause = cause,
                                  .as.agent_state = { .agent = agent->key,
-                                                     .aside = agent->aside,
+                                                     .quarantined = agent->quarantined,
                                                      .drained = !drain->undo } };
         engine_emit(engine, effects, &record);
     }

@@ -49,14 +49,14 @@ static enum lesson lesson_of(const struct rec_ended *ended, enum stop_reason sto
     UNREACHABLE();
 }
 
-static void add_strike(struct agent *agent, struct strike strike)
+static void add_strike(struct agent *agent, struct failed_attempt failed_attempt)
 {
-    if (agent->strikes.len == STRIKES_KEPT_MAX) {
-        memmove(agent->strikes.ptr, agent->strikes.ptr + 1,
-                (STRIKES_KEPT_MAX - 1) * sizeof *agent->strikes.ptr);
-        agent->strikes.len--;
+    if (agent->failure_streak.len == FAILURE_STREAK_MAX) {
+        memmove(agent->failure_streak.ptr, agent->failure_streak.ptr + 1,
+                (FAILURE_STREAK_MAX - 1) * sizeof *agent->failure_streak.ptr);
+        agent->failure_streak.len--;
     }
-    vec_push(&agent->strikes, strike);
+    vec_push(&agent->failure_streak, failed_attempt);
 }
 
 /* The newest good end, and the newest of another agent than that. */
@@ -68,19 +68,20 @@ static void add_good(struct sweep *sweep, const struct agent *agent, uint64_t at
     sweep->good[0] = (struct good_end){ .agent = agent, .at = at };
 }
 
-size_t agent_strikes_out(const struct agent *agent)
+size_t agent_failure_limit(const struct agent *agent)
 {
-    return agent->proven ? STRIKES_OUT : STRIKES_TRIALS;
+    return agent->proven ? QUARANTINE_FAILURES : QUARANTINE_TRIALS;
 }
 
-bool agent_is_struck(const struct agent *agent)
+bool agent_at_failure_limit(const struct agent *agent)
 {
-    return agent->aside || agent->strikes.len >= agent_strikes_out(agent);
+    return agent->quarantined
+           || agent->failure_streak.len >= agent_failure_limit(agent);
 }
 
 bool agent_is_watched(const struct agent *agent)
 {
-    return agent->drained || agent_is_struck(agent);
+    return agent->drained || agent_at_failure_limit(agent);
 }
 
 static void watch(struct engine *engine, struct agent *agent)
@@ -95,10 +96,10 @@ static void watch(struct engine *engine, struct agent *agent)
     agent_reindex(agent);
 }
 
-void strikes_note(struct engine *engine,
-                  struct attempt *attempt,
-                  const struct rec_ended *ended,
-                  struct wall time)
+void failure_streak_note(struct engine *engine,
+                         struct attempt *attempt,
+                         const struct rec_ended *ended,
+                         struct wall time)
 {
     struct agent *agent = attempt->agent;
     enum lesson lesson =
@@ -108,53 +109,53 @@ void strikes_note(struct engine *engine,
     }
     engine->ends++;
     if (lesson == LESSON_GOOD) {
-        vec_reset(&agent->strikes);
+        vec_reset(&agent->failure_streak);
         agent->proven = true;
         add_good(attempt->trial->sweep, agent, engine->ends);
     } else if (lesson == LESSON_BAD) {
-        add_strike(agent, (struct strike){ .trial = attempt->trial,
-                                           .attempt = attempt->number,
-                                           .at = engine->ends });
-        agent->aside_ms = time.ms;
+        add_strike(agent, (struct failed_attempt){ .trial = attempt->trial,
+                                                   .attempt = attempt->number,
+                                                   .at = engine->ends });
+        agent->quarantine_ms = time.ms;
         agent_rest(engine, agent);
     }
     watch(engine, agent);
 }
 
-void strikes_forget(struct engine *engine, struct agent *agent)
+void failure_streak_forget(struct engine *engine, struct agent *agent)
 {
-    vec_reset(&agent->strikes);
+    vec_reset(&agent->failure_streak);
     agent->proven = false;
-    agent->aside = false;
-    mem_free(agent->aside_cause);
-    agent->aside_cause = NULL;
+    agent->quarantined = false;
+    mem_free(agent->quarantine_cause);
+    agent->quarantine_cause = NULL;
     watch(engine, agent);
 }
 
-void strikes_forget_sweep(struct engine *engine,
-                          struct agent *agent,
-                          const struct sweep *sweep)
+void failure_streak_forget_sweep(struct engine *engine,
+                                 struct agent *agent,
+                                 const struct sweep *sweep)
 {
     size_t kept = 0;
-    for (size_t i = 0; i < agent->strikes.len; i++) {
-        if (agent->strikes.ptr[i].trial->sweep != sweep) {
-            agent->strikes.ptr[kept++] = agent->strikes.ptr[i];
+    for (size_t i = 0; i < agent->failure_streak.len; i++) {
+        if (agent->failure_streak.ptr[i].trial->sweep != sweep) {
+            agent->failure_streak.ptr[kept++] = agent->failure_streak.ptr[i];
         }
     }
-    agent->strikes.len = kept;
+    agent->failure_streak.len = kept;
     watch(engine, agent);
 }
 
-void agent_set_aside(struct engine *engine,
-                     struct agent *agent,
-                     bool aside,
-                     const char *cause,
-                     struct wall time)
+void agent_set_quarantined(struct engine *engine,
+                           struct agent *agent,
+                           bool quarantined,
+                           const char *cause,
+                           struct wall time)
 {
-    agent->aside = aside;
-    mem_free(agent->aside_cause);
-    agent->aside_cause = aside && cause != NULL ? mem_strdup(cause) : NULL;
-    agent->aside_ms = time.ms;
+    agent->quarantined = quarantined;
+    mem_free(agent->quarantine_cause);
+    agent->quarantine_cause = quarantined && cause != NULL ? mem_strdup(cause) : NULL;
+    agent->quarantine_ms = time.ms;
     agent_rest(engine, agent);
     watch(engine, agent);
 }
@@ -169,7 +170,7 @@ void agent_set_drained(struct engine *engine, struct agent *agent, bool drained)
  * make it longer. */
 void agent_rest(const struct engine *engine, struct agent *agent)
 {
-    int64_t left_ms = agent->aside_ms + ASIDE_REST_MS - engine->wall.ms;
-    left_ms = left_ms < ASIDE_REST_MS ? left_ms : ASIDE_REST_MS;
+    int64_t left_ms = agent->quarantine_ms + QUARANTINE_REST_MS - engine->wall.ms;
+    left_ms = left_ms < QUARANTINE_REST_MS ? left_ms : QUARANTINE_REST_MS;
     agent->probe_at = mono_add_ms(engine->now, left_ms > 0 ? left_ms : 0);
 }

@@ -6,30 +6,30 @@
 #include "coordinator/engine/engine_state.h"
 
 /* An attempt ended at that time; it is still live. */
-void strikes_note(struct engine *engine,
-                  struct attempt *attempt,
-                  const struct rec_ended *ended,
-                  struct wall time);
+void failure_streak_note(struct engine *engine,
+                         struct attempt *attempt,
+                         const struct rec_ended *ended,
+                         struct wall time);
 /* A new process of the agent: nothing is held against it. */
-void strikes_forget(struct engine *engine, struct agent *agent);
+void failure_streak_forget(struct engine *engine, struct agent *agent);
 /* The sweep is about to be destroyed. */
-void strikes_forget_sweep(struct engine *engine,
-                          struct agent *agent,
-                          const struct sweep *sweep);
-void agent_set_aside(struct engine *engine,
-                     struct agent *agent,
-                     bool aside,
-                     const char *cause,
-                     struct wall time);
+void failure_streak_forget_sweep(struct engine *engine,
+                                 struct agent *agent,
+                                 const struct sweep *sweep);
+void agent_set_quarantined(struct engine *engine,
+                           struct agent *agent,
+                           bool quarantined,
+                           const char *cause,
+                           struct wall time);
 void agent_set_drained(struct engine *engine, struct agent *agent, bool drained);
 /* So many failures in a row set it aside: fewer for one that never did anything well.
  */
-size_t agent_strikes_out(const struct agent *agent);
+size_t agent_failure_limit(const struct agent *agent);
 /* It has as many strikes, or is aside. */
-bool agent_is_struck(const struct agent *agent);
+bool agent_at_failure_limit(const struct agent *agent);
 /* It is looked at in each step. */
 bool agent_is_watched(const struct agent *agent);
-/* Sets probe_at from aside_ms; again after a restart. */
+/* Sets probe_at from quarantine_ms; again after a restart. */
 void agent_rest(const struct engine *engine, struct agent *agent);
 
 #endif

@@ -4,20 +4,19 @@
  * spoiled there. Knows strikes (strikes.c) and who else could do the work. Does not
  * know why programs fail.
  *
- *              STRIKES_OUT failed in a row, of STRIKES_TRIALS trials or more,
- *              while another agent did well in the same sweep, or works on it and
- *              nothing failed there
- *   in use ──────────────────────────────────────────────────────────────► aside
- *     ▲                                                                      │
- *     └──── an attempt ended well there (a probe, or one that ran before) ───┤
- *     ├──── the others fail too ─────────────────────────────────────────────┤
- *     └──── its process was started anew (REC_AGENT) ────────────────────────┘
+ *              QUARANTINE_FAILURES failed in a row, of QUARANTINE_TRIALS trials or
+ * more, while another agent did well in the same sweep, or works on it and nothing
+ * failed there in use ──────────────────────────────────────────────────────────────►
+ * aside ▲                                                                      │ └────
+ * an attempt ended well there (a probe, or one that ran before) ───┤ ├──── the others
+ * fail too ─────────────────────────────────────────────┤ └──── its process was started
+ * anew (REC_AGENT) ────────────────────────┘
  *
  * An agent that is aside gets nothing of a sweep that another agent can run, but for
- * one attempt at a time, the probe, when it has rested for ASIDE_REST_MS. Trials that
- * failed there for good are queued again, with their limits anew, and others get back
- * the tries that it cost them (apply.c). Before it is known whose fault they are, its
- * failures do not speak against the sweep.
+ * one attempt at a time, the probe, when it has rested for QUARANTINE_REST_MS. Trials
+ * that failed there for good are queued again, with their limits anew, and others get
+ * back the tries that it cost them (apply.c). Before it is known whose fault they are,
+ * its failures do not speak against the sweep.
  */
 #include "coordinator/engine/agents/quarantine.h"
 
@@ -57,7 +56,7 @@ bool others_can(const struct engine *engine,
     for (size_t i = 0; i < engine->leases.len; i++) {
         const struct agent *other =
             container_of(engine->leases.nodes[i], struct agent, lease_node);
-        if (other != agent && !other->aside && !agent_is_leaving(other)
+        if (other != agent && !other->quarantined && !agent_is_leaving(other)
             && other->only_sweep == 0 && could_run(other, sweep)
             && agent_lacks(engine, other, sweep) == NULL) {
             return true;
@@ -106,7 +105,7 @@ bool agent_rests(const struct engine *engine,
         engine->now.ns >= agent->probe_at.ns && list_is_empty(&agent->attempts);
     const struct unprepared *lacks = agent_lacks(engine, agent, sweep);
     return (lacks != NULL && lacks->excluded)
-           || (((agent->aside && !probe) || lacks != NULL)
+           || (((agent->quarantined && !probe) || lacks != NULL)
                && others_can(engine, agent, sweep));
 }
 
@@ -119,8 +118,9 @@ static const struct agent *who_did_well(const struct agent *agent,
 {
     const struct good_end *good =
         sweep->good[0].agent != agent ? &sweep->good[0] : &sweep->good[1];
-    return good->agent != NULL && good->at > agent->strikes.ptr[0].at ? good->agent
-                                                                      : NULL;
+    return good->agent != NULL && good->at > agent->failure_streak.ptr[0].at
+               ? good->agent
+               : NULL;
 }
 
 /* Another agent works on the sweep, and nothing failed there lately: it will show whose
@@ -132,8 +132,8 @@ static const struct agent *who_will_tell(const struct engine *engine,
     for (size_t i = 0; i < engine->leases.len; i++) {
         const struct agent *other =
             container_of(engine->leases.nodes[i], struct agent, lease_node);
-        if (other != agent && !other->aside && !agent_is_leaving(other)
-            && other->only_sweep == 0 && other->strikes.len == 0
+        if (other != agent && !other->quarantined && !agent_is_leaving(other)
+            && other->only_sweep == 0 && other->failure_streak.len == 0
             && has_attempt(other, sweep)) {
             return other;
         }
@@ -150,21 +150,23 @@ static const struct agent *who_tells(const struct engine *engine,
     return other != NULL && others_can(engine, agent, sweep) ? other : NULL;
 }
 
-bool agent_is_doubted(const struct engine *engine,
-                      const struct agent *agent,
-                      const struct sweep *sweep)
+bool agent_is_suspected(const struct engine *engine,
+                        const struct agent *agent,
+                        const struct sweep *sweep)
 {
-    return agent->strikes.len > 0 && who_tells(engine, agent, sweep) != NULL;
+    return agent->failure_streak.len > 0 && who_tells(engine, agent, sweep) != NULL;
 }
 
 /* The trial failed by that attempt, and nothing came after it. */
-static bool failed_by(const struct strike *strike)
+static bool failed_by(const struct failed_attempt *failed_attempt)
 {
-    return strike->trial->state == TRIAL_FAILED && strike->trial->of == NULL
-           && strike->trial->attempts == strike->attempt;
+    return failed_attempt->trial->state == TRIAL_FAILED
+           && failed_attempt->trial->of == NULL
+           && failed_attempt->trial->attempts == failed_attempt->attempt;
 }
 
-uint32_t failures_doubted(const struct engine *engine, const struct sweep *sweep)
+uint32_t failures_on_suspected_agents(const struct engine *engine,
+                                      const struct sweep *sweep)
 {
     uint32_t doubted = 0;
     size_t pos = 0;
@@ -172,27 +174,30 @@ uint32_t failures_doubted(const struct engine *engine, const struct sweep *sweep
     while (map_u64_next(&engine->agents, &pos, NULL, &value)) {
         const struct agent *agent = value;
         uint32_t failed = 0;
-        for (size_t i = 0; i < agent->strikes.len; i++) {
-            const struct strike *strike = &agent->strikes.ptr[i];
-            failed += strike->trial->sweep == sweep && failed_by(strike) ? 1u : 0u;
+        for (size_t i = 0; i < agent->failure_streak.len; i++) {
+            const struct failed_attempt *failed_attempt = &agent->failure_streak.ptr[i];
+            failed += failed_attempt->trial->sweep == sweep && failed_by(failed_attempt)
+                          ? 1u
+                          : 0u;
         }
-        doubted += failed > 0 && agent_is_doubted(engine, agent, sweep) ? failed : 0;
+        doubted += failed > 0 && agent_is_suspected(engine, agent, sweep) ? failed : 0;
     }
     return doubted;
 }
 
 /* The strikes that other agents' good ends tell against. */
 struct evidence {
-    const struct strike *last[STRIKES_OUT]; /* the newest, newest first */
-    size_t len;                             /* of last */
-    size_t trials;                          /* different ones among all of them */
-    const struct agent *other;              /* who did well, or works on it */
+    const struct failed_attempt
+        *last[QUARANTINE_FAILURES]; /* the newest, newest first */
+    size_t len;                     /* of last */
+    size_t trials;                  /* different ones among all of them */
+    const struct agent *other;      /* who did well, or works on it */
 };
 
 static bool is_first_of_trial(const struct agent *agent, size_t i)
 {
-    for (size_t j = i + 1; j < agent->strikes.len; j++) {
-        if (agent->strikes.ptr[j].trial == agent->strikes.ptr[i].trial) {
+    for (size_t j = i + 1; j < agent->failure_streak.len; j++) {
+        if (agent->failure_streak.ptr[j].trial == agent->failure_streak.ptr[i].trial) {
             return false;
         }
     }
@@ -202,17 +207,17 @@ static bool is_first_of_trial(const struct agent *agent, size_t i)
 static struct evidence gather(const struct engine *engine, const struct agent *agent)
 {
     struct evidence found = { .len = 0 };
-    for (size_t i = agent->strikes.len; i > 0; i--) {
-        const struct strike *strike = &agent->strikes.ptr[i - 1];
-        const struct sweep *sweep = strike->trial->sweep;
+    for (size_t i = agent->failure_streak.len; i > 0; i--) {
+        const struct failed_attempt *failed_attempt = &agent->failure_streak.ptr[i - 1];
+        const struct sweep *sweep = failed_attempt->trial->sweep;
         const struct agent *other = who_tells(engine, agent, sweep);
         if (other == NULL) {
             continue;
         }
         found.other = other;
         found.trials += is_first_of_trial(agent, i - 1) ? 1u : 0u;
-        if (found.len < STRIKES_OUT) {
-            found.last[found.len++] = strike;
+        if (found.len < QUARANTINE_FAILURES) {
+            found.last[found.len++] = failed_attempt;
         }
     }
     return found;
@@ -238,28 +243,28 @@ static char *print_evidence(const struct agent *agent, const struct evidence *fo
 
 static void set_aside(struct engine *engine,
                       struct agent *agent,
-                      bool aside,
+                      bool quarantined,
                       const char *cause,
                       struct effects *effects)
 {
     struct record record = { .kind = REC_AGENT_STATE,
                              .cause = cause,
                              .as.agent_state = { .agent = agent->key,
-                                                 .aside = aside,
+                                                 .quarantined = quarantined,
                                                  .drained = agent->drained } };
     engine_emit(engine, effects, &record);
-    if (aside) {
-        engine_notify_aside(agent, cause, effects);
+    if (quarantined) {
+        engine_notify_quarantine(agent, cause, effects);
     }
     engine_warn(effects,
                 mem_printf("agent %s id=%s cause=\"%s\"",
-                           aside ? "quarantined" : "released", agent->id, cause));
+                           quarantined ? "quarantined" : "released", agent->id, cause));
 }
 
 static void judge(struct engine *engine, struct agent *agent, struct effects *effects)
 {
     struct evidence found = gather(engine, agent);
-    if (found.len >= agent_strikes_out(agent) && found.trials >= STRIKES_TRIALS) {
+    if (found.len >= agent_failure_limit(agent) && found.trials >= QUARANTINE_TRIALS) {
         AUTO_FREE char *cause = print_evidence(agent, &found);
         set_aside(engine, agent, true, cause, effects);
     }
@@ -271,10 +276,10 @@ static void judge(struct engine *engine, struct agent *agent, struct effects *ef
 static void
 give_back(struct engine *engine, const struct agent *agent, struct effects *effects)
 {
-    for (size_t i = 0; i < agent->strikes.len; i++) {
-        const struct trial *trial = agent->strikes.ptr[i].trial;
+    for (size_t i = 0; i < agent->failure_streak.len; i++) {
+        const struct trial *trial = agent->failure_streak.ptr[i].trial;
         const struct sweep *sweep = trial->sweep;
-        if (!failed_by(&agent->strikes.ptr[i]) || trial->attempts >= ATTEMPTS_MAX
+        if (!failed_by(&agent->failure_streak.ptr[i]) || trial->attempts >= ATTEMPTS_MAX
             || sweep_is_over(engine, sweep, NULL)
             || !others_can(engine, agent, sweep)) {
             continue;
@@ -309,8 +314,8 @@ static bool fails_elsewhere(const struct engine *engine,
     for (size_t i = 0; i < engine->leases.len; i++) {
         const struct agent *other =
             container_of(engine->leases.nodes[i], struct agent, lease_node);
-        for (size_t k = 0; other != agent && k < other->strikes.len; k++) {
-            if (other->strikes.ptr[k].trial->sweep == sweep) {
+        for (size_t k = 0; other != agent && k < other->failure_streak.len; k++) {
+            if (other->failure_streak.ptr[k].trial->sweep == sweep) {
                 return true;
             }
         }
@@ -323,8 +328,8 @@ static bool is_cleared(const struct engine *engine, const struct agent *agent)
 {
     const struct sweep *last = NULL;
     bool elsewhere = false;
-    for (size_t i = 0; i < agent->strikes.len; i++) {
-        const struct sweep *sweep = agent->strikes.ptr[i].trial->sweep;
+    for (size_t i = 0; i < agent->failure_streak.len; i++) {
+        const struct sweep *sweep = agent->failure_streak.ptr[i].trial->sweep;
         if (sweep != last && who_did_well(agent, sweep) != NULL) {
             return false;
         }
@@ -342,18 +347,18 @@ void engine_watch_agents(struct engine *engine, struct effects *effects)
 {
     LIST_FOREACH_SAFE (node, next, &engine->watched) {
         struct agent *agent = container_of(node, struct agent, watched_node);
-        if (agent->aside && agent->strikes.len == 0) {
+        if (agent->quarantined && agent->failure_streak.len == 0) {
             set_aside(engine, agent, false, "an attempt ended well there", effects);
             continue;
         }
-        if (agent->aside && is_cleared(engine, agent)) {
+        if (agent->quarantined && is_cleared(engine, agent)) {
             set_aside(engine, agent, false, "trials fail at other agents too", effects);
             continue;
         }
-        if (!agent->aside && agent->only_sweep == 0) {
+        if (!agent->quarantined && agent->only_sweep == 0) {
             judge(engine, agent, effects);
         }
-        if (agent->aside) {
+        if (agent->quarantined) {
             give_back(engine, agent, effects);
             engine_recall_waiting(engine, agent, NULL, "its agent was set aside",
                                   effects);
@@ -368,7 +373,7 @@ bool engine_next_probe(const struct engine *engine, struct mono *at_out)
     bool any = false;
     LIST_FOREACH (node, &engine->watched) {
         const struct agent *agent = container_of(node, struct agent, watched_node);
-        if (agent->aside && agent->peer != 0 && list_is_empty(&agent->attempts)
+        if (agent->quarantined && agent->peer != 0 && list_is_empty(&agent->attempts)
             && mono_before(engine->now, agent->probe_at)
             && (!any || mono_before(agent->probe_at, *at_out))) {
             *at_out = agent->probe_at;

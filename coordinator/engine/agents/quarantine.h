@@ -30,10 +30,11 @@ bool engine_next_probe(const struct engine *engine, struct mono *at_out);
 
 /* Its newest attempts failed, and another agent shows or will show whether that is its
  * own fault. */
-bool agent_is_doubted(const struct engine *engine,
-                      const struct agent *agent,
-                      const struct sweep *sweep);
+bool agent_is_suspected(const struct engine *engine,
+                        const struct agent *agent,
+                        const struct sweep *sweep);
 /* Failed trials of the sweep that such agents have on their account. */
-uint32_t failures_doubted(const struct engine *engine, const struct sweep *sweep);
+uint32_t failures_on_suspected_agents(const struct engine *engine,
+                                      const struct sweep *sweep);
 
 #endif

@@ -224,17 +224,17 @@ static void add_front(struct sweep *sweep, struct improvement found)
 {
     const struct sweep_spec *spec = sweep->spec;
     size_t dims = spec->more_len + 1;
-    double *AUTO_FREE rows = mem_alloc_array(sweep->front.len * dims, sizeof *rows);
+    double *AUTO_FREE rows = mem_alloc_array(sweep->pareto.len * dims, sizeof *rows);
     double results[RESULTS_MAX] = { 0 };
-    for (size_t i = 0; i < sweep->front.len; i++) {
-        trial_results(sweep->front.ptr[i], results);
+    for (size_t i = 0; i < sweep->pareto.len; i++) {
+        trial_results(sweep->pareto.ptr[i], results);
         for (size_t k = 0; k < dims; k++) {
             double loss = objective_loss(results_at(spec, k), results[k]);
             rows[i * dims + k] = isnan(loss) ? HUGE_VAL : loss;
         }
     }
     improve_add_front(&sweep->improved, found,
-                      (struct results){ rows, sweep->front.len, dims });
+                      (struct results){ rows, sweep->pareto.len, dims });
 }
 
 void trial_improves(const struct trial *trial)
@@ -317,7 +317,7 @@ static void shift_waits(struct engine *engine, int64_t shift_ms)
     size_t pos = 0;
     void *agent = NULL;
     while (map_u64_next(&engine->agents, &pos, NULL, &agent)) {
-        ((struct agent *)agent)->aside_ms += shift_ms;
+        ((struct agent *)agent)->quarantine_ms += shift_ms;
     }
     for (size_t i = 0; i < engine->active.len; i++) {
         struct sweep *sweep = engine->active.ptr[i];
@@ -445,7 +445,7 @@ apply_sweep_state(struct engine *engine, const struct record *record, struct err
     }
     sweep->drain = record->as.sweep_state.drain;
     sweep->paused_by_user = to == SWEEP_PAUSED && record->as.sweep_state.by_user;
-    sweep->rest_told = false;
+    sweep->rest_notified = false;
     mem_free(sweep->cause);
     sweep->cause = mem_strdup(record->cause);
     return ERR_OK;
@@ -478,7 +478,7 @@ static void apply_agent(struct engine *engine, const struct record *record)
     mem_free(agent->host);
     agent->host = mem_strdup(said->host);
     agent->boot = said->boot;
-    strikes_forget(engine, agent);
+    failure_streak_forget(engine, agent);
 }
 
 static enum err_code
@@ -489,14 +489,15 @@ apply_agent_state(struct engine *engine, const struct record *record, struct err
     if (agent == NULL) {
         return err_set(err, ERR_CORRUPT, "no agent with key %u", said->agent);
     }
-    engine_stir_all(engine);
+    engine_mark_all_dirty(engine);
     agent_set_drained(engine, agent, said->drained);
-    if (said->aside == agent->aside) {
+    if (said->quarantined == agent->quarantined) {
         return ERR_OK;
     }
-    agent_set_aside(engine, agent, said->aside, record->cause, record->time);
-    for (size_t i = 0; said->aside && i < agent->strikes.len; i++) {
-        past_forgive(agent->strikes.ptr[i].trial, agent);
+    agent_set_quarantined(engine, agent, said->quarantined, record->cause,
+                          record->time);
+    for (size_t i = 0; said->quarantined && i < agent->failure_streak.len; i++) {
+        past_forgive(agent->failure_streak.ptr[i].trial, agent);
     }
     return ERR_OK;
 }
@@ -692,7 +693,7 @@ engine_apply(struct engine *engine, const struct record *record, struct err *err
     }
     struct sweep *sweep = engine_sweep(engine, record->key.sweep);
     if (sweep != NULL) {
-        sweep_stir(engine, sweep);
+        sweep_mark_dirty(engine, sweep);
         sweep->stops_sent = may_add_stops(record->kind) ? 0 : sweep->stops_sent;
     }
     if (record_is_event(record->kind)) {
@@ -750,7 +751,7 @@ void sweep_destroy(struct sweep *sweep)
     vec_fini(&sweep->unprepared);
     vec_fini(&sweep->leaders);
     improve_fini(&sweep->improved);
-    vec_fini(&sweep->front);
+    vec_fini(&sweep->pareto);
     vec_fini(&sweep->left);
     sweep_free_revisions(sweep);
     mem_free(sweep->directory);

@@ -288,7 +288,7 @@ static enum err_code apply_ended(struct engine *engine,
     int32_t rung = ended->standby ? attempt->stop_rung : -1;
     enum retry_cause cause = retry_cause_of(ended->end);
     bool counts = ended->counts && cause != RETRY_CAUSE_NR;
-    strikes_note(engine, attempt, ended, record->time);
+    failure_streak_note(engine, attempt, ended, record->time);
     if (trial->joined != NULL) {
         joined_take_end(attempt, record);
     }

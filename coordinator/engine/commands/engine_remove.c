@@ -67,7 +67,7 @@ void engine_remove_end(struct engine *engine, const char *run_id, bool removed)
         return;
     }
     while (map_u64_next(&engine->agents, &pos, NULL, &item)) {
-        strikes_forget_sweep(engine, item, sweep);
+        failure_streak_forget_sweep(engine, item, sweep);
     }
     map_u64_del(&engine->sweeps, sweep->key);
     sweep_destroy(sweep);

@@ -14,21 +14,22 @@ void engine_each_agent(const struct engine *engine, engine_agent_fn fn, void *ct
     void *item = NULL;
     while (map_u64_next(&engine->agents, &pos, NULL, &item)) {
         const struct agent *agent = item;
-        struct agent_summary summary = { .id = agent->id,
-                                         .host = agent->host,
-                                         .connected = agent->peer != 0,
-                                         .leaving = agent->leaving,
-                                         .drained = agent->drained,
-                                         .aside_cause =
-                                             agent->aside ? agent->aside_cause : NULL,
-                                         .slots = agent->slots,
-                                         .cpus = agent->cpus,
-                                         .memory_bytes = agent->memory_bytes,
-                                         .gpu_mask = agent->gpu_mask,
-                                         .used_cpus = agent->used_cpus,
-                                         .used_memory = agent->used_memory,
-                                         .used_gpus = agent->used_gpus,
-                                         .attempts = agent->attempts.len };
+        struct agent_summary summary = {
+            .id = agent->id,
+            .host = agent->host,
+            .connected = agent->peer != 0,
+            .leaving = agent->leaving,
+            .drained = agent->drained,
+            .quarantine_cause = agent->quarantined ? agent->quarantine_cause : NULL,
+            .slots = agent->slots,
+            .cpus = agent->cpus,
+            .memory_bytes = agent->memory_bytes,
+            .gpu_mask = agent->gpu_mask,
+            .used_cpus = agent->used_cpus,
+            .used_memory = agent->used_memory,
+            .used_gpus = agent->used_gpus,
+            .attempts = agent->attempts.len
+        };
         fn(ctx, &summary);
     }
 }
@@ -64,16 +65,16 @@ size_t engine_sweeps_active(const struct engine *engine, uint32_t *keys, size_t 
     return len;
 }
 
-size_t engine_front(const struct engine *engine,
-                    uint32_t sweep_key,
-                    uint32_t *numbers,
-                    size_t max)
+size_t engine_pareto(const struct engine *engine,
+                     uint32_t sweep_key,
+                     uint32_t *numbers,
+                     size_t max)
 {
     const struct sweep *sweep = engine_sweep(engine, sweep_key);
-    for (size_t i = 0; i < sweep->front.len && i < max; i++) {
-        numbers[i] = sweep->front.ptr[i]->number;
+    for (size_t i = 0; i < sweep->pareto.len && i < max; i++) {
+        numbers[i] = sweep->pareto.ptr[i]->number;
     }
-    return sweep->front.len;
+    return sweep->pareto.len;
 }
 
 /* The best trial as far as it is shown. */

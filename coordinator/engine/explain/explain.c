@@ -350,10 +350,10 @@ static void list_agents(const struct asking *ask)
             .of_sweep = slots_of_sweep(agent, ask->sweep),
             .leaving = agent->leaving,
             .drained = agent->drained,
-            .aside = agent->aside,
-            .aside_cause = agent->aside_cause,
+            .quarantined = agent->quarantined,
+            .quarantine_cause = agent->quarantine_cause,
         };
-        if (agent->aside) {
+        if (agent->quarantined) {
             int64_t left_ms = mono_until_ms(agent->probe_at, ask->engine->now);
             row.probe_left_ms = left_ms > 0 ? left_ms : 0;
         }

@@ -88,10 +88,10 @@ struct explain_agent {
     uint32_t gpus, used_gpus;
     uint32_t of_sweep; /* slots that this sweep holds there */
     bool leaving;
-    bool drained;            /* a user said that it gets nothing new */
-    bool aside;              /* everything failed there, see engine_aside.c … */
-    const char *aside_cause; /* … what tells against it; NULL: none; borrowed */
-    int64_t probe_left_ms;   /* … until it may get one attempt */
+    bool drained;                 /* a user said that it gets nothing new */
+    bool quarantined;             /* everything failed there, see engine_aside.c … */
+    const char *quarantine_cause; /* … what tells against it; NULL: none; borrowed */
+    int64_t probe_left_ms;        /* … until it may get one attempt */
 };
 
 /* The live attempt of a trial. */

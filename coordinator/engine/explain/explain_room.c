@@ -58,9 +58,9 @@ static void tell_pool(const struct asking *ask, const struct pool *pool)
         because(ask, EXPLAIN_JOBS,
                 mem_printf("%zu job%s of pool '%s' %s pending%s%s%s%s", waiting,
                            waiting == 1 ? "" : "s", pool->spec->name,
-                           waiting == 1 ? "is" : "are", id != NULL ? ", including " : "",
-                           id != NULL ? id : "", words != NULL ? ": " : "",
-                           words != NULL ? words : ""),
+                           waiting == 1 ? "is" : "are",
+                           id != NULL ? ", including " : "", id != NULL ? id : "",
+                           words != NULL ? ": " : "", words != NULL ? words : ""),
                 NULL);
     } else if (pool->limit != NULL) {
         because(ask, EXPLAIN_JOBS,
@@ -508,8 +508,8 @@ static void tell_aside(const struct asking *ask, const struct resources *need)
     strbuf_addf(&text,
                 " is quarantined: %s; it receives only trials that no other agent can "
                 "run, and %s%s",
-                first->aside_cause != NULL ? first->aside_cause
-                                           : "all of its attempts failed",
+                first->quarantine_cause != NULL ? first->quarantine_cause
+                                                : "all of its attempts failed",
                 left_ms > 0 ? "one test attempt in " : "one test attempt at a time",
                 left_ms > 0 ? left : "");
     because(ask, EXPLAIN_ASIDE, strbuf_take(&text),

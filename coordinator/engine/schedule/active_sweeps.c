@@ -47,9 +47,9 @@ static void place(struct engine *engine, size_t at, struct sweep *sweep)
     sweep->at = at;
 }
 
-static void count(struct engine *engine, const struct standing *at, uint32_t one)
+static void count(struct engine *engine, const struct sweep_snapshot *at, uint32_t one)
 {
-    engine->active.ptr[at - engine->standings.ptr]->user->load += at->load * one;
+    engine->active.ptr[at - engine->snapshots.ptr]->user->load += at->load * one;
     engine->works += at->works ? one : 0;
     engine->keeps += at->keeps ? one : 0;
     if (at->needs != NEEDS_NONE && at->occupying > 0) {
@@ -59,22 +59,22 @@ static void count(struct engine *engine, const struct standing *at, uint32_t one
 
 void sweep_activate(struct engine *engine, struct sweep *sweep)
 {
-    struct standing none = { .needs = NEEDS_NONE };
+    struct sweep_snapshot none = { .needs = NEEDS_NONE };
     if (is_active(engine, sweep)) {
         return;
     }
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
     vec_push(&engine->active, sweep);
-    vec_push(&engine->standings, none);
+    vec_push(&engine->snapshots, none);
     size_t at = engine->active.len - 1;
     for (; at > 0 && engine->active.ptr[at - 1]->key > sweep->key; at--) {
         place(engine, at, engine->active.ptr[at - 1]);
-        engine->standings.ptr[at] = engine->standings.ptr[at - 1];
+        engine->snapshots.ptr[at] = engine->snapshots.ptr[at - 1];
     }
     place(engine, at, sweep);
-    engine->standings.ptr[at] = none;
+    engine->snapshots.ptr[at] = none;
     sweep->account.weight = sweep->spec->run.weight;
-    sweep_stir(engine, sweep);
+    sweep_mark_dirty(engine, sweep);
 }
 
 static void put(struct heap *heap, struct heap_node *node, bool in, int64_t key)
@@ -89,7 +89,7 @@ static void put(struct heap *heap, struct heap_node *node, bool in, int64_t key)
 /* Takes it from where only sweeps with the same standing are. */
 static void leave_peers(struct engine *engine, struct sweep *sweep)
 {
-    const struct standing *at = &engine->standings.ptr[sweep->at];
+    const struct sweep_snapshot *at = &engine->snapshots.ptr[sweep->at];
     fair_share_charge(&sweep->account, at->load, engine->now.ns);
     if (sweep->account.waits && at->needs != NEEDS_NONE) {
         fair_queue_leave(&engine->needs.ptr[at->needs].line, &sweep->account, at->load);
@@ -110,7 +110,7 @@ static void leave_peers(struct engine *engine, struct sweep *sweep)
 
 static void deactivate(struct engine *engine, struct sweep *sweep)
 {
-    count(engine, &engine->standings.ptr[sweep->at], UINT32_MAX); /* minus one */
+    count(engine, &engine->snapshots.ptr[sweep->at], UINT32_MAX); /* minus one */
     leave_peers(engine, sweep);
     sweep->account.waits = false;
     put(&engine->due, &sweep->due_node, false, 0);
@@ -125,38 +125,38 @@ void engine_drop_ended(struct engine *engine)
         struct sweep *sweep = engine->active.ptr[i];
         if (!sweep_state_is_final(sweep->state) || sweep->live > 0
             || sweep_registers(sweep)) {
-            engine->standings.ptr[kept] = engine->standings.ptr[i];
+            engine->snapshots.ptr[kept] = engine->snapshots.ptr[i];
             place(engine, kept++, sweep);
         } else {
             deactivate(engine, sweep);
         }
     }
     engine->active.len = kept;
-    engine->standings.len = kept;
+    engine->snapshots.len = kept;
     kept = 0;
-    for (size_t i = 0; i < engine->stirred.len; i++) {
-        if (is_active(engine, engine_sweep(engine, engine->stirred.ptr[i]))) {
-            engine->stirred.ptr[kept++] = engine->stirred.ptr[i];
+    for (size_t i = 0; i < engine->dirty.len; i++) {
+        if (is_active(engine, engine_sweep(engine, engine->dirty.ptr[i]))) {
+            engine->dirty.ptr[kept++] = engine->dirty.ptr[i];
         }
     }
-    engine->stirred.len = kept;
+    engine->dirty.len = kept;
 }
 
 /* ---- who must be looked at ---- */
 
-void sweep_stir(struct engine *engine, const struct sweep *sweep)
+void sweep_mark_dirty(struct engine *engine, const struct sweep *sweep)
 {
-    if (!is_active(engine, sweep) || engine->standings.ptr[sweep->at].stirred) {
+    if (!is_active(engine, sweep) || engine->snapshots.ptr[sweep->at].dirty) {
         return;
     }
-    engine->standings.ptr[sweep->at].stirred = true;
+    engine->snapshots.ptr[sweep->at].dirty = true;
     /* In order of creation, whatever stirred them. */
-    size_t at = engine->stirred.len;
-    vec_push(&engine->stirred, sweep->key);
-    for (; at > 0 && engine->stirred.ptr[at - 1] > sweep->key; at--) {
-        engine->stirred.ptr[at] = engine->stirred.ptr[at - 1];
+    size_t at = engine->dirty.len;
+    vec_push(&engine->dirty, sweep->key);
+    for (; at > 0 && engine->dirty.ptr[at - 1] > sweep->key; at--) {
+        engine->dirty.ptr[at] = engine->dirty.ptr[at - 1];
     }
-    engine->stirred.ptr[at] = sweep->key;
+    engine->dirty.ptr[at] = sweep->key;
 }
 
 static void forget_needs(struct engine *engine)
@@ -166,30 +166,30 @@ static void forget_needs(struct engine *engine)
         heap_fini(&engine->needs.ptr[i].asks);
         heap_fini(&engine->needs.ptr[i].shorts);
     }
-    for (size_t i = 0; i < engine->standings.len; i++) {
-        engine->standings.ptr[i].needs = NEEDS_NONE;
+    for (size_t i = 0; i < engine->snapshots.len; i++) {
+        engine->snapshots.ptr[i].needs = NEEDS_NONE;
     }
     vec_reset(&engine->needs);
 }
 
-void standings_fini(struct engine *engine)
+void snapshots_fini(struct engine *engine)
 {
     forget_needs(engine);
     heap_fini(&engine->due);
     heap_fini(&engine->time_ends);
     vec_fini(&engine->needs);
     vec_fini(&engine->active);
-    vec_fini(&engine->standings);
-    vec_fini(&engine->stirred);
+    vec_fini(&engine->snapshots);
+    vec_fini(&engine->dirty);
     vec_fini(&engine->blocked);
     vec_fini(&engine->promises);
 }
 
-void engine_stir_all(struct engine *engine)
+void engine_mark_all_dirty(struct engine *engine)
 {
     forget_needs(engine); /* found again, without those that nobody has now */
     for (size_t i = 0; i < engine->active.len; i++) {
-        sweep_stir(engine, engine->active.ptr[i]);
+        sweep_mark_dirty(engine, engine->active.ptr[i]);
     }
 }
 
@@ -205,28 +205,28 @@ int64_t engine_next_due_ns(const struct engine *engine)
     return due_ns;
 }
 
-void engine_stir_due(struct engine *engine)
+void engine_mark_due_dirty(struct engine *engine)
 {
     struct heap_node *node = NULL;
     size_t pos = 0;
     while ((node = heap_next_below(&engine->due, &pos, engine->now.ns + 1)) != NULL) {
-        sweep_stir(engine, container_of(node, struct sweep, due_node));
+        sweep_mark_dirty(engine, container_of(node, struct sweep, due_node));
     }
     pos = 0;
     while ((node = heap_next_below(&engine->time_ends, &pos, engine->wall.ms + 1))
            != NULL) {
-        sweep_stir(engine, container_of(node, struct sweep, ends_node));
+        sweep_mark_dirty(engine, container_of(node, struct sweep, ends_node));
     }
 }
 
 void engine_settle(struct engine *engine)
 {
-    engine_look_at_stirred(engine);
-    for (size_t i = 0; i < engine->stirred.len; i++) {
-        const struct sweep *sweep = engine_sweep(engine, engine->stirred.ptr[i]);
-        engine->standings.ptr[sweep->at].stirred = false;
+    engine_refresh_dirty(engine);
+    for (size_t i = 0; i < engine->dirty.len; i++) {
+        const struct sweep *sweep = engine_sweep(engine, engine->dirty.ptr[i]);
+        engine->snapshots.ptr[sweep->at].dirty = false;
     }
-    vec_reset(&engine->stirred);
+    vec_reset(&engine->dirty);
 }
 
 /* ---- notes ---- */
@@ -342,7 +342,7 @@ static double level_of(struct engine *engine, const struct needs *needs)
 
 /* Who had as many slots as a user may have, and has not now, is not owed what others
  * got meanwhile. */
-static void look_at_users(struct engine *engine)
+static void refresh_users(struct engine *engine)
 {
     for (size_t i = 0; engine->user_slots > 0 && i < engine->users.len; i++) {
         struct user *user = engine->users.ptr[i];
@@ -375,7 +375,7 @@ static double share_among(const struct engine *engine, int32_t priority)
 /* Nothing is owed for the time in which a sweep wanted no slot. */
 static void stand_in_line(struct engine *engine, struct sweep *sweep, bool waits)
 {
-    struct needs *needs = &engine->needs.ptr[engine->standings.ptr[sweep->at].needs];
+    struct needs *needs = &engine->needs.ptr[engine->snapshots.ptr[sweep->at].needs];
     struct fair_share *account = &sweep->account;
     if (waits && !account->waits) {
         double level = level_of(engine, needs) - sweep->user->shift;
@@ -392,7 +392,7 @@ static void stand_in_line(struct engine *engine, struct sweep *sweep, bool waits
 /* Puts it among its peers. has: trials; wants: more of them. */
 static void join_peers(struct engine *engine, struct sweep *sweep, bool has, bool wants)
 {
-    const struct standing *at = &engine->standings.ptr[sweep->at];
+    const struct sweep_snapshot *at = &engine->snapshots.ptr[sweep->at];
     struct needs *needs = &engine->needs.ptr[at->needs];
     bool may_begin = sweep_below_parallel(sweep);
     bool may_ask = !sweep->suggesting || sweep_enqueued_left(sweep) > 0;
@@ -418,7 +418,7 @@ static void join_peers(struct engine *engine, struct sweep *sweep, bool has, boo
  * agents it is not owed of these. */
 static void find_needs(struct engine *engine, struct sweep *sweep)
 {
-    struct standing *at = &engine->standings.ptr[sweep->at];
+    struct sweep_snapshot *at = &engine->snapshots.ptr[sweep->at];
     uint32_t before = at->needs;
     at->needs = needs_of(engine, sweep, before);
     if (before != NEEDS_NONE
@@ -428,9 +428,9 @@ static void find_needs(struct engine *engine, struct sweep *sweep)
     }
 }
 
-void sweep_look(struct engine *engine, struct sweep *sweep)
+void sweep_refresh(struct engine *engine, struct sweep *sweep)
 {
-    struct standing *at = &engine->standings.ptr[sweep->at];
+    struct sweep_snapshot *at = &engine->snapshots.ptr[sweep->at];
     leave_peers(engine, sweep);
     count(engine, at, UINT32_MAX); /* minus one */
     bool may_run = sweep_may_run(engine, sweep);
@@ -449,10 +449,10 @@ void sweep_look(struct engine *engine, struct sweep *sweep)
     join_peers(engine, sweep, has, wants);
 }
 
-void engine_look_at_stirred(struct engine *engine)
+void engine_refresh_dirty(struct engine *engine)
 {
-    for (size_t i = 0; i < engine->stirred.len; i++) {
-        sweep_look(engine, engine_sweep(engine, engine->stirred.ptr[i]));
+    for (size_t i = 0; i < engine->dirty.len; i++) {
+        sweep_refresh(engine, engine_sweep(engine, engine->dirty.ptr[i]));
     }
 }
 
@@ -460,8 +460,8 @@ void engine_look_at_stirred(struct engine *engine)
 
 static bool stands_for(const struct engine *engine, size_t at, uint32_t kind)
 {
-    const struct standing *standing = &engine->standings.ptr[at];
-    return standing->needs == kind && !standing->odd;
+    const struct sweep_snapshot *sweep_snapshot = &engine->snapshots.ptr[at];
+    return sweep_snapshot->needs == kind && !sweep_snapshot->odd;
 }
 
 const struct sweep *engine_sweep_like(struct engine *engine, uint32_t kind)
@@ -483,10 +483,10 @@ const struct sweep *engine_sweep_like(struct engine *engine, uint32_t kind)
     return like;
 }
 
-bool engine_look_for_room(struct engine *engine)
+bool engine_count_capacity(struct engine *engine)
 {
     bool any = false;
-    look_at_users(engine);
+    refresh_users(engine);
     for (uint32_t i = 0; i < engine->needs.len; i++) {
         struct needs *needs = &engine->needs.ptr[i];
         bool full = needs->user != NULL && needs->user->full;
@@ -552,7 +552,7 @@ struct sweep *engine_neediest(struct engine *engine)
     }
     LIST_FOREACH (node, &engine->odd) {
         const struct sweep *sweep = container_of(node, struct sweep, odd_node);
-        if (sweep->account.waits && !engine->standings.ptr[sweep->at].blocked) {
+        if (sweep->account.waits && !engine->snapshots.ptr[sweep->at].blocked) {
             engine_consider(engine, sweep, &best);
         }
     }
@@ -561,7 +561,7 @@ struct sweep *engine_neediest(struct engine *engine)
     }
     /* So that the level is known when nobody waits. */
     (void)level_of(engine,
-                   &engine->needs.ptr[engine->standings.ptr[best.sweep->at].needs]);
+                   &engine->needs.ptr[engine->snapshots.ptr[best.sweep->at].needs]);
     return engine_sweep(engine, best.sweep->key);
 }
 
@@ -572,9 +572,9 @@ struct sweep *engine_worker(struct engine *engine)
         return NULL;
     }
     if (sweep == NULL || !is_active(engine, sweep)
-        || !engine->standings.ptr[sweep->at].works) {
+        || !engine->snapshots.ptr[sweep->at].works) {
         size_t i = 0;
-        while (!engine->standings.ptr[i].works) {
+        while (!engine->snapshots.ptr[i].works) {
             i++;
         }
         sweep = engine->active.ptr[i];
@@ -585,9 +585,9 @@ struct sweep *engine_worker(struct engine *engine)
 
 void engine_find_wanting(const struct engine *engine, bool asking, sweep_keys *out)
 {
-    size_t stirred = engine->stirred.len;
-    for (size_t i = 0; i < stirred; i++) {
-        vec_push(out, engine->stirred.ptr[i]);
+    size_t dirty = engine->dirty.len;
+    for (size_t i = 0; i < dirty; i++) {
+        vec_push(out, engine->dirty.ptr[i]);
     }
     LIST_FOREACH (node, &engine->odd) {
         vec_push(out, container_of(node, struct sweep, odd_node)->key);
@@ -601,7 +601,7 @@ void engine_find_wanting(const struct engine *engine, bool asking, sweep_keys *o
             vec_push(out, container_of(node, struct sweep, asks_node)->key);
         }
     }
-    if (out->len > stirred) {
+    if (out->len > dirty) {
         sort_u32(out->ptr, out->len);
     }
 }

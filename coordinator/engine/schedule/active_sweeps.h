@@ -15,16 +15,16 @@ void sweep_activate(struct engine *engine, struct sweep *sweep);
 void engine_drop_ended(struct engine *engine);
 
 /* Before the sweeps go. */
-void standings_fini(struct engine *engine);
+void snapshots_fini(struct engine *engine);
 
 /* ---- who must be looked at in this step ---- */
 
 /* Something about the sweep has changed: records do this by themselves. */
-void sweep_stir(struct engine *engine, const struct sweep *sweep);
+void sweep_mark_dirty(struct engine *engine, const struct sweep *sweep);
 /* … or about the agents. */
-void engine_stir_all(struct engine *engine);
+void engine_mark_all_dirty(struct engine *engine);
 /* Stirs those whose time has come. */
-void engine_stir_due(struct engine *engine);
+void engine_mark_due_dirty(struct engine *engine);
 /* At the end of a step: all that was stirred has been seen to. */
 void engine_settle(struct engine *engine);
 /* The next moment at which a sweep must be looked at; INT64_MAX: none. */
@@ -33,11 +33,11 @@ int64_t engine_next_due_ns(const struct engine *engine);
 /* ---- for sched.c ---- */
 
 /* Notes how the sweep, which is active, stands now. */
-void sweep_look(struct engine *engine, struct sweep *sweep);
-void engine_look_at_stirred(struct engine *engine);
+void sweep_refresh(struct engine *engine, struct sweep *sweep);
+void engine_refresh_dirty(struct engine *engine);
 /* Counts the room for each kind of needs. False: there is none, but perhaps for sweeps
  * that are odd. */
-bool engine_look_for_room(struct engine *engine);
+bool engine_count_capacity(struct engine *engine);
 /* A sweep whose room is that of all with these needs; NULL: there is none. */
 const struct sweep *engine_sweep_like(struct engine *engine, uint32_t kind);
 /* The sweep that gives out a trial next, of those for which there may be room and that

@@ -275,8 +275,8 @@ void engine_resume_holds(struct engine *engine)
 
 void engine_release_holds(struct engine *engine)
 {
-    for (size_t i = 0; i < engine->stirred.len; i++) {
-        struct sweep *sweep = engine_sweep(engine, engine->stirred.ptr[i]);
+    for (size_t i = 0; i < engine->dirty.len; i++) {
+        struct sweep *sweep = engine_sweep(engine, engine->dirty.ptr[i]);
         struct heap_node *node = heap_min(&sweep->holds);
         while (node != NULL && node->key <= engine->now.ns) {
             struct trial *trial = container_of(node, struct past, node)->trial;

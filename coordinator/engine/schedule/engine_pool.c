@@ -180,12 +180,12 @@ static void see_agents(struct engine *engine, struct effects *effects)
                 connected && (!list_is_empty(&agent->attempts) || agent->proven);
             pool_job_seen(pool, job, connected, busy, engine->now);
             if (connected && !job->spoke) {
-                struct rec_job said = { .pool = pool->key,
-                                        .job = job->number,
-                                        .state = JOB_RUNS,
-                                        .spoke = true,
-                                        .size = job->size };
-                emit_job(engine, effects, &said, NULL);
+                struct rec_job response = { .pool = pool->key,
+                                            .job = job->number,
+                                            .state = JOB_RUNS,
+                                            .spoke = true,
+                                            .size = job->size };
+                emit_job(engine, effects, &response, NULL);
             }
         }
     }
@@ -283,7 +283,7 @@ bool engine_pools_due(const struct engine *engine, struct mono *at_out)
 {
     *at_out = engine->pools_looked ? engine->pools_at : engine->now;
     return !engine->no_jobs && has_pools(engine)
-           && (engine->active.len > 0 || pools_stir(&engine->pools));
+           && (engine->active.len > 0 || pools_mark_dirty(&engine->pools));
 }
 
 /* ---- agents in jobs ---- */
@@ -312,7 +312,7 @@ void engine_warn_idle_gpus(const struct attempt *attempt, struct effects *effect
 {
     const struct agent *agent = attempt->agent;
     struct sweep *sweep = attempt->trial->sweep;
-    if (!agent->in_job || sweep->idle_gpus_told) {
+    if (!agent->in_job || sweep->idle_gpus_warned) {
         return;
     }
     /* What other sweeps' trials use is not idle. */
@@ -321,7 +321,7 @@ void engine_warn_idle_gpus(const struct attempt *attempt, struct effects *effect
         pool_idle_gpus(gpus_in(agent->gpu_mask & ~others), agent->slots,
                        attempt->revision->spec->run.resources.gpus);
     if (why != NULL) {
-        sweep->idle_gpus_told = true;
+        sweep->idle_gpus_warned = true;
         engine_warn(effects, mem_printf("sweep '%s': the job on %s has GPUs, but %s",
                                         sweep->spec->name, agent->host, why));
     }
@@ -329,25 +329,26 @@ void engine_warn_idle_gpus(const struct attempt *attempt, struct effects *effect
 
 /* ---- what the site said ---- */
 
-void engine_on_pool_said(struct engine *engine,
-                         const struct event *event,
-                         struct effects *effects)
+void engine_on_pool_response(struct engine *engine,
+                             const struct event *event,
+                             struct effects *effects)
 {
-    const struct pool_answer *said = &event->as.pool_said;
+    const struct pool_answer *response = &event->as.pool_said;
     pool_changes changes = { 0 };
-    pools_heard(&engine->pools, said, engine->now, &changes);
+    pools_handle_response(&engine->pools, response, engine->now, &changes);
     for (size_t i = 0; i < changes.len; i++) {
         emit_job(engine, effects, &changes.ptr[i].job, changes.ptr[i].cause);
     }
     pool_changes_fini(&changes);
-    struct pool *pool = pools_find(&engine->pools, said->pool);
-    bool limited = said->limited && said->call == POOL_ASK;
+    struct pool *pool = pools_find(&engine->pools, response->pool);
+    bool limited = response->limited && response->call == POOL_ASK;
     if (pool != NULL && limited && !pool->limit_warned) {
         pool->limit_warned = true;
         engine_warn(effects, mem_printf("pool '%s' has reached a submit limit: %s",
-                                        pool->spec->name, said->text));
-    } else if (pool != NULL && !limited && !said->ok) {
-        engine_warn(effects, mem_printf("pool '%s': %s", pool->spec->name, said->text));
+                                        pool->spec->name, response->text));
+    } else if (pool != NULL && !limited && !response->ok) {
+        engine_warn(effects,
+                    mem_printf("pool '%s': %s", pool->spec->name, response->text));
     }
     engine->pools_looked = false;
 }

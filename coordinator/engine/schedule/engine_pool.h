@@ -8,9 +8,9 @@
 void engine_on_pool(struct engine *engine,
                     const struct event *event,
                     struct effects *effects);
-void engine_on_pool_said(struct engine *engine,
-                         const struct event *event,
-                         struct effects *effects);
+void engine_on_pool_response(struct engine *engine,
+                             const struct event *event,
+                             struct effects *effects);
 /* Asks for jobs, looks at them and gives them back, as it stands now. */
 void engine_run_pools(struct engine *engine, struct effects *effects);
 /* When that must be done again; false: when something happens. */

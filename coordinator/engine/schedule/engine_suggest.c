@@ -402,7 +402,7 @@ void engine_on_suggested(struct engine *engine,
         return;
     }
     sweep->suggesting = false;
-    sweep_stir(engine, sweep);
+    sweep_mark_dirty(engine, sweep);
     if (sweep->lent != NULL) {
         knowledge_destroy(sweep->lent);
         sweep->lent = NULL;

@@ -125,7 +125,7 @@ static uint64_t room_beside(const struct agent *agent,
         room = whole && agent->nodes >= need->nodes ? 1 : 0;
     }
     /* One that is aside is taken last: for a probe, or when nobody else can. */
-    room = agent->aside ? at_most(room, 1) : room;
+    room = agent->quarantined ? at_most(room, 1) : room;
     if (need->cpus > 0) {
         uint64_t left = left_of(agent->cpus, agent->used_cpus, kept.cpus);
         room = at_most(room, left / need->cpus);
@@ -235,13 +235,13 @@ struct agent_index {
 static bool agent_is_special(const struct agent *agent)
 {
     return agent->only_sweep == 0
-           && (agent->aside || agent->keeps_for != NULL || agent->unprepared > 0);
+           && (agent->quarantined || agent->keeps_for != NULL || agent->unprepared > 0);
 }
 
 /* Smaller is better. Room is at most an agent's slots, so it fits in 32 bits. */
 static int64_t room_key(const struct agent *agent, uint64_t room)
 {
-    return (agent_is_struck(agent) ? (int64_t)1 << 32 : 0) - (int64_t)room;
+    return (agent_at_failure_limit(agent) ? (int64_t)1 << 32 : 0) - (int64_t)room;
 }
 
 static void rank_agent(struct ranked_agents *ranked, struct agent *agent)
@@ -392,7 +392,7 @@ void agent_reindex(struct agent *agent)
         return;
     }
     index->slots -= entry->slots;
-    entry->slots = agent_is_usable(agent) && !agent->aside ? agent->slots : 0;
+    entry->slots = agent_is_usable(agent) && !agent->quarantined ? agent->slots : 0;
     index->slots += entry->slots;
     if (list_node_is_linked(&entry->special_node)) {
         list_remove(&index->special, &entry->special_node);
@@ -526,8 +526,8 @@ static struct agent *find_keeper(const struct engine *engine, const struct sweep
                            .key = first != NULL ? first->used_slots : 0 };
     LIST_FOREACH (node, &engine->index->special) {
         struct agent *agent = container_of(node, struct agent, entry.special_node);
-        if (agent_could(agent, &query.need) && agent->keeps_for == NULL && !agent->aside
-            && !agent_rests(engine, agent, sweep)) {
+        if (agent_could(agent, &query.need) && agent->keeps_for == NULL
+            && !agent->quarantined && !agent_rests(engine, agent, sweep)) {
             choice_offer(&best, agent, agent->used_slots);
         }
     }
@@ -620,8 +620,8 @@ kind_changes(struct engine *engine, uint32_t kind, const struct resources *least
 static bool all_concerned(struct engine *engine, const struct resources *least)
 {
     bool all = false;
-    for (size_t i = 0; i < engine->stirred.len; i++) {
-        all |= engine_sweep(engine, engine->stirred.ptr[i])->keeper != NULL;
+    for (size_t i = 0; i < engine->dirty.len; i++) {
+        all |= engine_sweep(engine, engine->dirty.ptr[i])->keeper != NULL;
     }
     LIST_FOREACH (node, &engine->odd) {
         const struct sweep *sweep = container_of(node, struct sweep, odd_node);
@@ -645,10 +645,10 @@ void engine_keep_room(struct engine *engine, bool alone)
     for (size_t i = 0; i < engine->needs.len; i++) {
         engine->needs.ptr[i].settled = false;
     }
-    for (size_t i = 0; i < (all ? engine->active.len : engine->stirred.len); i++) {
+    for (size_t i = 0; i < (all ? engine->active.len : engine->dirty.len); i++) {
         struct sweep *sweep =
-            all ? engine->active.ptr[i] : engine_sweep(engine, engine->stirred.ptr[i]);
-        struct standing *at = &engine->standings.ptr[sweep->at];
+            all ? engine->active.ptr[i] : engine_sweep(engine, engine->dirty.ptr[i]);
+        struct sweep_snapshot *at = &engine->snapshots.ptr[sweep->at];
         struct needs *needs = &engine->needs.ptr[at->needs];
         bool works = !alone && at->works;
         bool crowded = at->occupying == 0 && needs_less(&least, &needs->next);
@@ -657,7 +657,7 @@ void engine_keep_room(struct engine *engine, bool alone)
             continue;
         }
         room_keep(engine, sweep, works, crowded);
-        sweep_look(engine, sweep);
+        sweep_refresh(engine, sweep);
         needs->settled = needs->settled || (wants && !at->odd && !at->keeps);
     }
     for (size_t i = 0; i < engine->needs.len; i++) {

@@ -41,7 +41,8 @@ void agent_index_destroy(struct agent_index *index);
 /* The agent connected, or disconnected. */
 void agent_index_add(struct agent_index *index, struct agent *agent);
 void agent_index_remove(struct agent *agent);
-/* Must follow every change of a field that agent_room or agent_is_struck reads. */
+/* Must follow every change of a field that agent_room or agent_at_failure_limit reads.
+ */
 void agent_reindex(struct agent *agent);
 /* Takes the earliest connected agent that is due for such a visit; NULL: none. */
 struct agent *engine_next_visit(struct engine *engine, enum agent_visit visit);

@@ -308,7 +308,7 @@ static bool may_begin_elsewhere(struct engine *engine, struct trial *trial)
     if (!joined->waits) {
         joined->waits = true;
         trial->sweep->waiting++;
-        sweep_stir(engine, trial->sweep);
+        sweep_mark_dirty(engine, trial->sweep);
         joined->waits_until = mono_add_ms(engine->now, engine->lease_ms);
     }
     if (!mono_before(engine->now, joined->waits_until)) {
@@ -363,7 +363,7 @@ static struct trial *queue_first(struct engine *engine,
  * same is true of all that need the same. */
 static void block(struct engine *engine, const struct sweep *sweep, bool no_room)
 {
-    struct standing *at = &engine->standings.ptr[sweep->at];
+    struct sweep_snapshot *at = &engine->snapshots.ptr[sweep->at];
     at->blocked = true;
     vec_push(&engine->blocked, sweep->key);
     if (no_room && !at->odd) {
@@ -375,8 +375,8 @@ static void unblock_all(struct engine *engine)
 {
     while (engine->blocked.len > 0) {
         struct sweep *sweep = engine_sweep(engine, vec_pop(&engine->blocked));
-        engine->standings.ptr[sweep->at].blocked = false;
-        sweep_look(engine, sweep);
+        engine->snapshots.ptr[sweep->at].blocked = false;
+        sweep_refresh(engine, sweep);
     }
 }
 
@@ -460,14 +460,14 @@ static void forget_promises(struct engine *engine)
         agent_give_room(made.room.agent, &made.room);
         sweep->promised--;
         sweep->load -= made.room.size;
-        sweep_look(engine, sweep);
+        sweep_refresh(engine, sweep);
     }
 }
 
 static void fill_slots(struct engine *engine, struct effects *effects)
 {
     struct sweep *sweep = NULL;
-    if (!engine_look_for_room(engine) && list_is_empty(&engine->odd)) {
+    if (!engine_count_capacity(engine) && list_is_empty(&engine->odd)) {
         return;
     }
     while ((sweep = engine_neediest(engine)) != NULL) {
@@ -479,7 +479,7 @@ static void fill_slots(struct engine *engine, struct effects *effects)
         } else if (!may || !promise(engine, sweep, agent, effects)) {
             block(engine, sweep, agent == NULL);
         }
-        sweep_look(engine, sweep);
+        sweep_refresh(engine, sweep);
     }
     unblock_all(engine);
 }
@@ -547,7 +547,7 @@ static bool prefetch_at(struct engine *engine,
                         struct agent *agent,
                         struct effects *effects)
 {
-    if (!agent_is_usable(agent) || agent_is_struck(agent)
+    if (!agent_is_usable(agent) || agent_at_failure_limit(agent)
         || agent->prefetched >= agent->slots) {
         return true;
     }
@@ -667,13 +667,13 @@ each_wanting(struct engine *engine, bool asking, sweep_fn fn, struct effects *ef
 {
     AUTO_VEC sweep_keys found = { 0 };
     uint32_t last = 0; /* some are found twice */
-    (void)engine_look_for_room(engine);
+    (void)engine_count_capacity(engine);
     engine_find_wanting(engine, asking, &found);
     for (size_t i = 0; i < found.len; i++) {
         struct sweep *sweep = engine_sweep(engine, found.ptr[i]);
         if (sweep->key != last && sweep_may_run(engine, sweep)) {
             fn(engine, sweep, effects);
-            sweep_look(engine, sweep);
+            sweep_refresh(engine, sweep);
         }
         last = sweep->key;
     }
@@ -686,7 +686,7 @@ void engine_dispatch(struct engine *engine, struct effects *effects)
         || map_u64_len(&engine->peers) == 0) {
         return;
     }
-    engine_look_at_stirred(engine);
+    engine_refresh_dirty(engine);
     each_wanting(engine, engine->works < 2, create_enqueued, effects);
     fill_slots(engine, effects);
     struct sweep *sweep = engine_worker(engine);

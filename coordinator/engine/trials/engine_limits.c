@@ -61,13 +61,13 @@ static void tell(struct attempt *attempt,
 {
     struct limit limits[LIMITS_MAX];
     bool stops = sweep_spec_stops(attempt->trial->sweep->spec);
-    if (attempt->stop != STOP_NONE || (!stops && attempt->limits_told == 0)) {
+    if (attempt->stop != STOP_NONE || (!stops && attempt->limits_sent == 0)) {
         return;
     }
     size_t len = trial_limits(attempt->trial, memo, limits, LIMITS_MAX);
     uint64_t digest = digest_of(limits, len);
-    if (always || digest != attempt->limits_told) {
-        attempt->limits_told = digest;
+    if (always || digest != attempt->limits_sent) {
+        attempt->limits_sent = digest;
         send(attempt, mem_dup(limits, len * sizeof *limits), len, effects);
     }
 }
@@ -106,8 +106,8 @@ bool sweep_limits_due(const struct sweep *sweep, struct mono *at_out)
 
 void engine_push_limits(struct engine *engine, struct effects *effects)
 {
-    for (size_t i = 0; i < engine->stirred.len; i++) {
-        struct sweep *sweep = engine_sweep(engine, engine->stirred.ptr[i]);
+    for (size_t i = 0; i < engine->dirty.len; i++) {
+        struct sweep *sweep = engine_sweep(engine, engine->dirty.ptr[i]);
         struct mono due;
         if (sweep_limits_due(sweep, &due) && !mono_before(engine->now, due)) {
             sweep->stopping.limits_changed = false;

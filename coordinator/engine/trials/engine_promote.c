@@ -163,7 +163,7 @@ is_gone(struct engine *engine, const struct agent *agent, const struct sweep *sw
         mono_before(agent->seen, engine->began) ? engine->began : agent->seen;
     struct mono until = mono_add_ms(heard, engine->lease_ms);
     if (agent->peer != 0) {
-        return agent->aside || agent_lacks(engine, agent, sweep) != NULL
+        return agent->quarantined || agent_lacks(engine, agent, sweep) != NULL
                || (!agent->leaving && !agent_could(agent, need));
     }
     if (mono_before(engine->now, until)) {

@@ -338,7 +338,7 @@ static void judge_end(const struct engine *engine,
         return;
     }
     bool failed = ended->end == END_FAILED || ended->end == END_OOM;
-    if (failed && attempt->agent->aside && attempt->stop == STOP_NONE
+    if (failed && attempt->agent->quarantined && attempt->stop == STOP_NONE
         && others_can(engine, attempt->agent, attempt->trial->sweep)) {
         ended->state = state_after_failure(engine, attempt, END_CANCELLED);
         ended->counts = false; /* as all that fails there */
@@ -543,7 +543,7 @@ static void end_attempt(struct engine *engine,
         trial->of == NULL
         && sweep->counts[TRIAL_FINISHED] + sweep->counts[TRIAL_PRUNED] == 0;
     if (missing != NULL && isfinite(value) && first_try && sweep->state == SWEEP_RUNNING
-        && !agent_is_doubted(engine, agent, sweep)) {
+        && !agent_is_suspected(engine, agent, sweep)) {
         pause_without_result(engine, sweep, trial->number, missing, effects);
     }
     if (unprepared && sweep->state == SWEEP_RUNNING) {

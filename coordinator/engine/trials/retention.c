@@ -49,35 +49,35 @@ static bool beats(const struct trial *a, const struct trial *b)
     return results_beat(a->sweep->spec, of_a, of_b);
 }
 
-static void join_front(struct sweep *sweep, struct trial *trial)
+static void join_pareto(struct sweep *sweep, struct trial *trial)
 {
     size_t kept = 0;
-    for (size_t i = 0; i < sweep->front.len; i++) {
-        if (beats(sweep->front.ptr[i], trial)) {
+    for (size_t i = 0; i < sweep->pareto.len; i++) {
+        if (beats(sweep->pareto.ptr[i], trial)) {
             return; /* then it beats none of them */
         }
     }
-    for (size_t i = 0; i < sweep->front.len; i++) {
-        struct trial *other = sweep->front.ptr[i];
+    for (size_t i = 0; i < sweep->pareto.len; i++) {
+        struct trial *other = sweep->pareto.ptr[i];
         if (beats(trial, other)) {
             /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
             vec_push(&sweep->left, other);
         } else {
-            sweep->front.ptr[kept++] = other;
+            sweep->pareto.ptr[kept++] = other;
         }
     }
-    sweep->front.len = kept;
+    sweep->pareto.len = kept;
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
-    vec_push(&sweep->front, trial);
-    settle_last(sweep->front.ptr, sweep->front.len);
+    vec_push(&sweep->pareto, trial);
+    settle_last(sweep->pareto.ptr, sweep->pareto.len);
 }
 
 static void find_front(struct sweep *sweep)
 {
-    vec_reset(&sweep->front);
+    vec_reset(&sweep->pareto);
     for (size_t i = 0; i < sweep->trials.len; i++) {
         if (trial_ranks(sweep->trials.ptr[i])) {
-            join_front(sweep, sweep->trials.ptr[i]);
+            join_pareto(sweep, sweep->trials.ptr[i]);
         }
     }
     vec_reset(&sweep->left);
@@ -95,7 +95,7 @@ void keep_rank(struct trial *trial)
         return;
     }
     if (sweep->spec->more_len > 0) {
-        join_front(sweep, trial);
+        join_pareto(sweep, trial);
     } else {
         lead(sweep, trial);
     }
@@ -105,8 +105,8 @@ bool keep_is_news(const struct trial *trial)
 {
     const struct sweep *sweep = trial->sweep;
     bool found = false;
-    for (size_t i = 0; i < sweep->front.len; i++) {
-        const struct trial *other = sweep->front.ptr[i];
+    for (size_t i = 0; i < sweep->pareto.len; i++) {
+        const struct trial *other = sweep->pareto.ptr[i];
         if (other == trial) {
             found = true;
         } else if (!trial_is_before(other, trial) && !trial_is_before(trial, other)) {
@@ -144,7 +144,7 @@ void keep_forget(const struct trial *trial)
 {
     struct sweep *sweep = trial->sweep;
     (void)forget(sweep->leaders.ptr, &sweep->leaders.len, trial);
-    if (forget(sweep->front.ptr, &sweep->front.len, trial)) {
+    if (forget(sweep->pareto.ptr, &sweep->pareto.len, trial)) {
         find_front(sweep); /* whom it beat may be there again */
     }
 }
@@ -205,10 +205,10 @@ before(const struct trial *const *list, size_t len, const struct trial *of)
 static bool was_kept(const struct trial *trial, const struct trial *newest, size_t len)
 {
     const struct sweep *sweep = trial->sweep;
-    const struct trial *const *front = (const struct trial *const *)sweep->front.ptr;
+    const struct trial *const *pareto = (const struct trial *const *)sweep->pareto.ptr;
     const struct trial *const *left = (const struct trial *const *)sweep->left.ptr;
     size_t place =
-        before(front, sweep->front.len, trial) + before(left, sweep->left.len, trial);
+        before(pareto, sweep->pareto.len, trial) + before(left, sweep->left.len, trial);
     return place - (trial_is_before(newest, trial) ? 1 : 0) < len;
 }
 
@@ -218,15 +218,16 @@ static void drop_beaten(const struct keeping *keeping, const struct trial *trial
     const struct sweep *sweep = trial->sweep;
     size_t len = keeping->rule->keep_len;
     size_t at = 0;
-    while (at < sweep->front.len && sweep->front.ptr[at] != trial) {
+    while (at < sweep->pareto.len && sweep->pareto.ptr[at] != trial) {
         at++;
     }
-    if (at >= len || at == sweep->front.len) {
+    if (at >= len || at == sweep->pareto.len) {
         drop(keeping, trial);
-    } else if (sweep->front.len > len && was_kept(sweep->front.ptr[len], trial, len)) {
-        drop(keeping, sweep->front.ptr[len]);
+    } else if (sweep->pareto.len > len
+               && was_kept(sweep->pareto.ptr[len], trial, len)) {
+        drop(keeping, sweep->pareto.ptr[len]);
     }
-    for (size_t i = 0; at < sweep->front.len && i < sweep->left.len; i++) {
+    for (size_t i = 0; at < sweep->pareto.len && i < sweep->left.len; i++) {
         if (was_kept(sweep->left.ptr[i], trial, len)) {
             drop(keeping, sweep->left.ptr[i]);
         }
@@ -255,9 +256,9 @@ void keep_decide(struct engine *engine,
 
 struct trial **keep_best_now(const struct sweep *sweep, size_t *len_out)
 {
-    bool front = sweep->spec->more_len > 0;
-    *len_out = front ? sweep->front.len : sweep->leaders.len;
-    return mem_dup(front ? sweep->front.ptr : sweep->leaders.ptr,
+    bool pareto = sweep->spec->more_len > 0;
+    *len_out = pareto ? sweep->pareto.len : sweep->leaders.len;
+    return mem_dup(pareto ? sweep->pareto.ptr : sweep->leaders.ptr,
                    *len_out * sizeof(struct trial *));
 }
 

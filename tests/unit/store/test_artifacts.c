@@ -145,11 +145,11 @@ static void test_bytes_go_with_their_last_name(void **state)
     home_fini(&home);
 }
 
-static void count_gone(void *ctx, const char *hex, const struct away *away)
+static void count_gone(void *ctx, const char *hex, const struct offloaded *offloaded)
 {
     size_t *count = ctx;
-    assert_int_equal(strlen(hex), AWAY_HEX_LEN);
-    assert_int_equal(away->size, 7);
+    assert_int_equal(strlen(hex), OFFLOADED_HEX_LEN);
+    assert_int_equal(offloaded->size, 7);
     (*count)++;
 }
 
@@ -159,26 +159,27 @@ static void test_what_is_away_is_noted(void **state)
     UNUSED(state);
     struct home home;
     struct err err = { 0 };
-    struct away away = { .folder = "0123456789abcdef0123456789abcdef", .size = 7 };
+    struct offloaded offloaded = { .folder = "0123456789abcdef0123456789abcdef",
+                                   .size = 7 };
     size_t count = 0;
     home_init(&home);
     AUTO_FREE char *dir = mem_strdup(tmpdir_path(&home.dir, "home"));
-    assert_int_equal(away_lock(dir), -1);
+    assert_int_equal(offloaded_lock(dir), -1);
     leave(&home, FIRST, "model.pt", '1');
     leave(&home, SECOND, "model.pt", '1');
-    assert_ok(away_set_address(dir, "s3://lab/x", "", &err), &err);
-    assert_ok(away_put(dir, hash('1'), &away, &err), &err);
+    assert_ok(offloaded_set_address(dir, "s3://lab/x", "", &err), &err);
+    assert_ok(offloaded_put(dir, hash('1'), &offloaded, &err), &err);
     assert_listed(&home, "{\"run\": \"digits\"}", "model.pt here, model.pt here");
     leave(&home, FIRST, "model.pt", '2');
-    away_each_gone(dir, count_gone, &count);
+    offloaded_each_gone(dir, count_gone, &count);
     assert_int_equal(count, 0);
     leave(&home, SECOND, "model.pt", '2');
-    away_each_gone(dir, count_gone, &count);
+    offloaded_each_gone(dir, count_gone, &count);
     assert_int_equal(count, 1);
-    assert_false(away_find(dir, hash('1'), NULL));
+    assert_false(offloaded_find(dir, hash('1'), NULL));
     /* The same bytes come again before they were removed. */
-    assert_ok(away_put(dir, hash('1'), &away, &err), &err);
-    away_each_gone(dir, count_gone, &count);
+    assert_ok(offloaded_put(dir, hash('1'), &offloaded, &err), &err);
+    offloaded_each_gone(dir, count_gone, &count);
     assert_int_equal(count, 1);
     home_fini(&home);
 }

@@ -79,11 +79,11 @@ static void set_aside(struct rig *rig)
     begin(rig);
     fail_once(rig);
     succeed_once(rig);
-    for (unsigned i = 1; i < STRIKES_OUT; i++) {
-        assert_false(agent(rig, "bad")->aside);
+    for (unsigned i = 1; i < QUARANTINE_FAILURES; i++) {
+        assert_false(agent(rig, "bad")->quarantined);
         fail_once(rig);
     }
-    assert_true(agent(rig, "bad")->aside);
+    assert_true(agent(rig, "bad")->quarantined);
     while (!is_idle(rig, "bad")) { /* what it had taken in advance comes back */
         rig_ended(rig, BAD, running_at(rig, "bad"), 1, END_CANCELLED);
     }
@@ -109,7 +109,7 @@ static void test_it_is_set_aside_and_its_trials_run_elsewhere(void **state)
     set_aside(&rig);
     assert_true(is_idle(&rig, "bad"));
     assert_int_equal(rig_summary(&rig, "s").counts[TRIAL_FAILED], 0);
-    assert_int_equal(rig_records(&rig, REC_TRIAL_STATE), STRIKES_OUT);
+    assert_int_equal(rig_records(&rig, REC_TRIAL_STATE), QUARANTINE_FAILURES);
     const char *cause = "";
     assert_true(last_state(&rig, &cause).aside);
     assert_non_null(strstr(cause, "its last 5 attempts failed (s/"));
@@ -130,15 +130,15 @@ static void test_a_success_wipes_its_failures_out(void **state)
     struct rig rig;
     begin(&rig);
     succeed_once(&rig);
-    for (unsigned i = 0; i < 3 * STRIKES_OUT; i++) {
-        if (i % STRIKES_OUT == STRIKES_OUT - 1) {
+    for (unsigned i = 0; i < 3 * QUARANTINE_FAILURES; i++) {
+        if (i % QUARANTINE_FAILURES == QUARANTINE_FAILURES - 1) {
             rig_whole(&rig, BAD, running_at(&rig, "bad"), "acc", 0);
         } else {
             fail_once(&rig);
         }
         succeed_once(&rig);
     }
-    assert_false(agent(&rig, "bad")->aside);
+    assert_false(agent(&rig, "bad")->quarantined);
     rig_fini(&rig);
 }
 
@@ -154,12 +154,12 @@ static void test_not_without_evidence(void **state)
     struct rig rig;
     begin(&rig);
     fail_elsewhere(&rig);
-    for (unsigned i = 0; i < STRIKES_OUT; i++) {
+    for (unsigned i = 0; i < QUARANTINE_FAILURES; i++) {
         fail_once(&rig);
     }
-    assert_false(agent(&rig, "bad")->aside);
+    assert_false(agent(&rig, "bad")->quarantined);
     succeed_once(&rig); /* now somebody did */
-    assert_true(agent(&rig, "bad")->aside);
+    assert_true(agent(&rig, "bad")->quarantined);
     rig_fini(&rig);
 }
 
@@ -177,11 +177,11 @@ static void test_new_ones_are_trusted_less(void **state)
     begin(&rig);
     rig_hello(&rig, BAD, "bad", 2, 1); /* its node came back without its GPU */
     succeed_once(&rig);
-    for (unsigned i = 0; i < STRIKES_TRIALS; i++) {
-        assert_false(agent(&rig, "bad")->aside);
+    for (unsigned i = 0; i < QUARANTINE_TRIALS; i++) {
+        assert_false(agent(&rig, "bad")->quarantined);
         fail_once(&rig);
     }
-    assert_true(agent(&rig, "bad")->aside);
+    assert_true(agent(&rig, "bad")->quarantined);
     rig_fini(&rig);
 }
 
@@ -193,7 +193,7 @@ static void test_failures_wait_for_who_will_tell(void **state)
     rig_hello(&rig, BAD, "bad", 1, 1);
     rig_hello(&rig, GOOD, "good", 1, 1);
     rig_submit(&rig, STRICT);
-    while (!agent(&rig, "bad")->aside) {
+    while (!agent(&rig, "bad")->quarantined) {
         fail_once(&rig);
         assert_int_equal(rig_summary(&rig, "s").state, SWEEP_RUNNING);
     }
@@ -206,7 +206,7 @@ static void test_failures_wait_for_who_will_tell(void **state)
         assert_int_equal(sweep->trials.ptr[i]->retries[RETRY_FAILED], 0);
     }
     succeed_once(&rig);
-    assert_true(agent(&rig, "bad")->aside);
+    assert_true(agent(&rig, "bad")->quarantined);
     rig_fini(&rig);
 }
 
@@ -218,11 +218,11 @@ static void test_the_sweep_is_at_fault_when_all_fail(void **state)
     rig_hello(&rig, BAD, "bad", 1, 1);
     rig_hello(&rig, GOOD, "good", 1, 1);
     rig_submit(&rig, STRICT);
-    while (!agent(&rig, "bad")->aside) {
+    while (!agent(&rig, "bad")->quarantined) {
         fail_once(&rig);
     }
     fail_elsewhere(&rig);
-    assert_false(agent(&rig, "bad")->aside); /* it was not its fault */
+    assert_false(agent(&rig, "bad")->quarantined); /* it was not its fault */
     for (unsigned i = 0; i < 20 && rig_summary(&rig, "s").state == SWEEP_RUNNING; i++) {
         if (is_idle(&rig, "good")) {
             fail_once(&rig);
@@ -242,12 +242,12 @@ static void test_not_the_only_one(void **state)
     fail_once(&rig);
     succeed_once(&rig);
     rig_step(&rig, (struct event){ .kind = EV_BYE, .peer = GOOD });
-    for (unsigned i = 0; i < 2 * STRIKES_OUT; i++) {
+    for (unsigned i = 0; i < 2 * QUARANTINE_FAILURES; i++) {
         fail_once(&rig);
     }
-    assert_false(agent(&rig, "bad")->aside);
+    assert_false(agent(&rig, "bad")->quarantined);
     rig_hello(&rig, GOOD, "good", 2, 1);
-    assert_true(agent(&rig, "bad")->aside);
+    assert_true(agent(&rig, "bad")->quarantined);
     assert_int_equal(rig_summary(&rig, "s").counts[TRIAL_FAILED], 0);
     rig_fini(&rig);
 }
@@ -264,14 +264,14 @@ static void test_not_for_one_trial(void **state)
     rig_hello(&rig, GOOD, "good", 1, 1);
     fail_once(&rig);
     succeed_once(&rig);
-    for (unsigned i = 1; i < STRIKES_OUT + 1; i++) {
+    for (unsigned i = 1; i < QUARANTINE_FAILURES + 1; i++) {
         const char *where = is_idle(&rig, "bad") ? "good" : "bad";
         if (strcmp(where, "good") == 0) {
             break; /* it is taken last once it has failed so often */
         }
         fail_once(&rig);
     }
-    assert_false(agent(&rig, "bad")->aside);
+    assert_false(agent(&rig, "bad")->quarantined);
     assert_int_equal(rig_records(&rig, REC_AGENT_STATE), 0);
     rig_fini(&rig);
 }
@@ -288,7 +288,7 @@ static void test_lost_and_cancelled_say_nothing(void **state)
         rig_ended(&rig, BAD, running_at(&rig, "bad"), 1, ends[i % ARRAY_LEN(ends)]);
         succeed_once(&rig);
     }
-    assert_int_equal(agent(&rig, "bad")->strikes.len, 0);
+    assert_int_equal(agent(&rig, "bad")->failure_streak.len, 0);
     rig_fini(&rig);
 }
 
@@ -297,7 +297,7 @@ static void test_a_probe_after_its_rest(void **state)
     UNUSED(state);
     struct rig rig;
     set_aside(&rig);
-    pass(&rig, ASIDE_REST_MS - 1);
+    pass(&rig, QUARANTINE_REST_MS - 1);
     assert_true(is_idle(&rig, "bad"));
     succeed_once(&rig);
     assert_true(is_idle(&rig, "bad"));
@@ -306,9 +306,9 @@ static void test_a_probe_after_its_rest(void **state)
     fail_once(&rig); /* it rests again, and the trial is not hurt */
     assert_true(is_idle(&rig, "bad"));
     assert_int_equal(rig_summary(&rig, "s").counts[TRIAL_FAILED], 0);
-    pass(&rig, ASIDE_REST_MS);
+    pass(&rig, QUARANTINE_REST_MS);
     rig_whole(&rig, BAD, running_at(&rig, "bad"), "acc", 1);
-    assert_false(agent(&rig, "bad")->aside);
+    assert_false(agent(&rig, "bad")->quarantined);
     const char *cause = "";
     assert_false(last_state(&rig, &cause).aside);
     assert_false(is_idle(&rig, "bad"));
@@ -321,7 +321,7 @@ static void test_a_new_process_is_in_use_at_once(void **state)
     struct rig rig;
     set_aside(&rig);
     rig_hello(&rig, BAD, "bad", 2, 1);
-    assert_false(agent(&rig, "bad")->aside);
+    assert_false(agent(&rig, "bad")->quarantined);
     assert_false(is_idle(&rig, "bad"));
     rig_fini(&rig);
 }
@@ -331,13 +331,13 @@ static void test_a_restart_keeps_it(void **state)
     UNUSED(state);
     struct rig rig;
     set_aside(&rig);
-    rig.now_ms += ASIDE_REST_MS / 2;
+    rig.now_ms += QUARANTINE_REST_MS / 2;
     rig_restart(&rig);
     rig_hello(&rig, GOOD, "good", 1, 1);
     rig_hello(&rig, BAD, "bad", 1, 1);
-    assert_true(agent(&rig, "bad")->aside);
+    assert_true(agent(&rig, "bad")->quarantined);
     assert_true(is_idle(&rig, "bad"));
-    pass(&rig, ASIDE_REST_MS / 2 - 1);
+    pass(&rig, QUARANTINE_REST_MS / 2 - 1);
     assert_true(is_idle(&rig, "bad"));
     pass(&rig, 1);
     assert_false(is_idle(&rig, "bad"));
@@ -351,7 +351,7 @@ static void test_it_works_when_nobody_else_can(void **state)
     struct rig rig;
     set_aside(&rig);
     rig_step(&rig, (struct event){ .kind = EV_BYE, .peer = GOOD });
-    assert_true(agent(&rig, "bad")->aside);
+    assert_true(agent(&rig, "bad")->quarantined);
     assert_false(is_idle(&rig, "bad"));
     rig_fini(&rig);
 }

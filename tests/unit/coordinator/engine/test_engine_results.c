@@ -62,9 +62,9 @@ static void assert_front(const struct rig *rig, const char *expected)
 {
     const struct sweep *sweep = sweep_of(rig);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(4096);
-    for (size_t i = 0; i < sweep->front.len; i++) {
+    for (size_t i = 0; i < sweep->pareto.len; i++) {
         strbuf_addf(&text, "%s%u", i > 0 ? " " : "",
-                    (unsigned)sweep->front.ptr[i]->number);
+                    (unsigned)sweep->pareto.ptr[i]->number);
     }
     assert_string_equal(strbuf_cstr(&text), expected);
 }

@@ -301,7 +301,7 @@ static void set_aside(struct rig *rig)
     rig_hello(rig, 1, "bad", 1, 1);
     rig_hello(rig, 2, "good", 1, 1);
     rig_submit(rig, HEAD BUDGET "run: {retry: {backoff: 0s}}\n");
-    for (unsigned i = 0; i < STRIKES_TRIALS; i++) {
+    for (unsigned i = 0; i < QUARANTINE_TRIALS; i++) {
         rig_ended(rig, 1, key(running_at(rig, "bad"), 1), 1, END_FAILED);
         if (i == 0) {
             rig_whole(rig, 2, key(running_at(rig, "good"), 1), "acc", 1);
@@ -318,10 +318,10 @@ static void test_agents_set_aside(void **state)
     explain(rig.engine, "s", OF_SWEEP, &found);
     const struct explain_agent *bad = &found.agents.ptr[0];
     assert_string_equal(bad->id, "bad");
-    assert_true(bad->aside);
-    assert_non_null(strstr(bad->aside_cause, "its last 3 attempts failed (s/0, "));
-    assert_int_equal(bad->probe_left_ms, ASIDE_REST_MS);
-    assert_null(found.agents.ptr[1].aside_cause);
+    assert_true(bad->quarantined);
+    assert_non_null(strstr(bad->quarantine_cause, "its last 3 attempts failed (s/0, "));
+    assert_int_equal(bad->probe_left_ms, QUARANTINE_REST_MS);
+    assert_null(found.agents.ptr[1].quarantine_cause);
     explanation_fini(&found);
     /* Trial 0 was given back and waits; only the agent that is aside has room. */
     EXPECT(&rig, "s", 0,
@@ -393,12 +393,13 @@ static void test_evidence_survives_a_restart(void **state)
     rig_hello(&rig, 1, "bad", 1, 1);
     struct explanation found;
     explain(rig.engine, "s", OF_SWEEP, &found);
-    assert_non_null(strstr(found.agents.ptr[0].aside_cause, "its last 3 attempts"));
+    assert_non_null(
+        strstr(found.agents.ptr[0].quarantine_cause, "its last 3 attempts"));
     explanation_fini(&found);
     rig_hello(&rig, 1, "bad", 2, 1); /* a new process of it */
     explain(rig.engine, "s", OF_SWEEP, &found);
-    assert_false(found.agents.ptr[0].aside);
-    assert_null(found.agents.ptr[0].aside_cause);
+    assert_false(found.agents.ptr[0].quarantined);
+    assert_null(found.agents.ptr[0].quarantine_cause);
     explanation_fini(&found);
     rig_fini(&rig);
 }

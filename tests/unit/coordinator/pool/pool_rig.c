@@ -143,7 +143,7 @@ static void hear(struct pool_rig *rig, bool ok, bool limited, const char *text)
                                   .limited = limited,
                                   .text = text };
     list_jobs(rig, jobs, &answer.jobs_len);
-    pools_heard(&rig->pools, &answer, now(rig), &changes);
+    pools_handle_response(&rig->pools, &answer, now(rig), &changes);
     for (size_t i = 0; i < changes.len; i++) {
         struct record record = { .kind = REC_JOB,
                                  .cause = changes.ptr[i].cause,

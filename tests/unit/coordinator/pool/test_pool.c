@@ -13,13 +13,13 @@ static void test_jobs_come_for_trials_that_wait(void **state)
     assert_int_equal(pool_rig_next(&rig), NO_ACT);
     uint32_t pool = pool_rig_add(&rig, SLURM(""), 0);
     assert_int_equal(pool_rig_pass(&rig, LONG_MS), NO_ACT);
-    assert_false(pools_stir(&rig.pools));
+    assert_false(pools_mark_dirty(&rig.pools));
     pool_rig_wait(&rig, 1);
     assert_int_equal(pool_rig_next(&rig), POOL_ASK);
     assert_int_equal(rig.act.pool->key, pool);
     assert_int_equal(rig.act.size.slots, 1);
     assert_int_equal(rig.act.size.cpus, 1);
-    assert_true(pools_stir(&rig.pools));
+    assert_true(pools_mark_dirty(&rig.pools));
     assert_int_equal(pool_rig_next(&rig), NO_ACT); /* one call at a time */
     pool_rig_said(&rig, true, "4711\n");
     assert_int_equal(pool_rig_next(&rig), NO_ACT);

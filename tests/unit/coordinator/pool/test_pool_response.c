@@ -370,7 +370,7 @@ static void test_answers_for_a_pool_that_is_gone(void **state)
     begin(&rig);
     pool_changes changes = { 0 };
     struct pool_answer answer = { .pool = 99, .call = POOL_LOOK, .text = "" };
-    pools_heard(&rig.pools, &answer, mono_from_ms(1), &changes);
+    pools_handle_response(&rig.pools, &answer, mono_from_ms(1), &changes);
     assert_int_equal(changes.len, 0);
     pool_rig_fini(&rig);
 }
