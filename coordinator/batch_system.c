@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* batch_system.c – one child process for each call.
- * Owns the processes, their output and their time. Does not know what is said. */
+/* batch_system.c – runs one child process for each call, collects its output and
+ * enforces its timeout.
+ *
+ * A program may leave a process behind that keeps its output open, as ssh does with a
+ * tunnel. A call therefore ends when the program exits, not at the end of its output.
+ */
 #include "coordinator/batch_system.h"
 
 #include <signal.h>
@@ -16,7 +20,7 @@
 
 /* A batch system under load may take a minute to answer. */
 #define CALL_MS 120000
-/* What a program says of thousands of jobs. */
+/* Maximum output of a program; enough for thousands of jobs. */
 #define OUTPUT_BYTES_MAX ((size_t)4 * 1024 * 1024)
 
 struct run {
@@ -61,9 +65,9 @@ static void batch_system_destroy(struct batch_system *batch_system)
     mem_free(batch_system);
 }
 
-/* ---- what is heard ---- */
+/* ---- output ---- */
 
-/* The last line that is not empty: programs say what matters last. */
+/* The last non-empty line, which usually has the error. */
 static char *last_line(struct str text)
 {
     struct str line = { 0 };
@@ -158,7 +162,7 @@ static void add(words *to, char *word_taken)
     vec_push(to, word_taken);
 }
 
-/* Behind those of this process, which they replace. */
+/* Appended after this process's variables, which they override. */
 static void make_env(const struct run *run, words *out)
 {
     const struct batch_system_config *config = &run->batch_system->config;

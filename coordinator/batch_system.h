@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* batch_system.h – runs the programs that ask a site for jobs, on the coordinator's
- * loop. */
+/* batch_system.h – runs the pool programs that submit, poll and cancel jobs, on the
+ * coordinator's loop. */
 #ifndef COORDINATOR_BATCH_SYSTEM_H
 #define COORDINATOR_BATCH_SYSTEM_H
 
@@ -10,27 +10,27 @@
 struct batch_system;
 struct uv_loop_s;
 
-/* What the programs are told beside the call, and where they are. Texts are copied. */
+/* The location and environment of the pool programs. Strings are copied. */
 struct batch_system_config {
     struct uv_loop_s *loop; /* borrowed */
-    const char *programs;   /* folder of those for each kind; NULL: there are none */
-    const char *folder;     /* that the site's machines share, where they are run; NULL:
-                               the working directory */
-    const char *winnow;     /* the program for agents */
-    const char *connect;    /* for agents; NULL: they find it in `folder` */
-    const char *key;        /* … file; NULL: none */
-    const char *access;     /* absolute path of this coordinator's access file; NULL:
-                               none */
+    const char *programs;   /* directory with one program per kind; NULL: none */
+    const char
+        *folder; /* shared directory in which they run; NULL: the working directory */
+    const char *winnow;  /* the program for agents */
+    const char *connect; /* for agents; NULL: they read it from `folder` */
+    const char *key;     /* … file; NULL: none */
+    const char *access;  /* absolute path of this coordinator's access file; NULL:
+                            none */
     /* A call has ended; borrowed for the call. */
     void (*on_response)(void *ctx, const struct pool_answer *answer);
     void *ctx;
 };
 
 struct batch_system *batch_system_create(const struct batch_system_config *config);
-/* Takes it; `said` comes later, never from inside. */
+/* Takes the call. `on_response` is called later, never from inside this function. */
 void batch_system_call(struct batch_system *batch_system, struct pool_call *call);
-/* Calls under way are ended and nothing more is said; `closed` once. A job that was
- * asked for meanwhile is found by the next coordinator. */
+/* Terminates running calls without a response, then calls `closed` once. A job that was
+ * submitted meanwhile is found by the next coordinator. */
 void batch_system_close(struct batch_system *batch_system,
                         void (*closed)(void *ctx),
                         void *ctx);

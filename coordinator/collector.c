@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* collector.c – see collector.h.
+/* collector.c – imports the bundles and files that agents left in a shared directory.
  *
  *   scan ─▶ each bundle: read a chunk, step the engine, wait for the commit ─▶ remove
  *        ─▶ each file:   offer it, read a chunk, wait until it is written   ─▶ remove
  *
- * Owns: one session, through which engine and uploads respond as they do to an agent,
- * and one job on the thread pool at a time. Knows: that reports are numbered and files
- * named by their hash, so that collecting twice, or alongside the agent itself, changes
- * nothing. An entry is removed only after its commit; so there is no state to recover
- * after a crash. Does not know: agents and attempts. */
+ * The collector has one session, through which the engine and the uploads respond as
+ * they do to an agent, and runs one job on the thread pool at a time. Reports are
+ * numbered and files are named by their hash, so collecting twice, or while the agent
+ * sends the same data, changes nothing. An entry is removed only after its commit, so
+ * there is no state to recover after a crash. */
 #include "coordinator/collector.h"
 
 #include <errno.h>
@@ -235,7 +235,7 @@ static void run_dispose(struct collector *collector)
         AUTO_FREE char *damaged = mem_printf("%s." DAMAGED_SUFFIX, path);
         IGNORE_ERR(rename(path, damaged), "then it is reported again");
     } else if (collector->err.code == ERR_OK) {
-        /* A replaced coordinator acknowledges attempts that it has never heard of. */
+        /* A replaced coordinator acknowledges attempts that it has no record of. */
         IGNORE_ERR(home_remove_file(collector->c->home, path, &collector->err),
                    "it is in collector->err");
     }
@@ -305,7 +305,7 @@ static void after_dispose(struct collector *collector)
     entry_begin(collector);
 }
 
-/* collector->err says how it went; ERR_AGAIN: try later, without a warning. */
+/* The outcome is in collector->err; ERR_AGAIN: retry later, without a warning. */
 static void entry_end(struct collector *collector)
 {
     frames_clear(collector);

@@ -26,8 +26,8 @@ bool collector_finish(struct collector *collector);
 /* Call when no work is left on the thread pool; `closed` comes from the loop. */
 void collector_close(struct collector *collector, void (*closed)(void *), void *ctx);
 
-/* For commands: says which results wait to be collected into `home`, and the remedy.
- * Owned; NULL: none do. Blocking. */
+/* For commands: describes the results that wait to be collected into `home`, and the
+ * remedy. Owned; NULL: there are none. Blocking. */
 char *collector_describe_waiting(const char *home) MUST_USE;
 
 #endif

@@ -123,7 +123,7 @@ struct coordinator {
     struct zmq_hub *control_hub; /* a hub authenticates for one TCP server only */
     struct link links[LINK_NR];
     struct sessions sessions;
-    struct list join_requests;    /* who want to join, see guests.c */
+    struct list join_requests;    /* who want to join, see join_requests.c */
     struct map_u64 rejected_uids; /* users whom the log has heard of; values unused */
     struct codec_decoder *decoder;
     struct wire wire;

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* http_ops.h – whoever answers HTTP from within the coordinator's process.
+/* http_ops.h – the interface through which the coordinator starts, notifies and stops
+ * its HTTP server.
  *
- * The coordinator opens, tells and closes it and knows nothing of HTTP; whoever wires
- * the program gives it one (coordinator/http/http_thread.h). */
+ * The coordinator does not depend on the HTTP code. The program passes in the
+ * implementation (coordinator/http/http_thread.h). */
 #ifndef COORDINATOR_HTTP_OPS_H
 #define COORDINATOR_HTTP_OPS_H
 

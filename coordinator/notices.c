@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* notices.c – what people are told, as JSON and in words.
- * Owns names and words. Knows the engine's summaries. Does not know who is told, nor
- * how.
+/* notices.c – builds the JSON body and the text of each notification.
  *
- * All members are plain values, because commands get them as variables. `text` and
- * `content` are the same words: one is what Slack, Mattermost and Teams show of a JSON
- * that they know nothing of, the other what Discord shows. */
+ * All fields are scalars, because commands receive them as environment variables.
+ * `text` and `content` hold the same sentence: Slack, Mattermost and Teams display the
+ * first, and Discord the second. */
 #include "coordinator/notices.h"
 
 #include <string.h>
@@ -73,7 +71,7 @@ static void print_text(const struct fx_notify *fx,
     }
 }
 
-/* What every notice says. */
+/* The fields that every notification has. */
 static json_t *body_of(enum notify_event event,
                        const struct sweep_summary *summary,
                        const struct sweep_spec *spec,

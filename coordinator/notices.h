@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* notices.h – what people are told, as JSON and in words. */
+/* notices.h – creates notifications from the engine's effects and registry changes. */
 #ifndef COORDINATOR_NOTICES_H
 #define COORDINATOR_NOTICES_H
 
@@ -10,10 +10,10 @@ struct fx_notify;
 
 /* Makes c->notifier. */
 void notices_open(struct coordinator *c);
-/* Tells what the engine says. */
+/* Sends the notification that the engine requests. */
 void notices_send(struct coordinator *c, const struct fx_notify *fx);
-/* Tells which registered models the tracking requests in flight have changed; they are
- * on disk and not yet answered. */
+/* Notifies of the registered models that the tracking requests in flight have changed.
+ * These requests are committed but not yet answered. */
 void notices_send_models(struct coordinator *c);
 /* Adds "notify" to the answer of `explain` if something could not be delivered. */
 void notices_explain(const struct coordinator *c, const char *sweep, json_t *answer);

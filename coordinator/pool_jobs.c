@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pool_jobs.c – hands calls to the site and its answers to the engine, and shows pools.
- * Owns copies of answers on their way. Does not decide. */
+/* pool_jobs.c – passes the engine's calls to the batch system and the responses back,
+ * and renders pools as JSON. */
 #include "coordinator/pool_jobs.h"
 
 #include "base/mem.h"

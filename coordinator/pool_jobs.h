@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pool_jobs.h – pools of jobs between engine, site and people. */
+/* pool_jobs.h – connects the engine's pools to the batch system and to clients. */
 #ifndef COORDINATOR_POOL_JOBS_H
 #define COORDINATOR_POOL_JOBS_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* thread_pool.c – see crew.h. Owns the threads. Does not know what they do. */
+/* thread_pool.c – starts threads on demand, and reports finished jobs to the loop. */
 #include "coordinator/thread_pool.h"
 
 #include <uv.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* thread_pool.h – threads of their own for jobs that may wait long for others, so that
- * the pool, which all share, never does. Each thread has one job at a time and begins
- * with its first. All functions are for the loop's thread. */
+/* thread_pool.h – dedicated threads for jobs that may block for long, so that they
+ * never occupy libuv's shared pool. Each thread runs one job at a time and starts with
+ * its first job. All functions run on the loop's thread. */
 #ifndef COORDINATOR_THREAD_POOL_H
 #define COORDINATOR_THREAD_POOL_H
 

@@ -8,7 +8,7 @@
  * Bytes go after the commit that took their last name away, and before the next batch.
  * Whoever offers the same bytes again is answered after the commit that names them
  * anew, so after that removal: nobody is told that bytes are there which are about to
- * go. The same holds for those that are in a bucket (away.h). */
+ * go. The same holds for those that are in a bucket (offloaded.h). */
 #include "store/store_internal.h"
 
 #include <string.h>

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* copy.c – the database of a home as another file, while its writer goes on. Owns both
- * connections. Does not know the files beside it. */
+/* copy.c – copies the database with SQLite's backup API, while its writer continues. */
 #include "store/copy.h"
 
 #include <fcntl.h>
@@ -11,15 +10,16 @@
 #include "store/source.h"
 #include "store/stmt.h"
 
-/* Agents stop what they have of another home. Of a home that went back in time they
- * would keep reports that it never asks for, and skip those that it lost.
- * The copy may lie where shared memory does not work; nobody else uses it yet. */
+/* Gives the copy a new home id, so that agents drop their work. If a home with the same
+ * id went back in time, they would keep reports that it never requests and skip those
+ * that it lost. The copy may be on a file system without shared memory; no other
+ * process uses it yet. */
 static const char renewed[] = "PRAGMA locking_mode = EXCLUSIVE;"
                               "UPDATE meta SET value = lower(hex(randomblob(16))) "
                               "WHERE key = 'home_id';";
 
-/* One step, and so one moment of the store: in several, a writer makes it begin anew.
- */
+/* A single step copies one consistent state; with several, each write would restart the
+ * copy. */
 static enum err_code copy_pages(struct db *from, struct db *to, struct err *err)
 {
     sqlite3_backup *backup = sqlite3_backup_init(to->raw, "main", from->raw, "main");

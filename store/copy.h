@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* copy.h – the database of a home as another file. */
+/* copy.h – copies the database of a home to another file. */
 #ifndef STORE_COPY_H
 #define STORE_COPY_H
 

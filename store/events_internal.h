@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* events_internal.h – what the files that read and write the event table share. */
+/* events_internal.h – declarations shared by the files that read and write the event
+ * table. */
 #ifndef STORE_EVENTS_INTERNAL_H
 #define STORE_EVENTS_INTERNAL_H
 
@@ -87,7 +88,7 @@ void event_get_stop(struct stmt *row,
                     struct rec_stop_requested *out);
 void event_get_rung(struct stmt *row, struct rec_rung *out);
 
-/* events_site.c: pools and their jobs. */
+/* events_pool.c: pools and their jobs. */
 void event_put_pool(const struct record *record,
                     struct event_row *row,
                     struct strbuf *blob);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* events_pool.c – pools and jobs as rows of the event table, and back.
- * Part of events.c, which says what its columns mean. */
+/* events_pool.c – converts pool and job records to rows of the event table and back.
+ * events.c describes the columns. */
 #include "store/events_internal.h"
 
 static void

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* move_home.c – see move_home.h. */
+/* move_home.c – converts the database of a local home to a journal, in place or in a
+ * new directory. */
 #include "store/move_home.h"
 
 #include <errno.h>
@@ -11,7 +12,7 @@
 #include "base/sys/fsx.h"
 #include "store/shared_home.h"
 
-/* The directory `agent` is left behind: it belongs to the machine. */
+/* The directory `agent` is not moved: it belongs to the machine. */
 static const char *const parts[] = { "keys", "blobs", "artifacts", "logs", "bucket" };
 
 static enum err_code

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* offloaded.c – see away.h. Owns the folder HOME/bucket, but for what store/s3/parts.c
- * keeps there. Does not know how bytes get into a bucket. */
+/* offloaded.c – maintains HOME/bucket, except for the files of store/s3/parts.c. */
 #include "store/offloaded.h"
 
 #include <errno.h>

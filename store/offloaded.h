@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* offloaded.h – which files of runs have their bytes in a bucket instead of
+/* offloaded.h – records which artifacts are stored in a bucket instead of
  * HOME/artifacts.
  *
- *   HOME/bucket/address         where: s3://BUCKET/PREFIX, and in a second line the
- *                               server's region and, unless it is Amazon's, its address
- *   HOME/bucket/away/ab/abcd…   a file there, by the SHA-256 of its bytes: a link that
- *                               leads nowhere and says FOLDER/SIZE
- *   HOME/bucket/gone/abcd…      the same for one that no run has any more, until it is
- *                               removed there
+ *   HOME/bucket/address         s3://BUCKET/PREFIX; a second line has the server's
+ *                               region and, unless it is Amazon's, its address
+ *   HOME/bucket/away/ab/abcd…   an offloaded file, named by its SHA-256: a dangling
+ *                               symbolic link whose target is FOLDER/SIZE
+ *   HOME/bucket/gone/abcd…      the same for a file that no run refers to, until it is
+ *                               deleted from the bucket
  *
- * A link takes no block of the disk, and appears and moves at once. Who takes a file
- * from HOME/artifacts because it is away, or moves a link, holds the lock, so that a
- * file which is removed and comes again meanwhile is not taken for the one before.
+ * A link uses no disk block, and is created and renamed atomically. Hold the lock to
+ * move a link or to delete an offloaded file from HOME/artifacts, so that a file that
+ * was removed and uploaded again in the meantime is not mistaken for the earlier one.
  * Blocking; any thread. */
 #ifndef STORE_OFFLOADED_H
 #define STORE_OFFLOADED_H
@@ -36,7 +36,7 @@ char *offloaded_dir(const char *home) MUST_USE;
 char *offloaded_address(const char *home) MUST_USE;
 /* The second line; owned; "" when there is none. */
 char *offloaded_server(const char *home) MUST_USE;
-/* Remembers both; makes the folders. */
+/* Stores both, and creates the directories. */
 enum err_code offloaded_set_address(const char *home,
                                     const char *address,
                                     const char *server,
@@ -54,22 +54,22 @@ enum err_code offloaded_put(const char *home,
                             const char *hex,
                             const struct offloaded *offloaded,
                             struct err *err) MUST_USE;
-/* No run has the file any more: if it is away, it is to be removed there. */
+/* No run refers to the file any more: if it is offloaded, schedules its deletion. */
 void offloaded_release(const char *home, const char *hex);
 /* Forgets it, as its bytes are here again, or gone there. */
 void offloaded_drop(const char *home, const char *hex);
 
 /* ---- lists ---- */
 
-/* Calls for all that are away; fn may release or drop them. */
+/* Calls fn for each offloaded file; fn may release or drop it. */
 typedef void (*offloaded_fn)(void *ctx,
                              const char *hex,
                              const struct offloaded *offloaded);
 void offloaded_each(const char *home, offloaded_fn fn, void *ctx);
-/* The same for those that are to be removed; offloaded_removed says that one is. */
+/* The same for files scheduled for deletion; offloaded_removed confirms a deletion. */
 void offloaded_each_gone(const char *home, offloaded_fn fn, void *ctx);
 void offloaded_removed(const char *home, const char *hex);
-/* Leaves a link there for a file that nobody wants although it has arrived. */
+/* Schedules the deletion of a file that was uploaded but is no longer needed. */
 enum err_code offloaded_put_gone(const char *home,
                                  const char *hex,
                                  const struct offloaded *offloaded,

@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* remove.c – removing runs and experiments for good.
+/* remove.c – removes runs and experiments permanently.
  *
- * All rows go in one transaction with the batch, so that a crash leaves all or nothing;
- * files go behind it. What is written meanwhile waits: a sweep of 10,000 trials takes
- * about a second.
+ * All rows are deleted in the batch's transaction, so a crash leaves all or nothing;
+ * files are deleted after the commit. Other writes wait meanwhile: a sweep of 10,000
+ * trials takes about a second.
  *
- * Owns the temporary table `gone`, and since when runs are deleted: a trigger notes it
- * in `meta`, whoever changes the run. Stores of every version may lack the trigger, so
- * it is no part of the schema. Does not know the engine, which forgets a sweep first.
- */
+ * The runs to delete are collected in the temporary table `gone`. A trigger records in
+ * `meta` when a run was marked deleted. Stores of any version may lack the trigger, so
+ * it is not part of the schema. */
 #include "store/store.h"
 
 #include "base/mem.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* shared_home.c – see shared_home.h. Owns the creation of a journal. */
+/* shared_home.c – detects shared homes, creates their journal, and renames and removes
+ * files in them. */
 #include "store/shared_home.h"
 
 #include <errno.h>

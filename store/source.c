@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* source.c – see source.h. */
+/* source.c – locates or builds the SQLite file that a reader opens. */
 #include "store/source.h"
 
 #include <errno.h>

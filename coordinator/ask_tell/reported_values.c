@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* reported_values.c – results as a client of `winnow ask-tell` says them.
- * Knows their JSON. Does not know trials. */
+/* reported_values.c – parses and validates the values in `tell` and `report` requests.
+ */
 #include "coordinator/ask_tell/reported_values.h"
 
 #include <math.h>

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* reported_values.h – results as a client of `winnow ask-tell` says them:
- * {"tell": 3, "value": 0.1} or {"tell": 3, "values": {"error": 0.1, "latency": 12}}. */
+/* reported_values.h – the results that a client of `winnow ask-tell` sends:
+ *
+ *   {"tell": 3, "value": 0.1} or {"tell": 3, "values": {"error": 0.1, "latency": 12}}
+ */
 #ifndef COORDINATOR_ASK_TELL_REPORTED_VALUES_H
 #define COORDINATOR_ASK_TELL_REPORTED_VALUES_H
 

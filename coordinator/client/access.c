@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* access.c – see access.h. The file is a key file whose first line, a comment, names
- * the coordinator. Does not know what keys look like. */
+/* access.c – reads and writes access files. An access file is a key file whose first
+ * line is a comment with the coordinator's address. */
 #include "coordinator/client/access.h"
 
 #include <stdlib.h>

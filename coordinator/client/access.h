@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* access.h – a coordinator's address and key in a folder that machines share, so that
- * agents and commands that start there need neither. */
+/* access.h – the access file: a coordinator's address and key in a shared directory, so
+ * that agents and commands started there need no options to connect. */
 #ifndef COORDINATOR_CLIENT_ACCESS_H
 #define COORDINATOR_CLIENT_ACCESS_H
 
@@ -31,7 +31,8 @@ enum err_code access_write(const struct access_share *share,
                            const char *endpoint,
                            bool replace,
                            struct err *err) MUST_USE;
-/* The file of a key that all who find it there use; made when there is none. Owned. */
+/* The path of the key that all users of the access file share; created if missing.
+ * Owned. */
 enum err_code access_key(const char *home, char **path_out, struct err *err) MUST_USE;
 /* Where the coordinator listens: at the port it had before, so that agents with a fixed
  * address find it again; else at ACCESS_LISTEN_ANY. Owned. */

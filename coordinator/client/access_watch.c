@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* access_watch.c – see access_watch.h. Owns a timer and one read on the thread pool: a
- * shared file system may hang. Does not know connections. */
+/* access_watch.c – polls an access file on a timer. Each read runs on the thread pool,
+ * because a shared file system may hang. */
 #include "coordinator/client/access_watch.h"
 
 #include <string.h>

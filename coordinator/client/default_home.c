@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* default_home.c – see folder_home.h. The place of an old home follows from the working
- * directory's path. Owns the result, which is found once. */
+/* default_home.c – finds the default home, once per process. The location of a home
+ * from an earlier release is derived from the path of the working directory. */
 #include "coordinator/client/default_home.h"
 
 #include <stdlib.h>

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* run_origins.c – which sweeps the runs in a table belong to.
- * Owns the questions, many runs in each. Does not know what is made of the answer. */
+/* run_origins.c – looks up the sweeps of runs, many runs per request. */
 #include "coordinator/client/run_origins.h"
 
 #include <string.h>
@@ -9,7 +8,7 @@
 #include "base/mem.h"
 #include "base/strbuf.h"
 
-/* Runs in one question. */
+/* Runs per request. */
 #define RUNS_AT_ONCE 1000u
 #define ID_DIGITS    32u
 

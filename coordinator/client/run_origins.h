@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* run_origins.h – which sweeps the runs in a table belong to, as far as the place that
- * is asked knows them. */
+/* run_origins.h – finds the sweeps that the runs in a table belong to, for those runs
+ * that exist in the home. */
 #ifndef COORDINATOR_CLIENT_RUN_ORIGINS_H
 #define COORDINATOR_CLIENT_RUN_ORIGINS_H
 

@@ -21,7 +21,7 @@ enum err_code upload_file(const struct where *where,
                           const struct upload_file *file,
                           struct err *err) MUST_USE;
 
-/* The same for a package that lies in the folder `dir`. */
+/* The same for a package in the directory `dir`. */
 enum err_code upload_blob(const struct where *where,
                           const char *dir,
                           const struct blob_hash *hash,

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* engine_model.c – what the best trial leaves becomes a version of a registered model,
- * as `model` of the sweep's file says.
+/* engine_model.c – registers the best trial's model as a model version, as configured
+ * by `model` in the sweep file.
  *
- *   sweep ends ─▶ FX_REGISTER ─▶ EV_REGISTERED ─▶ REC_MODEL ─▶ its end is told
+ *   sweep ends ─▶ FX_REGISTER ─▶ EV_REGISTERED ─▶ REC_MODEL ─▶ its end is announced
  *
- * Exactly once: while no record says what came of it, the shell is asked again after a
- * restart, and then finds the version that it had made. A sweep that went on and ends
- * anew makes another one only if another trial is the best. Also keeps track of files
- * of lost attempts, without which the model may be an older one. */
+ * Registration happens exactly once. Until the outcome is recorded, each restart
+ * repeats the request, which then finds the version that was already created. A sweep
+ * that is resumed and finishes again gets another version only if its best trial has
+ * changed. This file also tracks the files of lost attempts, without which the model
+ * may be out of date. */
 #include "coordinator/engine/engine_model.h"
 
 #include <string.h>

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* engine_model.h – the best trial's model goes into the registry when a sweep ends. */
+/* engine_model.h – registers the best trial's model when a sweep finishes. */
 #ifndef COORDINATOR_ENGINE_ENGINE_MODEL_H
 #define COORDINATOR_ENGINE_ENGINE_MODEL_H
 
 #include "coordinator/engine/engine_state.h"
 
-/* The sweep has ended, and nobody knows yet what became of its best model. */
+/* The sweep has ended, and the outcome of registering its model is not recorded yet. */
 bool sweep_registers(const struct sweep *sweep);
 /* Finds out: by itself where no trial is good, else it asks the shell, once. */
 void engine_register(struct engine *engine,

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* engine_notify.c – of what somebody is told.
- * Owns when something is news. Does not know who is told, nor how often at most
- * (coordinator/notify/). */
+/* engine_notify.c – decides which changes trigger a notification. Delivery and rate
+ * limits are in coordinator/notify/. */
 #include "coordinator/engine/engine_notify.h"
 
 #include <math.h>
@@ -56,7 +55,8 @@ void engine_notify_rest(struct sweep *sweep, struct effects *effects)
 {
     enum notify_event event = event_of(sweep->state);
     if (wants(sweep, event)) {
-        engine_notify_nothing_old(sweep); /* this says the best, too */
+        engine_notify_nothing_old(
+            sweep); /* this notification includes the best trial */
         tell(sweep,
              (struct fx_notify){ .event = event, .cause = mem_strdup(sweep->cause) },
              effects);
@@ -72,7 +72,7 @@ tell_best(const struct sweep *sweep, const struct trial *best, struct effects *e
          effects);
 }
 
-/* Each that came to the front, once. */
+/* Notifies once of each trial that joins the Pareto front. */
 static void notify_pareto(struct sweep *sweep, struct effects *effects)
 {
     for (size_t i = 0; i < sweep->pareto.len; i++) {

@@ -1,19 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* engine_notify.h – of what somebody is told, as `notify` of a sweep's file says. */
+/* engine_notify.h – triggers the notifications that `notify` in a sweep file requests.
+ */
 #ifndef COORDINATOR_ENGINE_ENGINE_NOTIFY_H
 #define COORDINATOR_ENGINE_ENGINE_NOTIFY_H
 
 #include "coordinator/engine/engine_state.h"
 
-/* The sweep came to rest; called once for that. */
+/* The sweep has ended or paused; called once per state change. */
 void engine_notify_rest(struct sweep *sweep, struct effects *effects);
-/* Its best trial, if nobody was told of one as good. */
+/* Notifies of the best trial, unless an equally good one was already announced. */
 void engine_notify_best(struct sweep *sweep, struct effects *effects);
-/* The agent is set aside: told to the sweeps whose trials failed there. */
+/* The agent is quarantined: notifies the sweeps whose trials failed on it. */
 void engine_notify_quarantine(const struct agent *agent,
                               const char *cause,
                               struct effects *effects);
-/* After a restart: what is so already was told before. */
+/* After a restart: treats the current state as already announced. */
 void engine_notify_nothing_old(struct sweep *sweep);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* engine_project.h – where a sweep's program comes from. */
+/* engine_project.h – associates project packages with the revisions of a sweep. */
 #ifndef COORDINATOR_ENGINE_ENGINE_PROJECT_H
 #define COORDINATOR_ENGINE_ENGINE_PROJECT_H
 
@@ -14,7 +14,7 @@ size_t origin_add_tags(const struct sweep_spec *spec,
 const char *origin_package(const struct sweep *sweep,
                            const struct sweep_spec *spec,
                            const struct origin *origin);
-/* The sweep goes on with another package than the one given. */
+/* The sweep continues with a different package from the one given. */
 bool origin_differs(const struct sweep *sweep, const struct origin *origin);
 /* STEER_PROJECT of this sweep. */
 void engine_on_project(struct engine *engine,

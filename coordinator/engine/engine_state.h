@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* engine_state.h – the engine's state, shared by its files and by white-box tests.
  *
- * Only apply.c changes sweeps, trials and live attempts; the other files decide, write
- * records through engine_emit, and keep what need not survive a restart: connections,
- * leases, what was asked of samplers.
- */
+ * Only the files in apply/ change sweeps, trials and live attempts. The other files
+ * make decisions, write records through engine_emit, and maintain state that need not
+ * survive a restart: connections, leases and pending sampler requests. */
 #ifndef COORDINATOR_ENGINE_ENGINE_STATE_H
 #define COORDINATOR_ENGINE_ENGINE_STATE_H
 
@@ -46,7 +45,7 @@ struct revision {
     uint8_t from[RESULTS_MAX];
 };
 
-/* Why an attempt begins anew although the one before had a checkpoint. */
+/* Why an attempt starts from scratch although the previous one had a checkpoint. */
 #define CAUSE_FRESH                                                                    \
     "begins with an empty checkpoint folder: the agent that has its files was not "    \
     "free within a lease"
@@ -72,9 +71,9 @@ struct attempt {
     bool started;
     bool suspect;          /* lease over: its trial is queued again */
     bool prefetch;         /* waits at the agent for one of its sweep to end */
-    bool fresh;            /* begins with an empty checkpoint folder */
+    bool fresh;            /* starts with an empty checkpoint directory */
     enum stop_reason stop; /* asked to stop, and why */
-    int32_t stop_rung;     /* … at a rung from which it may go on later; -1: no */
+    int32_t stop_rung;     /* … at a rung from which it may be promoted; -1: no */
     uint64_t seq;          /* entries up to here are recorded */
     uint64_t log_bytes;    /* log bytes up to here are recorded */
     uint64_t gpu_mask;
@@ -85,8 +84,8 @@ struct attempt {
     /* not recorded: */
     uint64_t limits_sent; /* digest of the limits pushed last */
     struct mono since;    /* it was given out then; 0: before the coordinator began */
-    bool steps_counted;   /* as its last report has it, while that is judged */
-    uint32_t size;        /* slots that it leaves to nobody else, at least 1 */
+    bool steps_counted;   /* from its last report, while that is evaluated */
+    uint32_t size;        /* slots that it blocks, at least 1 */
 };
 
 /* Ends that a retry limit counts; index of trial.retries. */
@@ -116,7 +115,7 @@ struct past {
     int64_t backoff_ms;        /* nor is the wait longer than this */
 };
 
-/* An attempt that failed, see strikes.c. */
+/* A failed attempt; see failure_streak.c. */
 struct failed_attempt {
     struct trial *trial;
     uint32_t attempt;
@@ -135,24 +134,25 @@ struct unprepared {
     struct agent *agent;
     uint64_t boot;
     int64_t at_ms; /* wall clock */
-    char *cause;   /* NULL: not said */
-    bool excluded; /* by a rule of `on_log`: for good, and whether others can or not */
+    char *cause;   /* NULL: unknown */
+    bool excluded; /* by an `on_log` rule: permanently, even if no other agent can run
+                      it */
 };
 
 /* Else it gets nothing more of that sweep for so long, if others can run it. */
 #define UNPREPARED_REST_MS ((int64_t)10 * 60 * MS_PER_S)
 
-/* Strikes in a row, and different trials among them, that set an agent aside. */
+/* Consecutive failures, and distinct trials among them, that quarantine an agent. */
 #define QUARANTINE_FAILURES 5u
 #define QUARANTINE_TRIALS   3u
-/* Strikes that an agent's books keep: the trials that may be given back. */
+/* Failures remembered per agent: the trials that can be requeued. */
 #define FAILURE_STREAK_MAX 64u
-/* An agent that is aside rests so long before it gets a probe. */
+/* Time until a quarantined agent gets a probe attempt. */
 #define QUARANTINE_REST_MS ((int64_t)10 * 60 * MS_PER_S)
 
 /* Further runs of a trial's point, see repeats/runs.h. */
 struct runs {
-    VEC(struct trial *) more; /* the second and those behind it, owned */
+    VEC(struct trial *) more; /* all but the first, owned */
     double first;             /* value of the trial's own run … */
     int64_t step;             /* … and its step … */
     double *first_more;       /* … and what else the sweep gathers; owned */
@@ -174,13 +174,13 @@ struct trial {
     bool has_value;
     bool retried;     /* open because the user asked for it, again or by its point */
     uint8_t last_end; /* enum attempt_end of the attempt that ended last */
-    bool resumed;     /* its newest attempt went on from a checkpoint */
+    bool resumed;     /* its newest attempt resumed from a checkpoint */
     bool at_fault;    /* the attempt that ended last failed by itself: not by its
                          agent, nor for lack of one */
-    bool told;        /* not recorded: somebody heard that it is on the front */
+    bool told;        /* not recorded: its joining the Pareto front was announced */
     uint64_t run_key;
     uint64_t cursor;   /* its sampler's, after it; 0: it was enqueued */
-    bool has_forecast; /* its newest attempt was told to stop because of … */
+    bool has_forecast; /* its newest attempt was stopped because of … */
     double forecast;   /* … this value of the objective */
     double value;
     int64_t step;
@@ -204,7 +204,7 @@ struct knowledge {
     struct tried tried; /* points of the first tried_upto trials; empty when
                            duplicates are allowed */
     size_t tried_upto;
-    size_t tried_rows; /* of the history, looked at for imported points */
+    size_t tried_rows; /* of the history, checked for imported points */
 };
 
 /* An attempt of a finished trial that has several in its curve. */
@@ -233,10 +233,10 @@ struct stopping {
     VEC(uint32_t) finished_trials;
     VEC(double) finished_losses;           /* their objective, less is better */
     VEC(struct curve_part) finished_parts; /* in the same order */
-    struct standby standby;                /* trials that may go on */
+    struct standby standby;                /* trials that may be promoted */
     /* not recorded, see engine_promote.c: */
-    struct promotion_cache *promotions; /* owned; NULL: nobody stood by yet */
-    VEC(struct left_files) let_go;      /* whose agents are to be told */
+    struct promotion_cache *promotions; /* owned; NULL: no trial was on standby yet */
+    VEC(struct left_files) let_go;      /* whose agents must be notified */
     /* … and engine_limits.c: */
     bool limits_changed;   /* perhaps, since they were pushed */
     struct mono limits_at; /* not pushed again before */
@@ -248,13 +248,13 @@ struct user {
     /* not recorded: */
     uint32_t load; /* of all their sweeps together */
     bool full;     /* they had as many as one user may have, when asked last */
-    double shift;  /* added to the accounts of their sweeps: nobody is owed what
-                      the limit kept them from */
+    double shift;  /* added to the accounts of their sweeps, so that time lost to the
+                      limit earns no credit */
 };
 
 struct sweep {
     uint32_t key;
-    struct user *user; /* who submitted it */
+    struct user *user; /* the submitter */
     uint32_t rules;    /* SWEEP_RULES when it began */
     struct run_id run_id;
     uint64_t run_key;
@@ -291,10 +291,10 @@ struct sweep {
     struct trial *best;                 /* of those that rank; NULL: none */
     struct improvements improved;       /* how it got there */
     VEC(struct trial *) leaders;        /* the best ones, see retention.c */
-    VEC(struct trial *) pareto; /* with several objectives: whom none of them beats … */
-    VEC(struct trial *) left;   /* … and who left it by the newest end */
-    struct run_noise noise;     /* of trials that ran several times */
-    struct knowledge *known;    /* in the newest space */
+    VEC(struct trial *) pareto; /* with several objectives: the Pareto front … */
+    VEC(struct trial *) left; /* … and the trials that the newest result displaced */
+    struct run_noise noise;   /* of trials that ran several times */
+    struct knowledge *known;  /* in the newest space */
     struct stopping stopping;
     struct map_str names;     /* metric names reported so far, bounded */
     int64_t elapsed_ms;       /* time running, up to running_since */
@@ -309,22 +309,22 @@ struct sweep {
     struct knowledge *lent; /* what FX_SUGGEST reads since an edit made a new one */
     bool suggesting;        /* FX_SUGGEST is out, the history is frozen */
     bool exhausted;         /* the sampler has no more points */
-    double best_notified;   /* value of the best trial that somebody was told of */
+    double best_notified;   /* value of the best trial announced so far */
     uint32_t stops_sent;    /* bit for each stop_reason sent to all its attempts */
     bool idle_gpus_warned;  /* its trials leave a job's GPUs idle */
     bool rest_notified;     /* FX_SWEEP_ENDED was sent for this state */
     size_t at;              /* index in engine.active while it is there */
-    struct heap_node due_node, ends_node; /* standing.c: while it is active, in
+    struct heap_node due_node, ends_node; /* active_sweeps.c: while it is active, in
                                              engine.due and engine.time_ends … */
     struct heap_node gives_node, asks_node, short_node; /* … and among those of its
                                                            needs */
     struct list_node odd_node;                          /* … or in engine.odd */
     bool is_short;           /* placement.c: none has room, though some could … */
     struct mono short_until; /* … so one keeps some from then on … */
-    struct agent *keeper;    /* … this one; NULL: nobody */
+    struct agent *keeper;    /* … this one; NULL: none */
     uint32_t waiting;        /* … queued trials that wait for a checkpoint's agent */
     uint32_t load;           /* sizes of the attempts that hold a slot */
-    struct fair_share account; /* standing.c: its time on slots */
+    struct fair_share account; /* active_sweeps.c: its time on slots */
     uint32_t promised;         /* sched.c: slots kept for points that its sampler is to
                                   find, in this step */
 };
@@ -355,35 +355,35 @@ struct agent {
     failure_streak;                /* its newest attempts, all failed; oldest first */
     bool proven;                   /* its process has run something well */
     bool quarantined;              /* gets nothing that others can run */
-    char *quarantine_cause;        /* what told against it; NULL: nothing */
+    char *quarantine_cause;        /* why it is quarantined; NULL: no cause */
     int64_t quarantine_ms;         /* wall clock: when its rest began */
     bool drained;                  /* by a user: gets nothing more */
     uint32_t unprepared;           /* sweeps that have it in sweep.unprepared */
     struct list_node watched_node; /* in engine.watched */
     /* not recorded: */
     uint64_t peer;        /* its connection; 0: none */
-    struct mono probe_at; /* while aside: end of its rest */
+    struct mono probe_at; /* while quarantined: time of the next probe */
     bool expected;        /* lease is running */
     bool leaving;         /* it is shutting down: gets nothing more */
     uint32_t only_sweep; /* works on demand for this sweep only; 0: an ordinary agent */
     uint32_t wanted;     /* attempts it takes now, when it works on demand */
     uint32_t job;        /* of a pool, that it runs in; 0: none */
     bool in_job;         /* of a pool, or any other batch job */
-    uint32_t pid;        /* of its process; 0: not heard since a restart */
+    uint32_t pid;        /* of its process; 0: no contact since a restart */
     uint32_t slots, cpus;
     uint64_t memory_bytes, gpu_mask;
     uint32_t nodes; /* machines of its job, at least 1 */
     uint32_t used_slots, used_cpus, prefetched;
     uint32_t used_whole; /* attempts that leave nothing to others: 0 or 1 */
     uint64_t used_memory, used_gpus;
-    const struct sweep *keeps_for; /* placement.c: NULL: nobody */
+    const struct sweep *keeps_for; /* placement.c; NULL: no reservation */
     struct mono seen;              /* last word from it */
     struct heap_node lease_node;   /* in engine.leases while expected */
     struct agent_entry entry;
     struct map_u64 sweeps_sent; /* sweep << 32 | revision sent over this connection */
 };
 
-/* How an active sweep stood when it was looked at last, see standing.c. */
+/* The state of an active sweep at its last refresh; see active_sweeps.c. */
 struct sweep_snapshot {
     uint32_t occupying; /* as in its sweep … */
     uint32_t load;      /* … likewise */
@@ -403,10 +403,10 @@ struct needs {
     int32_t priority;
     uint32_t pace_s;        /* fair_share_pace_s: how long trials take, about */
     struct fair_queue line; /* those that wait for a slot */
-    bool settled;           /* placement.c: nobody keeps room for more of them … */
-    bool is_short;          /* … or those that wait are short of room */
-    uint32_t busy;          /* sweeps that occupy slots */
-    uint32_t like;          /* key of a sweep that stands for all; 0: none */
+    bool settled;  /* placement.c: no agent reserves capacity for more of them … */
+    bool is_short; /* … or those that wait are short of room */
+    uint32_t busy; /* sweeps that occupy slots */
+    uint32_t like; /* key of a representative sweep; 0: none */
     uint64_t room;
     /* Sweeps that are not odd: */
     struct heap
@@ -434,10 +434,11 @@ struct engine {
     const struct sampler_registry *samplers;
     const struct pruner_registry *pruners;
     char *home_id;
-    uint64_t recorded_home;     /* the last rec_session.home that was not 0 */
-    struct map_u64 sweeps;      /* key → struct sweep */
-    VEC(struct sweep *) active; /* not over, in order of creation: see standing.c */
-    struct map_u64 agents;      /* key → struct agent */
+    uint64_t recorded_home; /* the last rec_session.home that was not 0 */
+    struct map_u64 sweeps;  /* key → struct sweep */
+    VEC(struct sweep *)
+    active;                /* not over, in order of creation: see active_sweeps.c */
+    struct map_u64 agents; /* key → struct agent */
     struct map_str agents_by_id;
     VEC(struct user *) users;
     uint32_t user_slots;  /* that the sweeps of one user have at once; 0: any number */
@@ -445,8 +446,8 @@ struct engine {
     struct map_u64 peers; /* connection → struct agent */
     struct agent_index *index; /* the same agents by free capacity; owned */
     struct heap leases;
-    struct list watched; /* agents that are drained, aside or have QUARANTINE_FAILURES
-                            strikes */
+    struct list watched; /* agents that are drained, quarantined or have
+                            QUARANTINE_FAILURES failures */
     uint64_t ends;       /* attempts that ended */
     uint64_t next_run_key;
     uint32_t next_sweep, next_agent;
@@ -466,17 +467,17 @@ struct engine {
     bool waits;           /* … there is one */
     VEC(struct posted) posted;
     uint64_t last_ticket;
-    /* standing.c: */
+    /* active_sweeps.c: */
     VEC(struct sweep_snapshot) snapshots; /* of active sweeps, in the same order */
     VEC(uint32_t) dirty;                  /* keys of sweeps to look at in this step */
     VEC(struct needs) needs;
-    struct heap due;       /* sweeps to be looked at again, by the time on `now` … */
+    struct heap due;       /* sweeps to refresh, by the time on `now` … */
     struct heap time_ends; /* … and by the wall clock, when their time budget ends */
     struct list odd;       /* sweeps that are so */
-    double level; /* the account of a sweep that comes where nobody else waits */
-    uint32_t works, keeps;        /* active sweeps that are so */
-    uint32_t worker;              /* key of the one looked at last that works */
-    VEC(uint32_t) blocked;        /* keys of those that are so */
+    double level;          /* initial account of a sweep when no other is waiting */
+    uint32_t works, keeps; /* active sweeps that are so */
+    uint32_t worker;       /* key of the last refreshed sweep that is working */
+    VEC(uint32_t) blocked; /* keys of those that are so */
     VEC(struct promise) promises; /* sched.c: made in this step */
     uint32_t prefetch_sweep;      /* sched.c: VISIT_PREFETCH is about this sweep … */
     struct resources prefetch_needs; /* … and attempts with these needs */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* engine_sweep.h – the life of sweeps. */
+/* engine_sweep.h – the lifecycle of sweeps: submission, control, budgets and
+ * completion. */
 #ifndef COORDINATOR_ENGINE_ENGINE_SWEEP_H
 #define COORDINATOR_ENGINE_ENGINE_SWEEP_H
 
@@ -11,15 +12,15 @@ void engine_on_submit(struct engine *engine,
 void engine_on_steer(struct engine *engine,
                      const struct event *event,
                      struct effects *effects);
-/* Brings every sweep to where its state says it should be: ends, stops, breaks,
+/* Carries out what the state of each sweep requires: finishes, stops or pauses it, and
  * notifies. Idempotent. */
 void engine_reconcile_sweeps(struct engine *engine, struct effects *effects);
-/* Answers the request `token`, 0: nobody waits. Takes text. */
+/* Responds to the request `token`; 0: there is none. Takes text. */
 void engine_reply(struct effects *effects,
                   uint64_t token,
                   enum err_code code,
                   char *text_taken);
-/* The failure breaker: after a trial failed for good. */
+/* The failure breaker; call after a trial has failed permanently. */
 void engine_check_failures(struct engine *engine,
                            struct sweep *sweep,
                            struct effects *effects);

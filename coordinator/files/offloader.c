@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* offloader.c – see movers.h. Owns when a mover works: at once when something arrived,
- * after a pause when the bucket did not take it, and now and then, as the store removes
- * files without a word. Does not know how files move (store/s3/uploader.h). */
+/* offloader.c – schedules the upload passes (store/s3/uploader.h): immediately when
+ * a file has arrived, after a delay when an upload has failed, and periodically,
+ * because the store removes files without notice. */
 #include "coordinator/files/offloader.h"
 
 #include <assert.h>
@@ -87,7 +87,7 @@ static void on_run(struct thread_pool_job *job)
     }
 }
 
-/* What all shares together say of the bucket. */
+/* Combines the errors of all shares into the state of the bucket. */
 static void tell(struct offloader *offloader, const char *why)
 {
     struct offloader_stats *sums = &offloader->sums;

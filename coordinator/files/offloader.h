@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* offloader.h – while a coordinator runs, files of runs go from HOME/artifacts to the
- * home's bucket. What cannot go waits and is tried again. All functions are for the
- * loop's thread. */
+/* offloader.h – moves artifacts from HOME/artifacts to the home's bucket while a
+ * coordinator runs. Failed uploads are retried. All functions run on the loop's thread.
+ */
 #ifndef COORDINATOR_FILES_OFFLOADER_H
 #define COORDINATOR_FILES_OFFLOADER_H
 
@@ -35,7 +35,7 @@ struct offloader_stats {
 };
 struct offloader_stats offloader_stats(const struct offloader *offloader);
 
-/* Ends what is under way, which goes on with the next coordinator. */
+/* Aborts running uploads; the next coordinator resumes them. */
 void offloader_close(struct offloader *offloader, void (*closed)(void *ctx), void *ctx);
 
 #endif

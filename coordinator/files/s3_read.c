@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* s3_read.c – see far_reads.h. Owns what waits and a connection for each thread. Does
- * not know who asks. */
+/* s3_read.c – a queue of reads, served by threads that each have a connection to the
+ * bucket. */
 #include "coordinator/files/s3_read.h"
 
 #include <stdatomic.h>
@@ -36,7 +36,7 @@ struct piece_read {
     struct err err;
 };
 
-/* Files go there while they are read, but never before a link says so. */
+/* A file may be offloaded while it is read, but its link is always created first. */
 enum err_code s3_read(struct bucket_source *source,
                       const struct artifact_piece *piece,
                       struct strbuf *out,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* s3_read.h – pieces of files that may be in the home's bucket, read on threads of
- * their own. All functions are for the loop's thread. */
+/* s3_read.h – reads chunks of files that may be in the home's bucket, on dedicated
+ * threads. All functions but s3_read run on the loop's thread. */
 #ifndef COORDINATOR_FILES_S3_READ_H
 #define COORDINATOR_FILES_S3_READ_H
 
@@ -17,7 +17,7 @@ struct bucket_source;
 struct s3_reads;
 struct uv_loop_s;
 
-/* Pieces that wait; more are refused. */
+/* Maximum number of queued reads; more are rejected. */
 #define S3_READS_WAITING_MAX 4096
 
 /* `done` is called as by queries.h, with the bytes. home is borrowed. */

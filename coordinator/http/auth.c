@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* auth.c – see admit.h.
- *
- * Owns the log of refusals. Knows tokens and where a request's head has what the rules
- * of http/access.h ask for. Does not know those rules, nor what is asked. */
+/* auth.c – checks the token of a request, or else applies the rules of http/access.h to
+ * its headers, and logs rejected requests. */
 #include "coordinator/http/auth.h"
 
 #include <inttypes.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* auth.h – who may use the coordinator over HTTP: whoever shows its token, or, where
- * it has none, the user who started it. */
+/* auth.h – authentication of HTTP requests: by the coordinator's token or, if it has
+ * none, as the user who started it. */
 #ifndef COORDINATOR_HTTP_AUTH_H
 #define COORDINATOR_HTTP_AUTH_H
 

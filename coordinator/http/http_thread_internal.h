@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* http_thread_internal.h – what the files of coordinator/http/ share. All of it belongs
- * to the HTTP thread, but for what front.c says. */
+ * to the HTTP thread, but for what http_thread.c says. */
 #ifndef COORDINATOR_HTTP_HTTP_THREAD_INTERNAL_H
 #define COORDINATOR_HTTP_HTTP_THREAD_INTERNAL_H
 
@@ -57,10 +57,10 @@ struct http_thread {
     struct map_u64 thens; /* request → who hears of its outcome, see http_thread_then */
     struct queries reads;        /* on its own loop, as … */
     struct s3_reads *s3_reads;   /* … these of files in the home's bucket … */
-    struct map_u64 s3_downloads; /* … for answers under way: see far_file.h */
+    struct map_u64 s3_downloads; /* … for answers under way: see s3_download.h */
 };
 
-/* ---- front.c ---- */
+/* ---- http_thread.c ---- */
 
 /* Hands the request to the coordinator; its answer follows by itself. Takes op. */
 void http_thread_write(struct http_thread *http, uint64_t id, struct track_op *op);

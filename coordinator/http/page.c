@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* page.c – see page.h.
- *
- * Knows which files web/build.mjs makes, and what a page of ours may do: nothing that
- * comes from elsewhere, so that text that slipped through is never run. Does not know
- * what the page shows. */
+/* page.c – serves the files that web/build.mjs produces. The content security policy
+ * forbids resources from other origins, so that injected text is never executed. */
 #include "coordinator/http/page.h"
 
 #include <string.h>
@@ -25,7 +22,8 @@ static const struct http_header policy[] = {
     { "Referrer-Policy", "no-referrer" },
     { "Cache-Control", "no-cache" },
     { "Vary", "Accept-Encoding" },
-    { "Content-Encoding", "gzip" }, /* last: left out for who does not take it */
+    { "Content-Encoding",
+      "gzip" }, /* last: omitted for clients that do not accept it */
 };
 
 #define X(name)                                                                        \

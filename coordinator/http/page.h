@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* page.h – the files of the web page, which lie in the program. */
+/* page.h – the files of the web page, which are embedded in the program. */
 #ifndef COORDINATOR_HTTP_PAGE_H
 #define COORDINATOR_HTTP_PAGE_H
 

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* s3_download.c – see far_file.h.
+/* s3_download.c – streams a file from the bucket to an HTTP client.
  *
- * The first piece comes before the answer begins, so that what is wrong can still be
- * said with a status. While one piece is being sent the next is read. Owns how far a
- * client is. Does not know buckets. */
+ * The first chunk is read before the response starts, so that an error can still be
+ * reported with a status code. The next chunk is read while one is being sent. */
 #include "coordinator/http/s3_download.h"
 
 #include "base/mem.h"
@@ -15,7 +14,7 @@
 /* Two of them fit what may wait in a stream. */
 #define PIECE_BYTES (HTTP_STREAM_BYTES_MAX / 2)
 
-/* Lives until its request is over and no piece is being read. */
+/* Lives until its request has ended and no chunk is being read. */
 struct s3_download {
     struct http_thread *http;
     uint64_t id;
@@ -23,11 +22,11 @@ struct s3_download {
     struct blob_hash hash;
     uint64_t size;
     uint64_t at, end; /* what is still to be read of the part that is asked for */
-    char *held;       /* a piece that the client is not ready for; NULL: none */
+    char *held;       /* a chunk that the client is not ready for; NULL: none */
     size_t held_len;
     bool begun;   /* the answer has */
-    bool wanted;  /* the client is ready for a piece */
-    bool reading; /* a piece */
+    bool wanted;  /* the client is ready for a chunk */
+    bool reading; /* a chunk */
     bool over;    /* the request is */
 };
 
@@ -116,7 +115,7 @@ static void read_next(struct s3_download *file)
     }
 }
 
-/* Passes on what is there, if it is wanted, and reads what comes behind it. */
+/* Sends the available chunk if the client is ready, and reads the next one. */
 static void go_on(struct s3_download *file)
 {
     struct http_server *server = file->http->server;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* s3_download.h – a file of the home's bucket as an answer: its pieces are read as fast
- * as the client takes them, and never more than three of them are in memory. */
+/* s3_download.h – serves a file from the home's bucket over HTTP. Chunks are read as
+ * fast as the client accepts them, and at most three are in memory. */
 #ifndef COORDINATOR_HTTP_S3_DOWNLOAD_H
 #define COORDINATOR_HTTP_S3_DOWNLOAD_H
 
@@ -18,10 +18,11 @@ void s3_download_answer(struct http_thread *http,
                         const struct blob_hash *hash,
                         uint64_t size);
 
-/* Forgets those whose pieces will never come. */
+/* Frees the downloads that are still waiting for chunks. */
 void s3_downloads_fini(struct http_thread *http);
 
-/* A piece was read, or could not be: `done` of the front's reads. Takes text. */
+/* The `done` callback of the HTTP thread's reads: a chunk was read, or the read failed.
+ * Takes text. */
 void s3_download_on_chunk(
     void *ctx, uint64_t peer, uint64_t id, enum err_code code, char *text, size_t len);
 

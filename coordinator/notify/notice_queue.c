@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* notice_queue.c – see notice_queue.h. Owns order, pace and patience. Does not know how
- * anything is delivered. */
+/* notice_queue.c – orders notifications, limits their rate and schedules retries. */
 #include "coordinator/notify/notice_queue.h"
 
 #include "base/compiler.h"
@@ -47,8 +46,8 @@ static uint64_t key_of(const struct notice *notice)
     return (uint64_t)notice->sweep << 32 | notice->rule;
 }
 
-/* Of a sweep's best trials only the newest is news, and none is when the sweep has come
- * to rest, which says the best too. */
+/* Only a sweep's newest best trial is announced, and none once the sweep has ended or
+ * paused, because that notification includes the best trial. */
 static bool is_outdated(const struct notice *old, const struct notice *new)
 {
     return old->event == NOTIFY_BEST && key_of(old) == key_of(new)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* notice_queue.h – notifications until they are delivered or given up. Pure: time comes
- * with each call. */
+/* notice_queue.h – holds notifications until they are delivered or dropped. Pure: each
+ * call passes in the time. */
 #ifndef COORDINATOR_NOTIFY_NOTICE_QUEUE_H
 #define COORDINATOR_NOTIFY_NOTICE_QUEUE_H
 
@@ -14,14 +14,15 @@
 #include "base/times.h"
 #include "core/spec/sweep_spec.h"
 
-/* A sweep's new best trials are told at most so often; the newest counts. */
+/* Minimum interval between notifications of a sweep's best trial; the newest is
+ * sent. */
 #define NOTICE_BEST_GAP_MS 60000
-/* Tries of one notice, and the wait behind the first; it grows fourfold, so that the
- * last try comes after eleven minutes. */
+/* Delivery attempts per notification, and the delay after the first. The delay grows
+ * fourfold, so the last attempt comes after eleven minutes. */
 #define NOTICE_TRIES_MAX  6u
 #define NOTICE_BACKOFF_MS 2000
 
-/* One thing to be told to one command or URL; notice_destroy. */
+/* One notification for one command or URL; free it with notice_destroy. */
 struct notice {
     struct list_node node;
     uint32_t sweep;
@@ -36,7 +37,7 @@ void notice_destroy(struct notice *notice);
 
 struct notice_queue {
     struct list waiting;
-    struct map_u64 best_told; /* sweep << 32 | rule → when a best was told last */
+    struct map_u64 best_told; /* sweep << 32 | rule → when a best trial was last sent */
 };
 void notice_queue_init(struct notice_queue *queue);
 void notice_queue_fini(struct notice_queue *queue);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* notice_send.c – see notice_send.h. Owns the request and the command's variables.
- * Knows libcurl. Does not know when something is tried again. */
+/* notice_send.c – expands the variables in a URL and posts to it, or runs a command
+ * with the notification in its environment. */
 #include "coordinator/notify/notice_send.h"
 
 #include <stdlib.h>
@@ -16,7 +16,7 @@
 #include "coordinator/notify/notice_queue.h"
 #include "coordinator/notify/webhook.h"
 
-/* Of what a command says only an error's line is wanted. */
+/* Only an error line is needed from a command's output. */
 #define OUTPUT_BYTES_MAX ((size_t)16 * 1024)
 #define COMMAND_SHOWN    60
 
@@ -93,7 +93,7 @@ static bool is_name(char c)
            || (c >= 'A' && c <= 'Z');
 }
 
-/* $NAME and ${NAME} stand for variables of this process. */
+/* Expands $NAME and ${NAME} from the environment of this process. */
 static enum err_code expand(const char *text, struct strbuf *out, struct err *err)
 {
     while (*text != '\0') {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* notice_send.h – one notification to a command or a URL. Blocking. */
+/* notice_send.h – sends one notification to a command or a URL. Blocking. */
 #ifndef COORDINATOR_NOTIFY_NOTICE_SEND_H
 #define COORDINATOR_NOTIFY_NOTICE_SEND_H
 

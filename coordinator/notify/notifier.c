@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* notifier.c – between the loop and the thread that delivers.
- * Owns the notice under way, and what is said of those that fail. Knows when the queue
- * has something. Does not know how anything is delivered. */
+/* notifier.c – passes notifications from the queue to the delivery thread, and records
+ * failed deliveries. */
 #include "coordinator/notify/notifier.h"
 
 #include <string.h>

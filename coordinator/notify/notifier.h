@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* notifier.h – tells people what happened, beside everything else: a thread of its own
- * delivers one notice after the other, and nobody waits for it. It begins with the
- * first notice. All functions are for the loop's thread. */
+/* notifier.h – delivers notifications in the background, one at a time, on a thread
+ * that starts with the first one. All functions run on the loop's thread. */
 #ifndef COORDINATOR_NOTIFY_NOTIFIER_H
 #define COORDINATOR_NOTIFY_NOTIFIER_H
 
@@ -18,13 +17,14 @@ struct uv_loop_s;
 struct notifier_config {
     struct uv_loop_s *loop; /* borrowed */
     const char *home;       /* borrowed */
-    /* Something could not be delivered; said once for each target, until it works. */
+    /* A delivery failed; called once per target, until it succeeds again. */
     void (*on_error)(void *ctx, const char *target, const char *words);
     void *ctx;
 };
 struct notifier *notifier_create(const struct notifier_config *config) MUST_USE;
 
-/* Tells those of the sweep's rules that want it; body: one JSON object in a line. */
+/* Sends it to the sweep's rules that subscribe to it; body: one JSON object on one
+ * line. */
 void notifier_tell(struct notifier *notifier,
                    uint32_t sweep,
                    const struct sweep_spec *spec,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* webhook.c – see web.h. Owns the request. Knows libcurl. */
+/* webhook.c – sends the request with libcurl, and classifies its errors. */
 #include "coordinator/notify/webhook.h"
 
 #include <stdbool.h>

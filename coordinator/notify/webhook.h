@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* webhook.h – a POST to a web address. Blocking; one thread at a time. */
+/* webhook.h – posts JSON to a URL. Blocking; one thread at a time. */
 #ifndef COORDINATOR_NOTIFY_WEBHOOK_H
 #define COORDINATOR_NOTIFY_WEBHOOK_H
 
@@ -7,8 +7,8 @@
 
 #include "base/err.h"
 
-/* Only http and https, also behind redirects; the answer is dropped. ERR_INVALID:
- * another try would come to the same. */
+/* Only http and https, also after redirects; the response body is discarded.
+ * ERR_INVALID: a retry would fail in the same way. */
 enum err_code webhook_post(const char *url,
                            const char *json,
                            int64_t limit_ms,

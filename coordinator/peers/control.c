@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* control.c – see control.h. */
+/* control.c – publishes and looks up the control address of a home. */
 #include "coordinator/peers/control.h"
 
 #include <string.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* control.h – how commands reach the coordinator of a home without --connect.
  *
- * On the coordinator's machine that is a Unix socket. The coordinator of a shared home
- * also listens on a TCP port of its own, whatever --listen says for agents. It leaves
- * the address and a key in the home, where only the home's owner can read them; both
- * are valid as long as it holds the home. */
+ * On the coordinator's machine they use a Unix socket. The coordinator of a shared home
+ * also listens on a separate TCP port, regardless of --listen. It writes the address
+ * and a key to the home, readable only by the home's owner; both are valid as long as
+ * it holds the lease. */
 #ifndef COORDINATOR_PEERS_CONTROL_H
 #define COORDINATOR_PEERS_CONTROL_H
 

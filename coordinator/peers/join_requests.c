@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* join_requests.c – see guests.h. Owns the requests to join, until they are answered.
- * Knows that admitting syncs files, which is for the thread pool, and that only one may
- * count uses at a time. Does not know sessions, the engine or other requests: nothing
- * that a guest says comes near them. */
+/* join_requests.c – queues and answers requests to join. Admitting an agent syncs
+ * files, so it runs on the thread pool, one request at a time because it counts the
+ * uses of a token. Messages from these peers never reach sessions, the engine or other
+ * request handlers. */
 #include "coordinator/peers/join_requests.h"
 
 #include <string.h>
@@ -20,7 +20,7 @@
 #include "proto/invites.h"
 #include "proto/transport.h"
 
-/* A guest's request to join, and what came of it. */
+/* A request to join, and its outcome. */
 struct join {
     struct list_node node;
     struct transport *transport;
@@ -142,7 +142,7 @@ static void copy_text(const char *from, char *to, size_t size)
     to[len] = '\0';
 }
 
-/* Takes what the guest says of itself. */
+/* Parses the arguments of the request. */
 static enum err_code
 read_join(const char *args_text, struct join *join, struct err *err)
 {
@@ -156,7 +156,7 @@ read_join(const char *args_text, struct join *join, struct err *err)
     const char *public_key = json_read_str(&r, "public");
     json_read_opt_str(&r, "name", &name);
     json_read_opt_i64(&r, "time_ms", &join->time_ms);
-    if (r.code == ERR_OK) { /* a later version may say more */
+    if (r.code == ERR_OK) { /* a later version may send more */
         copy_text(public_key, join->public_key, sizeof join->public_key);
         copy_text(name, join->name, sizeof join->name);
     }

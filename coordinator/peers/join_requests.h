@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* join_requests.h – holders of a token, who may ask for one thing: to join. */
+/* join_requests.h – handles peers that authenticate with a join token, whose only
+ * permitted request is `join`. */
 #ifndef COORDINATOR_PEERS_JOIN_REQUESTS_H
 #define COORDINATOR_PEERS_JOIN_REQUESTS_H
 
@@ -9,11 +10,10 @@
 struct coordinator;
 struct transport;
 
-/* Answers a guest's frame. Clients ping first; then
- *   join   {public, name?, time_ms?} → {name}: the key that it made is admitted from
- * now on, under that name; see invites_admit in proto/invites.h Anything else is
- * refused. Says in the log who joined, and who was not let in and why. invite: id of
- * its token's invite. */
+/* Handles a frame from a peer with a token. Clients ping first, then send `join
+ * {public, name?, time_ms?}`, which returns `{name}` and admits the public key under
+ * that name (invites_admit in proto/invites.h). Any other request is rejected. Logs
+ * each outcome. invite: the id of the token's invite. */
 void join_requests_handle(struct coordinator *c,
                           struct transport *transport,
                           uint64_t peer,

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* unauthenticated.c – other users of this machine who try to use a coordinator without
- * a key. Owns: the list of those whom the log has heard of. Knows: what helps them.
- * Does not know: how they are recognised, what they said. */
+/* unauthenticated.c – sends the rejection with its remedy, and logs each rejected user
+ * once. */
 #include "coordinator/peers/unauthenticated.h"
 
 #include <unistd.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pool.c – pools and their jobs, and what is to be done next.
- * Owns the rules by which jobs are wanted. Knows needs as numbers. Does not know sweeps
- * or sites.
+/* pool.c – the state of pools and their jobs, and the rules for submitting and
+ * cancelling jobs.
  *
- * A pool that nothing has come of yet asks for one job alone: what is wrong with it is
- * wrong with all. One call is out at a time, so a site never gets a flood of them. */
+ * Until one of its jobs has worked, a pool submits only one, because a configuration
+ * error would affect them all. Only one call is in progress at a time, so that the
+ * batch system is never flooded. */
 #include "coordinator/pool/pool.h"
 
 #include <string.h>
@@ -150,7 +150,7 @@ static void job_ended(struct pool *pool, size_t at, const char *cause)
         return; /* it was never submitted */
     }
     pool->ended++;
-    if (!refused || pool->last_words == NULL) { /* a refusal says more */
+    if (!refused || pool->last_words == NULL) { /* a refusal is more informative */
         mem_free(pool->last_words);
         pool->last_words = mem_strdup(cause);
     }
@@ -214,7 +214,7 @@ static bool is_unsure(const struct pool_job *job, struct mono now)
     return job->state == JOB_ASKED && mono_diff_ms(now, job->since) > POOL_UNSURE_MS;
 }
 
-/* An agent that has yet to start may be behind slow `before` lines. */
+/* An agent that has not started yet may be delayed by slow `before` lines. */
 bool pool_job_is_lost(const struct pool_job *job, struct mono now)
 {
     int64_t most_ms = job->started ? POOL_SILENT_MS : POOL_LOST_MS;
@@ -263,8 +263,8 @@ static uint32_t slots_of(const struct pool_job *job)
 
 /* ---- which trials jobs on their way are for ---- */
 
-/* Who brings room first gets trials first. An agent that was there may come back with
- * trials of its own, so it takes none from jobs that wait. */
+/* Jobs whose capacity arrives first get trials first. An agent that was connected
+ * before may return with trials of its own, so it takes none from pending jobs. */
 enum turn {
     TURN_STARTS,
     TURN_WAITS,
@@ -358,7 +358,7 @@ static unsigned fails_most(const struct pool *pool)
     return pool->proven ? POOL_FAILS_MAX : POOL_FAILS_FIRST;
 }
 
-/* It has a job that is or was of use: the site gives some, if no more. */
+/* It has or had a working job, so the batch system does grant jobs. */
 static bool is_of_use(const struct pool *pool)
 {
     bool found = false;
@@ -412,8 +412,8 @@ static bool is_wanted(const struct pool *pool, const struct deal *deal)
     return wanted;
 }
 
-/* The newest job that only waits and that no trial is for. There may also be more than
- * max_jobs: it was lowered, or the site had taken some that it seemed to refuse. */
+/* The newest pending job that no trial needs. There may also be more than max_jobs: the
+ * limit was lowered, or the batch system accepted jobs that it seemed to refuse. */
 static struct pool_job *surplus_job(const struct pool *pool, struct mono now)
 {
     size_t live = 0;
@@ -487,9 +487,9 @@ static bool has_untold(const struct pool *pool, struct mono now)
 
 /* ---- the next thing ---- */
 
-/* Records know no time: what was asked for before a restart may yet be accepted.
- * resumed: nobody has listened for agents until now. The answer to a look that is under
- * way may be older than that gap. */
+/* Records have no times, so a job submitted before a restart may still be accepted.
+ * resumed: no coordinator was listening for agents until now. The response to a running
+ * poll may predate that gap. */
 static void date_jobs(const struct pool *pool, bool resumed, struct mono now)
 {
     for (size_t i = 0; i < pool->jobs.len; i++) {

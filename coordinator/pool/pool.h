@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pool.h – jobs in which agents run: how many are wanted of which site, and what became
- * of them.
+/* pool.h – pools of batch jobs that run agents: how many jobs are needed, and the state
+ * of each.
  *
- * A pool asks its site by three calls (docs/guides/pools.md): ask for a job, look at
- * jobs, give jobs back. Who owns the pools keeps to this order:
+ * A pool makes three calls to its batch system: `ask` submits a job, `look` polls jobs,
+ * and `back` cancels them. The caller uses this order:
  *
- *     pools_apply(record)*            what is on disk
- *     pools_next(…) → act             what is to be done now, one thing at a time
- *     pools_handle_response(answer) → records   what the site said
+ *     pools_apply(record)*                  replay the stored state
+ *     pools_next(…) → act                   the next action, one at a time
+ *     pools_handle_response(…) → records    the result of a call
  *
- * A job is recorded before the site is asked for it, under a name that is never used
- * again. So whatever is killed, the next look at the site tells whether it has the job.
- * Pure: time comes with each call. */
+ * A job is recorded before it is submitted, under a name that is never reused. After
+ * any crash, the next poll therefore shows whether the job exists. Pure: each call
+ * passes in the time. */
 #ifndef COORDINATOR_POOL_POOL_H
 #define COORDINATOR_POOL_POOL_H
 
@@ -25,27 +25,27 @@
 #include "core/record.h"
 #include "core/spec/pool_spec.h"
 
-/* A job that the site cannot be seen to have counts as one to come for so long … */
+/* A job that the batch system does not list counts as pending for this long … */
 #define POOL_UNSURE_MS ((int64_t)60 * MS_PER_S)
 /* … and is looked for as long: batch systems under load accept jobs late. */
 #define POOL_LOST_MS ((int64_t)600 * MS_PER_S)
-/* Jobs in a row that failed before the pool stops asking, fewer while nothing has come
- * of any; and the wait behind the first, which doubles. While others of its jobs are of
- * use it is not stopped, as the site may only have a limit: it asks again when one of
+/* Consecutive failed jobs before the pool stops submitting (fewer if no job has ever
+ * worked), and the delay after the first, which doubles. A pool with working jobs is
+ * not stopped, because the failures may be due to a limit: it submits again when one of
  * them has ended. */
 #define POOL_FAILS_MAX   6u
 #define POOL_FAILS_FIRST 3u
 #define POOL_BACKOFF_MS  ((int64_t)10 * MS_PER_S)
-/* Between two looks at the site; doubles while nothing changes. */
+/* Interval between polls; doubles while nothing changes. */
 #define POOL_LOOK_MS_MIN ((int64_t)2 * MS_PER_S)
 #define POOL_LOOK_MS_MAX ((int64_t)30 * MS_PER_S)
 #define POOL_TICK_MS     ((int64_t)500)
-/* A site that was told to end a job and still has it is told again after this. */
+/* A cancellation is repeated after this time if the job is still listed. */
 #define POOL_TOLD_MS ((int64_t)60 * MS_PER_S)
-/* Jobs that wait and are not needed are given back after this. */
+/* Pending jobs that are not needed are cancelled after this time. */
 #define POOL_SURPLUS_MS ((int64_t)5 * MS_PER_S)
-/* A running job whose agent is gone for so long no longer stands for a waiting trial …
- */
+/* A running job whose agent has been gone this long no longer covers a waiting trial
+ * … */
 #define POOL_SILENT_MS ((int64_t)10 * MS_PER_S)
 /* … and is cancelled after this if max_jobs keeps it from being replaced. */
 #define POOL_REPLACE_MS ((int64_t)60 * MS_PER_S)
@@ -66,14 +66,14 @@ struct pool_job {
     struct job_size size;
     char *id; /* NULL: not known */
     /* not recorded: */
-    char *words;         /* of the site, why it waits; NULL: none */
+    char *words;         /* the batch system's reason why it is pending; NULL: none */
     struct mono since;   /* asked for, or restarted */
     bool seen;           /* its agent came, since the last restart */
     bool connected;      /* it is there now … */
     bool busy;           /* … and has trials */
     bool worked;         /* … or had */
-    bool leaving;        /* it is to be given back … */
-    bool told;           /* … and the site was told so … */
+    bool leaving;        /* it is to be cancelled … */
+    bool told;           /* … and the cancellation was sent … */
     struct mono told_at; /* … then */
     uint32_t spare;      /* slots that no trial is for, while it is on its way */
     unsigned missed;     /* looks in a row that did not find it */
@@ -96,15 +96,15 @@ struct pool {
     uint32_t ended;              /* jobs that have */
     char *last_words;            /* why the newest of them ended; NULL: none did */
     /* not recorded: */
-    bool unused;               /* set by the caller: it stands in no file any more */
-    bool busy;                 /* a call is out … */
-    bool proven;               /* one of its agents came */
-    unsigned fails;            /* in a row */
-    struct mono not_before;    /* asks for nothing until then */
-    struct mono look_at;       /* the next look, while there are jobs … */
-    int64_t look_ms;           /* … and the wait for the one after */
-    bool wanted;               /* trials waited for it when it was looked at last */
-    bool surplus;              /* more jobs wait than are needed … */
+    bool unused;            /* set by the caller: no sweep file defines it any more */
+    bool busy;              /* a call is out … */
+    bool proven;            /* one of its agents came */
+    unsigned fails;         /* in a row */
+    struct mono not_before; /* asks for nothing until then */
+    struct mono look_at;    /* the next look, while there are jobs … */
+    int64_t look_ms;        /* … and the wait for the one after */
+    bool wanted;            /* trials were waiting for it at the last check */
+    bool surplus;           /* more jobs wait than are needed … */
     struct mono surplus_since; /* … since then */
     char *limit;       /* the submit limit that the last `ask` met; NULL: none */
     int64_t limit_ms;  /* the current wait at that limit */
@@ -115,8 +115,8 @@ struct pools {
     VEC(struct pool *) list; /* in order of their making */
     uint32_t next_pool, next_job;
     struct mono ticked; /* last call of pools_next */
-    bool held; /* set by the caller: needs are not known now, so nothing is asked for or
-                  given back for their sake */
+    bool held; /* set by the caller: the needs are unknown, so no job is submitted or
+                  cancelled because of them */
 };
 
 void pools_init(struct pools *pools);
@@ -132,7 +132,7 @@ enum err_code pools_apply(struct pools *pools,
                           struct mono now,
                           struct err *err) MUST_USE;
 
-/* Trials that nobody has room for. */
+/* Trials that no agent has capacity for. */
 struct pool_need {
     uint32_t sweep;
     uint32_t cpus, gpus; /* of one trial */
@@ -142,9 +142,9 @@ struct pool_need {
 };
 
 enum pool_act_kind {
-    POOL_ASK,  /* record the job, then ask the site for it */
+    POOL_ASK,  /* record the job, then submit it */
     POOL_LOOK, /* ask what became of all its jobs */
-    POOL_BACK, /* give back the jobs that are `leaving` and not `told` */
+    POOL_BACK, /* cancel the jobs that are `leaving` and not `told` */
     POOL_STOP, /* record that it asks for nothing more, and why: pool->last_words */
     POOL_DROP, /* record that it is gone */
     POOL_ACT_NR
@@ -156,8 +156,8 @@ struct pool_act {
     struct job_size size; /* POOL_ASK */
 };
 
-/* The next thing to do; false: nothing now. The caller does it before it asks again,
- * and tells of each call's end by pools_handle_response. */
+/* The next action; false: none now. The caller carries it out before calling again, and
+ * passes the result of each call to pools_handle_response. */
 bool pools_next(struct pools *pools,
                 const struct pool_need *needs,
                 size_t needs_len,
@@ -167,7 +167,7 @@ bool pools_next(struct pools *pools,
  * again after POOL_TICK_MS. */
 bool pools_mark_dirty(const struct pools *pools);
 
-/* What a call came to. The engine of a pool that is gone is not told. */
+/* The result of a call. Results for a removed pool are ignored. */
 struct pool_answer {
     uint32_t pool;
     enum pool_act_kind call;
@@ -175,7 +175,7 @@ struct pool_answer {
     size_t jobs_len;
     bool ok;
     bool limited;     /* it failed at a submit limit: the job was not submitted */
-    const char *text; /* what the site's program printed, or why it failed */
+    const char *text; /* the pool program's output, or why it failed */
 };
 
 /* Changes of jobs that follow from it, to be recorded in order. */

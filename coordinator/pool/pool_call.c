@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pool_call.c – puts calls of a site's program together.
- * Owns the names of jobs and of variables. Does not know how a program is run. */
+/* pool_call.c – builds the arguments and environment of a pool program, and names jobs.
+ */
 #include "coordinator/pool/pool_call.h"
 
 #include <inttypes.h>
@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 
-/* Digits of the home's id that tell its jobs from others of the same user. */
+/* Digits of the home's id that distinguish its jobs from others of the same user. */
 #define HOME_DIGITS 8
 
 void pool_job_name(const char *home_id, uint32_t number, char out[POOL_JOB_NAME_SIZE])

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pool_call.h – one call of a site's program, as words and variables;
- * docs/guides/pools.md has the interface. Pure. */
+/* pool_call.h – one call of a pool program, as arguments and environment variables.
+ * Pure. */
 #ifndef COORDINATOR_POOL_POOL_CALL_H
 #define COORDINATOR_POOL_POOL_CALL_H
 
@@ -13,13 +13,13 @@
 struct pool_call {
     uint32_t pool;
     enum pool_act_kind call; /* POOL_ASK, POOL_LOOK or POOL_BACK */
-    char *program;           /* a kind, or a path of the site's own */
-    VEC(char *) words;       /* behind the program */
+    char *program;           /* a kind, or the path of a custom program */
+    VEC(char *) words;       /* after the program's name */
     VEC(char *) env;         /* "WINNOW_JOB=…" */
     VEC(uint32_t) jobs;      /* that it is about */
 };
 
-/* job: POOL_ASK only. POOL_BACK: marks the jobs as told. */
+/* job: POOL_ASK only. POOL_BACK sets `told` of the jobs. */
 struct pool_call *pool_call_make(struct pool *pool,
                                  enum pool_act_kind call,
                                  const struct pool_job *job,

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pool_response.c – what a site's answers mean for a pool's jobs.
- * Owns reading the lines of `look`, and when a job counts as lost or failed. Does not
- * know how the site was asked. */
+/* pool_response.c – updates jobs from the output of a pool program: parses the lines of
+ * `look`, and decides when a job is lost or has failed. */
 #include "coordinator/pool/pool.h"
 
 #include <stdio.h>
@@ -97,7 +96,7 @@ static void end_job(struct pool *pool,
     } else {
         cause = mem_strdup(words[0] != '\0' ? words : "ended");
     }
-    if (job->worked) { /* what the site refused may have room now */
+    if (job->worked) { /* a refused job may be accepted now */
         pool->fails = 0;
         pool->not_before = now;
     }
@@ -148,7 +147,7 @@ job_missed(struct pool *pool, struct pool_job *job, struct mono now, pool_change
 {
     job->missed++;
     if (job->connected) {
-        return; /* the site's books are behind: the agent knows better */
+        return; /* the batch system lags behind its agent */
     }
     bool sure = job->state != JOB_ASKED;
     int64_t most_ms = job->leaving ? POOL_UNSURE_MS : POOL_LOST_MS;
@@ -191,7 +190,8 @@ static void job_found(struct pool *pool,
     bool explained = (state == JOB_WAITS && words[0] != '\0') || job->unreachable;
     mem_free(job->words);
     job->words = explained ? mem_take(&words) : NULL;
-    bool late = job->state == JOB_ASKED; /* told before the site had it */
+    bool late =
+        job->state == JOB_ASKED; /* cancelled before the batch system listed it */
     if (job->told && (late || mono_diff_ms(now, job->told_at) > POOL_TOLD_MS)) {
         job->told = false;
     }
@@ -228,8 +228,8 @@ static bool has_unreachable(const struct pool *pool)
     return found;
 }
 
-/* Also a refusal may be of a job that the site has: its controller was slow to say so.
- * The next looks tell. */
+/* A refused job may exist anyway, if the controller was slow to respond. The next polls
+ * will show it. */
 static void on_ask_response(struct pool *pool,
                             struct pool_job *job,
                             const struct pool_answer *answer,

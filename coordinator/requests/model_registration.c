@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* model_registration.c – see registering.h. Owns the request. Knows its endpoint. Does
- * not know which trial is the best, nor what a version is made of. */
+/* model_registration.c – builds the tracking request that registers a model, and passes
+ * its outcome to the engine. */
 #include "coordinator/requests/model_registration.h"
 
 #include <string.h>

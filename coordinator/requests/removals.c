@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* removals.c – a removal between who asks for it and the writer.
+/* removals.c – coordinates a removal between the client, the engine and the store's
+ * writer.
  *
- * The engine hides a sweep first, so that nothing is decided about it any more. When
- * all that was decided before is on its way to the disk, the writer removes it behind
- * that, and then the engine forgets it.
- *
- * Owns the removal until it is answered. Does not know what a run consists of. */
+ * The engine first hides the sweep, so that no more records are emitted for it. The
+ * writer removes it after all earlier records, and then the engine frees it. */
 #include "coordinator/requests/removals.h"
 
 #include "base/json.h"

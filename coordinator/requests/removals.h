@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* removals.h – removing runs for good while the coordinator runs; one at a time. */
+/* removals.h – removes runs permanently while the coordinator is running, one removal
+ * at a time. */
 #ifndef COORDINATOR_REQUESTS_REMOVALS_H
 #define COORDINATOR_REQUESTS_REMOVALS_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* directory.c – see directory.h. */
+/* directory.c – lists directories and parses numbers in entry names. */
 #include "store/journal/directory.h"
 
 #include <string.h>

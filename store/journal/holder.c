@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* holder.c – see holder.h. */
+/* holder.c – creates, reads and removes the directory that describes the lease holder.
+ */
 #include "store/journal/holder.h"
 
 #include <inttypes.h>

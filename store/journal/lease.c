@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* lease.c – see lease.h. Owns the lease file and the thread that renews it. The thread
- * exists because holders block for long, in a large transaction or waiting for input.
- */
+/* lease.c – maintains the lease file. A thread renews it, because holders may block for
+ * long, in a large transaction or while waiting for input. */
 #include "store/journal/lease.h"
 
 #include <errno.h>

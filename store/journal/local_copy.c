@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* local_copy.c – see local_copy.h. */
+/* local_copy.c – creates, locks and cleans up the local working copies and replicas. */
 #include "store/journal/local_copy.h"
 
 #include <errno.h>

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* page_file.c – writes and reads the format of page_file.h. Knows nothing of SQLite
- * except that its files consist of pages. */
+/* page_file.c – writes and reads the format that page_file.h describes. */
 #include "store/journal/page_file.h"
 
 #include <errno.h>

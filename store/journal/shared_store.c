@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* shared_store.c – see shared_store.h. Owns the order of a takeover. */
+/* shared_store.c – opens a shared home for writing, taking over its lease if necessary.
+ */
 #include "store/journal/shared_store.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* writer.c – see writer.h. Owns the open segment and the compaction thread. */
+/* writer.c – appends to the open segment, and runs the compaction thread. */
 #include "store/journal/writer.h"
 
 #include <pthread.h>

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cache.c – see kept.h.
- *
- * Knows that trials change only by events: what happened since the last question is
- * read, nothing else. Does not know what the trials are asked for. */
+/* cache.c – keeps the cached trials up to date. Trials change only through events, so
+ * each query reads only the events since the previous one. */
 #include "store/query/cache.h"
 
 #include "base/mem.h"

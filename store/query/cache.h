@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cache.h – the trials of one sweep in memory, for questions that look at all of them
- * and come again and again, as those of the web page do. */
+/* cache.h – caches the trials of one sweep in memory, for repeated queries over all
+ * trials, such as those of the web page. */
 #ifndef STORE_QUERY_CACHE_H
 #define STORE_QUERY_CACHE_H
 
@@ -16,20 +16,21 @@ struct cache;
 struct cache *cache_create(void);
 void cache_destroy(struct cache *cache);
 
-/* The trials of the sweep as they are now; borrowed until the next question. NULL: the
- * reader keeps nothing, or there are too many; then ask the store. */
+/* The current trials of the sweep; borrowed until the next query. NULL: the reader has
+ * no cache, or there are too many trials; query the store instead. */
 const struct columns *cache_columns(struct store_reader *reader, uint64_t sweep_run);
 /* The same, but only if that sweep is kept already. */
 const struct columns *cache_peek(struct store_reader *reader, uint64_t sweep_run);
 
-/* The trials as all results of the sweep judge them, borrowed like the columns; NULL:
- * one objective judges alone. `own` has them when the reader does not keep them. */
+/* The ranking of the trials, borrowed like the columns; NULL: the sweep has a single
+ * objective and no constraint. It is stored in `own` if the reader does not cache
+ * it. */
 const struct ranking *
 cache_ranking(struct store_reader *reader, uint64_t sweep_run, struct ranking *own);
 
-/* Appends the numbers of the trials that the search finds among the columns, in its
- * order; parameters that are numbers go by size. False: it asks for more than columns
- * tell, and nothing was appended. */
+/* Appends the numbers of the matching trials, in the search's order; numeric parameters
+ * sort numerically. False: the search needs more than the columns, and nothing was
+ * appended. */
 bool cache_search(struct store_reader *reader,
                   const struct columns *columns,
                   const struct search *search,

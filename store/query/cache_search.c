@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cache_search.c – filters and sorts the trials of a sweep that are in memory.
+/* cache_search.c – filters and sorts the cached trials of a sweep.
  *
- * Knows what conditions mean as search_sql.c does, for what columns have: attributes
- * that are numbers, the state, parameters and latest metrics. Everything else is left
- * to the search.
- */
+ * Conditions mean the same as in search_sql.c. Numeric attributes, the state,
+ * parameters and latest metrics are supported; other searches fall back to SQL. */
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -187,7 +185,7 @@ static bool text_fits(const struct filter_clause *clause, const char *text)
                : (strcmp(clause->text, text) == 0) == (clause->op == FILTER_EQ);
 }
 
-/* Whether columns are enough to tell. A NaN among the results is no missing one. */
+/* Whether the columns suffice for the search. A NaN result is not a missing one. */
 static bool is_known(const struct filter_clause *clause, const struct sight *sight)
 {
     bool texts = sight->texts != NULL;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* columns.c – see columns.h.
- * Knows that a trial's point stands in the event of its creation, in the space of the
- * revision before it. Does not know what the columns are for. */
+/* columns.c – reads the trials of a sweep into arrays. A trial's parameters come from
+ * its creation event, in the space of the revision that was current then. */
 #include "store/query/columns.h"
 
 #include <math.h>
@@ -243,7 +242,7 @@ static void read_points(struct store_reader *reader,
 /* Below it all points are there at once. */
 #define LONG_SWEEP 10000
 
-/* How a parameter's values are told in the table of params. */
+/* How a parameter's values are written in the table of params. */
 struct told {
     int64_t key;  /* of its name; 0: no trial has it */
     char **items; /* of a choice, owned */

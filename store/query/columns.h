@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* columns.h – the trials of a sweep as arrays, for what looks at all of them at once:
- * analysis, plots, tables of a hundred thousand rows. */
+/* columns.h – the trials of a sweep as arrays, for analyses, plots and large tables. */
 #ifndef STORE_QUERY_COLUMNS_H
 #define STORE_QUERY_COLUMNS_H
 
@@ -46,8 +45,8 @@ struct columns columns_read_some(struct store_reader *reader,
                                  void *ctx);
 /* The same without points and space, which take most of the time. */
 struct columns columns_read_runs(struct store_reader *reader, uint64_t sweep_run);
-/* Adds what changed behind that event to columns that columns_read gave. False: the
- * sweep was edited, read them anew. */
+/* Updates columns from columns_read with the changes after that event. False: the sweep
+ * was edited, so they must be read again. */
 bool columns_follow(struct store_reader *reader,
                     uint64_t sweep_run,
                     int64_t event,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* downsample.c – see thin.h. Does not know what rows are. */
+/* downsample.c – selects the rows to keep in each bucket. */
 #include "store/query/downsample.h"
 
 #include <math.h>

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* downsample.h – fewer rows for a picture, in which it looks the same: neighbours share
- * a bucket, and each bucket keeps its first and last row, its least and greatest value,
- * and the first row without one. So whatever was best so far is still there. */
+/* downsample.h – selects a subset of rows that looks the same in a plot. Adjacent rows
+ * share a bucket, and each bucket keeps its first and last row, its minimum and
+ * maximum, and its first row without a value. The best value so far is therefore
+ * preserved. */
 #ifndef STORE_QUERY_DOWNSAMPLE_H
 #define STORE_QUERY_DOWNSAMPLE_H
 

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* event_range.c – where the events of one trial lie among all.
+/* event_range.c – finds the range of event ids that contains the events of one trial.
  *
- * Events have no index by run, which would cost every trial a tenth of its time. But
- * they are in order of time, so those of a trial begin where it was created, and end
- * with the one that put it into its last state. Where a clock went back, or something
- * may have been recorded afterwards, the whole table is the answer. Does not know what
- * events say beyond that.
- */
+ * Events have no index by run, which would slow each trial by a tenth. But they are
+ * ordered by time, so a trial's events lie between its creation and its last state
+ * change. If the clock went backwards, or later events are possible, the range is the
+ * whole table. */
 #include "store/query/reader.h"
 
 #include "core/record.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* findings_text.c – see findings_text.h. Owns the wording. Computes nothing. */
+/* findings_text.c – formats each finding as a sentence. */
 #include "store/query/findings_text.h"
 
 #include <math.h>
@@ -47,7 +47,8 @@ static void print_bound(const json_t *findings, const json_t *bound, struct strb
                          : ": a wider range may give better results");
 }
 
-/* An estimate cannot tell noise from a rough objective, so it is worded as a doubt. */
+/* An estimate cannot distinguish noise from a rough objective, so its wording is
+ * cautious. */
 static void print_noise(const json_t *findings, const json_t *gap, struct strbuf *out)
 {
     const json_t *noise = json_object_get(findings, "noise");

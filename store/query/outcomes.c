@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* outcomes.c – see outcomes.h.
- * Knows which curves are needed, and where they are stored. Does not know how they are
- * extrapolated. */
+/* outcomes.c – reads the values of trials, and the learning curves that forecasts need.
+ */
 #include "store/query/outcomes.h"
 
 #include <math.h>
@@ -167,7 +166,7 @@ static char *stop_metric(const struct outcome_source *source)
     return metric != NULL && metric->text != NULL ? mem_strdup(metric->text) : NULL;
 }
 
-/* Stopped trials may have reported nothing but the metric that the pruner judged. */
+/* Pruned trials may have reported only the pruner's metric. */
 static void add_forecasts(const struct outcome_source *source,
                           size_t objective,
                           enum objective_read read,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* outcomes.h – the trials of a sweep with their values of one objective, as analyses
- * take them: final values of finished trials, and forecasts for stopped ones. */
+/* outcomes.h – the values of one objective as input for analyses: final values of
+ * finished trials, and forecasts for pruned ones. */
 #ifndef STORE_QUERY_OUTCOMES_H
 #define STORE_QUERY_OUTCOMES_H
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pareto_flags.c – from judged trials to rows.
- * Owns nothing. Knows trials by their numbers. Does not know how they are judged. */
+/* pareto_flags.c – maps a ranking to rows and columns by trial number. */
 #include "store/query/pareto_flags.h"
 
 #include <math.h>

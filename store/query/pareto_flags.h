@@ -1,36 +1,33 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pareto_flags.h – tables and plots of a sweep with several objectives or with
- * constraints: which trials are on the front, which miss a constraint, and who stands
- * first. */
+/* pareto_flags.h – annotates tables and plots of a sweep with several objectives or
+ * constraints: the Pareto front, violated constraints, and the order of the trials. */
 #ifndef STORE_QUERY_PARETO_FLAGS_H
 #define STORE_QUERY_PARETO_FLAGS_H
 
 #include "store/query/columns.h"
 #include "store/track/ranking.h"
 
-/* Brings an array of trials' numbers into the order of their results; those without
- * any stay behind. */
+/* Sorts an array of trial numbers by rank; trials without results come last. */
 void pareto_flags_order(const struct ranking *ranking, json_t *numbers);
 
-/* Says it in objects of trials: `front`, and which constraints they miss in `missed`.
- */
+/* Adds `front` and `missed` (the violated constraints) to trial objects. */
 void pareto_flags_put_rows(const struct ranking *ranking, json_t *rows);
 
-/* For plots `judged` may be NULL, where one objective judges alone. */
+/* For plots, `ranking` is NULL if the sweep has a single objective and no
+ * constraint. */
 
 /* For each row, whether it misses a constraint. The caller frees the array. */
 bool *pareto_flags_missed(const struct ranking *ranking,
                           const struct columns *columns) MUST_USE;
 
-/* thin(), in which the front stays, and whatever was best so far of the trials that
- * keep the constraints. */
+/* Like downsample(), but keeps the Pareto front and each best-so-far feasible trial. */
 void pareto_flags_downsample(const struct ranking *ranking,
                              const struct columns *columns,
                              size_t max,
                              bool *keep);
 
-/* Arrays `missed` and, of several objectives, `front` with a boolean for each row that
- * is kept. */
+/* Adds the arrays `missed` and, with several objectives, `front`, with a boolean for
+ * each kept row. */
 void pareto_flags_put_columns(const struct ranking *ranking,
                               const struct columns *columns,
                               const bool *keep,

@@ -1,18 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* query_columns.c – `columns`: all trials of a sweep as arrays, for plots and long
- * tables.
+/* query_columns.c – the `columns` query: all trials of a sweep as arrays, for plots and
+ * long tables.
  *
- *     {"rows": 3, "number": [0, 1, 2], "state": ["finished", …], "value": [0.5, null,
- * …], "start_time": […], "end_time": […], "params": ["lr", "opt"], "x": [[…], […]]}
+ *     {"rows": 3, "number": [0, 1, 2], "state": ["finished", …],
+ *      "value": [0.5, null, …], "start_time": […], "end_time": […],
+ *      "params": ["lr", "opt"], "x": [[…], […]]}
  *
- * `x` has an array for each parameter, `about` its kind, scale and bounds, or its
- * items. With `limit` there are at most so many rows, thinned so that extremes stay;
- * `trials` is how many there are. Where several objectives or constraints judge,
- * `missed` and `front` say it of each row (marks.h). With `points` 0 the parameters are
- * left out, which is faster; with `params`, an array of names, `x` has values of these
- * alone. With `important` the answer has a member of that name, so many parameters that
- * matter most (outcomes.h), and `x` has their values too. With `forecast` 1 an array of
- * that name has the final values that stopped trials would have reached. */
+ * `x` has an array for each parameter, and `about` its kind, scale, and bounds or
+ * items. `trials` is the total number of trials. With several objectives or
+ * constraints, `missed` and `front` have a flag for each row (pareto_flags.h).
+ * Arguments:
+ *
+ *   limit      downsample to at most this many rows, keeping extremes
+ *   points     0 omits the parameters, which is faster
+ *   params     an array of names; `x` has only these parameters
+ *   important  return this many of the most important parameters (outcomes.h) in
+ *              `important`, and their values in `x`
+ *   forecast   1 adds `forecast`: the predicted final values of pruned trials */
 #include "store/query/columns.h"
 
 #include <math.h>

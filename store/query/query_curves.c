@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* query_curves.c – `curves`: one metric of many trials in one answer.
+/* query_curves.c – the `curves` query: the history of one metric for many trials.
  *
- *     {"metric": "loss", "goal": "min", "trials": 5000, "curves": [{"number": 17,
- * "state": "finished", "final": 0.1, "rank": 1, "step": [1, …], "value": [0.9, …]}, …]}
+ *     {"metric": "loss", "goal": "min", "trials": 5000,
+ *      "curves": [{"number": 17, "state": "finished", "final": 0.1, "rank": 1,
+ *                  "step": [1, …], "value": [0.9, …]}, …]}
  *
- * The best trials come first, by rank; then others, evenly from all that began. Trials
- * that did not finish or miss a constraint have no rank. Long curves are thinned so
- * that extremes stay. */
+ * The best trials come first, by rank, followed by an even sample of all started
+ * trials. Unfinished trials and those that violate a constraint have no rank. Long
+ * curves are downsampled, keeping extremes. */
 #include "store/query/columns.h"
 
 #include <math.h>

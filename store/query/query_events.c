@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* query_events.c – `events`: what happened in the home, in order, from a place on.
- * Knows how to go on without a gap: events have ascending numbers that are committed in
- * order. Does not know who listens. */
+/* query_events.c – the `events` query: the events of a home, in order, after a given
+ * id. Ids ascend and are committed in order, so a client can continue without gaps. */
 #include "store/query/reader.h"
 
 #define EVENTS_LIMIT_DEFAULT 1000

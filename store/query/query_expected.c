@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* query_expected.c – the best trials of a sweep with noisy results, by what a model
- * expects of them. Knows how columns become a history. Computes nothing itself. */
+/* query_expected.c – ranks the trials of a sweep with noisy results by a model's
+ * expected value. Converts columns to the history that the model takes. */
 #include "store/query/reader.h"
 
 #include <math.h>
@@ -12,7 +12,7 @@
 #include "samplers/gp/training_set.h"
 #include "store/query/columns.h"
 
-/* ---- the trials that the model is told ---- */
+/* ---- the model's training trials ---- */
 
 /* Of a long sweep the latest that finished, and as many of those before them as there
  * is room for, evenly: the best values would be the luckiest ones, and mislead the

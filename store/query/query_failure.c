@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* query_failure.c – member `failure` of a sweep that paused itself: what its first
- * trial to fail died of, in its program's own words where it has any; and how to read
- * the objective that it seems to have printed.
+/* query_failure.c – the `failure` field of an automatically paused sweep: why its first
+ * failed trial failed, with the program's last error line if there is one, and how to
+ * parse an objective that the program seems to have printed.
  *
- * First since it went on last: earlier ones may have been cured. Its state changes are
- * looked for among the newest events only, so that a list of sweeps stays quick; if
- * they are older, all its failures count.
- *
- * Knows events and logs. Does not know why the engine paused it. */
+ * Only failures since the last resume count, because earlier ones may have been fixed.
+ * To keep listing sweeps fast, only the newest events are searched for the resume; if
+ * it is older, all failures count. */
 #include "store/query/reader.h"
 
 #include <string.h>
@@ -30,7 +28,7 @@ enum {
     COL_HAS_OBJECTIVE,
 };
 
-/* When the sweep went on last; 0: not lately. */
+/* When the sweep was last resumed; 0: not recently. */
 static int64_t went_on(struct store_reader *reader, uint64_t sweep)
 {
     struct event_scratch scratch = { 0 };
@@ -77,7 +75,7 @@ static void read_tail(struct store_reader *reader, struct stmt *row, struct strb
     }
 }
 
-/* An exit status says nothing beside the program's words; a signal does. */
+/* An exit status adds little to the program's error line; a signal does. */
 static void
 put_reason(json_t *failure, const char *cause, bool exited, const char *words)
 {
@@ -107,7 +105,7 @@ void put_failure(struct store_reader *reader, json_t *sweep, uint64_t run)
     cause = cause != NULL ? cause : "no cause given";
     uint32_t end = col_u32(row, COL_END);
     bool exited = end == END_FAILED && col_i64(row, COL_EXIT_STATUS) > 0;
-    /* It came to its end, but for the objective. */
+    /* It exited normally, but did not report the objective. */
     bool missing = end == END_EXITED && col_i64(row, COL_HAS_OBJECTIVE) == 0;
     AUTO_FREE char *advice =
         output_advice(missing ? json_text(sweep, "metric") : NULL, strbuf_str(&tail));

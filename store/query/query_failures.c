@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* query_failures.c – `failures`: the failed trials of a sweep by their cause, and what
- * those of one cause have in common that trials which got through have not.
+/* query_failures.c – the `failures` query: groups the failed trials of a sweep by
+ * cause, and finds the parameter ranges that distinguish each group from the successful
+ * trials.
  *
  *     {"failed": 12, "through": 68, "causes": [{"cause": "out of memory", "count": 12,
  *      "words": "…", "trials": [3, …], "rule": {"text": "batch >= 128 and depth >= 8",
  *      "trials": 12, "failed": 12, "others": 68, "others_failed": 0}}]}
  *
- * Further runs of trials (`repeats`, `confirm`) have causes of their own, with
- * `repeats`, the first of them as "7.2"; `count` is of runs there, and `failed_runs`
- * their sum.
+ * Repeated runs (`repeats`, `confirm`) have separate causes, with a field `repeats`
+ * that lists the first runs, such as "7.2". There, `count` counts runs, and
+ * `failed_runs` is their sum.
  *
- * Values out of all proportion are a cause too, "diverged". Where very many got
- * through, a rule has a `sample`: so many of them were looked at, and `trials` and
- * `others` follow from it; numbers of failed trials are always counted. Knows logs and
- * columns. Does not know how a rule is found. */
+ * Extreme outliers form the cause "diverged". If very many trials succeeded, a rule has
+ * a `sample`: the number of them that were examined, from which `trials` and `others`
+ * are extrapolated. Failed trials are always counted exactly. */
 #include "store/query/reader.h"
 
 #include <math.h>
@@ -31,7 +31,8 @@
 #include "core/states.h"
 #include "store/query/columns.h"
 
-/* Logs that are read; later trials go by what the agent said of their end. */
+/* Maximum number of logs to read; later trials are grouped by the cause that their
+ * agent reported. */
 #define LOGS_READ_MAX 1000
 /* Of more trials that got through so many are compared with the failed ones. */
 #define THROUGH_ALL 10000
@@ -116,7 +117,7 @@ static struct cause *add_row(struct causes *causes,
     return cause;
 }
 
-/* An end that says all by itself has no use for a program's last words. */
+/* A self-explanatory end does not need the program's last error line. */
 static bool says_all(uint32_t end)
 {
     return end == END_OOM || end == END_TIMEOUT;

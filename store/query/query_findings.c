@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* query_findings.c – `findings`: what qualifies the best trial of a sweep.
- * docs/reference/json.md describes the response.
- *
- * Owns which trials are looked at: at most a few hundred, however long the sweep is.
- * Knows how columns, constraints and repeats become the input of analysis/findings/. */
+/* query_findings.c – the `findings` query: caveats about the best trial of a sweep.
+ * Converts columns, constraints and repeats to the input of analysis/findings/, using
+ * at most a few hundred trials however large the sweep is. */
 #include "store/query/reader.h"
 
 #include <math.h>
@@ -140,7 +138,7 @@ static void rank_trials(struct inquiry *inquiry, const struct columns *columns)
     }
 }
 
-/* The row of the trial on the front that is best in one objective. */
+/* The row of the trial on the Pareto front that is best in one objective. */
 static size_t
 best_in(const struct inquiry *inquiry, const struct columns *columns, size_t objective)
 {

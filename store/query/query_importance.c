@@ -1,18 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* query_importance.c – `importance`: which parameters of a sweep matter; `effects`:
- * what one or two of them do.
+/* query_importance.c – the `importance` and `effects` queries, which pass a sweep's
+ * trials to analysis/. `importance` returns:
  *
  *     {"method": "forest", "metric": "loss", "trials": 140, "counted": 120,
  *      "stopped": 32, "unfinished": 16, "diverged": 4, "rest": 0.01,
  *      "parameters": [{"parameter": "lr", "importance": 0.6, …}, …]}
  *
- * With several objectives and no argument `metric` that is the result for the first
- * one, and `objectives` has such a result for each.
+ * With several objectives and no `metric` argument, this is the result for the first
+ * objective, and `objectives` has one such result for each. `effects` returns:
  *
  *     {"trials": 88, "axes": [{"parameter": "lr", "scale": "log", "values": […]}],
  *      "mean": […], "count": […], "points": {"number": […], "value": […], "x": [[…]]}}
- *
- * Knows how columns become the trials of analysis/. Computes nothing itself. */
+ */
 #include "store/query/reader.h"
 
 #include <math.h>

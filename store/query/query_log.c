@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* query_log.c – `log`: a piece of an attempt's captured output; `logs`: one piece of
- * each of many trials.
+/* query_log.c – the `log` query returns a chunk of an attempt's captured output, and
+ * `logs` one chunk for each of many trials.
  *
- * A piece never ends inside a character, so pieces can be joined. Bytes that are no
- * UTF-8, and NUL, become U+FFFD. Where the middle of the log was cut out, a piece says
- * so in words. Does not know where its bytes lie.
- */
+ * A chunk never ends inside a character, so chunks can be concatenated. Invalid UTF-8
+ * and NUL become U+FFFD. Where the middle of a log was removed, the chunk contains a
+ * note. */
 #include "store/query/reader.h"
 
 #include <string.h>
@@ -141,7 +140,7 @@ static json_t *read_piece(const struct log_ref *log, struct piece piece, bool en
     return answer;
 }
 
-/* One piece of a trial's newest attempt. */
+/* One chunk of a trial's newest attempt. */
 static json_t *piece_of_trial(struct store_reader *reader,
                               const struct ref *trial,
                               int64_t limit,

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* query_metrics.c – `metrics`: the history of one key, or the latest of every key.
+/* query_metrics.c – the `metrics` query: the history of one key, or the latest value of
+ * every key.
  *
- * A trial's history is its newest attempt's points and, where that resumed from a
- * checkpoint, those of earlier ones below its first step; `attempt` asks
- * for one attempt's own, or for "all". Does not know pruners or objectives.
- */
+ * A trial's history is its newest attempt's points and, if that attempt resumed from a
+ * checkpoint, the points of earlier attempts below its first step. `attempt` selects a
+ * single attempt, or "all". */
 #include "store/query/reader.h"
 
 #include <math.h>

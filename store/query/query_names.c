@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* query_names.c – `names`: which params, metrics and tags a set of runs has, so that a
- * table of them can begin with its heading.
+/* query_names.c – the `names` query: the names of the params, metrics and tags of a set
+ * of runs, so that a table can print its header first.
  *
- * All of them take a look at everything that the runs have. Two questions have quick
- * answers: which names `some` runs have, evenly out of all, and which params and
- * metrics are `among` the words of a text. Does not know values. */
+ * The complete list requires reading all data of the runs. Two variants are fast:
+ * `some` reads an even sample of the runs, and `among` checks only the words of a given
+ * string. */
 #include <string.h>
 
 #include "store/query/reader.h"
@@ -92,7 +92,7 @@ static bool is_among(const char *name, const char *text)
     return false;
 }
 
-/* Of the runs, or of any when `run` is 0; each is looked at until one has it. */
+/* Among the runs, or all runs when `run` is 0; stops at the first that has it. */
 static bool has_param(struct store_reader *reader, int64_t key, uint64_t run)
 {
     struct stmt *row =

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* query_order.c – long tables that are looked at in pieces: `order` gives the numbers
- * of all trials that fit a filter, in an order, with what stands in the first `limit`
- * of them, and `rows` what stands in some. With `best` those come first that the
- * sweep's objectives and constraints judge best. Knows what a row of a table has beside
- * the trial itself. Does not know how runs are found. */
+/* query_order.c – queries for paging through long tables. `order` returns the sorted
+ * numbers of all trials that match a filter, with the rows of the first `limit`; `rows`
+ * returns the rows of given trials. With `best`, trials are sorted by the sweep's
+ * objectives and constraints. */
 #include <string.h>
 
 #include "base/mem.h"
@@ -139,7 +138,7 @@ json_t *query_rows(struct store_reader *reader, struct json_reader *args)
     return rows;
 }
 
-/* What the columns in memory do not tell. */
+/* Handles what the cached columns cannot answer. */
 static void
 order_in_store(struct store_reader *reader, struct search *search, json_t *numbers)
 {
@@ -152,7 +151,7 @@ order_in_store(struct store_reader *reader, struct search *search, json_t *numbe
     put_numbers(reader, search->parent, &page, numbers);
 }
 
-/* Of one objective without constraints its values say who is best. */
+/* With one objective and no constraints, the values determine the order. */
 static void order_by_value(struct store_reader *reader, struct search *search)
 {
     struct stmt *row = stmt_of(&reader->db, SQL_SWEEP_OBJECTIVE, search->parent);

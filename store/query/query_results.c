@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* query_results.c – `results`, and the best trials by several objectives and
- * constraints. Knows their JSON. Does not know how trials are judged. */
+/* query_results.c – the `results` query, and the best trials of a sweep with several
+ * objectives or constraints. */
 #include "store/query/query_results.h"
 
 #include <math.h>
@@ -31,7 +31,7 @@ void put_results(struct store_reader *reader, json_t *trial, uint64_t run)
     }
 }
 
-/* Of more trials than this some are left out, none of the front. */
+/* Larger sweeps are sampled, but the Pareto front is always complete. */
 #define RESULTS_SHOWN_MAX 5000u
 
 json_t *query_results(struct store_reader *reader, struct json_reader *args)

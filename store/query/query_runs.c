@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* query_runs.c – `runs`: sweeps, trials and clients' runs alike, as MLflow sees them.
- * Knows the JSON shape of a run. Does not know what its state means for a sweep.
+/* query_runs.c – the `runs` query: sweeps, trials and client runs, all as MLflow runs.
  */
 #include "store/query/reader.h"
 
@@ -51,8 +50,8 @@ void push_runs(struct store_reader *reader, struct stmt *row, json_t *array)
     }
 }
 
-/* What a run that is shown without its children tells of them: `children`, how many,
- * and the `best` value of a sweep. */
+/* Summarizes the children of a run that is shown without them: their number in
+ * `children`, and the `best` value of a sweep. */
 static void put_folded(struct store_reader *reader, json_t *run, uint64_t key)
 {
     int64_t children = stmt_i64(stmt_of(&reader->db, SQL_CHILDREN_COUNT, key), 0);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* query_search.c – `search` and `search_trials`: arguments in, a page of JSON out.
- * Knows the defaults of each. Does not know how runs are found. */
+/* query_search.c – the `search` and `search_trials` queries: parses their arguments,
+ * applies defaults and returns a page of JSON. */
 #include "store/query/reader.h"
 #include "store/track/search.h"
 

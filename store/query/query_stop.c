@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* query_stop.c – what early stopping did to a sweep: its rungs, and what it saved.
- * Owns the estimate. Knows the events of rules and the last steps of trials. Does not
- * know rules. */
+/* query_stop.c – statistics of a sweep's early stopping: its rungs, and an estimate of
+ * the savings from the pruner's events and the last steps of trials. */
 #include "store/query/reader.h"
 
 #include <stdlib.h>
@@ -43,7 +42,7 @@ static size_t count_entry(struct rung_counts *counts, int64_t rung, int64_t step
     return i;
 }
 
-/* Trials told to stop, in order; with it one can be asked about after the other. */
+/* The trials that were stopped, in order, for sequential lookups. */
 struct stops {
     struct stmt *row;
     bool at_one;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* query_sweeps.c – `ls`, `summary`, `progress`, `show`, `revisions` and `resolve`.
- * Knows the JSON shape of a sweep. Counts of trials are one pass over the sweep's runs.
- */
+/* query_sweeps.c – the `ls`, `summary`, `progress`, `show`, `revisions` and `resolve`
+ * queries. Counting trials takes one pass over the sweep's runs. */
 #include "core/spec/results.h"
 #include "store/query/cache.h"
 #include "store/query/query_results.h"
@@ -69,7 +68,7 @@ struct objective sweep_objective(struct store_reader *reader, uint64_t run)
     return objective;
 }
 
-/* What is told of all trials together. */
+/* Totals over all trials. */
 struct counts {
     int64_t states[TRIAL_STATE_NR];
     double finished, pruned;             /* the best of each; NaN: none */
@@ -151,8 +150,8 @@ static void put_best(json_t *sweep, struct stmt *row, const struct counts *count
     }
 }
 
-/* Of a sweep with several objectives or constraints: these, the first objective's best
- * value, and how many trials are on the front. */
+/* For a sweep with several objectives or constraints: their definitions, the first
+ * objective's best value, and the size of the Pareto front. */
 static bool put_ranking(struct store_reader *reader, json_t *sweep, uint64_t run)
 {
     AUTO_RANKING struct ranking own = { .spec = NULL };
@@ -228,8 +227,8 @@ static void put_counts(struct store_reader *reader, json_t *sweep, struct stmt *
     }
 }
 
-/* What its state alone does not tell: whether a person paused it, whether anybody is
- * there to run it. */
+/* Adds what the state alone does not show: whether a user paused it, and whether
+ * anything is there to run it. */
 static void put_status(struct store_reader *reader, json_t *sweep, struct stmt *row)
 {
     uint32_t state = col_u32(row, COL_STATE);

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* query_timeline.c – `timeline`: when the agents of a sweep worked on it.
+/* query_timeline.c – the `timeline` query: when agents worked on a sweep.
  *
- *     {"from_time": …, "to_time": …, "agents": [{"agent": "node7", "attempts": 40,
- * "busy": [1.5, …], "ended": [3, …], "failed": [0, …]}], "attempts": [{"trial": 3,
- * "attempt": 1, "agent": "node7", "start_time": …, "end_time": …, "end": "exited"}, …]}
+ *     {"from_time": …, "to_time": …,
+ *      "agents": [{"agent": "node7", "attempts": 40, "busy": [1.5, …],
+ *                  "ended": [3, …], "failed": [0, …]}],
+ *      "attempts": [{"trial": 3, "attempt": 1, "agent": "node7", "start_time": …,
+ *                    "end_time": …, "end": "exited"}, …]}
  *
- * `busy` is how many attempts ran on average in each of `buckets` equal parts of the
- * time, `ended` and `failed` how many ended and failed there. `attempts` is left out
- * when there are many. */
+ * The time is divided into `buckets` equal intervals. `busy` is the mean number of
+ * running attempts in each, and `ended` and `failed` count attempts. `attempts` is
+ * omitted when there are many. */
 #include "store/query/reader.h"
 
 #include "base/mem.h"

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* query_trials.c – `trials`, `best`, and one trial as `show` gives it.
- * Knows the JSON shape of a trial. Rows are streamed once; params are one look-up a
- * trial.
- */
+/* query_trials.c – the `trials` and `best` queries, and `show` of a trial. Rows are
+ * streamed once, with one lookup of params per trial. */
 #include "analysis/findings/noise.h"
 #include "core/spec/results.h"
 #include "store/query/cache.h"
@@ -275,7 +273,7 @@ static void measure(struct store_reader *reader, uint64_t sweep, json_t *trials)
 
 /* What is asked for of a sweep's best trials. */
 struct best_ask {
-    int64_t count; /* 0: not a list, but of several objectives the front */
+    int64_t count; /* 0: a single trial, or the Pareto front with several objectives */
     bool metrics;
     bool expected; /* where results are noisy, by what is expected, not by value */
     const char *prefer;

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* reader.c – opening a home for reading, and dispatching queries.
- *
- * Owns the read-only connection, the table of verbs, and the snapshot: each query sees
- * one state of the store. Does not know what a verb answers.
- */
+/* reader.c – opens a home read-only and dispatches queries. Each query runs in one
+ * snapshot of the store. */
 #include "store/query/reader.h"
 
 #include <string.h>
@@ -72,7 +69,7 @@ static enum err_code open_reader(struct store_reader *reader,
     return db_end(db, err);
 }
 
-/* Whoever opens a home for writing moves its schema up to ours. */
+/* Opening a home for writing migrates its schema to the current version. */
 static enum err_code bring_up_to_date(const char *home, struct err *err)
 {
     struct store *store = NULL;
@@ -153,7 +150,7 @@ bool store_reader_is_outdated(const struct store_reader *reader)
 
 enum err_code reader_begin(struct store_reader *reader, struct err *err)
 {
-    ASSERT(db_ok(&reader->db)); /* somebody did not ask for the last failure */
+    ASSERT(db_ok(&reader->db)); /* a caller did not fetch the last error */
     return stmt_run(stmt_use(&reader->db, SQL_READ_BEGIN), err);
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* reader.h – what the files that answer queries share. Not for other folders. */
+/* reader.h – declarations shared by the query files. Private to store/query/. */
 #ifndef STORE_QUERY_READER_H
 #define STORE_QUERY_READER_H
 
@@ -19,10 +19,10 @@ struct store_reader {
     char *home;
     char *logs_dir; /* HOME/logs */
     struct source source;
-    const struct store_text *to; /* gets long answers row by row; NULL: nobody wants
-                                    text */
-    bool spilled;                /* some rows are there already */
-    struct cache *cache;         /* NULL: the reader lives for one question */
+    const struct store_text
+        *to;      /* receives long responses row by row; NULL: no text is wanted */
+    bool spilled; /* some rows are there already */
+    struct cache *cache; /* NULL: the reader serves a single query */
 };
 
 /* Between these two the reader sees one state of the store. The end gives the first
@@ -128,7 +128,7 @@ char *did_you_mean(const char *text, const char *const *names, size_t len);
 /* The same for the names that a statement gives; `none` when it gives none. */
 char *nearest_name(struct stmt *row, const char *text, const char *none);
 
-/* ---- pieces of answers ---- */
+/* ---- parts of responses ---- */
 
 /* Members that are left out when the column is NULL. */
 void put_col_text(json_t *object, const char *name, struct stmt *row, int column);
@@ -172,7 +172,8 @@ void log_put_end(struct store_reader *reader,
                  uint64_t run,
                  uint32_t attempt,
                  struct strbuf *out);
-/* Of a log's end: a long line, or what stands behind the reason. */
+/* Bytes read from a log's end: enough for a long line, or for the output after the
+ * error. */
 #define LOG_WORDS_BYTES ((size_t)16 * 1024)
 
 /* Ids between which all events of a run lie. */
@@ -183,8 +184,8 @@ struct event_range event_range_of(struct db *db, uint64_t run);
 /* Id of the first event that is not earlier, as far as times are in order. */
 int64_t event_first_since(struct db *db, int64_t time_ms);
 
-/* An event as `history` gives it; `row` is of a statement with SQL_EVENT_COLUMNS and
- * the agent's name and host behind them. New reference. */
+/* An event as `history` returns it; `row` has SQL_EVENT_COLUMNS followed by the agent's
+ * name and host. New reference. */
 json_t *history_event(struct stmt *row, const struct record *record) MUST_USE;
 
 /* Append the trials of a statement with SQL_TRIAL_COLUMNS, the runs of one with

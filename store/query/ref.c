@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ref.c – what people call things: ids, prefixes, names, `last`, SWEEP/NUMBER.
+/* ref.c – resolves references to runs: ids, id prefixes, names, `last` and
+ * SWEEP/NUMBER.
  *
- * A trial's id is derived from its sweep's, so trials need no index: a whole id is
- * asked of each sweep whether it is one of its trials, and for the beginning of an id
- * those of all trials are derived again (a tenth of a second for a million). Knows
- * what may stand for a run (docs/commands.md). Does not know how anything is shown.
- */
+ * A trial's id is derived from its sweep's, so trials need no index. A full id is
+ * tested against each sweep; for a prefix, the ids of all trials are derived again (0.1
+ * s for a million). */
 #include "store/query/reader.h"
 
 #include <string.h>

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* siblings.c – what there is to know of a sweep when one of its trials is asked about:
- * how many trials are in which state, and which is the best.
- * One pass over the sweep's runs. Does not know events.
- */
+/* siblings.c – summarizes the sweep of a trial in one pass over its runs: the number of
+ * trials in each state, and the best trial. */
 #include "store/store.h"
 
 #include <math.h>
@@ -108,7 +106,7 @@ find_trial(struct store_reader *reader, const struct ref *sweep, const uint32_t 
     return run;
 }
 
-/* Where several results judge a trial, its value alone says nothing. */
+/* With several objectives or constraints, the value alone does not rank a trial. */
 static void judge(struct store_reader *reader, struct siblings *out)
 {
     AUTO_RANKING struct ranking ranking;

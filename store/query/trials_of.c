@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* trials_of.c – the quicker of two ways through all trials of a sweep.
+/* trials_of.c – chooses the faster of two ways to iterate over the trials of a sweep.
  *
- * The index of children finds the trials among any runs, but each of them costs a
- * look-up of its own. Trials mostly stand beside each other, because keys of runs
- * ascend with time: then passing all runs from the first to the last is two to three
- * times as fast. Does not know what is asked of them. */
+ * The index of children works for any layout, but costs one lookup per trial. Run keys
+ * ascend with time, so a sweep's trials are usually adjacent; scanning from the first
+ * to the last is then two to three times as fast. */
 #include "store/query/reader.h"
 #include "store/track/search.h"
 

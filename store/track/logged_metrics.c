@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* logged_metrics.c – what runs measured of logged models: points with a `model_id`, and
- * the dataset they were measured on. They are points of their run all the same
- * (track_data.c); here is what belongs to the model. Does not know how models are
- * searched. */
+/* logged_metrics.c – the metrics of logged models: points with a `model_id`, and the
+ * dataset they were measured on. track_data.c also stores them as points of their run.
+ */
 #include <string.h>
 
 #include "base/mem.h"

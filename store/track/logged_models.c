@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* logged_models.c – models that clients of MLflow 3 log: named by m- and 32 digits,
- * with parameters, tags and files of their own.
- *
- * Knows that their files stand among those of runs. Does not know the registry, whose
- * versions may name them as their source. */
+/* logged_models.c – the logged models of MLflow 3. Each has an id (m- and 32 digits),
+ * parameters, tags and files, which are stored with the artifacts of runs. */
 #include <string.h>
 
 #include "base/mem.h"
@@ -185,7 +182,7 @@ static void put_all_data(struct track *t, uint64_t key)
     put_data(t, key, DATA_TAG, "tags");
 }
 
-/* Names may stand in paths of clients. */
+/* Clients may use names in paths. */
 static void check_name(struct track *t, const char *name)
 {
     if (name != NULL && strpbrk(name, "/:.%\"'") != NULL) {
@@ -256,7 +253,7 @@ static bool model_id_is_valid(const char *id)
     return strncmp(id, "m-", 2) == 0 && run_id_is_valid(id + 2);
 }
 
-/* One that another store had; it may be said again, with more. */
+/* Imports a model from another store; may be repeated with more data. */
 static void import(struct track *t)
 {
     const char *id = track_text(t, "model_id");

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ranking.c – trials in the order of all their results.
- * Owns the order and the front. Knows that a trial that was stopped early counts only
- * where it keeps the best of its values, or where none has finished. Does not know how
- * trials are shown. */
+/* ranking.c – sorts trials by all of their results, and finds the Pareto front. A
+ * pruned trial counts only if the objective is the best of its values, or if no trial
+ * has finished. */
 #include "store/track/ranking.h"
 
 #include <math.h>
@@ -162,7 +161,7 @@ static bool is_beaten(const struct ranked_trial *a, const struct ranked_trial *b
     return better;
 }
 
-/* Brings the front before all others; both keep their order. */
+/* Moves the Pareto front before the other trials; both keep their order. */
 static void find_pareto(struct ranking *ranking)
 {
     VEC(struct ranked_trial) rest = { 0 };

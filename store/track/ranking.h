@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ranking.h – the trials of a sweep with several objectives or with constraints, in the
- * order in which these judge them: core/spec/results.h. */
+/* ranking.h – ranks the trials of a sweep with several objectives or constraints, in
+ * the order that core/spec/results.h defines. */
 #ifndef STORE_TRACK_RANKING_H
 #define STORE_TRACK_RANKING_H
 

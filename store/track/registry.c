@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* registry.c – what all endpoints of the model registry share: names of stages, finding
- * models and versions, their JSON, and the record of who changed what. */
+/* registry.c – helpers for all endpoints of the model registry: stage names, lookup of
+ * models and versions, their JSON, and the audit log. */
 #include <string.h>
 #include <strings.h>
 
@@ -129,7 +129,7 @@ void registry_drop(struct track *t, int64_t model, int64_t version)
     stmt_do(registry_stmt(t->db, SQL_MODEL_DELETE_REQUESTS, model, version));
 }
 
-/* Whoever waits for news of that run's models can be told. */
+/* Lets clients that wait for that run's models be notified. */
 static void note_run(struct track *t, const char *name, int64_t version)
 {
     struct stmt *row = stmt_use(t->db, SQL_VERSION_RUN);

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* registry_best.c – the best trial's model becomes a version, with its lineage.
+/* registry_best.c – registers the best trial's model as a version, with its lineage.
  *
- * Asked for by the engine when a sweep ends, and again when a restart does not know
- * what came of it: whoever asks twice gets the same version. Does not know which trial
- * is the best. */
+ * The engine requests this when a sweep finishes, and again after a restart if the
+ * outcome was not recorded. A repeated request returns the same version. */
 #include <string.h>
 
 #include "base/mem.h"
@@ -101,7 +100,7 @@ put_tag(json_t *tags, const char *family, const char *key, const char *value)
     json_push(tags, tag);
 }
 
-/* What is measured of every trial says nothing of this one. */
+/* Metrics that are measured for every trial do not describe this model. */
 static bool is_own(const char *metric)
 {
     return strncmp(metric, SYSTEM_METRICS, strlen(SYSTEM_METRICS)) != 0;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* registry_import.c – registered models and versions that another registry had, with
- * their numbers, stages and times. All may be said again. Knows that a version is the
- * same when it was made in the same moment. Does not know aliases: those are set as
- * clients set them. */
+/* registry_import.c – imports registered models and versions from another registry,
+ * with their numbers, stages and times. Requests are idempotent: two versions are the
+ * same if their creation times are equal. Aliases are set through the ordinary
+ * endpoint. */
 #include "store/track/track.h"
 
 static struct registry_model insert_model(struct track *t)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* registry_models.c – registered models: making, describing, renaming, tagging,
- * aliases, deleting, and what was changed. Every change is noted with who asked for it.
- */
+/* registry_models.c – the endpoints for registered models: create, update, rename, tag,
+ * alias, delete, and list changes. Every change is logged with its user. */
 #include <string.h>
 
 #include "base/mem.h"

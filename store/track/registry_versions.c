@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* registry_versions.c – versions of registered models: making, stages, requests for
- * another stage, tags, deleting.
+/* registry_versions.c – the endpoints for model versions: create, change stage, request
+ * a stage, tag and delete.
  *
- * A version's number is never used twice. A request for a stage is open until somebody
- * approves or rejects it; what became of it stands in the registry's events. */
+ * A version number is never reused. A stage request stays open until it is approved or
+ * rejected; the outcome is in the registry's events. */
 #include "base/mem.h"
 #include "store/track/track.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* track_artifacts.c – the list of a run's files, as clients read and change it.
- * Knows MLflow's form of it. Does not know where bytes are, or how they come there. */
+/* track_artifacts.c – the endpoints that list and change the artifact entries of a run,
+ * in MLflow's format. File contents are handled elsewhere. */
 #include <string.h>
 
 #include "base/mem.h"
@@ -24,8 +24,8 @@ static char *path_of(const struct track *t, const char *name)
     return mem_strndup(path.ptr, path.len);
 }
 
-/* Whose files are meant: a run's, those of a logged model, which is no run but has a
- * number like one, or nobody's. */
+/* The owner of the files: a run, a logged model (which has a key like a run), or
+ * none. */
 static struct track_run holder_of(struct track *t, bool active)
 {
     const char *id = json_text(t->request, "run_id");
@@ -119,8 +119,8 @@ static char *file_of(struct track *t)
     return path;
 }
 
-/* Answers with the hash of its bytes, and behind a blank how many these are if that is
- * asked, too. */
+/* Responds with the hash of its content, followed by a space and the size if
+ * requested. */
 static void find(struct track *t)
 {
     AUTO_FREE char *path = file_of(t);

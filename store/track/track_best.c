@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* track_best.c – the best trial of a sweep as tags `winnow.best.*` of the sweep's run,
- * for people who look with other tools than ours. They are made when a run is read:
- * stored ones would have to follow every result.
- *
- * Knows which trial is the best, as store/query/query_trials.c does. Does not know how
- * runs are rendered. */
+/* track_best.c – exposes a sweep's best trial as the tags `winnow.best.*` of the
+ * sweep's run, for other MLflow tools. The tags are computed when the run is read,
+ * because stored ones would need an update for every result. The choice must agree with
+ * store/query/query_trials.c. */
 #include "store/track/track.h"
 
 #include "base/mem.h"

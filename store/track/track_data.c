@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* track_data.c – metrics, parameters and tags that clients log, one by one or in
- * batches. Owns that parameters are written once. */
+/* track_data.c – the endpoints that log metrics, parameters and tags, singly or in
+ * batches. A parameter can be written only once. */
 #include "store/track/track.h"
 
 #include <string.h>

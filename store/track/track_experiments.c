@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* track_experiments.c – experiments: making, renaming, tagging, deleting, looking up.
- * Knows that names stay taken while an experiment is deleted, and that deleting one
- * takes its runs along. Does not know runs otherwise. */
+/* track_experiments.c – the endpoints for experiments: create, rename, tag, delete and
+ * get. A deleted experiment keeps its name reserved, and deleting it also deletes its
+ * runs. */
 #include "store/track/track.h"
 
 #include "base/num.h"

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* track_import.c – experiments and runs that another store had, with their ids and
- * times. Everything may be said again: what is there already stays as it is or takes
- * the new value, so that an import that was cut off is done by doing it again.
+/* track_import.c – imports experiments and runs from another store, with their ids and
+ * times. Requests are idempotent: existing data stays or takes the new value, so an
+ * interrupted import can simply be repeated.
  *
- * Knows that a run is whole when its end was said, and that sweeps and trials are no
- * runs of another store, whatever their id. Does not know where it all comes from. */
+ * An imported run is complete once its end has been written. Sweeps and trials are
+ * never overwritten, even if an id matches. */
 #include "store/track/track.h"
 
 #include <math.h>
@@ -83,7 +83,7 @@ static void insert_run(struct track *t, int64_t experiment)
     bind_i64(stmt, start_ms != 0 ? start_ms : t->op->time_ms);
     bind_i64(stmt, start_ms);
     stmt_do(stmt);
-    put_end(t, t->op->run_key, STATUS_SCHEDULED, 0); /* until its end was said */
+    put_end(t, t->op->run_key, STATUS_SCHEDULED, 0); /* until its end is imported */
     if (uri != NULL) {
         stmt = stmt_of(t->db, SQL_RUN_FILES, t->op->run_key);
         bind_text(stmt, uri);

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* track_runs.c – runs made by clients, and what clients may do to sweeps and trials.
+/* track_runs.c – the endpoints for runs that clients create, and the changes that
+ * clients may make to sweeps and trials.
  *
- * Nesting is a column here and the tag mlflow.parentRunId outside; deleting a run takes
- * what is below it along, and restoring it brings just that back. What state a sweep or
- * trial is in is the engine's to say: clients that end their run do not end a trial. */
+ * Nesting is stored as a column and exposed as the tag mlflow.parentRunId. Deleting a
+ * run also deletes its descendants, and restoring it restores exactly those. Only the
+ * engine sets the state of a sweep or trial: a client that ends its run does not end
+ * the trial. */
 #include "store/track/track.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* verify.c – see verify.h. Knows where a home keeps files, and when a missing one is no
- * damage: the store names a file before its bytes arrive, and does not record their
- * arrival. Does not know how a bucket is read. */
+/* verify.c – checks the files of a home against its store. A missing file is not always
+ * damage: the store lists a file before its content arrives, and does not record the
+ * arrival. */
 #include "store/verify/verify.h"
 
 #include <errno.h>
@@ -223,7 +223,7 @@ static enum file_state explain_missing(const struct verifier *verifier,
                : FILE_MISSING;
 }
 
-/* A copy is judged by what it holds, as `winnow doctor` will judge it later. */
+/* A copy is checked on its own contents, as `winnow doctor` will check it later. */
 static enum file_state check_file(struct verifier *verifier, const struct file *file)
 {
     enum file_state state = check_places(verifier, file);

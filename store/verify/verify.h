@@ -21,7 +21,7 @@ struct verification {
     struct strbuf warnings; /* files that may be missing for a harmless reason */
     uint64_t files, bytes;  /* that were found intact */
     uint64_t pending;       /* files that have not arrived yet */
-    uint64_t unchecked;     /* files in the bucket that were not looked at */
+    uint64_t unchecked;     /* files in the bucket that were not checked */
 };
 
 void verification_init(struct verification *result);

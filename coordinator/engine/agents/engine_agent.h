@@ -18,8 +18,8 @@ void engine_on_bye(struct engine *engine,
                    const struct event *event,
                    struct effects *effects);
 void engine_on_peer_lost(struct engine *engine, uint64_t peer);
-/* The agent behind a connection, its lease renewed; NULL after asking it to say hello.
- */
+/* The agent of a connection, with its lease renewed; NULL after requesting a hello from
+ * it. */
 struct agent *
 engine_heard(struct engine *engine, const struct event *event, struct effects *effects);
 /* The same for EV_REPORT and EV_LOG, which the collector may send too: then *agent_out

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* engine_drain.c – a user empties an agent, for example before its machine is serviced.
- * Owns which agent is meant, and the record. Does not know what follows: a drained
- * agent counts as one that is leaving (placement.c), and what waits there for a slot is
- * called back (engine_aside.c).
+/* engine_drain.c – handles `winnow drain`, which empties an agent, for example before
+ * maintenance. A drained agent is scheduled like one that is shutting down
+ * (placement.c), and attempts that wait there for a slot are recalled (quarantine.c).
  *
- * It stays drained whatever is restarted, until the user takes it back: the machine may
- * be started several times before it is in order. */
+ * An agent stays drained across restarts until the user undoes it, because the machine
+ * may be rebooted several times before it is repaired. */
 #include "coordinator/engine/agents/engine_drain.h"
 
 #include <string.h>
@@ -121,7 +120,8 @@ void engine_on_drain(struct engine *engine,
         return;
     }
     if (agent->drained == drain->undo) {
-        /* The newest record of an agent that is aside says why it is. */
+        /* The newest record of a quarantined agent must keep the cause of the
+         * quarantine. */
         const char *cause = agent->quarantined ? agent->quarantine_cause : drain->cause;
         struct record record = { .kind = REC_AGENT_STATE,
                                  .cause = cause,

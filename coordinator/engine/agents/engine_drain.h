@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* engine_drain.h – agents that a user empties. */
+/* engine_drain.h – draining an agent at the user's request. */
 #ifndef COORDINATOR_ENGINE_AGENTS_ENGINE_DRAIN_H
 #define COORDINATOR_ENGINE_AGENTS_ENGINE_DRAIN_H
 

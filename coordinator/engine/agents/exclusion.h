@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* exclusion.h – agents that rest from a sweep. */
+/* exclusion.h – agents that are temporarily excluded from one sweep. */
 #ifndef COORDINATOR_ENGINE_AGENTS_EXCLUSION_H
 #define COORDINATOR_ENGINE_AGENTS_EXCLUSION_H
 

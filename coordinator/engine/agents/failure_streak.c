@@ -2,7 +2,7 @@
 /* failure_streak.c – what the attempts of each agent came to lately.
  * Owns an agent's strikes: its newest attempts, as long as all of them failed; and
  * whose trial of a sweep ended well last. Called by apply.c, so it follows from the
- * records. Does not decide what comes of it (engine_aside.c).
+ * records. Does not decide what comes of it (quarantine.c).
  *
  * A strike is an attempt that failed, ran out of memory, could not start, or ended with
  * status 0 and no objective. One that ended well wipes them out. Lost, cancelled,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* failure_streak.h – agents on which attempts fail. */
+/* failure_streak.h – tracks the consecutive failed attempts of each agent. */
 #ifndef COORDINATOR_ENGINE_AGENTS_FAILURE_STREAK_H
 #define COORDINATOR_ENGINE_AGENTS_FAILURE_STREAK_H
 
@@ -22,12 +22,12 @@ void agent_set_quarantined(struct engine *engine,
                            const char *cause,
                            struct wall time);
 void agent_set_drained(struct engine *engine, struct agent *agent, bool drained);
-/* So many failures in a row set it aside: fewer for one that never did anything well.
- */
+/* The number of consecutive failures that quarantines the agent; lower if it has never
+ * succeeded. */
 size_t agent_failure_limit(const struct agent *agent);
-/* It has as many strikes, or is aside. */
+/* True if it has reached that number, or is quarantined. */
 bool agent_at_failure_limit(const struct agent *agent);
-/* It is looked at in each step. */
+/* True if every step must check it. */
 bool agent_is_watched(const struct agent *agent);
 /* Sets probe_at from quarantine_ms; again after a restart. */
 void agent_rest(const struct engine *engine, struct agent *agent);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* quarantine.c – agents on which everything fails, while it works elsewhere.
  * Owns the decision to set an agent aside and to release it, and gives back what was
- * spoiled there. Knows strikes (strikes.c) and who else could do the work. Does not
- * know why programs fail.
+ * spoiled there. Knows strikes (failure_streak.c) and who else could do the work. Does
+ * not know why programs fail.
  *
  *              QUARANTINE_FAILURES failed in a row, of QUARANTINE_TRIALS trials or
  * more, while another agent did well in the same sweep, or works on it and nothing

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* quarantine.h – agents that are set aside. */
+/* quarantine.h – quarantines agents on which every attempt fails. */
 #ifndef COORDINATOR_ENGINE_AGENTS_QUARANTINE_H
 #define COORDINATOR_ENGINE_AGENTS_QUARANTINE_H
 
 #include "coordinator/engine/engine_state.h"
 
-/* Sets agents aside, releases them, gives back what failed there. Idempotent. */
+/* Quarantines and releases agents, and requeues the trials that failed on them.
+ * Idempotent. */
 void engine_watch_agents(struct engine *engine, struct effects *effects);
 /* Some other agent, connected or within its lease, may run attempts of the sweep. */
 bool others_can(const struct engine *engine,
@@ -21,7 +22,8 @@ void engine_recall_waiting(struct engine *engine,
 bool others_work(const struct engine *engine,
                  const struct agent *agent,
                  const struct sweep *sweep);
-/* The agent is aside, or could not prepare the sweep, and gets no attempt of it now. */
+/* True if the agent gets no attempt of the sweep now, because it is quarantined or
+ * could not prepare the sweep. */
 bool agent_rests(const struct engine *engine,
                  const struct agent *agent,
                  const struct sweep *sweep);

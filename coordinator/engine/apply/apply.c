@@ -140,7 +140,7 @@ double trial_missed(const struct trial *trial)
     double results[RESULTS_MAX];
     bool judged = trial->more == NULL && results_len(trial->sweep->gathers->spec) > 1;
     if (trial->sweep->spec->constraints_len == 0 || judged) {
-        return 0.0; /* judged: it only stands for the best one, see engine_look.c */
+        return 0.0; /* judged: it only stands for the best one, see engine_status.c */
     }
     trial_results(trial, results);
     return results_missed(trial->sweep->spec, results);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* apply.h – changing state by records. */
+/* apply.h – applies records to the engine's state. */
 #ifndef COORDINATOR_ENGINE_APPLY_APPLY_H
 #define COORDINATOR_ENGINE_APPLY_APPLY_H
 
@@ -27,9 +27,9 @@ uint32_t sweep_done(const struct sweep *sweep);
 void trial_results(const struct trial *trial, double *out);
 /* By how much it misses constraints, see results_missed. */
 double trial_missed(const struct trial *trial);
-/* a stands before b when trials are listed by their results, see results_before. */
+/* True if a ranks before b by their results; see results_before. */
 bool trial_is_before(const struct trial *a, const struct trial *b);
-/* The newest file may judge values otherwise than the one before. */
+/* The newest revision may rank values differently from the previous one. */
 void sweep_rank_again(struct sweep *sweep);
 
 /* The attempt reported a point of the i-th result that is gathered. */
@@ -45,9 +45,9 @@ bool attempt_told(const struct attempt *attempt,
 void points_take(struct trial *trial,
                  struct attempt *attempt,
                  const struct record *record);
-/* The live attempt's entries that were recorded when the record was made: what is
- * numbered above came later, perhaps after it was given up. Earlier versions did not
- * say it of lost attempts; then all of them. */
+/* The number of the live attempt's entries that were stored when the record was made.
+ * Higher numbers arrived later, perhaps after the attempt was lost. Earlier versions
+ * did not record it for lost attempts; then all entries count. */
 uint64_t entries_in_time(const struct attempt *attempt, const struct record *record);
 
 /* ---- backoff.c: retry causes, back-off ---- */
@@ -56,7 +56,7 @@ uint64_t entries_in_time(const struct attempt *attempt, const struct record *rec
 enum retry_cause retry_cause_of(enum attempt_end end);
 /* The trial is tried again after an attempt that ended so on this agent and counted. */
 void past_count(struct trial *trial, const struct agent *agent, enum retry_cause cause);
-/* What the agent's failures cost the trial is given back. */
+/* Refunds the retries that the agent's failures cost the trial. */
 void past_forgive(struct trial *trial, const struct agent *agent);
 /* Takes back one past_count, if there was one. */
 void past_uncount(struct trial *trial,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* apply_runs.c – what records do to the further runs of a trial.
- * Part of apply.c, which alone calls it. Does not decide. */
+/* apply_runs.c – applies the records of a trial's repeated runs. Called only by
+ * apply.c. */
 #include "coordinator/engine/trials/repeats.h"
 
 #include <string.h>
@@ -9,7 +9,7 @@
 #include "coordinator/engine/apply/apply_internal.h"
 #include "coordinator/engine/trials/retention.h"
 
-/* What its own run came to. */
+/* The outcome of its own run. */
 static void keep_first(struct runs *runs, const struct trial *trial)
 {
     size_t more = results_len(trial->sweep->gathers->spec) - 1;

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* engine_confirm.c – `winnow confirm`: the best trials run again, also of a sweep that
- * is over.
- * Owns which they are, unless the user says it, and the answer. Knows further runs from
- * runs.h. Does not know what they tell: who asks finds their values in the store. */
+/* engine_confirm.c – handles `winnow confirm`, which repeats the best trials, also in a
+ * finished sweep. Selects the trials unless the user lists them, and queues their runs
+ * (repeats.h). The caller reads the results from the store. */
 #include "coordinator/engine/trials/repeats.h"
 
 #include <math.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* engine_points.h – points and results that users give. */
+/* engine_points.h – enqueues points and imports results that users supply. */
 #ifndef COORDINATOR_ENGINE_COMMANDS_ENGINE_POINTS_H
 #define COORDINATOR_ENGINE_COMMANDS_ENGINE_POINTS_H
 

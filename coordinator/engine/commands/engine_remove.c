@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* engine_remove.c – sweeps that are removed for good.
- * Owns which may be, and what points at them. Knows that nothing runs in them any more.
- * Does not know what the store has of them.
+/* engine_remove.c – removes a sweep from the engine permanently, with all references to
+ * it, once nothing is running in it.
  *
- * No record says it: the sweep's own records go, so a restart never hears of it. Its
- * key is not given again; agents may still name it.
- */
+ * There is no record of a removal: the sweep's own records are deleted, so a restart
+ * does not see the sweep. Its key is never reused, because agents may still refer to
+ * it. */
 #include "coordinator/engine/agents/failure_streak.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/schedule/active_sweeps.h"

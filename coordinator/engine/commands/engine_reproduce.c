@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* engine_reproduce.c – a trial once more, as a sweep of its own.
- * Owns which file and package the trial had. Knows how sweeps are submitted. Does not
- * know what becomes of the new one, nor how the two are compared. */
+/* engine_reproduce.c – submits a new sweep with the parameters, sweep file and package
+ * of an earlier trial. */
 #include "coordinator/engine/commands/engine_reproduce.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* engine_reproduce.h – a trial once more, as a sweep of its own. */
+/* engine_reproduce.h – reruns a trial as a new sweep. */
 #ifndef COORDINATOR_ENGINE_COMMANDS_ENGINE_REPRODUCE_H
 #define COORDINATOR_ENGINE_COMMANDS_ENGINE_REPRODUCE_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* engine_retry.h – trials that the user asks for again. */
+/* engine_retry.h – retries trials at the user's request. */
 #ifndef COORDINATOR_ENGINE_COMMANDS_ENGINE_RETRY_H
 #define COORDINATOR_ENGINE_COMMANDS_ENGINE_RETRY_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* engine_status.c – what people see of the engine's present beside single sweeps:
- * agents with their load, counts for monitoring, and one trial without the others. */
+/* engine_status.c – read-only views of the engine: agents and their load, counts for
+ * monitoring, and single trials. */
 #include "coordinator/engine/trials/engine_promote.h"
 
 #include <string.h>

@@ -89,7 +89,7 @@ struct explain_agent {
     uint32_t of_sweep; /* slots that this sweep holds there */
     bool leaving;
     bool drained;                 /* a user said that it gets nothing new */
-    bool quarantined;             /* everything failed there, see engine_aside.c … */
+    bool quarantined;             /* everything failed there, see quarantine.c … */
     const char *quarantine_cause; /* … what tells against it; NULL: none; borrowed */
     int64_t probe_left_ms;        /* … until it may get one attempt */
 };

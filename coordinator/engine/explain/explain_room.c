@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* explain_room.c – why no agent takes a trial that waits.
  * Owns the words of these reasons. Knows the rules of sched.c: what an agent has room
- * for, whose turn it is, who waits for a checkpoint; and of engine_aside.c. Does not
+ * for, whose turn it is, who waits for a checkpoint; and of quarantine.c. Does not
  * decide anything.
  */
 #include "coordinator/engine/explain/explain_internal.h"

@@ -1,24 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* active_sweeps.c – how each active sweep stands, in a few bytes.
+/* active_sweeps.c – keeps a small snapshot of each active sweep for the scheduler.
  *
- * A step changes one sweep, seldom more, and thousands may be active. So a step looks
- * closely only at those that were stirred: by a record, by an agent that came or went,
- * or by the clock. Of the others it knows what was noted when they were looked at last,
- * and never goes through all of them: heaps have those first that are next.
+ * A step usually changes one sweep, but thousands may be active. A step therefore
+ * refreshes only the sweeps that were marked dirty by a record, by an agent that
+ * connected or disconnected, or by the clock. For the others it uses their last
+ * snapshot, and it never iterates over all of them: heaps keep the next candidates on
+ * top.
  *
- * What such a sweep could do depends on the agents' room alone, and that is the same
- * for all sweeps that need the same. So room is counted once for each kind of needs,
- * and each kind has its own heaps. Sweeps for which some agent is an exception are
- * `odd`, and are asked about by themselves.
+ * What a clean sweep can start depends only on the agents' free capacity, which is the
+ * same for all sweeps with the same resource needs. Capacity is therefore counted once
+ * for each kind of needs, and each kind has its own heaps. Sweeps for which some agent
+ * is an exception are `odd`, and are evaluated individually.
  *
- * Who is next follows from accounts of time (core/fair_share.h), which grow while slots
- * are held. Keys in the heaps are as old as the last look, so they are never too high,
- * and only the first one is renewed, until it stays first. Kinds of needs are told
- * apart by what makes such keys comparable, too.
- *
- * Owns the list of active sweeps and the notes. Knows what scheduling asks of a sweep.
- * Decides nothing.
- */
+ * The next sweep is chosen by fair-share accounts of time (core/fair_share.h), which
+ * grow while slots are held. A heap key dates from the last refresh, so it is never too
+ * high; only the top key is recomputed, until it stays on top. Kinds of needs are also
+ * split by whatever makes these keys comparable. */
 #include "coordinator/engine/schedule/active_sweeps.h"
 
 #include "base/assert.h"
@@ -31,10 +28,10 @@
 #include "coordinator/engine/trials/engine_limits.h"
 #include "coordinator/engine/trials/engine_promote.h"
 
-/* Of a sweep that has not been looked at since they were forgotten. */
+/* For a sweep that has not been refreshed since they were discarded. */
 #define NEEDS_NONE UINT32_MAX
 
-/* ---- who is active ---- */
+/* ---- active sweeps ---- */
 
 static bool is_active(const struct engine *engine, const struct sweep *sweep)
 {
@@ -142,7 +139,7 @@ void engine_drop_ended(struct engine *engine)
     engine->dirty.len = kept;
 }
 
-/* ---- who must be looked at ---- */
+/* ---- dirty sweeps ---- */
 
 void sweep_mark_dirty(struct engine *engine, const struct sweep *sweep)
 {
@@ -150,7 +147,7 @@ void sweep_mark_dirty(struct engine *engine, const struct sweep *sweep)
         return;
     }
     engine->snapshots.ptr[sweep->at].dirty = true;
-    /* In order of creation, whatever stirred them. */
+    /* In order of creation, regardless of why they are dirty. */
     size_t at = engine->dirty.len;
     vec_push(&engine->dirty, sweep->key);
     for (; at > 0 && engine->dirty.ptr[at - 1] > sweep->key; at--) {
@@ -187,7 +184,7 @@ void snapshots_fini(struct engine *engine)
 
 void engine_mark_all_dirty(struct engine *engine)
 {
-    forget_needs(engine); /* found again, without those that nobody has now */
+    forget_needs(engine); /* rebuilt, without those that no sweep has now */
     for (size_t i = 0; i < engine->active.len; i++) {
         sweep_mark_dirty(engine, engine->active.ptr[i]);
     }
@@ -340,8 +337,8 @@ static double level_of(struct engine *engine, const struct needs *needs)
     return line.len > 0 ? level : engine->level;
 }
 
-/* Who had as many slots as a user may have, and has not now, is not owed what others
- * got meanwhile. */
+/* A user who was at the slot limit earns no credit for what others received
+ * meanwhile. */
 static void refresh_users(struct engine *engine)
 {
     for (size_t i = 0; engine->user_slots > 0 && i < engine->users.len; i++) {
@@ -497,7 +494,7 @@ bool engine_count_capacity(struct engine *engine)
     return any;
 }
 
-/* ---- who is next ---- */
+/* ---- choosing the next sweep ---- */
 
 int64_t sweep_turn_key(const struct engine *engine, const struct sweep *sweep)
 {
@@ -559,7 +556,7 @@ struct sweep *engine_neediest(struct engine *engine)
     if (best.sweep == NULL) {
         return NULL;
     }
-    /* So that the level is known when nobody waits. */
+    /* Keeps the level known when no sweep is waiting. */
     (void)level_of(engine,
                    &engine->needs.ptr[engine->snapshots.ptr[best.sweep->at].needs]);
     return engine_sweep(engine, best.sweep->key);

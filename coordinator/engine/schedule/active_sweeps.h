@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* active_sweeps.h – how each active sweep stands, so that a step need not ask all of
- * them.
- */
+/* active_sweeps.h – an index of the active sweeps, so that a step need not visit all of
+ * them. */
 #ifndef COORDINATOR_ENGINE_SCHEDULE_ACTIVE_SWEEPS_H
 #define COORDINATOR_ENGINE_SCHEDULE_ACTIVE_SWEEPS_H
 
 #include "coordinator/engine/engine_state.h"
 
-/* ---- who is active; for apply.c and engine_sweep.c ---- */
+/* ---- active sweeps; for apply.c and engine_sweep.c ---- */
 
-/* Among the active ones, in order of creation, and stirred. */
+/* Adds it to the active sweeps, in order of creation, and marks it dirty. */
 void sweep_activate(struct engine *engine, struct sweep *sweep);
 /* Takes those out that have ended and have nothing left to end. */
 void engine_drop_ended(struct engine *engine);
@@ -17,22 +16,22 @@ void engine_drop_ended(struct engine *engine);
 /* Before the sweeps go. */
 void snapshots_fini(struct engine *engine);
 
-/* ---- who must be looked at in this step ---- */
+/* ---- sweeps to refresh in this step ---- */
 
 /* Something about the sweep has changed: records do this by themselves. */
 void sweep_mark_dirty(struct engine *engine, const struct sweep *sweep);
 /* … or about the agents. */
 void engine_mark_all_dirty(struct engine *engine);
-/* Stirs those whose time has come. */
+/* Marks the sweeps whose deadline has passed. */
 void engine_mark_due_dirty(struct engine *engine);
-/* At the end of a step: all that was stirred has been seen to. */
+/* At the end of a step: clears all dirty marks. */
 void engine_settle(struct engine *engine);
-/* The next moment at which a sweep must be looked at; INT64_MAX: none. */
+/* The next time at which a sweep must be refreshed; INT64_MAX: none. */
 int64_t engine_next_due_ns(const struct engine *engine);
 
 /* ---- for sched.c ---- */
 
-/* Notes how the sweep, which is active, stands now. */
+/* Updates the snapshot of an active sweep. */
 void sweep_refresh(struct engine *engine, struct sweep *sweep);
 void engine_refresh_dirty(struct engine *engine);
 /* Counts the room for each kind of needs. False: there is none, but perhaps for sweeps
@@ -61,9 +60,8 @@ void engine_consider(const struct engine *engine,
 struct sweep *engine_worker(struct engine *engine);
 
 typedef VEC(uint32_t) sweep_keys;
-/* Keys, in order of creation, of those that were stirred or are odd; and if `asking`
- * also of those that ask for trials and have fewer than there is room for as counted
- * last. */
+/* Keys, in order of creation, of the dirty and odd sweeps. With `asking`, also of those
+ * that request trials and have fewer than the last counted capacity allows. */
 void engine_find_wanting(const struct engine *engine, bool asking, sweep_keys *out);
 
 #endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* engine_pool.c – what sweeps and agents mean for pools of jobs.
- * Owns counting the trials that nobody has room for, and the records about pools. Knows
- * which agent runs in which job. Does not decide how many jobs are wanted:
- * coordinator/pool/ does. */
+/* engine_pool.c – connects sweeps and agents to pools: counts the trials that no agent
+ * has capacity for, maps agents to jobs, and emits the records of pools.
+ * coordinator/pool/ decides how many jobs to submit. */
 #include "coordinator/engine/schedule/engine_pool.h"
 
 #include <string.h>
@@ -21,8 +20,8 @@ typedef VEC(struct pool_need) pool_needs;
 
 /* ---- what is needed ---- */
 
-/* How many points there can still be; UINT64_MAX: no end to them. Until the sampler has
- * said so, one more is always possible. */
+/* How many points may remain; UINT64_MAX: unlimited. One more is always possible until
+ * the sampler reports that it is exhausted. */
 static uint64_t untried_points(const struct sweep *sweep)
 {
     const struct sweep_spec *spec = sweep->spec;
@@ -42,7 +41,7 @@ static uint64_t untried_points(const struct sweep *sweep)
 static uint64_t waiting_trials(const struct engine *engine, const struct sweep *sweep)
 {
     if (!sweep_may_run(engine, sweep) || sweep->spec->command == NULL) {
-        return 0; /* without a command somebody asks for its points */
+        return 0; /* an ask-and-tell sweep needs no jobs */
     }
     uint64_t wants = sweep_wants(engine, sweep);
     uint64_t untried = wants > 0 ? untried_points(sweep) : 0;
@@ -96,7 +95,7 @@ static void emit_job(struct engine *engine,
     engine_emit(engine, effects, &record);
 }
 
-/* ---- pools that stand in a sweep's file ---- */
+/* ---- pools defined in sweep files ---- */
 
 static struct pool *
 pool_of_sweep(const struct engine *engine, const struct sweep *sweep, const char *name)
@@ -180,12 +179,12 @@ static void see_agents(struct engine *engine, struct effects *effects)
                 connected && (!list_is_empty(&agent->attempts) || agent->proven);
             pool_job_seen(pool, job, connected, busy, engine->now);
             if (connected && !job->spoke) {
-                struct rec_job response = { .pool = pool->key,
-                                            .job = job->number,
-                                            .state = JOB_RUNS,
-                                            .spoke = true,
-                                            .size = job->size };
-                emit_job(engine, effects, &response, NULL);
+                struct rec_job changed = { .pool = pool->key,
+                                           .job = job->number,
+                                           .state = JOB_RUNS,
+                                           .spoke = true,
+                                           .size = job->size };
+                emit_job(engine, effects, &changed, NULL);
             }
         }
     }
@@ -327,7 +326,7 @@ void engine_warn_idle_gpus(const struct attempt *attempt, struct effects *effect
     }
 }
 
-/* ---- what the site said ---- */
+/* ---- responses of the batch system ---- */
 
 void engine_on_pool_response(struct engine *engine,
                              const struct event *event,
@@ -353,7 +352,7 @@ void engine_on_pool_response(struct engine *engine,
     engine->pools_looked = false;
 }
 
-/* ---- what people say ---- */
+/* ---- user commands ---- */
 
 static struct pool *
 find_by_name(const struct engine *engine, const char *name, struct err *err)

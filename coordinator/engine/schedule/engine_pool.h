@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* engine_pool.h – jobs at a site's batch system, as many as the sweeps need. */
+/* engine_pool.h – requests as many batch jobs as the sweeps need. */
 #ifndef COORDINATOR_ENGINE_SCHEDULE_ENGINE_POOL_H
 #define COORDINATOR_ENGINE_SCHEDULE_ENGINE_POOL_H
 
@@ -11,7 +11,7 @@ void engine_on_pool(struct engine *engine,
 void engine_on_pool_response(struct engine *engine,
                              const struct event *event,
                              struct effects *effects);
-/* Asks for jobs, looks at them and gives them back, as it stands now. */
+/* Submits, polls and cancels jobs as the current state requires. */
 void engine_run_pools(struct engine *engine, struct effects *effects);
 /* When that must be done again; false: when something happens. */
 bool engine_pools_due(const struct engine *engine, struct mono *at_out);

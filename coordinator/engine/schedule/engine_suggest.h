@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* engine_suggest.h – new trials, and what samplers learn from. */
+/* engine_suggest.h – requests new trials from samplers, and maintains their history. */
 #ifndef COORDINATOR_ENGINE_SCHEDULE_ENGINE_SUGGEST_H
 #define COORDINATOR_ENGINE_SCHEDULE_ENGINE_SUGGEST_H
 
@@ -35,8 +35,8 @@ void sweep_learn_prior(struct sweep *sweep, const struct rec_prior *prior);
 /* The row that it becomes; x: room for its columns. */
 struct history_row
 sweep_prior_row(const struct sweep *sweep, const struct rec_prior *prior, double *x);
-/* Adds the trial's present state to its sweep's history: apply.c, after it ended or was
- * given back. */
+/* Adds the trial's current state to its sweep's history; apply.c calls it after the
+ * trial has ended or was requeued. */
 void sweep_learn(struct sweep *sweep, const struct trial *trial);
 /* As prune_view.point_of; ctx is the sweep. */
 bool sweep_point_of(const void *ctx, uint32_t number, double *x_out);

@@ -1,20 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* placement.c – what an agent has room for, and for whom it keeps some.
+/* placement.c – computes the free capacity of agents, and reserves it for large trials.
  *
- * Small trials that end one by one never leave room for a big one. So a sweep that has
- * work, holds no slot, and finds enough free nowhere waits one lease; then an agent
- * that could run it begins to keep room for it: others get there only what would still
- * leave enough, until it has begun. That is one attempt's room for a sweep that has
- * none: it goes on, but does not push the others out.
+ * Small trials that finish one at a time never free enough resources for a large one. A
+ * sweep that has work, holds no slot and fits on no agent therefore waits for one lease
+ * period. Then an agent that could run it starts a reservation: until the trial has
+ * started, other sweeps get only what still leaves enough for it. The reservation
+ * covers one attempt of a sweep that has none, so the sweep makes progress without
+ * displacing others.
  *
- * No step visits all agents. An ordinary agent's room depends only on what an attempt
- * needs, so the index keeps one ranking of these agents for each kind of needs, built
- * on first use and updated when an agent changes. The few special agents, whose room
- * also depends on the sweep or the time, are in a list and are evaluated on every
- * query.
- *
- * Owns the books of agents' room. Knows needs and queues. Does not know who is next.
- */
+ * No step visits all agents. An ordinary agent's capacity depends only on what an
+ * attempt needs, so the index keeps one ranking of these agents for each kind of needs,
+ * built on first use and updated when an agent changes. The few special agents, whose
+ * capacity also depends on the sweep or the time, are in a list and are evaluated on
+ * every query. */
 #include "coordinator/engine/schedule/placement.h"
 
 #include <math.h>
@@ -124,7 +122,8 @@ static uint64_t room_beside(const struct agent *agent,
         bool whole = !shares && agent->used_slots == 0 && agent->prefetched == 0;
         room = whole && agent->nodes >= need->nodes ? 1 : 0;
     }
-    /* One that is aside is taken last: for a probe, or when nobody else can. */
+    /* A quarantined agent is chosen last: for a probe, or when no other can run the
+     * trial. */
     room = agent->quarantined ? at_most(room, 1) : room;
     if (need->cpus > 0) {
         uint64_t left = left_of(agent->cpus, agent->used_cpus, kept.cpus);
@@ -516,8 +515,8 @@ static bool needs_less(const struct resources *a, const struct resources *b)
            || a->nodes < b->nodes;
 }
 
-/* Who could run it if fewer attempts ran there, and of several the one where the fewest
- * do; NULL: nobody. */
+/* Of the agents that could run it if they had fewer attempts, the one with the fewest;
+ * NULL: none. */
 static struct agent *find_keeper(const struct engine *engine, const struct sweep *sweep)
 {
     struct rank_query query = { .by = RANK_LOAD, .need = *sweep_next_needs(sweep) };
@@ -544,9 +543,9 @@ void room_release(struct sweep *sweep)
     sweep->is_short = false;
 }
 
-/* Has an agent keep room for the sweep if it needs that. wants: it has work, and so
- * have others. crowded: others run that need less of something, so that the end of one
- * of them is not enough; else it is, and it goes to who is next. */
+/* Reserves capacity on an agent if the sweep needs it. wants: this sweep and others
+ * have work. crowded: smaller trials are running, so one finishing does not free
+ * enough; otherwise it does, and the slot goes to the next sweep in turn. */
 static void
 room_keep(struct engine *engine, struct sweep *sweep, bool wants, bool crowded)
 {
@@ -615,8 +614,8 @@ kind_changes(struct engine *engine, uint32_t kind, const struct resources *least
                : first != NULL;
 }
 
-/* Whether it may be otherwise now for sweeps that nothing has stirred. An agent that
- * keeps room, or does so no longer, matters to all. */
+/* Whether clean sweeps may be affected. Starting or ending a reservation affects all of
+ * them. */
 static bool all_concerned(struct engine *engine, const struct resources *least)
 {
     bool all = false;
@@ -633,8 +632,8 @@ static bool all_concerned(struct engine *engine, const struct resources *least)
     return all;
 }
 
-/* Alone a sweep has nobody to wait for but itself. And where an agent has room, or none
- * can keep any, the same is true of all that need the same. */
+/* A sweep that runs alone waits only for itself. And if an agent has capacity, or none
+ * can reserve any, that holds for all sweeps with the same needs. */
 void engine_keep_room(struct engine *engine, bool alone)
 {
     if (engine->keeps == 0 && (alone || engine->needs.len < 2)) {

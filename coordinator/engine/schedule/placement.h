@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* placement.h – what agents have room for. */
+/* placement.h – the free capacity of agents, and reservations. */
 #ifndef COORDINATOR_ENGINE_SCHEDULE_PLACEMENT_H
 #define COORDINATOR_ENGINE_SCHEDULE_PLACEMENT_H
 
@@ -17,8 +17,8 @@ bool agent_is_leaving(const struct agent *agent);
 bool agent_is_usable(const struct agent *agent);
 /* … and has room for one attempt when nothing runs there. */
 bool agent_could(const struct agent *agent, const struct resources *need);
-/* What such an attempt counts for in shares: slots of the agent that nobody else can
- * use beside it, for lack of CPUs or memory; at least 1. */
+/* The cost of such an attempt for fair share: the agent's slots that it blocks through
+ * its use of CPUs or memory; at least 1. */
 uint32_t agent_slots_for(const struct agent *agent, const struct resources *need);
 /* Attempts of the sweep that the agent could begin now. */
 uint64_t agent_room(const struct engine *engine,
@@ -53,7 +53,7 @@ void agent_revisit(struct agent *agent, enum agent_visit visit);
  */
 void engine_keep_room(struct engine *engine, bool alone);
 
-/* Nobody keeps room for it any more. */
+/* Cancels its reservation. */
 void room_release(struct sweep *sweep);
 
 /* Room bookkeeping of agents: called by apply.c only. */

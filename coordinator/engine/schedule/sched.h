@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sched.h – giving out work. */
+/* sched.h – assigns trials to agents. */
 #ifndef COORDINATOR_ENGINE_SCHEDULE_SCHED_H
 #define COORDINATOR_ENGINE_SCHEDULE_SCHED_H
 
@@ -15,8 +15,8 @@ void engine_recall_prefetched(struct engine *engine,
 /* Sends the attempt (and before it the sweep's file, once a connection) to its agent.
  */
 void engine_send_assign(struct attempt *attempt, struct effects *effects);
-/* The attempt's agent gets that file again before it gets more of the sweep: what was
- * said of the project with it may not be true any more. */
+/* Resends that file to the attempt's agent before its next attempt of the sweep,
+ * because the project information sent with it may be out of date. */
 void engine_forget_sent(const struct attempt *attempt);
 /* Trials that may still be created under the sweep's budget now. */
 uint64_t sweep_wants(const struct engine *engine, const struct sweep *sweep);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* engine_posted.h – points that were posted for running trials, on their way. */
+/* engine_posted.h – forwards metrics that clients log at the coordinator to the agent
+ * of the running trial. */
 #ifndef COORDINATOR_ENGINE_TRIALS_ENGINE_POSTED_H
 #define COORDINATOR_ENGINE_TRIALS_ENGINE_POSTED_H
 

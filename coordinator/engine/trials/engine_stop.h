@@ -8,22 +8,22 @@
 void stopping_fini(struct stopping *stopping);
 /* What rules see of the sweep, without a trial. */
 struct prune_view sweep_view(const struct sweep *sweep);
-/* The sweep's newest revision has other rules than the one before: what was recorded at
- * rungs says nothing to these, and curves of another metric are dropped. */
+/* The newest revision has different pruners: discards what was recorded at rungs, and
+ * the curves of a different metric. */
 void stopping_rules_changed(struct sweep *sweep, const struct sweep_spec *before);
 void trial_drop_curve(struct trial *trial);
-/* For apply.c: points of the attempt that is in force (what others say late counts for
- * no rule), a rung reached, an attempt's end. */
+/* For apply.c: points of the current attempt (pruners ignore late reports of other
+ * attempts), a rung reached, an attempt's end. */
 void trial_add_points(struct trial *trial, const struct rec_points *points);
 void trial_reached_rung(struct trial *trial, const struct rec_rung *rung);
 /* See rec_ended.stop_undone. */
 void attempt_undo_stop(const struct attempt *attempt);
 void trial_end_curve(struct trial *trial);
-/* Another attempt may go on from its checkpoint. */
+/* Another attempt may resume from its checkpoint. */
 bool trial_may_resume(const struct trial *trial);
 /* The last step of its curve; -1: none. */
 int64_t trial_last_step(const struct trial *trial);
-/* What the rule says of the trial when its curve ended at index `at`; judged: as in
+/* The pruner's verdict on the trial if its curve ended at index `at`; judged: as in
  * struct prune_view. */
 void trial_verdict(const struct trial *trial,
                    size_t at,
@@ -32,20 +32,19 @@ void trial_verdict(const struct trial *trial,
 /* A verdict to stop as it is recorded: in values, not losses. */
 struct rec_verdict verdict_recorded(const struct sweep_spec *spec,
                                     const struct prune_verdict *verdict);
-/* Asks the rule about each step of the attempt's trial behind `behind`. */
+/* Runs the pruner on each step of the attempt's trial after `behind`. */
 void engine_judge(struct engine *engine,
                   struct attempt *attempt,
                   int64_t behind,
                   bool judged,
                   struct effects *effects);
-/* What is demanded of the trial now, as far as its agent can tell; gives their number.
- */
+/* The trial's current thresholds that its agent can evaluate; returns their number. */
 size_t trial_limits(const struct trial *trial,
                     struct prune_memo *memo,
                     struct limit *out,
                     size_t max);
 
-/* Asks a live attempt to stop because a rule says so. */
+/* Requests that a live attempt stop because of a pruner's verdict. */
 void engine_stop_pruned(struct engine *engine,
                         struct attempt *attempt,
                         const struct rec_stop_requested *stop,

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* joined.c – the objective's history over the attempts of one trial.
- * Owns which points of earlier attempts count (joined.h), and which are missing. Knows
- * how an objective is read. Does not know attempts' states or records. */
+/* joined.c – determines which points of earlier attempts belong to a trial's history
+ * (joined.h), and which are missing. */
 #include "coordinator/engine/trials/joined.h"
 
 #include <math.h>
@@ -391,7 +390,7 @@ static uint64_t distance(int64_t from, int64_t to)
     return to > from ? (uint64_t)to - (uint64_t)from : 0;
 }
 
-/* 0 stands for unknown. */
+/* 0 means unknown. */
 static uint64_t least_known(uint64_t a, uint64_t b)
 {
     return a != 0 && (b == 0 || a < b) ? a : b;

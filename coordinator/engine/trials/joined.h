@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* joined.h – the objective's history over the attempts of one trial.
+/* joined.h – the objective's history across the attempts of one trial.
  *
- * An attempt that resumed from a checkpoint goes on where an earlier one was. The
- * trial's history is then the newest attempt's points and, of the attempts before it,
- * the points below the first (least) step of every later one; it reaches back to the
- * newest attempt that is known to have started without a checkpoint.
+ * An attempt that resumes from a checkpoint continues an earlier one. The trial's
+ * history is then the newest attempt's points plus, from each earlier attempt, the
+ * points below the first step of every later one. It reaches back to the newest attempt
+ * that is known to have started without a checkpoint.
  *
- * Kept for trials of sweeps with `run.checkpoint` until they finish or are pruned. An
- * attempt costs some 100 bytes, and where the objective is the least or greatest of all
- * steps up to JOINED_BEST_MAX points that were better than all at lower steps. Beyond
- * that older ones are thinned: a resume from far back may then find a value that is a
- * little worse than the best one below its first step, never one that was not reported.
+ * It is kept for trials of sweeps with `run.checkpoint` until they finish or are
+ * pruned. An attempt costs about 100 bytes. If the objective is the minimum or maximum
+ * over all steps, it also stores up to JOINED_BEST_MAX points that improved on all
+ * lower steps. Beyond that, older points are downsampled: a resume from far back may
+ * then find a value slightly worse than the best one below its first step, but never
+ * one that was not reported.
  *
- * An attempt that was given up may have saved checkpoints beyond the points that
- * arrived, also while later attempts ran. joined_gap finds where the history then
- * misses steps that the value depends on.
+ * A lost attempt may have saved checkpoints beyond the points that arrived, even while
+ * later attempts ran. joined_gap finds the missing steps that the value depends on.
  *
- * The order in which points come does not matter, nor does it when one comes twice. */
+ * Points may arrive in any order, and more than once. */
 #ifndef COORDINATOR_ENGINE_TRIALS_JOINED_H
 #define COORDINATOR_ENGINE_TRIALS_JOINED_H
 
@@ -78,7 +78,8 @@ struct joined {
     bool from_scratch; /* the checkpoint is unusable until an attempt starts without */
     /* not recorded: */
     bool has_files; /* an attempt left some */
-    bool let_go;    /* engine_promote.c: its files are not needed, and that was said */
+    bool let_go;    /* engine_promote.c: its agent was notified that its files are not
+                       needed */
     bool waits;     /* sched.c: queued, waits for the holder … */
     struct mono waits_until; /* … so long, then begins elsewhere */
 };
@@ -90,7 +91,7 @@ void joined_destroy(struct joined *joined);
 
 /* A newer attempt than all before. */
 void joined_assigned(struct joined *joined, uint32_t attempt);
-/* It started; what lies behind a fresh start is forgotten. */
+/* The attempt started; a start from scratch discards the earlier history. */
 void joined_started(struct joined *joined, uint32_t attempt, bool resumed);
 /* It ended; entries numbered above `upto` come late. */
 void joined_ended(struct joined *joined, uint32_t attempt, uint64_t upto);
@@ -127,9 +128,9 @@ void joined_add(struct joined *joined,
                 const struct objective *objective,
                 struct joined_point point);
 
-/* The objective as the sweep file says it is read, over the history that ends with the
- * newest attempt. False when there is no point. *value_out may be NaN. With
- * steps_counted (see rec_ended) an attempt whose steps restart replaces no points. */
+/* The objective, read as the sweep file specifies, over the history that ends with the
+ * newest attempt. False if there is no point. *value_out may be NaN. With steps_counted
+ * (see rec_ended), an attempt whose steps restart replaces no points. */
 bool joined_value(const struct joined *joined,
                   const struct objective *objective,
                   bool steps_counted,

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* repeats.c – whether a trial's point runs again, and what its runs came to.
- * Owns both decisions. Knows what runs tell together from core/repeat.h. Does not know
- * how a run gets to an agent.
+/* repeats.c – decides whether a trial is repeated, and combines the results of its runs
+ * with the statistics of core/repeat.h.
  *
- * With `stop: clear` a trial runs as often again as it has, up to the file's number, as
- * long as it may be better than the best one. */
+ * With `stop: clear`, a trial doubles its number of runs, up to the limit in the sweep
+ * file, as long as it may still be better than the best trial. */
 #include "coordinator/engine/trials/repeats.h"
 
 #include <math.h>
@@ -47,7 +46,7 @@ static struct tale tell(const struct trial *trial)
     return tale;
 }
 
-/* What they came to besides the objective; list has room for RESULTS_MAX. */
+/* The combined results other than the objective; list has capacity for RESULTS_MAX. */
 static size_t tell_results(const struct trial *trial, struct rec_result *list)
 {
     const struct sweep *sweep = trial->sweep;

@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* repeats.h – trials whose point runs several times (`repeats`, `winnow confirm`).
+/* repeats.h – trials that run several times (`repeats`, `winnow confirm`).
  *
  *                 own run finished                all runs are over
  *     running ──────────────────────▶ running ──────────────────────▶ finished
  *     (live)                          (no live attempt)               with their mean
  *
- * Each further run is a struct trial at its trial, with a number of its own
- * (core/repeat.h): leases, retries, logs and checkpoints know no difference. Whatever
- * walks over sweep->trials sees points only, and so do budgets and samplers.
+ * Each repeated run is a struct trial attached to its trial, with its own number
+ * (core/repeat.h), so leases, retries, logs and checkpoints treat it like any trial.
+ * Repeated runs are not in sweep->trials, so budgets and samplers do not see them.
  *
- * - Who fails or is stopped early in its own run does not run again.
- * - A trial fails when more of its runs failed by themselves than finished; else those
- *   that finished count.
- * - A trial whose runs were cut short is cancelled: it would be compared by less than
- *   others. */
+ * - A trial that fails or is pruned in its own run is not repeated.
+ * - A trial fails if more of its runs failed than finished; otherwise the finished
+ *   runs count.
+ * - A trial whose runs were cut short is cancelled, because it would be compared on
+ *   fewer runs than the others. */
 #ifndef COORDINATOR_ENGINE_TRIALS_REPEATS_H
 #define COORDINATOR_ENGINE_TRIALS_REPEATS_H
 
@@ -25,13 +25,14 @@ static inline bool trial_awaits_runs(const struct trial *trial)
     return trial->state == TRIAL_RUNNING && trial->live == NULL;
 }
 
-/* ---- runs.c: deciding ---- */
+/* ---- repeats.c: deciding ---- */
 
-/* Whether the trial, whose own run finishes with this value, is to run again; appends
- * why not to `cause` when its results say so. */
+/* Whether the trial, whose own run finishes with this value, is to be repeated. If its
+ * results rule that out, appends the reason to `cause`. */
 bool trial_runs_again(const struct trial *trial, double value, struct strbuf *cause);
-/* An attempt of the trial, or of a further run of one, has ended, or it was cancelled.
- * `retried`: as it was before. Lets its point run again, or says what all came to. */
+/* Call when an attempt of the trial or of a repeated run has ended, or was cancelled.
+ * `retried`: its value before that. Queues more runs, or records the combined
+ * result. */
 void engine_run_over(struct engine *engine,
                      const struct trial *run,
                      bool retried,
@@ -56,7 +57,7 @@ void engine_on_confirm(struct engine *engine,
                        const struct event *event,
                        struct effects *effects);
 
-/* ---- runs_apply.c: for the files that apply records ---- */
+/* ---- apply_runs.c: for the files that apply records ---- */
 
 /* REC_TRIAL_CREATED of a further run. */
 MUST_USE
@@ -65,7 +66,7 @@ enum err_code apply_run_created(const struct sweep *sweep,
                                 struct err *err);
 /* An attempt of the trial has ended with a value. */
 void apply_own_run_over(struct trial *trial);
-/* REC_TRIAL_STATE that says what all runs came to. */
+/* The REC_TRIAL_STATE with the combined result of all runs. */
 MUST_USE
 enum err_code
 apply_runs_over(struct trial *trial, const struct rec_trial_state *to, struct err *err);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* retention.c – which trials keep the files that `artifacts` of the sweep's file names.
+/* retention.c – applies the `artifacts` retention rules of a sweep file.
  *
- * Owns sweep->leaders: the best trials (trial_ranks), the best first, ARTIFACT_KEEP_MAX
- * and one more, so that whoever is pushed out is known. With several objectives the
- * best ones are sweep->front instead, and one end may push out many. Both follow from
- * the records of ends alone, whatever the rules are, so they outlive a restart and an
- * edit of the rules. Knows the rules. Does not know which files there are: the store
- * does what REC_ARTIFACTS_DROPPED says. */
+ * sweep->leaders lists the best trials (trial_ranks), best first. It holds
+ * ARTIFACT_KEEP_MAX + 1 of them, so that the trial that drops out is known. With
+ * several objectives the best trials are sweep->pareto instead, and one result may
+ * displace many. Both lists are derived only from the records of finished attempts, so
+ * they survive a restart and an edit of the rules. The store deletes the files when it
+ * applies REC_ARTIFACTS_DROPPED. */
 #include "coordinator/engine/trials/retention.h"
 
 #include <inttypes.h>
@@ -38,7 +38,7 @@ static void lead(struct sweep *sweep, struct trial *trial)
     }
 }
 
-/* ---- of several: the front ---- */
+/* ---- several objectives: the Pareto front ---- */
 
 static bool beats(const struct trial *a, const struct trial *b)
 {
@@ -145,7 +145,7 @@ void keep_forget(const struct trial *trial)
     struct sweep *sweep = trial->sweep;
     (void)forget(sweep->leaders.ptr, &sweep->leaders.len, trial);
     if (forget(sweep->pareto.ptr, &sweep->pareto.len, trial)) {
-        find_front(sweep); /* whom it beat may be there again */
+        find_front(sweep); /* trials that it dominated may return */
     }
 }
 
@@ -201,7 +201,7 @@ before(const struct trial *const *list, size_t len, const struct trial *of)
     return before;
 }
 
-/* The trial was among the first `len` of the front until the newest one came. */
+/* The trial was among the first `len` of the Pareto front before the newest result. */
 static bool was_kept(const struct trial *trial, const struct trial *newest, size_t len)
 {
     const struct sweep *sweep = trial->sweep;
@@ -212,7 +212,7 @@ static bool was_kept(const struct trial *trial, const struct trial *newest, size
     return place - (trial_is_before(newest, trial) ? 1 : 0) < len;
 }
 
-/* The same with a front: its first ones keep their files. */
+/* The same for a Pareto front, whose first trials keep their files. */
 static void drop_beaten(const struct keeping *keeping, const struct trial *trial)
 {
     const struct sweep *sweep = trial->sweep;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* retention.h – which trials keep their files. */
+/* retention.h – decides which trials keep their artifacts. */
 #ifndef COORDINATOR_ENGINE_TRIALS_RETENTION_H
 #define COORDINATOR_ENGINE_TRIALS_RETENTION_H
 
@@ -7,16 +7,16 @@
 
 /* A trial ended with a value. */
 void keep_rank(struct trial *trial);
-/* It is on the front, and no other trial there has the same results. */
+/* It is on the Pareto front, and no other trial there has the same results. */
 bool keep_is_news(const struct trial *trial);
-/* Results are judged otherwise since an edit. */
+/* An edit has changed how results are ranked. */
 void keep_rank_again(struct sweep *sweep);
-/* A pruned trial goes on. */
+/* A pruned trial is promoted. */
 void keep_forget(const struct trial *trial);
 /* The best trials now, the best first; the caller frees the list. */
 struct trial **keep_best_now(const struct sweep *sweep, size_t *len_out);
-/* An edit judges results otherwise: drops files of those that were among the best
- * `before` and are not any longer. */
+/* After an edit of the ranking: drops the files of trials that were among the best
+ * `before` and no longer are. */
 void keep_decide_again(struct engine *engine,
                        const struct sweep *sweep,
                        struct trial *const *before,
