@@ -167,7 +167,6 @@ static void insert_data(struct home *home, const struct model *run)
         put_tag(home, run->key, "mlflow.parentRunId", home->runs[run->parent].id.hex);
     }
     for (int i = 0; i < NAMES; i++) {
-        AUTO_SQL struct sql sql;
         struct stmt stmt;
         struct err err = { 0 };
         if (run->params[i] != MISSING) {
@@ -185,6 +184,7 @@ static void insert_data(struct home *home, const struct model *run)
         if (!run->has_metric[i]) {
             continue;
         }
+        AUTO_SQL struct sql sql;
         sql_init(&sql);
         sql_add(&sql, "INSERT INTO latest VALUES (");
         sql_add_i64(&sql, (int64_t)run->key);
