@@ -16,7 +16,7 @@ struct cache {
     struct columns columns;
     uint64_t ranking_run; /* 0: none */
     struct mark ranking_at;
-    struct ranking ranking;
+    struct trial_ranking ranking;
 };
 
 struct cache *cache_create(void)
@@ -34,8 +34,8 @@ static void forget(struct cache *cache)
 
 static void forget_ranking(struct cache *cache)
 {
-    ranking_fini(&cache->ranking);
-    cache->ranking = (struct ranking){ .spec = NULL };
+    trial_ranking_fini(&cache->ranking);
+    cache->ranking = (struct trial_ranking){ .spec = NULL };
     cache->ranking_run = 0;
 }
 
@@ -116,18 +116,19 @@ const struct columns *cache_peek(struct store_reader *reader, uint64_t sweep_run
                : NULL;
 }
 
-const struct ranking *
-cache_ranking(struct store_reader *reader, uint64_t sweep_run, struct ranking *own)
+const struct trial_ranking *cache_ranking(struct store_reader *reader,
+                                          uint64_t sweep_run,
+                                          struct trial_ranking *own)
 {
     struct cache *cache = reader->cache;
     if (cache == NULL || !db_ok(&reader->db)) {
-        return ranking_read(&reader->db, sweep_run, own) ? own : NULL;
+        return trial_ranking_read(&reader->db, sweep_run, own) ? own : NULL;
     }
     struct mark now =
         mark_of(reader, stmt_i64(stmt_use(&reader->db, SQL_EVENT_LAST), 0));
     if (cache->ranking_run != sweep_run || !same(now, cache->ranking_at)) {
         forget_ranking(cache);
-        bool ranking = ranking_read(&reader->db, sweep_run, own);
+        bool ranking = trial_ranking_read(&reader->db, sweep_run, own);
         size_t bytes = own->trials.len * sizeof *own->trials.ptr;
         if (!db_ok(&reader->db) || bytes > CACHE_BYTES_MAX / 2) {
             return ranking ? own : NULL;
@@ -135,7 +136,7 @@ cache_ranking(struct store_reader *reader, uint64_t sweep_run, struct ranking *o
         cache->ranking = *own;
         cache->ranking_run = sweep_run;
         cache->ranking_at = now;
-        *own = (struct ranking){ .spec = NULL };
+        *own = (struct trial_ranking){ .spec = NULL };
     }
     return cache->ranking.spec != NULL ? &cache->ranking : NULL;
 }

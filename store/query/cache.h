@@ -5,8 +5,8 @@
 #define STORE_QUERY_CACHE_H
 
 #include "store/query/columns.h"
-#include "store/track/ranking.h"
 #include "store/track/search.h"
+#include "store/track/trial_ranking.h"
 
 /* What a reader may keep. */
 #define CACHE_BYTES_MAX ((size_t)64 * 1024 * 1024)
@@ -25,8 +25,9 @@ const struct columns *cache_peek(struct store_reader *reader, uint64_t sweep_run
 /* The ranking of the trials, borrowed like the columns; NULL: the sweep has a single
  * objective and no constraint. It is stored in `own` if the reader does not cache
  * it. */
-const struct ranking *
-cache_ranking(struct store_reader *reader, uint64_t sweep_run, struct ranking *own);
+const struct trial_ranking *cache_ranking(struct store_reader *reader,
+                                          uint64_t sweep_run,
+                                          struct trial_ranking *own);
 
 /* Appends the numbers of the matching trials, in the search's order; numeric parameters
  * sort numerically. False: the search needs more than the columns, and nothing was

@@ -6,13 +6,13 @@
 
 #include "analysis/table.h"
 #include "store/query/columns.h"
-#include "store/track/ranking.h"
+#include "store/track/trial_ranking.h"
 
 /* All borrowed. */
 struct outcome_source {
     struct store_reader *reader;
     uint64_t sweep_run;
-    const struct ranking *ranking; /* NULL: one objective and no constraint */
+    const struct trial_ranking *ranking; /* NULL: one objective and no constraint */
     const struct columns *columns;
 };
 

@@ -15,7 +15,7 @@ enum mark {
     FLAG_PARETO = 1u << 1
 };
 
-static enum mark mark_of(const struct ranking *ranking, size_t i)
+static enum mark mark_of(const struct trial_ranking *ranking, size_t i)
 {
     bool on_pareto = ranking->spec->more_len > 0 && i < ranking->pareto_len;
     return ranking->trials.ptr[i].missed > 0.0
@@ -35,7 +35,7 @@ static void take_places(const json_t *numbers, struct map_u64 *places)
     }
 }
 
-void pareto_flags_order(const struct ranking *ranking, json_t *numbers)
+void pareto_flags_order(const struct trial_ranking *ranking, json_t *numbers)
 {
     struct map_u64 places;
     take_places(numbers, &places);
@@ -57,7 +57,7 @@ void pareto_flags_order(const struct ranking *ranking, json_t *numbers)
     map_u64_fini(&places);
 }
 
-void pareto_flags_put_rows(const struct ranking *ranking, json_t *rows)
+void pareto_flags_put_rows(const struct trial_ranking *ranking, json_t *rows)
 {
     AUTO_JSON json_t *numbers = json_array();
     struct map_u64 places;
@@ -79,7 +79,7 @@ void pareto_flags_put_rows(const struct ranking *ranking, json_t *rows)
 /* ---- plots ---- */
 
 /* Of each row. */
-static uint8_t *pareto_flags_of(const struct ranking *ranking,
+static uint8_t *pareto_flags_of(const struct trial_ranking *ranking,
                                 const struct columns *columns)
 {
     struct map_u64 rows;
@@ -99,7 +99,8 @@ static uint8_t *pareto_flags_of(const struct ranking *ranking,
     return flags;
 }
 
-bool *pareto_flags_missed(const struct ranking *ranking, const struct columns *columns)
+bool *pareto_flags_missed(const struct trial_ranking *ranking,
+                          const struct columns *columns)
 {
     bool *missed = mem_alloc_array(columns->rows + 1, sizeof *missed);
     uint8_t *AUTO_FREE flags =
@@ -110,7 +111,7 @@ bool *pareto_flags_missed(const struct ranking *ranking, const struct columns *c
     return missed;
 }
 
-void pareto_flags_downsample(const struct ranking *ranking,
+void pareto_flags_downsample(const struct trial_ranking *ranking,
                              const struct columns *columns,
                              size_t max,
                              bool *keep)
@@ -146,7 +147,7 @@ static void put_column(const char *name,
     }
 }
 
-void pareto_flags_put_columns(const struct ranking *ranking,
+void pareto_flags_put_columns(const struct trial_ranking *ranking,
                               const struct columns *columns,
                               const bool *keep,
                               json_t *result)

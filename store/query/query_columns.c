@@ -211,8 +211,9 @@ json_t *query_columns(struct store_reader *reader, struct json_reader *args)
     }
     AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
     AUTO_COLUMNS struct columns own = { .rows = 0 };
-    AUTO_RANKING struct ranking own_ranking = { .spec = NULL };
-    const struct ranking *ranking = cache_ranking(reader, sweep.run, &own_ranking);
+    AUTO_TRIAL_RANKING struct trial_ranking own_ranking = { .spec = NULL };
+    const struct trial_ranking *ranking =
+        cache_ranking(reader, sweep.run, &own_ranking);
     struct wanted wanted = { .source = { reader, sweep.run, ranking, NULL },
                              .limit = (size_t)limit,
                              .important =

@@ -161,7 +161,7 @@ json_t *query_curves(struct store_reader *reader, struct json_reader *args)
         json_put_str(result, "metric", metric);
     }
     json_put_i64(result, "trials", (int64_t)columns.rows);
-    AUTO_RANKING struct ranking own = { .spec = NULL };
+    AUTO_TRIAL_RANKING struct trial_ranking own = { .spec = NULL };
     AUTO_FREE bool *missed =
         pareto_flags_missed(cache_ranking(reader, sweep.run, &own), &columns);
     put_curves(reader, &columns, missed, sweep_objective(reader, sweep.run),

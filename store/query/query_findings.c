@@ -19,7 +19,7 @@
 #include "store/query/columns.h"
 #include "store/query/findings_text.h"
 #include "store/query/outcomes.h"
-#include "store/track/ranking.h"
+#include "store/track/trial_ranking.h"
 
 /* The sample has so many of the best trials, of the first ones (which include the
  * guess), of the latest, and of all, evenly. */
@@ -40,7 +40,7 @@ struct inquiry {
     struct store_reader *reader;
     uint64_t sweep_run;
     struct objective objective;
-    struct ranking ranking; /* spec NULL: one objective and no constraint */
+    struct trial_ranking ranking; /* spec NULL: one objective and no constraint */
     struct columns columns;
     size_t best[SAMPLE_BEST]; /* rows of the columns, in the order of `winnow best` */
     size_t best_len;
@@ -57,7 +57,7 @@ struct inquiry {
 
 static void inquiry_fini(struct inquiry *inquiry)
 {
-    ranking_fini(&inquiry->ranking);
+    trial_ranking_fini(&inquiry->ranking);
     columns_fini(&inquiry->columns);
     mem_free(inquiry->wanted);
     mem_free(inquiry->rows);
@@ -121,7 +121,7 @@ static void rank_state(struct inquiry *inquiry,
 /* Trials that miss a constraint are not among the best. */
 static void rank_trials(struct inquiry *inquiry, const struct columns *columns)
 {
-    const struct ranking *ranking = &inquiry->ranking;
+    const struct trial_ranking *ranking = &inquiry->ranking;
     inquiry->best_len = 0;
     for (size_t i = 0; i < ranking->trials.len && inquiry->best_len < SAMPLE_BEST;
          i++) {
@@ -142,7 +142,7 @@ static void rank_trials(struct inquiry *inquiry, const struct columns *columns)
 static size_t
 best_in(const struct inquiry *inquiry, const struct columns *columns, size_t objective)
 {
-    const struct ranking *ranking = &inquiry->ranking;
+    const struct trial_ranking *ranking = &inquiry->ranking;
     const struct ranked_trial *best = ranking->trials.ptr;
     if (objective == 0) {
         return inquiry->best[0];
@@ -188,7 +188,7 @@ static void want_sample(void *ctx, const struct columns *columns, bool *wanted_o
 static void select_result(struct inquiry *inquiry, size_t result, size_t best)
 {
     const struct columns *columns = &inquiry->columns;
-    const struct ranking *ranking =
+    const struct trial_ranking *ranking =
         inquiry->ranking.spec != NULL ? &inquiry->ranking : NULL;
     const struct outcome_source source = { .reader = inquiry->reader,
                                            .sweep_run = inquiry->sweep_run,
@@ -466,7 +466,7 @@ static void put_imported(const struct inquiry *inquiry, json_t *result)
 static const char *
 compare_on_pareto(const struct inquiry *inquiry, size_t at, json_t *guess)
 {
-    const struct ranking *ranking = &inquiry->ranking;
+    const struct trial_ranking *ranking = &inquiry->ranking;
     for (size_t i = 0; i < ranking->pareto_len; i++) {
         const struct ranked_trial *trial = &ranking->trials.ptr[i];
         if (results_beat(ranking->spec, trial->results,
@@ -667,7 +667,7 @@ json_t *query_findings(struct store_reader *reader, struct json_reader *args)
                     .objective = sweep_objective(reader, sweep.run) };
     json_t *result = json_object();
     json_put(result, "bounds", json_array());
-    (void)ranking_read(&reader->db, sweep.run, &inquiry.ranking);
+    (void)trial_ranking_read(&reader->db, sweep.run, &inquiry.ranking);
     inquiry.columns = columns_read_some(reader, sweep.run, want_sample, &inquiry);
     if (db_ok(&reader->db) && inquiry.columns.space != NULL) {
         take_sample(&inquiry);

@@ -232,7 +232,7 @@ json_t *query_importance(struct store_reader *reader, struct json_reader *args)
     bool fast = read_method(args);
     json_read_opt_str(args, "metric", &metric);
     AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
-    AUTO_RANKING struct ranking own = { .spec = NULL };
+    AUTO_TRIAL_RANKING struct trial_ranking own = { .spec = NULL };
     struct outcome_source source = { .reader = reader,
                                      .sweep_run = sweep.run,
                                      .ranking =
@@ -339,7 +339,7 @@ json_t *query_effects(struct store_reader *reader, struct json_reader *args)
     const char *metric = NULL;
     json_read_opt_str(args, "metric", &metric);
     AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
-    AUTO_RANKING struct ranking own = { .spec = NULL };
+    AUTO_TRIAL_RANKING struct trial_ranking own = { .spec = NULL };
     struct outcome_source source = { .reader = reader,
                                      .sweep_run = sweep.run,
                                      .ranking =

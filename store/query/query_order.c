@@ -130,8 +130,8 @@ json_t *query_rows(struct store_reader *reader, struct json_reader *args)
             push_row(reader, sweep.run, number, rows);
         }
     }
-    AUTO_RANKING struct ranking own = { .spec = NULL };
-    const struct ranking *ranking = cache_ranking(reader, sweep.run, &own);
+    AUTO_TRIAL_RANKING struct trial_ranking own = { .spec = NULL };
+    const struct trial_ranking *ranking = cache_ranking(reader, sweep.run, &own);
     if (ranking != NULL) {
         pareto_flags_put_rows(ranking, rows);
     }
@@ -165,7 +165,7 @@ static void order_by_value(struct store_reader *reader, struct search *search)
 /* The numbers of all trials that fit, in the order of the search; `first` of them. */
 static json_t *find_numbers(struct store_reader *reader,
                             struct search *search,
-                            const struct ranking *ranking)
+                            const struct trial_ranking *ranking)
 {
     json_t *numbers = json_array();
     size_t most = search->max;
@@ -202,8 +202,8 @@ json_t *query_order(struct store_reader *reader, struct json_reader *args)
     if (json_object_get(args->object, "max_results") == NULL) {
         search.max = TRIALS_MAX;
     }
-    AUTO_RANKING struct ranking own = { .spec = NULL };
-    const struct ranking *ranking = cache_ranking(reader, sweep.run, &own);
+    AUTO_TRIAL_RANKING struct trial_ranking own = { .spec = NULL };
+    const struct trial_ranking *ranking = cache_ranking(reader, sweep.run, &own);
     if (best != 0 && ranking == NULL && search.order.keys.len == 0) {
         order_by_value(reader, &search);
     }

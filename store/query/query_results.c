@@ -38,8 +38,8 @@ json_t *query_results(struct store_reader *reader, struct json_reader *args)
 {
     const char *text = json_read_str(args, "sweep");
     AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
-    AUTO_RANKING struct ranking ranking;
-    if (!ranking_read(&reader->db, sweep.run, &ranking)
+    AUTO_TRIAL_RANKING struct trial_ranking ranking;
+    if (!trial_ranking_read(&reader->db, sweep.run, &ranking)
         || ranking.spec->more_len == 0) {
         db_fail(&reader->db, ERR_INVALID, "sweep '%s' has one objective", sweep.name);
         return NULL;
@@ -89,7 +89,7 @@ static void put_missed(const struct sweep_spec *spec,
     }
 }
 
-void put_ranked_trial(const struct ranking *ranking, size_t i, json_t *trial)
+void put_ranked_trial(const struct trial_ranking *ranking, size_t i, json_t *trial)
 {
     const struct ranked_trial *one = &ranking->trials.ptr[i];
     if (ranking->spec->more_len > 0 && i < ranking->pareto_len && one->missed == 0.0) {
@@ -99,7 +99,7 @@ void put_ranked_trial(const struct ranking *ranking, size_t i, json_t *trial)
 }
 
 static void push_ranking(struct store_reader *reader,
-                         const struct ranking *ranking,
+                         const struct trial_ranking *ranking,
                          size_t i,
                          json_t *list)
 {
@@ -146,7 +146,7 @@ static bool find_wanted(struct store_reader *reader,
 }
 
 static void push_preferred(struct store_reader *reader,
-                           const struct ranking *ranking,
+                           const struct trial_ranking *ranking,
                            const char *prefer,
                            json_t *list)
 {
@@ -169,7 +169,7 @@ static void push_preferred(struct store_reader *reader,
 }
 
 json_t *ranking_best(struct store_reader *reader,
-                     const struct ranking *ranking,
+                     const struct trial_ranking *ranking,
                      int64_t count,
                      const char *prefer)
 {

@@ -154,8 +154,8 @@ static void put_best(json_t *sweep, struct stmt *row, const struct counts *count
  * objective's best value, and the size of the Pareto front. */
 static bool put_ranking(struct store_reader *reader, json_t *sweep, uint64_t run)
 {
-    AUTO_RANKING struct ranking own = { .spec = NULL };
-    const struct ranking *ranking = cache_ranking(reader, run, &own);
+    AUTO_TRIAL_RANKING struct trial_ranking own = { .spec = NULL };
+    const struct trial_ranking *ranking = cache_ranking(reader, run, &own);
     if (ranking == NULL) {
         return false;
     }

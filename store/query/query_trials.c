@@ -254,8 +254,8 @@ static json_t *best_by_value(struct store_reader *reader, uint64_t sweep, int64_
 
 json_t *best_trials(struct store_reader *reader, uint64_t sweep, int64_t count)
 {
-    AUTO_RANKING struct ranking ranking;
-    return ranking_read(&reader->db, sweep, &ranking)
+    AUTO_TRIAL_RANKING struct trial_ranking ranking;
+    return trial_ranking_read(&reader->db, sweep, &ranking)
                ? ranking_best(reader, &ranking, count, NULL)
                : best_by_value(reader, sweep, count);
 }
@@ -314,9 +314,9 @@ static json_t *find_best(struct store_reader *reader,
                          const struct best_ask *ask,
                          bool *list_out)
 {
-    AUTO_RANKING struct ranking ranking;
+    AUTO_TRIAL_RANKING struct trial_ranking ranking;
     *list_out = ask->count > 0;
-    if (!ranking_read(&reader->db, sweep->run, &ranking)) {
+    if (!trial_ranking_read(&reader->db, sweep->run, &ranking)) {
         if (ask->prefer != NULL) {
             db_fail(&reader->db, ERR_INVALID,
                     "a preference requires several objectives or a constraint, but "

@@ -7,7 +7,7 @@
 
 #include "core/spec/results.h"
 #include "store/query/reader.h"
-#include "store/track/ranking.h"
+#include "store/track/trial_ranking.h"
 
 /* Columns of SQL_SIBLINGS. */
 enum {
@@ -109,8 +109,8 @@ find_trial(struct store_reader *reader, const struct ref *sweep, const uint32_t 
 /* With several objectives or constraints, the value alone does not rank a trial. */
 static void judge(struct store_reader *reader, struct siblings *out)
 {
-    AUTO_RANKING struct ranking ranking;
-    if (!ranking_read(&reader->db, out->sweep, &ranking)) {
+    AUTO_TRIAL_RANKING struct trial_ranking ranking;
+    if (!trial_ranking_read(&reader->db, out->sweep, &ranking)) {
         return;
     }
     const struct ranked_trial *best = ranking.trials.ptr;

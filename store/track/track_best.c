@@ -10,7 +10,7 @@
 #include "base/str.h"
 #include "core/spec/sweep_spec.h"
 #include "core/states.h"
-#include "store/track/ranking.h"
+#include "store/track/trial_ranking.h"
 
 #define BEST "winnow.best."
 
@@ -46,8 +46,8 @@ static void render_params(struct db *db, uint64_t trial, struct strbuf *out)
  * objective and no constraint. */
 static bool best_of_several(struct db *db, uint64_t sweep, uint64_t *trial_out)
 {
-    AUTO_RANKING struct ranking ranking;
-    if (!ranking_read(db, sweep, &ranking)) {
+    AUTO_TRIAL_RANKING struct trial_ranking ranking;
+    if (!trial_ranking_read(db, sweep, &ranking)) {
         return false;
     }
     bool good = ranking.trials.len > 0 && ranking.trials.ptr[0].missed == 0.0;

@@ -126,7 +126,7 @@ void engine_on_drain(struct engine *engine,
         struct record record = { .kind = REC_AGENT_STATE,
                                  .cause = cause,
                                  .as.agent_state = { .agent = agent->key,
-                                                     .quarantined = agent->quarantined,
+                                                     .aside = agent->quarantined,
                                                      .drained = !drain->undo } };
         engine_emit(engine, effects, &record);
     }

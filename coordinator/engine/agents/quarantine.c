@@ -250,7 +250,7 @@ static void set_aside(struct engine *engine,
     struct record record = { .kind = REC_AGENT_STATE,
                              .cause = cause,
                              .as.agent_state = { .agent = agent->key,
-                                                 .quarantined = quarantined,
+                                                 .aside = quarantined,
                                                  .drained = agent->drained } };
     engine_emit(engine, effects, &record);
     if (quarantined) {

@@ -491,12 +491,11 @@ apply_agent_state(struct engine *engine, const struct record *record, struct err
     }
     engine_mark_all_dirty(engine);
     agent_set_drained(engine, agent, said->drained);
-    if (said->quarantined == agent->quarantined) {
+    if (said->aside == agent->quarantined) {
         return ERR_OK;
     }
-    agent_set_quarantined(engine, agent, said->quarantined, record->cause,
-                          record->time);
-    for (size_t i = 0; said->quarantined && i < agent->failure_streak.len; i++) {
+    agent_set_quarantined(engine, agent, said->aside, record->cause, record->time);
+    for (size_t i = 0; said->aside && i < agent->failure_streak.len; i++) {
         past_forgive(agent->failure_streak.ptr[i].trial, agent);
     }
     return ERR_OK;

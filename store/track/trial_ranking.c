@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ranking.c – sorts trials by all of their results, and finds the Pareto front. A
+/* trial_ranking.c – sorts trials by all of their results, and finds the Pareto front. A
  * pruned trial counts only if the objective is the best of its values, or if no trial
  * has finished. */
-#include "store/track/ranking.h"
+#include "store/track/trial_ranking.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -21,7 +21,7 @@ enum {
     COL_RESULT,
 };
 
-void ranking_fini(struct ranking *ranking)
+void trial_ranking_fini(struct trial_ranking *ranking)
 {
     sweep_spec_destroy(ranking->spec);
     vec_fini(&ranking->trials);
@@ -41,7 +41,7 @@ static struct sweep_spec *read_spec(struct db *db, uint64_t sweep_run)
 /* ---- reading ---- */
 
 struct reading {
-    struct ranking *ranking;
+    struct trial_ranking *ranking;
     bool finished; /* a trial has */
 };
 
@@ -58,7 +58,7 @@ static void begin_trial(struct reading *reading, struct stmt *row)
     reading->finished = reading->finished || !trial.pruned;
 }
 
-static void add_result(struct ranking *ranking, struct stmt *row)
+static void add_result(struct trial_ranking *ranking, struct stmt *row)
 {
     const struct sweep_spec *spec = ranking->spec;
     struct ranked_trial *trial = &ranking->trials.ptr[ranking->trials.len - 1];
@@ -112,7 +112,7 @@ static bool has_diverged(const struct sweep_spec *spec,
 
 static void drop_unranked(struct reading *reading)
 {
-    struct ranking *ranking = reading->ranking;
+    struct trial_ranking *ranking = reading->ranking;
     size_t kept = 0;
     for (size_t i = 0; i < ranking->trials.len; i++) {
         struct ranked_trial *trial = &ranking->trials.ptr[i];
@@ -162,7 +162,7 @@ static bool is_beaten(const struct ranked_trial *a, const struct ranked_trial *b
 }
 
 /* Moves the Pareto front before the other trials; both keep their order. */
-static void find_pareto(struct ranking *ranking)
+static void find_pareto(struct trial_ranking *ranking)
 {
     VEC(struct ranked_trial) rest = { 0 };
     struct ranked_trial *trials = ranking->trials.ptr;
@@ -185,9 +185,9 @@ static void find_pareto(struct ranking *ranking)
     vec_fini(&rest);
 }
 
-bool ranking_read(struct db *db, uint64_t sweep_run, struct ranking *out)
+bool trial_ranking_read(struct db *db, uint64_t sweep_run, struct trial_ranking *out)
 {
-    *out = (struct ranking){ .spec = read_spec(db, sweep_run) };
+    *out = (struct trial_ranking){ .spec = read_spec(db, sweep_run) };
     if (out->spec == NULL) {
         return false;
     }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ranking.h – ranks the trials of a sweep with several objectives or constraints, in
- * the order that core/spec/results.h defines. */
-#ifndef STORE_TRACK_RANKING_H
-#define STORE_TRACK_RANKING_H
+/* trial_ranking.h – ranks the trials of a sweep with several objectives or constraints,
+ * in the order that core/spec/results.h defines. */
+#ifndef STORE_TRACK_TRIAL_RANKING_H
+#define STORE_TRACK_TRIAL_RANKING_H
 
 #include "core/spec/results.h"
 #include "store/stmt.h"
@@ -16,7 +16,7 @@ struct ranked_trial {
     double losses[OBJECTIVES_MAX]; /* of the objectives, less is better */
 };
 
-struct ranking {
+struct trial_ranking {
     struct sweep_spec *spec;         /* only its objectives and constraints; owned */
     VEC(struct ranked_trial) trials; /* that have results, the best first */
     size_t pareto_len;               /* so many of them are beaten by none … */
@@ -24,8 +24,8 @@ struct ranking {
 
 /* False: the sweep has one objective and no constraint, and nothing was read. Errors
  * are the connection's. */
-bool ranking_read(struct db *db, uint64_t sweep_run, struct ranking *out);
-void ranking_fini(struct ranking *ranking);
-#define AUTO_RANKING CLEANUP(ranking_fini)
+bool trial_ranking_read(struct db *db, uint64_t sweep_run, struct trial_ranking *out);
+void trial_ranking_fini(struct trial_ranking *ranking);
+#define AUTO_TRIAL_RANKING CLEANUP(trial_ranking_fini)
 
 #endif
