@@ -32,7 +32,8 @@ def best(lab):
     equal((chosen["value"], chosen["values"]["ms"]), (6, 30))
     text = lab.winnow("best", "front").out
     assert "err" not in text.split("\n")[0] and "ms" in text, text
-    lab.fails("best", "front", "--prefer", "ms < 5", says=["no trial on the front with ms < 5"])
+    lab.fails("best", "front", "--prefer", "ms < 5",
+              says=["no trial on the Pareto front with ms < 5"])
     lab.fails("best", "front", "--prefer", "size < 5",
               says=["'size' is neither an objective nor a constraint"])
     equal(len(lab.json("best", "front", "-k", "7")), 7)
@@ -58,7 +59,7 @@ def edited(lab):
     equal(front(lab.json("best", "front")), [(6, 30), (7, 20), (8, 10)])
     equal(lab.json("explain", "front")["now"]["sweep"]["best"], 6)
     lab.fails("edit", "front", "--set", "constraints=[size < 3]", status=1,
-              says=["'constraints' can only name what the file named before"])
+              says=["'constraints' cannot use a new metric"])
     lab.winnow("edit", "front", "--set", "constraints=[kb < 0]")
     found = lab.winnow("best", "front")
     assert "no trial holds all constraints" in found.err, found.err
@@ -87,7 +88,7 @@ search: {sampler: random}
     done = subprocess.run([os.environ["WINNOW_UNDER_TEST"], "ask-tell", study], input=lines,
                           text=True, capture_output=True, check=True, cwd=lab.path())
     answers = [json.loads(line) for line in done.stdout.splitlines()]
-    assert "tell wants 'ms', too" in answers[1]["error"], answers
+    assert "tell also requires 'ms'" in answers[1]["error"], answers
     equal(answers[-1], {"trial": 0, "value": 1, "front": [0, 1]})
 
 

@@ -147,7 +147,8 @@ def of_others(lab):
     key = ("--connect", endpoint, "--key", lab.path("home", "keys", "colleague.key"))
     for i, notify in enumerate(("{command: id}", "[{url: $HOOK}]")):
         path = lab.write("other.yaml", grid(f"o{i}", more=f"notify: {notify}\n"))
-        lab.fails("submit", path, *key, status=None, says="only its own user may give them")
+        lab.fails("submit", path, *key, status=None,
+                  says="only the coordinator's own user may define")
         lab.winnow("submit", path)
     lab.winnow("submit", lab.write("plain.yaml", grid("p", more="notify: {url: 'https://a.b'}\n")),
                *key)

@@ -132,7 +132,7 @@ def bad_agent(lab):
     assert len(again) >= 3, again
     told = next(c for c in lab.json("doctor") if c["check"] == "agents")
     equal(told["status"], "warn")
-    assert "is set aside: its last 3 attempts failed (g/" in told["detail"], told
+    assert "is quarantined: its last 3 attempts failed (g/" in told["detail"], told
 
 
 main(finished, chosen, while_it_runs, stopped, bad_agent)

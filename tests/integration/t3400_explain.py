@@ -76,8 +76,8 @@ def waiting(lab):
     equal(codes(found), ["agents_full"])
     equal(found["now"]["trial"]["queue_place"], 1)
     says(lab.winnow("explain", "g/2").out, "g/2 is queued since ",
-         "2 of 2 slots at 1 agent are taken, 2 by this sweep",
-         "changed by: the next attempt that ends", "place 1 of 2")
+         "2 of 2 slots on 1 agent are in use, 2 by this sweep",
+         "changed by: wait for an attempt to finish", "place 1 of 2")
     found = lab.json("explain", "g/0")
     equal(codes(found), ["running"])
     assert 0 < found["now"]["trial"]["attempt"]["lease_left_ms"] <= 30000, found
@@ -86,7 +86,7 @@ def waiting(lab):
     lab.winnow("edit", "g", "--set", "run.parallel=2")
     equal(codes(lab.json("explain", "g/2")), ["parallel"])
     says(lab.winnow("explain", "g/2").out,
-         "changed by: the next attempt that ends, or winnow edit g --set run.parallel=N")
+         "changed by: wait for an attempt to finish, or winnow edit g --set run.parallel=N")
     says(lab.winnow("explain", "g/0").out, "file      runs with revision 1, the newest is 2")
     says(lab.winnow("explain", "g").out, "file      revision 2",
          "edited, revision 2: run.parallel")
@@ -97,7 +97,7 @@ def waiting(lab):
     # nobody holds the home any more
     wait_for("the home to be free", lambda: not lab.json("explain", "g")["now"]["live"])
     equal(codes(lab.json("explain", "g")), ["paused", "no_coordinator"])
-    says(lab.winnow("explain", "g/0").out, "no coordinator is running; attempt 1 stays with",
+    says(lab.winnow("explain", "g/0").out, "no coordinator is running; attempt 1 stays on",
          "changed by: winnow resume g")
 
 
@@ -110,7 +110,7 @@ def cluster(lab):
     a = lab.agent(endpoint, "a", "--slots", "1")
     wait_for("trials", lambda: lab.counts("big").get("queued", 0) > 0)
     equal(codes(lab.json("explain", "big/0", "--connect", endpoint)), ["resources"])
-    says(lab.winnow("explain", "big/0").out, "1000 cpus asked for, the biggest offer is ",
+    says(lab.winnow("explain", "big/0").out, "1000 cpus requested, but the most available is ",
          "winnow edit big --set run.resources.cpus=")
     lab.winnow("stop", "big")
     # an agent that vanishes: silent, suspect, its trial queued again, lost when given out
@@ -119,7 +119,7 @@ def cluster(lab):
     a.kill()
     explained_as(lab, "g/0", "suspect", "no_agent")
     says(lab.winnow("explain", "g/0").out, "g/0 is queued (suspect) since", "suspect, queued again: agent",
-         "silent for 1 s", "changed by: another agent: winnow agent --connect")
+         "did not respond for 1 s", "changed by: start another agent: winnow agent --connect")
     lab.agent(endpoint, "b", "--slots", "1")
     explained_as(lab, "g/0", "running")
     found = lab.json("explain", "g/0")
@@ -155,7 +155,7 @@ def checkpoints(lab):
     equal(found["now"]["trial"]["attempt"]["fresh"], True)
     equal([e["fresh"] for e in found["events"] if e["kind"] == "ASSIGNED"], [False, True])
     says(lab.winnow("explain", "c/0").out, ": begins with an empty checkpoint folder: the agent",
-         "', anew: the agent that has its checkpoint was not free")
+         "', from scratch: the agent that has its checkpoint was not available")
     wait_for("its checkpoint", lambda: lab.json("metrics", "c/0", "value"))
     equal(b.end(), 0)
     lab.agent(endpoint, "b", "--slots", "1")
@@ -175,7 +175,7 @@ def asked_for(lab):
     says(lab.winnow("explain", "g/0").out, "created from `enqueue` of the sweep file",
          "changed by: winnow retry g 0")
     says(lab.winnow("explain", "g").out, "the sweep is finished: trial budget used up",
-         "changed by: winnow edit g --set budget.trials=N, or a new sweep: winnow run FILE")
+         "changed by: winnow edit g --set budget.trials=N, or start a new sweep: winnow run FILE")
     lab.write("go", "")
     lab.winnow("retry", "g", "0")
     lab.winnow("enqueue", "g", "x=7", "y=1")

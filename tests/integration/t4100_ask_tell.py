@@ -126,8 +126,8 @@ def values_as_clients_write_them(lab):
              '"value":0.25,"state":"pruned"', '"state":"pruned","value":null']
     equal(s.send(*[f'{{"tell":{i},{tell}}}' for i, tell in enumerate(tells)]),
           [{"ok": True}] * len(tells))
-    refused = {'"value":"0,5"': "a number, as 0.5", '"value":true': "expected number",
-               '"value":[0.5]': "expected number", '"state":"finished"': "wants a value",
+    refused = {'"value":"0,5"': "a number such as 0.5", '"value":true': "expected number",
+               '"value":[0.5]': "expected number", '"state":"finished"': "requires a value",
                '"value":1,"state":"failed"': '{"tell":11,"state":"failed"}',
                '"value":1,"state":"lost"': '"finished", "failed" or "pruned"'}
     for tell, why in refused.items():

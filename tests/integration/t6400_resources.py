@@ -33,8 +33,8 @@ def slurm(lab):
         "grace: 1s", "grace: 1s, resources: {memory: 300MiB, gpus: 3}")), *there)
     text = wait_for("why", lambda: (lambda t: t if "no connected agent can run" in t else "")(
         lab.winnow("explain", "big", *there).out))
-    assert "300MiB of memory asked for, the biggest offer is 256MiB" in text, text
-    assert "3 gpus asked for, the biggest offer is 2 gpus" in text, text
+    assert "300MiB of memory requested, but the most available is 256MiB" in text, text
+    assert "3 gpus requested, but the most available is 2 gpus" in text, text
     lab.winnow("stop", "big", *there)
     equal(node.end(), 0)
     equal(coordinator.end(), 0)
@@ -126,7 +126,7 @@ def machines(lab):
     there = ["--connect", endpoint]
     wanted = grid("w", 3, 1, says).replace("run: {", "run: {resources: {nodes: 2}, ")
     lab.winnow("submit", lab.write("w.yaml", wanted), *there)
-    wait_for("the reason", lambda: "2 nodes asked for, the biggest offer is 1 node"
+    wait_for("the reason", lambda: "2 nodes requested, but the most available is 1 node"
              in lab.winnow("explain", "w").out)
     broad = lab.agent(endpoint, "broad", "--slots", "2", "--cpus", "2", "--nodes", "n[1-3]")
     broad.wait_err("may span the machines n1,n2,n3")

@@ -136,7 +136,7 @@ def sweeps_are_runs(lab, client, coordinator):
 def tokens(lab):
     """Off loopback only with a token, which is then asked for."""
     lab.fails("coordinator", "--http", "0.0.0.0:0", "--home", lab.path("other"),
-              status=1, says=["without a token"])
+              status=1, says=["requires a token"])
     token = lab.write("token", "# for colleagues\n\nsecret\n")
     os.chmod(token, 0o644)
     lab.fails("coordinator", "--http", "127.0.0.1:0", "--http-token-file", token, "--home",

@@ -141,7 +141,7 @@ def leaves_out_damaged_files(lab, run):
     with open(path, "wb") as file:
         file.write(b"other")
     told = lab.winnow("export", run, "--mlflow", "damaged", status=1)
-    assert f"{run}: without sub dir/&: its bytes are damaged" in told.err, told
+    assert f"{run}: without sub dir/&: the stored file is damaged" in told.err, told
     equal(files(lab.path("damaged", "1", run, "artifacts")), {})
     with open(path, "wb") as file:
         file.write(b"bytes")

@@ -36,7 +36,7 @@ def test_a_pool_job(lab):
     lab.write("sweep.yaml", grid("s", 1, 2))
     run = lab.start("run", "sweep.yaml", "--http", "none", "--listen", "tcp://127.0.0.1:*",
                     "--pool", lab.path("site"), "--max-jobs", "1", "--max-waiting", "1")
-    limit = "waits at a submit limit: QOSMaxSubmitJobPerUserLimit"
+    limit = "has reached a submit limit: QOSMaxSubmitJobPerUserLimit"
     run.wait_err(limit)
     for command in (["pool"], ["ls"], ["explain", "s"]):
         shown = lab.winnow(*command, env={"COLUMNS": "300"}).out

@@ -50,7 +50,7 @@ def noise_and_guess(lab):
     result = run(lab, "noisy", program, "{x: {int: [1, 3], guess: 1}}",
                  "search: {sampler: grid}\nrepeats: 3")
     says(result.out, "gave 0.21; trial 1 is better by 0.01 (4.8 %), which is within the noise",
-         "is within the noise (±0.1 a run, measured by repeats)")
+         "is within the noise (±0.1 per run, measured by repeats)")
     result = run(lab, "exact", 'print "y=" 0.1 + ({x} - 2)^2', "{x: {int: [1, 3], guess: 1}}",
                  "search: {sampler: grid}\nrepeats: 3")
     says(result.out, "trial 1 is better by 1 (91 %)\n")
@@ -67,8 +67,8 @@ def failed_runs(lab):
     program = ('if ({x} == 1 && r == 2) exit 3; '
                'print "y=" ({x} == 1 && r > 3 ? "nan" : {x} + r / 100)')
     result = run(lab, "flaky", program, "{x: [1, 2, 3]}", "search: {sampler: grid}\nrepeats: 3")
-    says(result.out, "1 of 3 runs of trial 0, the best, failed")
-    says(lab.winnow("init", "--from", "flaky", "-o", "-").err, "1 of 3 runs of trial 0")
+    says(result.out, "1 of 3 runs of the best trial, 0, failed")
+    says(lab.winnow("init", "--from", "flaky", "-o", "-").err, "1 of 3 runs of the best trial, 0")
     equal(lab.json("best", "flaky")["cause"], "1 of 3 runs failed")
     equal([(row["cause"], row["count"], row["repeats"]) for row in lab.json("failures", "flaky")],
           [("exit status 3", 1, ["0.2"])])

@@ -89,7 +89,8 @@ def results_count_once_before_the_first_trial(lab):
     lab.fails("run", file, "--http", "none", says=["import of file 'old.csv'"])
     equal(len(lab.json("ls")), 2, "sweeps")
     lab.fails("edit", "new", "--set", "import=[]", status=1, says="cannot be edited")
-    lab.fails("import", "new", "--from", "old", status=1, says="'import' in its sweep file")
+    lab.fails("import", "new", "--from", "old", status=1,
+              says="'import' in the file of a new sweep")
 
 
 def mistakes_are_explained(lab):

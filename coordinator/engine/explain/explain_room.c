@@ -59,7 +59,7 @@ static void tell_pool(const struct asking *ask, const struct pool *pool)
                 mem_printf("%zu job%s of pool '%s' %s pending%s%s%s%s", waiting,
                            waiting == 1 ? "" : "s", pool->spec->name,
                            waiting == 1 ? "is" : "are",
-                           id != NULL ? ", including " : "", id != NULL ? id : "",
+                           id != NULL ? ", latest id " : "", id != NULL ? id : "",
                            words != NULL ? ": " : "", words != NULL ? words : ""),
                 NULL);
     } else if (pool->limit != NULL) {

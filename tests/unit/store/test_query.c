@@ -361,7 +361,7 @@ static void test_not_found(void **state)
     expect_error(state, "resolve", "{\"ref\":\"digits/9\"}", ERR_NOTFOUND,
                  "sweep 'digits' has no trial 9");
     expect_error(state, "resolve", "{\"ref\":\"digits/x\"}", ERR_INVALID,
-                 "'digits/x': expected a trial's number behind the '/'");
+                 "'digits/x': expected a trial number after the '/'");
     expect_error(state, "resolve", "{\"ref\":\"abcdef0\"}", ERR_NOTFOUND,
                  "no sweep or run 'abcdef0'");
     expect_error(state, "resolve", "{\"ref\":\"\"}", ERR_NOTFOUND,
@@ -383,7 +383,7 @@ static void test_usage(void **state)
     expect_error(state, "show", "[]", ERR_USAGE,
                  "show: expected an object of arguments");
     expect_error(state, "runs", "{\"sweep\":\"last\",\"parent\":\"last\"}", ERR_USAGE,
-                 "runs: give 'sweep' or 'parent', not both");
+                 "runs: specify 'sweep' or 'parent', not both");
     struct home *home = *state;
     json_t *answer = NULL;
     assert_code(store_query(home->reader, "show", NULL, &answer, NULL), ERR_INVALID);
@@ -464,7 +464,7 @@ static void test_refused_searches(void **state)
     } table[] = {
         { "{\"filter\":\"x > 1\"}", "filter, column 1" },
         { "{\"filter\":5}", "filter" },
-        { "{\"order_by\":[\"value\",5]}", "order_by: expected text" },
+        { "{\"order_by\":[\"value\",5]}", "order_by: expected a string" },
         { "{\"max_results\":0}", "max_results: expected 1 to 50000" },
         { "{\"view\":\"gone\"}", "view: expected active" },
         { "{\"experiment_ids\":[\"x\"]}", "experiment_ids[0]" },

@@ -170,9 +170,10 @@ static void test_explain_says_what_it_waits_for(void **state)
     assert_int_equal(engine_explain(rig.engine, "s", &trial, &found, NULL), ERR_OK);
     assert_int_equal(found.reasons.len, 1);
     assert_int_equal(found.reasons.ptr[0].code, EXPLAIN_CHECKPOINT);
-    assert_string_equal(found.reasons.ptr[0].text,
-                        "agent 'a' has its checkpoint and is not connected; in 20s it "
-                        "begins anew elsewhere");
+    assert_string_equal(
+        found.reasons.ptr[0].text,
+        "agent 'a' has its checkpoint and is not connected; in 20s the trial "
+        "restarts from scratch on another agent");
     explanation_fini(&found);
     rig_fini(&rig);
 }

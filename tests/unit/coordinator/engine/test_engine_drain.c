@@ -113,7 +113,7 @@ static void test_which_agent(void **state)
     assert_true(agent(&rig, "node8-0a")->drained);
     drain(&rig, "node", false);
     assert_int_equal(rig.reply_code, ERR_NOTFOUND);
-    assert_non_null(strstr(rig.reply, "begins the names of 2 agents"));
+    assert_non_null(strstr(rig.reply, "it matches 2 agents"));
     drain(&rig, "nodr7", false);
     assert_string_equal(rig.reply, "no agent 'nodr7', did you mean 'node7'?");
     drain(&rig, "", false);
@@ -139,7 +139,7 @@ static void test_it_is_explained(void **state)
     empty(&rig, A, "node7");
     empty(&rig, B, "node8-0a");
     EXPECT(&rig, "s", OF_SWEEP,
-           { EXPLAIN_DRAINED, "(as 1 more) is drained: it gets nothing new",
+           { EXPLAIN_DRAINED, "(and 1 more) is drained and receives no new trials",
              "winnow drain node" });
     drain(&rig, "node8", true);
     EXPECT(

@@ -488,7 +488,7 @@ static void test_refused_edits_change_nothing(void **state)
     edit_with(&rig, (struct steer_edit){ .text = HEAD N("[0, 9]") TRIALS("4"),
                                          .revision = 2 });
     assert_int_equal(rig.reply_code, ERR_STATE);
-    assert_non_null(strstr(rig.reply, "edited meanwhile"));
+    assert_non_null(strstr(rig.reply, "edited concurrently"));
     edit_with(&rig, (struct steer_edit){ .text = SWEEP_3, .revision = 1 });
     assert_non_null(strstr(rig.reply, "\"status\":\"unchanged\""));
     assert_int_equal(rig.records.len, records);

@@ -296,7 +296,7 @@ static void an_edited_weight_counts_at_once(void **state)
     edit(&rig, "two", FILE_OF("two", "weight: 3"));
     EXPECT(&rig, "one", OF_SWEEP, { EXPLAIN_AGENTS_FULL, "8 of 8 slots", "" },
            { EXPLAIN_OTHER_SWEEP,
-             "sweep 'two', which holds 4 at weight 3; this one holds 4 at weight 1",
+             "sweep 'two', which uses 4 at weight 3; this one uses 4 at weight 1",
              "run.weight" });
     end_some(&rig, 1, 4);
     assert_int_equal(held(&rig, 1), 2);
@@ -333,7 +333,7 @@ static void one_user_has_so_many_slots(void **state)
     submit_as(&rig, NULL, FILE_OF("own", ""));
     assert_int_equal(held(&rig, 3), 4);
     EXPECT(&rig, "one", OF_SWEEP,
-           { EXPLAIN_USER_SLOTS, "sweeps of user 'ann' hold 4 slots", "--user-slots" });
+           { EXPLAIN_USER_SLOTS, "sweeps of user 'ann' use 4 slots", "--user-slots" });
     end_some(&rig, 1, 3);
     assert_int_equal(held(&rig, 2), 3);
     rig_restart(&rig);

@@ -276,13 +276,15 @@ static void test_why_a_trial_waits(void **state)
     struct rig rig;
     size_t answered = 0;
     begin(&rig, "{kind: slurm}", SWEEP);
-    EXPECT(&rig, "s", OF_SWEEP, { EXPLAIN_JOBS, "1 job of pool 'slurm' waits", NULL });
+    EXPECT(&rig, "s", OF_SWEEP,
+           { EXPLAIN_JOBS, "1 job of pool 'slurm' is pending", NULL });
     serve(&rig, &answered, 5000);
     EXPECT(&rig, "s", OF_SWEEP,
-           { EXPLAIN_JOBS, "1 job of pool 'slurm' waits, as 17: Priority", NULL });
+           { EXPLAIN_JOBS, "1 job of pool 'slurm' is pending, latest id 17: Priority",
+             NULL });
     hello(&rig, 1, "a", "winnow-00000000-1");
     rig_step(&rig, (struct event){ .kind = EV_BYE, .peer = 1 });
-    EXPECT(&rig, "s", 0, { EXPLAIN_JOBS, "1 job of pool 'slurm' waits", NULL });
+    EXPECT(&rig, "s", 0, { EXPLAIN_JOBS, "1 job of pool 'slurm' is pending", NULL });
     rig_fini(&rig);
 }
 

@@ -281,10 +281,9 @@ static void explain_says_what_it_takes(void **state)
     assert_int_equal(engine_explain(rig.engine, "s", &trial, &found, NULL), ERR_OK);
     assert_int_equal(found.reasons.len, 1);
     assert_int_equal(found.reasons.ptr[0].code, EXPLAIN_STANDBY);
-    assert_string_equal(
-        found.reasons.ptr[0].text,
-        "it goes on from its checkpoint if it comes to be among the best "
-        "at rung 0: now 0 of 1 are");
+    assert_string_equal(found.reasons.ptr[0].text,
+                        "it resumes from its checkpoint if it becomes one of the best "
+                        "at rung 0: currently 0 of 1 qualify");
     assert_string_equal(found.trial.holder, "a");
     explanation_fini(&found);
     rig_fini(&rig);

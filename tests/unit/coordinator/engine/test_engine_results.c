@@ -143,7 +143,7 @@ static void an_edited_limit_judges_old_trials(void **state)
     assert_front(&rig, "0 1");
     assert_true(history_missed(&sweep_of(&rig)->known->history, 0, 0) < 0);
     edit(&rig, TWO TRIALS "constraints: [size < 3]\n", ERR_STATE);
-    assert_non_null(strstr(rig.reply, "'constraints' can only name"));
+    assert_non_null(strstr(rig.reply, "'constraints' cannot use a new metric"));
     edit(&rig, HEAD TRIALS "objectives: [{metric: err}, {metric: kb}]\n", ERR_STATE);
     assert_non_null(strstr(rig.reply, "'objectives' cannot be edited"));
     rig_restart_stored(&rig);

@@ -169,7 +169,7 @@ static void test_refusals_name_the_trial_and_change_nothing(void **state)
         { { .ranges = &beyond, .ranges_len = 1 }, ERR_NOTFOUND, "no trial 6" },
         { { .ranges = &one, .ranges_len = 1, .states = 1u << TRIAL_CANCELLED },
           ERR_STATE,
-          "is failed, not in the states" },
+          "is failed, which is not one of the requested" },
         { { .states = 1u << TRIAL_PRUNED }, ERR_INVALID, "not pruned" },
         { { .where = "m > 2" }, ERR_INVALID, "where:1: " },
         { { .where = "end == lsot" }, ERR_INVALID, "lost" },

@@ -140,15 +140,16 @@ static void test_it_is_explained(void **state)
     begin(&rig, BIG);
     assert_int_equal(seconds_until_big_runs(&rig, "a", 5), 5);
     EXPECT(&rig, "big", OF_SWEEP, { EXPLAIN_AGENTS_FULL, "8 of 8 slots", "" },
-           { EXPLAIN_KEPT, "in 25.0s an agent begins to keep some", NULL });
+           { EXPLAIN_KEPT, "in 25.0s an agent starts to reserve them", NULL });
     assert_int_equal(seconds_until_big_runs(&rig, "a", RIG_LEASE_MS / 1000 - 3),
                      RIG_LEASE_MS / 1000 - 3);
-    EXPECT(&rig, "big", OF_SWEEP, { EXPLAIN_AGENTS_FULL, "8 cpus is not", "" },
-           { EXPLAIN_KEPT, "agent 'a' keeps for it what comes free there", NULL });
-    EXPECT(
-        &rig, "small", OF_SWEEP, { EXPLAIN_AGENTS_FULL, "1 cpu is not", "" },
-        { EXPLAIN_KEPT, "agent 'a' keeps 8 cpus for sweep 'big'", "winnow pause big" },
-        { EXPLAIN_OTHER_SWEEP, "the next free slot goes to sweep 'big'", "" });
+    EXPECT(&rig, "big", OF_SWEEP, { EXPLAIN_AGENTS_FULL, "free slot has 8 cpus", "" },
+           { EXPLAIN_KEPT,
+             "agent 'a' is reserving resources for it as they become free", NULL });
+    EXPECT(&rig, "small", OF_SWEEP, { EXPLAIN_AGENTS_FULL, "free slot has 1 cpu", "" },
+           { EXPLAIN_KEPT, "agent 'a' is reserving 8 cpus for sweep 'big'",
+             "winnow pause big" },
+           { EXPLAIN_OTHER_SWEEP, "the next free slot goes to sweep 'big'", "" });
     rig_fini(&rig);
 }
 
@@ -169,7 +170,7 @@ static void test_a_trial_of_several_machines(void **state)
     rig_hello(&rig, 1, "a", 1, 8);
     rig_submit(&rig, HEAD "name: wide\nrun: {resources: {nodes: 2}}\n");
     EXPECT(&rig, "wide", OF_SWEEP,
-           { EXPLAIN_RESOURCES, "2 nodes asked for, the biggest offer is 1 node",
+           { EXPLAIN_RESOURCES, "2 nodes requested, but the most available is 1 node",
              "--set run.resources.nodes=1" });
     rig_step(&rig, hello);
     assert_int_equal(slots_of(&rig, 1), 1);

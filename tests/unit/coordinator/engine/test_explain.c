@@ -78,7 +78,7 @@ static void test_paused_by_itself(void **state)
     rig_ended(&rig, 1, key(1, 0, 1), 1, END_FAILED);
     rig_ended(&rig, 1, key(1, 1, 1), 1, END_FAILED);
     EXPECT(&rig, "s", OF_SWEEP,
-           { EXPLAIN_PAUSED, "paused itself: the first 2 trials all failed",
+           { EXPLAIN_PAUSED, "paused automatically: the first 2 trials all failed",
              "winnow resume s" });
     struct explanation found;
     explain(rig.engine, "s", OF_SWEEP, &found);
@@ -120,17 +120,18 @@ static void test_over(void **state)
     rig_started(&rig, 1, key(1, 0, 1), 1);
     rig_advance(&rig, 10000);
     EXPECT(&rig, "s", OF_SWEEP,
-           { EXPLAIN_OVER, "time budget used up; 2 attempts to end",
+           { EXPLAIN_OVER, "time budget used up; waiting for 2 attempts to finish",
              "winnow edit s --set budget.time=DURATION" });
     EXPECT(&rig, "s", 0, { EXPLAIN_STOP_ASKED, "cancelled", NULL },
-           { EXPLAIN_RUNNING, "attempt 1 runs at agent 'a'", NULL });
+           { EXPLAIN_RUNNING, "attempt 1 is running on agent 'a'", NULL });
     rig_ended(&rig, 1, key(1, 0, 1), 2, END_CANCELLED);
     rig_ended(&rig, 1, key(1, 1, 1), 1, END_CANCELLED);
     EXPECT(&rig, "s", OF_SWEEP,
            { EXPLAIN_OVER, "the sweep is finished: time budget used up",
-             "winnow edit s --set budget.time=DURATION, or a new sweep: winnow run" });
+             "winnow edit s --set budget.time=DURATION, or start a new sweep: winnow "
+             "run" });
     EXPECT(&rig, "s", 0,
-           { EXPLAIN_NOT_RETRIED, "a cancelled trial does not", "winnow retry s 0" });
+           { EXPLAIN_NOT_RETRIED, "a cancelled trial is not retried", "winnow retry s 0" });
     rig_fini(&rig);
 }
 
@@ -151,11 +152,12 @@ static void test_retried_after_the_end(void **state)
     rig_step(&rig, (struct event){ .kind = EV_BYE, .peer = 1 });
     rig_steer(&rig, STEER_RETRY, "s");
     EXPECT(&rig, "s", 0, { EXPLAIN_NO_AGENT, "no agent", "winnow agent" });
-    EXPECT(&rig, "s", OF_SWEEP,
-           { EXPLAIN_OVER,
-             "trial budget used up; 1 trial that the user asked for to end",
-             "winnow edit s --set budget.trials=N" },
-           { EXPLAIN_NO_AGENT, "no agent", "winnow agent" });
+    EXPECT(
+        &rig, "s", OF_SWEEP,
+        { EXPLAIN_OVER,
+          "trial budget used up; waiting for 1 trial requested by the user to finish",
+          "winnow edit s --set budget.trials=N" },
+        { EXPLAIN_NO_AGENT, "no agent", "winnow agent" });
     rig_fini(&rig);
 }
 
@@ -200,8 +202,7 @@ static void test_no_coordinator(void **state)
     rig_hello(&rig, 2, "b", 1, 1); /* the last that is recorded */
     struct engine *engine = replayed(&rig, &all);
     const struct expected held = { EXPLAIN_NO_COORDINATOR,
-                                   "attempt 1 stays with agent 'a'",
-                                   "winnow resume s" };
+                                   "attempt 1 stays on agent 'a'", "winnow resume s" };
     const struct expected none = { EXPLAIN_NO_COORDINATOR, "no coordinator is running",
                                    "winnow resume s" };
     expect_in(engine, "s", 0, &held, 1);
@@ -256,7 +257,8 @@ static void test_ask_tell(void **state)
                                                   .directory = "/",
                                                   .command_optional = true } });
     EXPECT(&rig, "s", OF_SWEEP,
-           { EXPLAIN_ASK_TELL, "for whoever asks", "winnow ask-tell FILE" });
+           { EXPLAIN_ASK_TELL, "another program evaluates its trials",
+             "winnow ask-tell FILE" });
     rig_step(&rig, (struct event){ .kind = EV_HELLO,
                                    .peer = 1,
                                    .as.hello = { .agent_id = "asker",
@@ -265,9 +267,8 @@ static void test_ask_tell(void **state)
                                                  .slots = 1,
                                                  .only_sweep = 1 } });
     rig_step(&rig, (struct event){ .kind = EV_WANT, .peer = 1, .as.want = 1 });
-    EXPECT(
-        &rig, "s", 0,
-        { EXPLAIN_ASK_TELL, "attempt 1 was handed to whoever asked", "{\"tell\":0," });
+    EXPECT(&rig, "s", 0,
+           { EXPLAIN_ASK_TELL, "attempt 1 was returned by ask", "{\"tell\":0," });
     rig_fini(&rig);
 }
 
@@ -280,7 +281,7 @@ static void test_disk_full(void **state)
     rig_submit(&rig, SWEEP);
     rig_step(&rig, (struct event){ .kind = EV_DISK, .as.disk_full = true });
     rig_ended(&rig, 1, key(1, 0, 1), 1, END_FAILED); /* frees the slot */
-    EXPECT(&rig, "s", 1, { EXPLAIN_DISK_FULL, "disk", "free space" });
+    EXPECT(&rig, "s", 1, { EXPLAIN_DISK_FULL, "disk", "free some disk space" });
     rig_fini(&rig);
 }
 
@@ -303,15 +304,16 @@ static void test_resources_nobody_has(void **state)
     static const struct {
         const char *resources, *text, *change;
     } cases[] = {
-        { "gpus: 3", "3 gpus asked for, the biggest offer is 2 gpus at agent 'a'",
+        { "gpus: 3", "3 gpus requested, but the most available is 2 gpus on agent 'a'",
           "or winnow edit s --set run.resources.gpus=2" },
-        { "cpus: 9", "9 cpus asked for, the biggest offer is 8 cpus at agent 'b'",
+        { "cpus: 9", "9 cpus requested, but the most available is 8 cpus on agent 'b'",
           "--set run.resources.cpus=8" },
         { "memory: 32GiB",
-          "32GiB of memory asked for, the biggest offer is 16GiB of memory at agent "
+          "32GiB of memory requested, but the most available is 16GiB of memory on "
+          "agent "
           "'a'",
           "--set run.resources.memory=16GiB" },
-        { "cpus: 9, gpus: 3", "at agent 'b'; 3 gpus asked for",
+        { "cpus: 9, gpus: 3", "on agent 'b'; 3 gpus requested",
           "--set run.resources.cpus=8 --set run.resources.gpus=2" },
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
@@ -345,7 +347,8 @@ static void test_resources_not_at_one_agent(void **state)
                 .agent_id = "b", .host = "node", .boot = 1, .slots = 8, .cpus = 8 } });
     rig_submit(&rig, SWEEP "run: {resources: {cpus: 8, gpus: 2}}\n");
     EXPECT(&rig, "s", 0,
-           { EXPLAIN_RESOURCES, "8 cpus, 2 gpus are not at one agent together",
+           { EXPLAIN_RESOURCES,
+             "8 cpus, 2 gpus are not available together on any one agent",
              "winnow edit s" });
     rig_fini(&rig);
 }
@@ -358,10 +361,11 @@ static void test_parallel(void **state)
     rig_hello(&rig, 1, "a", 1, 4);
     rig_submit(&rig, SWEEP "run: {parallel: 3}\n");
     EXPECT(&rig, "s", 3,
-           { EXPLAIN_PARALLEL, "3 attempts run, as many as run.parallel allows",
-             "ends, or winnow edit s --set run.parallel=N" });
+           { EXPLAIN_PARALLEL,
+             "3 attempts are running, the maximum that run.parallel allows",
+             "finish, or winnow edit s --set run.parallel=N" });
     EXPECT(&rig, "s", OF_SWEEP,
-           { EXPLAIN_PARALLEL, "3 attempts run", "--set run.parallel=N" });
+           { EXPLAIN_PARALLEL, "3 attempts are running", "--set run.parallel=N" });
     rig_fini(&rig);
 }
 
@@ -374,7 +378,8 @@ static void test_agents_full(void **state)
     rig_hello(&rig, 2, "b", 1, 2);
     rig_submit(&rig, SWEEP);
     EXPECT(&rig, "s", 4,
-           { EXPLAIN_AGENTS_FULL, "3 of 3 slots at 2 agents are taken, 3 by this sweep",
+           { EXPLAIN_AGENTS_FULL,
+             "3 of 3 slots on 2 agents are in use, 3 by this sweep",
              "winnow agent --connect" });
     struct explanation found;
     explain(rig.engine, "s", 4, &found);
@@ -399,9 +404,9 @@ static void test_slots_without_resources(void **state)
     rig_submit(&rig, SWEEP "run: {resources: {gpus: 1, cpus: 2}}\n");
     EXPECT(&rig, "s", 2,
            { EXPLAIN_AGENTS_FULL,
-             "2 of 8 slots at 1 agent are taken, 2 by this sweep, and where one is "
-             "free, 2 cpus, 1 gpu is not",
-             "ends" });
+             "2 of 8 slots on 1 agent are in use, 2 by this sweep, and no agent with a "
+             "free slot has 2 cpus, 1 gpu available",
+             "finish" });
     rig_fini(&rig);
 }
 
@@ -413,10 +418,10 @@ static void test_another_sweep_is_next(void **state)
     rig_hello(&rig, 1, "a", 1, 2);
     rig_submit(&rig, SWEEP);
     rig_submit(&rig, HEAD "name: t\nbudget: {trials: 100}\n");
-    EXPECT(&rig, "s", 2, { EXPLAIN_AGENTS_FULL, "2 by this sweep", "ends" },
-           { EXPLAIN_OTHER_SWEEP, "sweep 't', which holds 0; this one holds 2",
+    EXPECT(&rig, "s", 2, { EXPLAIN_AGENTS_FULL, "2 by this sweep", "finish" },
+           { EXPLAIN_OTHER_SWEEP, "sweep 't', which uses 0; this one uses 2",
              "winnow pause t" });
-    EXPECT(&rig, "t", 0, { EXPLAIN_AGENTS_FULL, "0 by this sweep", "ends" });
+    EXPECT(&rig, "t", 0, { EXPLAIN_AGENTS_FULL, "0 by this sweep", "finish" });
     rig_fini(&rig);
 }
 
@@ -438,8 +443,8 @@ static void test_suspect(void **state)
     explanation_fini(&found);
     rig_advance(&rig, RIG_LEASE_MS);
     EXPECT(&rig, "s", 0,
-           { EXPLAIN_SUSPECT, "agent 'a', which has attempt 1, was silent for 30 s",
-             NULL },
+           { EXPLAIN_SUSPECT,
+             "agent 'a', which has attempt 1, did not respond for 30 s", NULL },
            { EXPLAIN_NO_AGENT, "no agent", "winnow agent" });
     rig_fini(&rig);
 }
@@ -453,7 +458,7 @@ static void test_waits_for_the_sampler(void **state)
     rig_hello(&rig, 1, "a", 1, 1);
     rig_submit(&rig, SWEEP);
     EXPECT(&rig, "s", OF_SWEEP,
-           { EXPLAIN_SAMPLER, "waits for the sampler 'random'", NULL });
+           { EXPLAIN_SAMPLER, "waiting for the sampler 'random'", NULL });
     rig_fini(&rig);
 }
 
@@ -465,7 +470,7 @@ static void test_the_last_ones_run(void **state)
     rig_hello(&rig, 1, "a", 1, 4);
     rig_submit(&rig, HEAD "name: s\nbudget: {trials: 2}\n");
     EXPECT(&rig, "s", OF_SWEEP,
-           { EXPLAIN_UNDER_WAY, "the last 2 trials are under way", NULL });
+           { EXPLAIN_UNDER_WAY, "the last 2 trials are running", NULL });
     rig_fini(&rig);
 }
 
@@ -480,7 +485,7 @@ static void test_working(void **state)
     rig.auto_suggest = false;
     rig_hello(&rig, 2, "b", 1, 4);
     EXPECT(&rig, "s", OF_SWEEP, { EXPLAIN_SAMPLER, "random", NULL },
-           { EXPLAIN_WORKING, "2 attempts run", NULL });
+           { EXPLAIN_WORKING, "2 attempts are running", NULL });
     rig_fini(&rig);
 }
 
@@ -492,13 +497,14 @@ static void test_phases_of_an_attempt(void **state)
     rig_hello(&rig, 1, "a", 1, 1);
     rig_submit(&rig, SWEEP);
     EXPECT(&rig, "s", 0,
-           { EXPLAIN_PREPARING, "attempt 1 was given to agent 'a', which prepares it",
-             NULL });
+           { EXPLAIN_PREPARING, "attempt 1 is being prepared on agent 'a'", NULL });
     rig_started(&rig, 1, key(1, 0, 1), 1);
-    EXPECT(&rig, "s", 0, { EXPLAIN_RUNNING, "attempt 1 runs at agent 'a'", NULL });
+    EXPECT(&rig, "s", 0,
+           { EXPLAIN_RUNNING, "attempt 1 is running on agent 'a'", NULL });
     rig_point(&rig, 1, key(1, 0, 1), 2, "acc", 1);
     rig_ended(&rig, 1, key(1, 0, 1), 3, END_EXITED);
-    EXPECT(&rig, "s", 2, { EXPLAIN_PREFETCHED, "attempt 1 waits at agent 'a'", NULL });
+    EXPECT(&rig, "s", 2,
+           { EXPLAIN_PREFETCHED, "attempt 1 is queued on agent 'a'", NULL });
     rig_fini(&rig);
 }
 
@@ -518,7 +524,7 @@ static void test_retries_are_counted(void **state)
     assert_int_equal(found.trial.retries[1].limit, 10); /* lost, the default */
     assert_int_equal(found.reasons.ptr[0].code, EXPLAIN_BACK_OFF);
     assert_string_equal(found.reasons.ptr[0].text,
-                        "waits for another 1 s, since attempt 1 ended: failed");
+                        "retrying in 1 s; attempt 1 ended: failed");
     explanation_fini(&found);
     explain(rig.engine, "s", OF_SWEEP, &found);
     assert_int_equal(found.reasons.ptr[0].code, EXPLAIN_BACK_OFF);

@@ -85,7 +85,7 @@ static void test_resources_of_the_newest_file(void **state)
     EXPECT(&rig, "s", 1, { EXPLAIN_AGENTS_FULL, "1 of 1 slot", "winnow agent" });
     edit(&rig, HEAD BUDGET "run: {resources: {gpus: 3}}\n");
     EXPECT(&rig, "s", 1,
-           { EXPLAIN_RESOURCES, "no connected agent can run it: 3 gpus asked for",
+           { EXPLAIN_RESOURCES, "no connected agent can run it: 3 gpus requested",
              "winnow edit s --set run.resources.gpus=2" });
     struct explanation found;
     explain(rig.engine, "s", 0, &found);
@@ -108,10 +108,11 @@ static void test_behind_a_head_that_nobody_can_run(void **state)
                        "run: {resources: {gpus: 3}}\n");
     enqueue(&rig, "[{\"n\": 7}]");
     uint32_t next = (uint32_t)rig_records(&rig, REC_TRIAL_CREATED) - 1;
-    char ahead[64];
+    char ahead[96];
     char nobody[128];
-    snprintf(ahead, sizeof ahead,
-             "trial %u is ahead of it and needs other room: ", next);
+    snprintf(
+        ahead, sizeof ahead,
+        "trial %u is ahead of it in the queue and needs different resources: ", next);
     snprintf(nobody, sizeof nobody,
              "no connected agent can run trial %u, which is next: 3 gpus", next);
     EXPECT(&rig, "s", 1, { EXPLAIN_BEHIND, ahead, NULL },
@@ -139,11 +140,12 @@ static void test_old_needs_are_not_edited_away(void **state)
     hello_small(&rig, 2, "b");
     rig_step(&rig, (struct event){ .kind = EV_BYE, .peer = 1 });
     EXPECT(&rig, "s", 0,
-           { EXPLAIN_RESOURCES, "2 gpus asked for, the biggest offer is 0 gpus",
-             "an agent on a bigger machine" });
+           { EXPLAIN_RESOURCES, "2 gpus requested, but the most available is 0 gpus",
+             "start an agent on a larger machine" });
     struct explanation found;
     explain(rig.engine, "s", 0, &found);
-    assert_string_equal(found.reasons.ptr[0].change, "an agent on a bigger machine");
+    assert_string_equal(found.reasons.ptr[0].change,
+                        "start an agent on a larger machine");
     explanation_fini(&found);
     rig_fini(&rig);
 }
@@ -157,13 +159,14 @@ static void test_queued_beyond_a_lowered_budget(void **state)
     rig_submit(&rig, HEAD BUDGET);
     edit(&rig, HEAD "budget: {trials: 2}\n");
     rig_hello(&rig, 2, "b", 1, 2);
-    EXPECT(&rig, "s", 2,
-           { EXPLAIN_BUDGET,
-             "2 trials are under way or done and budget.trials is 2; it begins only if",
-             "winnow edit s --set budget.trials=N" });
+    EXPECT(
+        &rig, "s", 2,
+        { EXPLAIN_BUDGET,
+          "2 trials are running or complete and budget.trials is 2; it starts only if",
+          "winnow edit s --set budget.trials=N" });
     EXPECT(&rig, "s", OF_SWEEP,
-           { EXPLAIN_BUDGET, "what is queued begins only if", "budget.trials=N" },
-           { EXPLAIN_WORKING, "2 attempts run", NULL });
+           { EXPLAIN_BUDGET, "a queued trial starts only if", "budget.trials=N" },
+           { EXPLAIN_WORKING, "2 attempts are running", NULL });
     rig_fini(&rig);
 }
 
@@ -180,10 +183,10 @@ static void test_outside_an_edited_space(void **state)
     assert_int_equal(found.trial.outside, 2);
     assert_int_equal(found.reasons.ptr[0].code, EXPLAIN_PREPARING);
     explanation_fini(&found);
-    EXPECT(
-        &rig, "s", 1,
-        { EXPLAIN_NOT_RETRIED, "a cancelled trial",
-          "winnow edit s, so that the space allows its point; then winnow retry s 1" });
+    EXPECT(&rig, "s", 1,
+           { EXPLAIN_NOT_RETRIED, "a cancelled trial",
+             "winnow edit s, so that the space includes its parameters; then winnow "
+             "retry s 1" });
     rig_fini(&rig);
 }
 
@@ -221,7 +224,7 @@ static void test_what_lets_an_ended_sweep_go_on(void **state)
     rig_whole(&rig, 1, key(0, 1), "acc", 1);
     EXPECT(&rig, "s", OF_SWEEP,
            { EXPLAIN_OVER, "the sweep is finished: trial budget used up",
-             "winnow edit s --set budget.trials=N, or a new sweep" });
+             "winnow edit s --set budget.trials=N, or start a new sweep" });
     edit(&rig, HEAD "budget: {trials: 9, target: 0.5}\n");
     EXPECT(&rig, "s", OF_SWEEP,
            { EXPLAIN_OVER, "the sweep is finished: trial budget used up",
@@ -231,7 +234,7 @@ static void test_what_lets_an_ended_sweep_go_on(void **state)
     rig_ended(&rig, 1, key(1, 1), 1, END_CANCELLED);
     EXPECT(&rig, "s", OF_SWEEP,
            { EXPLAIN_OVER, "the sweep is stopped: by user",
-             "winnow edit s --resume, or a new sweep: winnow run FILE" });
+             "winnow edit s --resume, or start a new sweep: winnow run FILE" });
     rig_fini(&rig);
 }
 
@@ -255,7 +258,8 @@ static void test_checkpoints(void **state)
     rig_hello(&rig, 1, "a", 1, 1);
     rig_submit(&rig, HEAD BUDGET "run: {checkpoint: local, resources: {gpus: 1}}\n");
     begins(&rig, 1, key(0, 1), false);
-    EXPECT(&rig, "s", 0, { EXPLAIN_RUNNING, "attempt 1 runs at agent 'a'", NULL });
+    EXPECT(&rig, "s", 0,
+           { EXPLAIN_RUNNING, "attempt 1 is running on agent 'a'", NULL });
     rig_step(&rig, (struct event){ .kind = EV_BYE, .peer = 1 });
     struct explanation found;
     explain(rig.engine, "s", 0, &found);
@@ -264,28 +268,30 @@ static void test_checkpoints(void **state)
     rig_hello(&rig, 2, "b", 1, 1); /* takes another trial, and is full then */
     EXPECT(&rig, "s", 0,
            { EXPLAIN_CHECKPOINT,
-             "agent 'a' has its checkpoint and is not connected; in 30s it begins anew",
-             "the return of that agent" },
+             "agent 'a' has its checkpoint and is not connected; in 30s the trial "
+             "restarts",
+             "make that agent available again" },
            { EXPLAIN_AGENTS_FULL, "1 of 1 slot", "winnow agent" });
     rig_advance(&rig, RIG_LEASE_MS - 1);
     rig_step(&rig, (struct event){ .kind = EV_HEARTBEAT, .peer = 2 });
     rig_advance(&rig, 1);
     EXPECT(&rig, "s", 0,
-           { EXPLAIN_CHECKPOINT, "it begins anew where there is room first", "return" },
+           { EXPLAIN_CHECKPOINT, "restarts from scratch on the first free agent",
+             "available again" },
            { EXPLAIN_AGENTS_FULL, "1 of 1 slot", "winnow agent" });
     rig_whole(&rig, 2, key(1, 1), "acc", 1);
     begins(&rig, 2, key(0, 2), false);
     EXPECT(&rig, "s", 0,
            { EXPLAIN_RUNNING,
-             "attempt 2 runs at agent 'b', anew: the agent that has its checkpoint was "
-             "not free",
+             "attempt 2 is running on agent 'b', from scratch: the agent that has its "
+             "checkpoint was not available",
              NULL });
     rig_step(&rig, (struct event){ .kind = EV_BYE, .peer = 2 });
     rig_hello(&rig, 3, "b", 2, 1);
     begins(&rig, 3, key(0, 3), true);
-    EXPECT(
-        &rig, "s", 0,
-        { EXPLAIN_RUNNING, "attempt 3 runs at agent 'b', from its checkpoint", NULL });
+    EXPECT(&rig, "s", 0,
+           { EXPLAIN_RUNNING, "attempt 3 is running on agent 'b', from its checkpoint",
+             NULL });
     explain(rig.engine, "s", 0, &found);
     assert_true(found.trial.attempt.resumed);
     assert_null(found.trial.holder); /* only of interest while it waits */
@@ -325,14 +331,14 @@ static void test_agents_set_aside(void **state)
     explanation_fini(&found);
     /* Trial 0 was given back and waits; only the agent that is aside has room. */
     EXPECT(&rig, "s", 0,
-           { EXPLAIN_AGENTS_FULL, "1 of 1 slot at 1 agent is taken", "winnow agent" },
+           { EXPLAIN_AGENTS_FULL, "1 of 1 slot on 1 agent is in use", "winnow agent" },
            { EXPLAIN_ASIDE,
-             "agent 'bad' is set aside: its last 3 attempts failed (s/0, ",
-             "starting that agent anew" });
+             "agent 'bad' is quarantined: its last 3 attempts failed (s/0, ",
+             "restart that agent" });
     /* Who did well may still come back: until then there is nobody else. */
     rig_step(&rig, (struct event){ .kind = EV_PEER_LOST, .peer = 2 });
     EXPECT(&rig, "s", 0,
-           { EXPLAIN_ASIDE, "one attempt in 10m00s", "starting that agent anew" });
+           { EXPLAIN_ASIDE, "one test attempt in 10m00s", "restart that agent" });
     rig_fini(&rig);
 }
 
@@ -353,9 +359,9 @@ static void test_agents_that_cannot_prepare_it(void **state)
                          .cause = "no such project" };
     rig_step(&rig, event);
     EXPECT(&rig, "s", OF_SWEEP,
-           { EXPLAIN_AGENTS_FULL, "1 of 1 slot at 1 agent is taken", "winnow agent" },
+           { EXPLAIN_AGENTS_FULL, "1 of 1 slot on 1 agent is in use", "winnow agent" },
            { EXPLAIN_UNPREPARED, "agent 'bad' could not prepare it: no such project; ",
-             "starting that agent anew" });
+             "restart that agent" });
     rig_fini(&rig);
 }
 
@@ -377,10 +383,10 @@ static void test_excluded_by_a_line(void **state)
     rig_step(&rig, event);
     EXPECT(
         &rig, "s", OF_SWEEP,
-        { EXPLAIN_AGENTS_FULL, "1 of 1 slot at 1 agent is taken", "winnow agent" },
+        { EXPLAIN_AGENTS_FULL, "1 of 1 slot on 1 agent is in use", "winnow agent" },
         { EXPLAIN_EXCLUDED,
           "agent 'bad' was excluded from this sweep by on_log: it printed: ECC error",
-          "winnow pause s and winnow resume s" });
+          "winnow pause s, then winnow resume s" });
     rig_fini(&rig);
 }
 

@@ -309,7 +309,7 @@ static void test_one_too_many(void **state)
     expect_told(&story, 0, REPLAY_SUGGESTION, len, "the grid is exhausted");
     story_trial(&story, len)->as.trial_created.enqueued = true;
     assert_int_equal(story_check(&story), 1);
-    expect_told(&story, 0, REPLAY_SUGGESTION, len, "list is used up");
+    expect_told(&story, 0, REPLAY_SUGGESTION, len, "has no more enqueued points");
     story_end(&story);
 }
 

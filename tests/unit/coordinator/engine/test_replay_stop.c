@@ -331,7 +331,8 @@ static void an_end_without_its_stop_is_told(void **state)
     vec_remove_at(&story.rig.records, at);
     nth(&story, REC_ENDED, 0)->as.ended.max_rss_bytes = 4096;
     assert_int_equal(check(&story), 1);
-    expect_told(&story, 0, "stop", 0, "nothing", "a stop, for the trial ended pruned");
+    expect_told(&story, 0, "stop", 0, "nothing",
+                "a stop, because the trial was pruned");
     /* A study that is asked and told has no programs. */
     nth(&story, REC_ENDED, 0)->as.ended.max_rss_bytes = 0;
     assert_int_equal(check(&story), 0);
