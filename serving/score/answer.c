@@ -8,6 +8,7 @@
 #include "serving/score/answer.h"
 
 #include "base/json.h"
+#include "base/json_view.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
 
@@ -15,55 +16,21 @@
 
 static const struct json_limits limits = { ANSWER_BYTES_MAX, JSON_DEPTH_MAX };
 
-/* Behind the text that begins at `at` with a quote. */
-static size_t behind_text(struct str json, size_t at)
-{
-    for (at++; at < json.len && json.ptr[at] != '"'; at++) {
-        at += json.ptr[at] == '\\' ? 1 : 0;
-    }
-    return at + 1;
-}
-
-/* Where the value ends that begins at `at`: at a comma or bracket that is not its own.
- */
-static size_t value_end(struct str json, size_t at)
-{
-    size_t depth = 0;
-    while (at < json.len) {
-        char c = json.ptr[at];
-        if (c == '"') {
-            at = behind_text(json, at);
-            continue;
-        }
-        bool closes = c == ']' || c == '}';
-        if (depth == 0 && (closes || c == ',')) {
-            return at;
-        }
-        depth += c == '[' || c == '{' ? 1u : 0u;
-        depth -= closes ? 1u : 0u;
-        at++;
-    }
-    return json.len;
-}
-
-/* The items of a list; false: its brackets are wrong. */
+/* Appends the items of a list; false if its brackets do not match. */
 static bool split_list(struct str json, struct answer_rows *out)
 {
-    size_t at = 1;
-    while (at < json.len) {
-        size_t end = value_end(json, at);
-        struct str item = str_trim(str_sub(json, at, end - at));
-        char c = (char)(end < json.len ? json.ptr[end] : '\0');
-        bool empty = item.len == 0 && c == ']' && out->values.len == 0;
-        if (!empty) {
-            vec_push(&out->values, item);
-        }
-        if (c != ',') {
-            return c == ']' && end + 1 == json.len;
-        }
-        at = end + 1;
+    if (json_view_collection_len(json) != json.len) {
+        return false;
     }
-    return false;
+    struct json_items items = json_items(json);
+    struct str item;
+    while (json_items_next(&items, NULL, &item)) {
+        if (item.len == 0) {
+            return false;
+        }
+        vec_push(&out->values, item);
+    }
+    return true;
 }
 
 /* Whether each member is a list with a value for each row. */

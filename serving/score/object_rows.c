@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "base/json_view.h"
 #include "base/loose_json.h"
 
 #define OBJECT_BYTES_MAX ((size_t)64 * 1024 * 1024)
@@ -22,27 +23,6 @@ void object_rows_skip(struct object_reader *reader)
     }
 }
 
-/* Behind the object at the place; 0: that is not in the text. */
-static size_t object_end(const struct object_reader *reader)
-{
-    size_t depth = 0;
-    bool quoted = false;
-    for (size_t at = reader->at; at < reader->text.len; at++) {
-        char c = reader->text.ptr[at];
-        if (quoted) {
-            at += c == '\\';
-            quoted = c != '"';
-        } else if (c == '"') {
-            quoted = true;
-        } else if (c == '{') {
-            depth++;
-        } else if (c == '}' && --depth == 0) {
-            return at + 1;
-        }
-    }
-    return 0;
-}
-
 /* Takes the next object. NaN is no JSON, but what Python writes. */
 static enum err_code
 take_object(struct object_reader *reader, json_t **out, struct err *err)
@@ -50,8 +30,10 @@ take_object(struct object_reader *reader, json_t **out, struct err *err)
     if (reader->text.ptr[reader->at] != '{') {
         return err_set(err, ERR_INVALID, "expected a JSON object");
     }
-    size_t end = object_end(reader);
-    if (end == 0) {
+    size_t len =
+        json_view_collection_len(str_sub(reader->text, reader->at, reader->text.len));
+    size_t end = reader->at + len;
+    if (len == 0) {
         return err_set(err, ERR_AGAIN, "a JSON object without its end");
     }
     struct str text = str_sub(reader->text, reader->at, end - reader->at);
