@@ -31,7 +31,7 @@ struct sides {
 
 /* The next cell of a row; *count is how many there are up to it, *full up to the last
  * that is not empty. */
-static enum cell_is next_kind(struct cell_reader *cells, size_t *count, size_t *full)
+static enum cell_kind next_kind(struct cell_reader *cells, size_t *count, size_t *full)
 {
     char decimal = '\0';
     double value = 0;
@@ -41,12 +41,12 @@ static enum cell_is next_kind(struct cell_reader *cells, size_t *count, size_t *
     }
     *count += 1;
     *full = str_trim(strbuf_str(&cells->cell)).len > 0 ? *count : *full;
-    return cell_says(strbuf_str(&cells->cell), &decimal, &value);
+    return cell_parse(strbuf_str(&cells->cell), &decimal, &value);
 }
 
-static bool is_number(enum cell_is is)
+static bool is_number(enum cell_kind is)
 {
-    return is == CELL_NUMBER || is == CELL_UNCLEAR;
+    return is == CELL_NUMBER || is == CELL_AMBIGUOUS;
 }
 
 static struct sides compare(struct str names, struct str row, char sep)
@@ -54,13 +54,13 @@ static struct sides compare(struct str names, struct str row, char sep)
     struct cell_reader above = { .text = names, .line = 1, .sep = sep };
     struct cell_reader below = { .text = row, .line = 1, .sep = sep };
     struct sides sides = { 0 };
-    enum cell_is before = CELL_EMPTY; /* in the row above, one to the left */
+    enum cell_kind before = CELL_EMPTY; /* in the row above, one to the left */
     size_t above_all = 0;
     strbuf_init(&above.cell, LINE_BYTES_MAX);
     strbuf_init(&below.cell, LINE_BYTES_MAX);
     while (!above.row_ends || !below.row_ends) {
-        enum cell_is name = next_kind(&above, &above_all, &sides.names);
-        enum cell_is cell = next_kind(&below, &sides.all, &sides.cells);
+        enum cell_kind name = next_kind(&above, &above_all, &sides.names);
+        enum cell_kind cell = next_kind(&below, &sides.all, &sides.cells);
         sides.quoted = sides.all == 1 ? below.quoted : sides.quoted;
         sides.named += name == CELL_TEXT && is_number(cell);
         sides.after += before == CELL_TEXT && is_number(cell);

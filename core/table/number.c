@@ -130,7 +130,7 @@ static bool is_grouped(const struct digits *digits, size_t end, char mark)
 
 enum meaning {
     MEAN_NOTHING,
-    MEAN_UNCLEAR,
+    MEAN_AMBIGUOUS,
     MEAN_THOUSANDS, /* all marks */
     MEAN_DECIMAL    /* the last one; those before it are thousands */
 };
@@ -149,7 +149,7 @@ static enum meaning meaning_of(const struct digits *digits, size_t at, char deci
             return MEAN_THOUSANDS;
         }
         if (decimal == '\0') {
-            return last == '.' ? MEAN_DECIMAL : MEAN_UNCLEAR;
+            return last == '.' ? MEAN_DECIMAL : MEAN_AMBIGUOUS;
         }
         return decimal == last ? MEAN_DECIMAL : MEAN_THOUSANDS;
     }
@@ -209,7 +209,7 @@ static bool add_exponent(struct str text, char *out, size_t *len)
 }
 
 /* The digits at the beginning of the text, and the exponent behind them. */
-static enum cell_is read_digits(struct str text, char *decimal, double *value_out)
+static enum cell_kind read_digits(struct str text, char *decimal, double *value_out)
 {
     struct digits digits;
     char plain[NUMBER_BYTES_MAX + 1];
@@ -223,8 +223,8 @@ static enum cell_is read_digits(struct str text, char *decimal, double *value_ou
         }
         meaning = meaning_of(&digits, last, known);
     }
-    if (meaning == MEAN_NOTHING || meaning == MEAN_UNCLEAR) {
-        return meaning == MEAN_UNCLEAR ? CELL_UNCLEAR : CELL_TEXT;
+    if (meaning == MEAN_NOTHING || meaning == MEAN_AMBIGUOUS) {
+        return meaning == MEAN_AMBIGUOUS ? CELL_AMBIGUOUS : CELL_TEXT;
     }
     bool fraction = meaning == MEAN_DECIMAL;
     size_t len = plain_digits(&digits, fraction ? last : digits.len, plain);
@@ -238,7 +238,7 @@ static enum cell_is read_digits(struct str text, char *decimal, double *value_ou
     return CELL_NUMBER;
 }
 
-static enum cell_is read_marked(struct str text, char *decimal, double *value_out)
+static enum cell_kind read_marked(struct str text, char *decimal, double *value_out)
 {
     struct str minus = STR_LIT("\xE2\x88\x92"); /* as typesetters write it */
     size_t sign = strchr("+-", text.ptr[0]) != NULL ? 1 : 0;
@@ -251,7 +251,7 @@ static enum cell_is read_marked(struct str text, char *decimal, double *value_ou
     if (str_ends(text, STR_LIT("%"))) {
         text = str_trim(str_sub(text, 0, text.len - 1));
     }
-    enum cell_is is = read_digits(text, decimal, value_out);
+    enum cell_kind is = read_digits(text, decimal, value_out);
     *value_out = is == CELL_NUMBER && negative ? -*value_out : *value_out;
     return is;
 }
@@ -289,7 +289,7 @@ static bool is_plain_word(struct str text)
                || (text.ptr[0] >= 'A' && text.ptr[0] <= 'Z'));
 }
 
-enum cell_is cell_says(struct str text, char *decimal, double *value_out)
+enum cell_kind cell_parse(struct str text, char *decimal, double *value_out)
 {
     text = str_trim(unwrap(str_trim(text)));
     if (is_plain_word(text)) {

@@ -6,17 +6,17 @@
 
 #include "base/str.h"
 
-enum cell_is {
-    CELL_EMPTY,   /* or a marker such as NA, null, None */
-    CELL_NUMBER,  /* NaN and infinity too */
-    CELL_UNCLEAR, /* ambiguous: 1,234 is either 1234 or 1.234 */
+enum cell_kind {
+    CELL_EMPTY,     /* or a marker such as NA, null, None */
+    CELL_NUMBER,    /* NaN and infinity too */
+    CELL_AMBIGUOUS, /* ambiguous: 1,234 is either 1234 or 1.234 */
     CELL_TEXT,
-    CELL_IS_NR
+    CELL_KIND_NR
 };
 
 /* Parses an entire cell. *decimal is the decimal separator learnt from earlier cells,
  * '\0' at first; it resolves ambiguous numbers. *value_out is set only for a number. */
-enum cell_is cell_says(struct str text, char *decimal, double *value_out);
+enum cell_kind cell_parse(struct str text, char *decimal, double *value_out);
 
 /* Whether the text equals the word, ignoring case and surrounding spaces. */
 bool cell_is_word(struct str text, const char *word);

@@ -32,11 +32,11 @@ bool decimal_of(struct str text, enum decimal *out)
 {
     char mark = '\0';
     double number = 0;
-    enum cell_is is = cell_says(text, &mark, &number);
-    *out = is == CELL_UNCLEAR ? DECIMAL_EITHER
-           : mark == ','      ? DECIMAL_COMMA
-                              : DECIMAL_POINT;
-    return is == CELL_UNCLEAR || (is == CELL_NUMBER && mark != '\0');
+    enum cell_kind is = cell_parse(text, &mark, &number);
+    *out = is == CELL_AMBIGUOUS ? DECIMAL_EITHER
+           : mark == ','        ? DECIMAL_COMMA
+                                : DECIMAL_POINT;
+    return is == CELL_AMBIGUOUS || (is == CELL_NUMBER && mark != '\0');
 }
 
 /* A comma where others have a point may be part of a list, and a spreadsheet writes 0.1
@@ -49,7 +49,7 @@ bool cell_number(struct str text, enum decimal decimal, double *out)
     } else if (has(text, ',') && !has(text, '.')) {
         return false;
     }
-    return !has(text, '%') && cell_says(text, &mark, out) == CELL_NUMBER;
+    return !has(text, '%') && cell_parse(text, &mark, out) == CELL_NUMBER;
 }
 
 bool cell_integer(const json_t *cell, int64_t *out)

@@ -34,13 +34,13 @@ static char decimal_of(struct str text)
         return '\0';
     }
     if (comma) {
-        (void)cell_says(text, &decimal, &value);
+        (void)cell_parse(text, &decimal, &value);
         return decimal;
     }
     /* 1.234 may be more than a thousand, as 1,234 may: ask for that. */
     memcpy(swapped, text.ptr, text.len);
     swapped[dot] = ',';
-    (void)cell_says((struct str){ swapped, text.len }, &decimal, &value);
+    (void)cell_parse((struct str){ swapped, text.len }, &decimal, &value);
     return (char)(decimal == ',' ? '.' : '\0');
 }
 
@@ -95,8 +95,8 @@ static enum err_code plain_cell(const struct table_rows *table,
     if (!has_marks(*text, decimal)) {
         return ERR_OK;
     }
-    enum cell_is is = cell_says(*text, &decimal, &value);
-    if (is == CELL_UNCLEAR) {
+    enum cell_kind is = cell_parse(*text, &decimal, &value);
+    if (is == CELL_AMBIGUOUS) {
         return err_set(err, ERR_INVALID,
                        "'%.*s' may be more than a thousand or less: write it without "
                        "the comma, or with a point",

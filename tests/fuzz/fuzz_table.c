@@ -20,9 +20,9 @@ static void read_cell(struct str cell)
     char decimal = '\0';
     double first = 0;
     double again = 0;
-    enum cell_is is = cell_says(cell, &decimal, &first);
+    enum cell_kind is = cell_parse(cell, &decimal, &first);
     if (is == CELL_NUMBER) {
-        ASSERT(cell_says(cell, &decimal, &again) == CELL_NUMBER);
+        ASSERT(cell_parse(cell, &decimal, &again) == CELL_NUMBER);
         ASSERT((isnan(first) && isnan(again)) || (first >= again && first <= again));
     }
 }

@@ -68,7 +68,7 @@ static json_t *parse(struct str text)
  */
 
 /* What a value says; numbers may stand in quotes. */
-static enum cell_is classify_value(const json_t *value, double *out, struct str *text)
+static enum cell_kind classify_value(const json_t *value, double *out, struct str *text)
 {
     char dot = '.';
     *text = STR_LIT("");
@@ -79,7 +79,7 @@ static enum cell_is classify_value(const json_t *value, double *out, struct str 
     }
     if (json_is_string(value)) {
         *text = str_from_n(json_string_value(value), json_string_length(value));
-        return cell_says(*text, &dot, out);
+        return cell_parse(*text, &dot, out);
     }
     return json_is_null(value) ? CELL_EMPTY : CELL_TEXT;
 }
@@ -89,7 +89,7 @@ static void add_cell(struct metric_json *json, const char *name, const json_t *v
     struct row_column *column = metric_rows_column(json->rows, str_from(name));
     double number = 0;
     struct str text;
-    enum cell_is is = classify_value(value, &number, &text);
+    enum cell_kind is = classify_value(value, &number, &text);
     if (column != NULL) {
         metric_rows_cell(json->rows, column, is, number, text);
     }
@@ -132,7 +132,7 @@ static json_t *curve_of(const json_t *value)
     for (size_t i = 0; i < json_array_size(list); i++) {
         double number = 0;
         struct str text;
-        enum cell_is is = classify_value(json_array_get(list, i), &number, &text);
+        enum cell_kind is = classify_value(json_array_get(list, i), &number, &text);
         if (is != CELL_NUMBER && is != CELL_EMPTY) {
             return NULL;
         }
@@ -164,7 +164,7 @@ static struct members look_at(const json_t *object)
         bool step = metric_rows_is_step(str_from(name));
         double number = 0;
         struct str text;
-        enum cell_is is = classify_value(value, &number, &text);
+        enum cell_kind is = classify_value(value, &number, &text);
         members.step |= is == CELL_NUMBER && step;
         members.numbers |= (is == CELL_NUMBER || is == CELL_EMPTY) && !step;
         members.texts |= is == CELL_TEXT && json_is_string(value);

@@ -52,7 +52,7 @@ struct row_column {
 
 struct row_cell {
     struct row_column *column;
-    enum cell_is is;
+    enum cell_kind is;
     double value;
     uint64_t hash; /* of its text */
 };
@@ -151,7 +151,7 @@ bool row_column_is_integer(const struct row_column *column)
 
 void metric_rows_cell(struct metric_rows *rows,
                       struct row_column *column,
-                      enum cell_is is,
+                      enum cell_kind is,
                       double value,
                       struct str text)
 {
@@ -164,8 +164,8 @@ void metric_rows_cell(struct metric_rows *rows,
     if (column->kind == COLUMN_FOLD && is == CELL_NUMBER
         && i64_from_f64(value, &whole) != ERR_OK) {
         column->kind = COLUMN_METRIC; /* "cv" may be a score */
-    } else if (column->kind == COLUMN_STEP && is == CELL_UNCLEAR) {
-        cell.is = cell_says(text, &dot, &cell.value); /* steps are whole */
+    } else if (column->kind == COLUMN_STEP && is == CELL_AMBIGUOUS) {
+        cell.is = cell_parse(text, &dot, &cell.value); /* steps are whole */
     } else if (column->kind != COLUMN_METRIC
                && is_one_of(text, sums, ARRAY_LEN(sums))) {
         cell.hash = SUM_HASH;
@@ -334,13 +334,13 @@ static void emit_points(struct metric_rows *rows,
         if (column->kind != COLUMN_METRIC || cell->is == CELL_EMPTY) {
             continue;
         }
-        if (cell->is != CELL_NUMBER && !column->numbers && cell->is != CELL_UNCLEAR) {
+        if (cell->is != CELL_NUMBER && !column->numbers && cell->is != CELL_AMBIGUOUS) {
             continue; /* a column of texts */
         }
         if (cell->is != CELL_NUMBER) {
             pair.value = (double)NAN;
             add_remark(rows, column, sink,
-                       cell->is == CELL_UNCLEAR
+                       cell->is == CELL_AMBIGUOUS
                            ? "counts as NaN where a comma may be a decimal one or "
                              "part thousands"
                            : "counts as NaN where it is no number");

@@ -33,7 +33,7 @@ bool row_column_is_integer(const struct row_column *column);
 /* The next cell of the row; its text is read at once. */
 void metric_rows_cell(struct metric_rows *rows,
                       struct row_column *column,
-                      enum cell_is is,
+                      enum cell_kind is,
                       double value,
                       struct str text);
 

@@ -51,9 +51,9 @@ struct metric_table {
     struct strbuf cell;
 };
 
-static bool is_number(enum cell_is is)
+static bool is_number(enum cell_kind is)
 {
-    return is == CELL_NUMBER || is == CELL_UNCLEAR;
+    return is == CELL_NUMBER || is == CELL_AMBIGUOUS;
 }
 
 /* ---- cells ------------------------------------------------------------------------
@@ -162,7 +162,7 @@ static void read_names(struct metric_table *table,
     while (next_cell(&reader, &cell) && table->columns.len < METRIC_COLUMNS_MAX) {
         char decimal = '\0';
         double number = 0;
-        struct row_column *column = cell_says(cell, &decimal, &number) == CELL_TEXT
+        struct row_column *column = cell_parse(cell, &decimal, &number) == CELL_TEXT
                                         ? metric_rows_column(table->rows, cell)
                                         : NULL;
         if (column != NULL && drop_duplicate(table, column)) {
@@ -247,7 +247,7 @@ static size_t parts_of(const struct metric_table *table, size_t column, size_t c
 
 /* What the cell of a column says; its text is valid until the next one is read. */
 struct read_cell {
-    enum cell_is is;
+    enum cell_kind is;
     double value;
     struct str text;
 };
@@ -259,7 +259,7 @@ static bool column_cell(struct metric_table *table,
                         struct strbuf *joined,
                         struct read_cell *out)
 {
-    *out = (struct read_cell){ .is = CELL_UNCLEAR };
+    *out = (struct read_cell){ .is = CELL_AMBIGUOUS };
     if (!next_cell(reader, &out->text)) {
         return false;
     }
@@ -273,7 +273,7 @@ static bool column_cell(struct metric_table *table,
         out->text = strbuf_str(joined);
     }
     if (pieces > 0) {
-        out->is = cell_says(out->text, &table->decimal, &out->value);
+        out->is = cell_parse(out->text, &table->decimal, &out->value);
     }
     return true;
 }
@@ -298,8 +298,8 @@ static bool read_cells(struct metric_table *table, struct str line, bool look)
             metric_rows_cell(table->rows, column, cell.is, cell.value, cell.text);
         }
         table->columns.ptr[i].numbers |= is_number(cell.is);
-        unclear |=
-            cell.is == CELL_UNCLEAR && column != NULL && !row_column_is_integer(column);
+        unclear |= cell.is == CELL_AMBIGUOUS && column != NULL
+                   && !row_column_is_integer(column);
     }
     table->cell = reader.cell;
     return unclear;
@@ -360,7 +360,7 @@ static struct look look_at(struct metric_table *table, struct str line)
     for (; next_cell(&reader, &cell); at++) {
         char decimal = table->decimal;
         double value = 0;
-        enum cell_is is = cell_says(cell, &decimal, &value);
+        enum cell_kind is = cell_parse(cell, &decimal, &value);
         size_t place = at - (table->index ? 1 : 0);
         struct table_column under = { 0 };
         if (place < table->columns.len) {

@@ -192,10 +192,10 @@ read_marked(struct str text, struct str digits, char *decimal, struct number *ou
                    ? NUMBER_READ
                    : NUMBER_NONE;
     }
-    enum cell_is is = cell_says(str_sub(text, 0, out->len), decimal, &out->value);
-    return is == CELL_NUMBER    ? NUMBER_READ
-           : is == CELL_UNCLEAR ? NUMBER_AMBIGUOUS
-                                : NUMBER_NONE;
+    enum cell_kind is = cell_parse(str_sub(text, 0, out->len), decimal, &out->value);
+    return is == CELL_NUMBER      ? NUMBER_READ
+           : is == CELL_AMBIGUOUS ? NUMBER_AMBIGUOUS
+                                  : NUMBER_NONE;
 }
 
 /* NaN and infinity. */

@@ -55,10 +55,11 @@ static void rules_are_passed_over(void **state)
     assert_int_equal(cells.line, 3);
 }
 
-static void expect_number(const char *text, char decimal, enum cell_is is, double want)
+static void
+expect_number(const char *text, char decimal, enum cell_kind is, double want)
 {
     double value = 0;
-    enum cell_is got = cell_says(str_from(text), &decimal, &value);
+    enum cell_kind got = cell_parse(str_from(text), &decimal, &value);
     if (got != is || (is == CELL_NUMBER && !(value >= want && value <= want))) {
         fail_msg("'%s' is %d, %.17g", text, (int)got, value);
     }
@@ -106,7 +107,7 @@ static void numbers_are_read_in_whole_or_not_at_all(void **state)
     for (size_t i = 0; i < ARRAY_LEN(numbers); i++) {
         expect_number(numbers[i].text, '\0', CELL_NUMBER, numbers[i].value);
     }
-    expect_number("1,234", '\0', CELL_UNCLEAR, 0);
+    expect_number("1,234", '\0', CELL_AMBIGUOUS, 0);
     expect_number("1,234", '.', CELL_NUMBER, 1234);
     expect_number("1,234", ',', CELL_NUMBER, 1.234);
     expect_number("1.234", ',', CELL_NUMBER, 1234);
@@ -127,7 +128,7 @@ static void numbers_are_read_in_whole_or_not_at_all(void **state)
     for (size_t i = 0; i < ARRAY_LEN(nans); i++) {
         char decimal = '\0';
         double value = 0;
-        assert_int_equal(cell_says(str_from(nans[i]), &decimal, &value), CELL_NUMBER);
+        assert_int_equal(cell_parse(str_from(nans[i]), &decimal, &value), CELL_NUMBER);
         assert_true(isnan(value));
     }
 }
