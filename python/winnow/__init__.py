@@ -11,7 +11,7 @@
                            trials=100)
     print(best["lr"], best.value)
 
-The program `winnow` chooses the points and, with `home=`, keeps the results.
+The `winnow` executable suggests the parameters. Pass `home=` to store the results on disk.
 """
 from winnow._inside import params, report, should_stop
 from winnow._optimize import maximize, minimize

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""For programs that winnow runs as trials."""
+"""Functions for programs that winnow runs as trials."""
 from __future__ import annotations
 
 import json
@@ -8,11 +8,11 @@ import subprocess
 import sys
 from typing import Any
 
-from winnow._program import program, said
+from winnow._program import error_from, program
 
 
 def params() -> dict[str, Any]:
-    """The parameters of the trial that this program is; empty outside of trials."""
+    """Returns the current trial's parameters, or an empty dict outside a trial."""
     path = os.environ.get("WINNOW_PARAMS")
     if not path:
         return {}
@@ -22,7 +22,7 @@ def params() -> dict[str, Any]:
 
 
 def report(step: int | None = None, **metrics: float) -> None:
-    """Metrics of the trial, as report(loss=0.3, step=4). Outside of trials they are printed."""
+    """Logs metrics, as in report(loss=0.3, step=4). Outside a trial, prints them."""
     for name, value in metrics.items():
         number = float(value)
         if "WINNOW_SOCKET" not in os.environ:
@@ -32,11 +32,11 @@ def report(step: int | None = None, **metrics: float) -> None:
         words += [] if step is None else ["--step", str(step)]
         done = subprocess.run([_program(), *words], stderr=subprocess.PIPE, text=True, check=False)
         if done.returncode != 0:
-            raise said(done.stderr)
+            raise error_from(done.stderr)
 
 
 def should_stop() -> bool:
-    """Whether the sweep wants this trial to end early. It is also ended by a signal."""
+    """Returns whether this trial should stop early. Such a trial also receives a signal."""
     if "WINNOW_SOCKET" not in os.environ:
         return False
     done = subprocess.run([_program(), "should-stop"], stdout=subprocess.DEVNULL,
@@ -45,5 +45,5 @@ def should_stop() -> bool:
 
 
 def _program() -> str:
-    """The agent's own program, so that both are of one release."""
+    """Prefers the agent's executable, so that the versions match."""
     return os.environ.get("WINNOW_EXE") or program()

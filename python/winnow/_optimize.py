@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Calls a function with one point after the other."""
+"""The optimization loop: minimize, maximize and Study.optimize."""
 from __future__ import annotations
 
 import math
@@ -18,7 +18,7 @@ from winnow._study import (Catch, Objective, Study, StudyEnded, StudyWaiting, Tr
 
 Callbacks = Sequence[Callable[[Study, Trial], object]]
 
-# While others work on the last points.
+# Polling interval while other workers run the last trials.
 WAIT_S = 0.01
 
 
@@ -38,7 +38,7 @@ class _Run:
         self._lock = threading.Lock()
 
     def _take(self) -> Trial | None:
-        """The next trial; None when no more are wanted."""
+        """Returns the next trial, or None when the run is over."""
         with self._lock:
             if self._left == 0:
                 return None
@@ -53,7 +53,7 @@ class _Run:
         return None
 
     def _evaluate(self, trial: Trial) -> None:
-        """Calls the function; whatever it does, the trial is told."""
+        """Calls the function and records the outcome, even if it raises."""
         trial._raises = True
         try:
             value = self._function(trial)
@@ -62,7 +62,7 @@ class _Run:
         except BaseException as error:
             self._study.tell(trial, state="failed")
             if not isinstance(error, self._catch):
-                self._study._stopped = True  # the other threads', too
+                self._study._stopped = True  # also stops the other threads
                 raise
         else:
             self._tell(trial, value)
@@ -90,7 +90,7 @@ class _Run:
 
 
 def _in_processes(run: _Run, jobs: int) -> None:
-    """Forks, so that the function need not be one that can be pickled."""
+    """Forks, so that the function need not be picklable."""
     context = multiprocessing.get_context("fork")
     workers = [context.Process(target=run.work) for _ in range(jobs)]
     for worker in workers:
@@ -115,9 +115,9 @@ def _in_threads(run: _Run, jobs: int) -> None:
 def run(study: Study, function: Objective, *, n_trials: int | None, timeout: float | None,
         jobs: int, processes: bool, catch: Catch, callbacks: Callbacks,
         progress: bool | None, total: int | None = None) -> None:
-    """Calls the function until the study, the number of trials or the time has ended."""
+    """Runs trials until the study ends, or n_trials or the timeout is reached."""
     if jobs < 1:
-        raise ValueError("jobs is a number from 1")
+        raise ValueError("jobs must be at least 1")
     study._stopped = False
     shown = Progress(n_trials if total is None else total, progress)
     one = _Run(study, function, n_trials, timeout, tuple(catch), callbacks, shown)
@@ -128,10 +128,10 @@ def run(study: Study, function: Objective, *, n_trials: int | None, timeout: flo
 def _search(goal: str, function: Objective, space: Space, trials: int, options: dict[str, Any],
             jobs: int, processes: bool, timeout: float | None, catch: Catch,
             progress: bool | None) -> Trial:
-    """The trials are the study's budget, so that they are counted over all processes and over
-    calls with the same home."""
+    """Makes `trials` the study's budget, so that it is shared by all processes and by calls with
+    the same home."""
     if trials < 1:
-        raise ValueError("trials is a number from 1")
+        raise ValueError("trials must be at least 1")
     chosen: dict[str, Any] = {"goal": goal, "budget": {"trials": trials}, **options}
     with Study(space, **chosen) as study:
         run(study, function, n_trials=None, timeout=timeout, jobs=jobs, processes=processes,
@@ -142,12 +142,15 @@ def _search(goal: str, function: Objective, space: Space, trials: int, options: 
 def minimize(function: Objective, space: Space, trials: int = 100, *, jobs: int = 1,
              processes: bool = False, timeout: float | None = None, catch: Catch = (),
              progress: bool | None = None, **options: Any) -> Trial:
-    """The trial for which the function gives the least value.
+    """Minimizes function(trial) over the space and returns the best trial.
 
-    `jobs` calls run at once, in threads or, with `processes`, in forked processes. Further
-    arguments are those of Study: with home="lab" the results are kept, and calling again goes
-    on to `trials`; search={"sampler": "tpe", "seed": 7} and stop={"pruner": "asha"} are sections
-    of a sweep file.
+    `jobs` trials run concurrently, in threads or, with `processes=True`, in forked processes. No
+    trial starts after `timeout` seconds. If the function returns None or NaN, or raises one of the
+    exceptions in `catch`, the trial fails and the search continues. Other exceptions end it.
+
+    Other keyword arguments are passed to Study. With home="lab", results are stored, and calling
+    again resumes until there are `trials` in total. Sections of a sweep file are accepted too,
+    such as search={"sampler": "tpe", "seed": 7} or stop={"pruner": "asha"}.
     """
     return _search("min", function, space, trials, options, jobs, processes, timeout, catch,
                    progress)
@@ -156,6 +159,6 @@ def minimize(function: Objective, space: Space, trials: int = 100, *, jobs: int 
 def maximize(function: Objective, space: Space, trials: int = 100, *, jobs: int = 1,
              processes: bool = False, timeout: float | None = None, catch: Catch = (),
              progress: bool | None = None, **options: Any) -> Trial:
-    """As minimize, for the greatest value."""
+    """Like minimize, but returns the trial with the highest value."""
     return _search("max", function, space, trials, options, jobs, processes, timeout, catch,
                    progress)

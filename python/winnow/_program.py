@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Finds the program `winnow` and asks it for JSON."""
+"""Finds and runs the `winnow` executable."""
 from __future__ import annotations
 
 import json
@@ -12,18 +12,17 @@ from typing import Any
 
 
 class WinnowError(RuntimeError):
-    """What the program said went wrong."""
+    """An error reported by winnow."""
 
 
 class ProgramNotFound(WinnowError):
-    """The program `winnow` is not on this machine."""
+    """The `winnow` executable was not found."""
 
 
 def program() -> str:
-    """Path of the program: $WINNOW_PROGRAM, that of this installation, or one on PATH."""
+    """Returns $WINNOW_PROGRAM, or the executable in this Python's environment or on PATH."""
     if not sys.platform.startswith("linux"):
-        raise ProgramNotFound("winnow needs Linux: its agents run programs by means that no other "
-                              "system has")
+        raise ProgramNotFound(f"winnow needs Linux, but this platform is {sys.platform}")
     named = os.environ.get("WINNOW_PROGRAM")
     places = [named] if named else [
         os.path.join(sysconfig.get_path("scripts"), "winnow"),
@@ -31,30 +30,29 @@ def program() -> str:
         shutil.which("winnow") or "",
     ]
     for place in places:
-        # A script of that name that Python made is no such program.
         if place and os.access(place, os.X_OK):
             return place
     raise ProgramNotFound(
-        f"WINNOW_PROGRAM names '{named}', which cannot be run" if named else
-        "the program 'winnow' is not installed: install winnow's package, or put the folder of "
-        "its portable archive on PATH, or name the program in WINNOW_PROGRAM")
+        f"WINNOW_PROGRAM is '{named}', which is not executable" if named else
+        "the program 'winnow' is not installed: install its package, add the directory of the "
+        "portable archive to PATH, or set WINNOW_PROGRAM to its path")
 
 
-def place_options(home: str | os.PathLike[str] | None) -> list[str]:
+def home_options(home: str | os.PathLike[str] | None) -> list[str]:
     """The option that names a home, if one is given."""
     return [] if home is None else ["--home", os.fspath(home)]
 
 
-def said(error: str) -> WinnowError:
-    """The program's own words as an exception."""
+def error_from(error: str) -> WinnowError:
+    """Converts winnow's stderr to an exception."""
     lines = [line.removeprefix("winnow: ") for line in error.strip().splitlines()]
-    return WinnowError("\n".join(lines) or "winnow ended without a word")
+    return WinnowError("\n".join(lines) or "winnow exited without an error message")
 
 
 def ask(*words: str) -> Any:
-    """Runs a command of winnow and reads the JSON that it prints."""
+    """Runs a winnow command and parses its JSON output."""
     done = subprocess.run([program(), *words, "-o", "json"], stdout=subprocess.PIPE,
                           stderr=subprocess.PIPE, text=True, check=False)
     if done.returncode != 0:
-        raise said(done.stderr)
+        raise error_from(done.stderr)
     return json.loads(done.stdout)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Shows how far a search is: a line in a terminal, a table in a notebook."""
+"""Shows progress: a line in a terminal, a table in a notebook."""
 from __future__ import annotations
 
 import html
@@ -33,7 +33,7 @@ def _best(study: Study) -> Trial | None:
 
 
 class Progress:
-    """One for a call; `show` None: only where somebody sees it."""
+    """Progress of one call. If `show` is None, it appears only in a terminal or notebook."""
 
     def __init__(self, total: int | None, show: bool | None) -> None:
         self._total = total
@@ -71,7 +71,7 @@ class Progress:
 
 
 class _Page:
-    """What a notebook shows; names of parameters stay text there."""
+    """The notebook display. Parameter names and values are HTML-escaped."""
 
     def __init__(self, count: str, ended: int, total: int | None, best: Trial | None) -> None:
         self._count, self._ended, self._total, self._best = count, ended, total, best

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Studies: points are asked for and told what they were worth."""
+"""Study and Trial: the ask-and-tell interface."""
 from __future__ import annotations
 
 import atexit
@@ -24,19 +24,19 @@ GOALS = {"min": "min", "max": "max", "minimize": "min", "maximize": "max"}
 
 
 class TrialPruned(Exception):
-    """The trial is not worth going on with."""
+    """Raised in an objective function to end the trial as pruned."""
 
 
 class StudyEnded(WinnowError):
-    """The budget is used up, or every point of the space was tried."""
+    """The budget is exhausted, or every point of the space was tried."""
 
 
 class StudyWaiting(WinnowError):
-    """No further point until one of those asked for is told."""
+    """No trial is available until tell() is called for a running one."""
 
 
 class Trial(Mapping[str, Any]):
-    """One point of the space: trial["lr"]. A parameter that is inactive is not there."""
+    """A trial, which maps parameter names to values: trial["lr"]. Inactive ones are absent."""
 
     def __init__(self, study: Study | None, number: int, params: dict[str, Any],
                  value: float | None = None, state: str = "running",
@@ -44,7 +44,7 @@ class Trial(Mapping[str, Any]):
         self.number = number
         self.params = params
         self.value = value  # of the first objective
-        self.results = dict(results or {})  # with several: results by name
+        self.results = dict(results or {})  # by objective name, if there are several
         self.state = state
         self._study = study
         self._stop = False
@@ -64,28 +64,31 @@ class Trial(Mapping[str, Any]):
         return f"Trial({self.number}, {self.params}{value}, {self.state})"
 
     def report(self, value: float, step: int) -> None:
-        """An intermediate value of the objective. In a function that winnow calls it raises
-        TrialPruned when the trial is not worth going on with; elsewhere ask should_prune()."""
+        """Reports an intermediate value of the objective.
+
+        Under minimize, maximize or optimize, raises TrialPruned if the pruner stops the trial.
+        With ask and tell, check should_prune() instead.
+        """
         if self._study is None:
             raise WinnowError(f"trial {self.number} has ended")
-        answer = self._study._request({"report": self.number, "step": step,
+        response = self._study._request({"report": self.number, "step": step,
                                        "value": float(value)})
-        self._stop = self._stop or bool(answer["stop"])
+        self._stop = self._stop or bool(response["stop"])
         if self._stop and self._raises:
-            raise TrialPruned(f"trial {self.number} was stopped at step {step}")
+            raise TrialPruned(f"trial {self.number} was pruned at step {step}")
 
     def should_prune(self) -> bool:
-        """Whether a rule of the study wants the trial to end early."""
+        """Returns whether the pruner has decided to stop this trial."""
         return self._stop
 
     def _suggested(self, name: str) -> Any:
         if name not in self.params:
             raise WinnowError(f"'{name}' is not in the space of this study, or not active in trial "
-                              f"{self.number}: winnow's spaces are declared before the first trial")
+                              f"{self.number}: declare every parameter when you create the study")
         return self.params[name]
 
-    # The names of Optuna, for functions that were written for it. The ranges are those of the
-    # study's space.
+    # For objective functions written for Optuna. The bounds and choices passed here are ignored;
+    # those of the study's space apply.
 
     def suggest_float(self, name: str, low: float, high: float, **_: Any) -> float:
         return float(self._suggested(name))
@@ -118,9 +121,9 @@ def _sweep_text(space: Space, name: str, goal: str | Mapping[str, str],
 class Study:
     """A search whose trials run in your own processes.
 
-    `study` is a sweep file, or a space as a dict. With `home` every answer is on disk when you
-    have it, and the study goes on when it is opened again; several processes may open it. A
-    study can be used by many threads, by forked processes, and can be pickled.
+    `study` is the path of a sweep file, or a search space as a dict. With `home`, every change is
+    on disk before the call returns, and opening the study again resumes it. Several processes
+    may open the same home. A study is thread-safe, survives a fork, and can be pickled.
     """
 
     def __init__(self, study: str | os.PathLike[str] | Space, *,
@@ -129,13 +132,13 @@ class Study:
                  **sections: Any) -> None:
         self._first = next(iter(goal)) if isinstance(goal, Mapping) else None
         if isinstance(study, Mapping):
-            if home is None:  # nothing that could go on: other points each time
+            if home is None:  # cannot be resumed, so use a new seed each time
                 chosen = {"seed": random.randrange(2 ** 31), **sections.get("search", {})}
                 sections = {**sections, "search": chosen}
             self._file, self._text = None, _sweep_text(study, name, goal, sections)
         else:
             if sections:
-                raise TypeError(f"{', '.join(sections)}: write that into the sweep file")
+                raise TypeError(f"{', '.join(sections)}: set this in the sweep file")
             self._file = os.fspath(study)
             with open(self._file, encoding="utf-8", errors="surrogateescape") as file:
                 self._text = file.read()
@@ -163,10 +166,10 @@ class Study:
         if os.getpid() != self._pid:  # forked: the program is the parent's
             self._new = False
             self._open()
-        answer = self._channel.request(request)
-        if "error" in answer:
-            raise WinnowError(answer["error"])
-        return answer
+        response = self._channel.request(request)
+        if "error" in response:
+            raise WinnowError(response["error"])
+        return response
 
     def __getstate__(self) -> dict[str, Any]:
         state = dict(self.__dict__, _new=False)
@@ -184,24 +187,27 @@ class Study:
         self.close()
 
     def close(self) -> None:
-        """Ends the study here. The process that began it waits for the others."""
+        """Closes the study. The process that started it waits for the others to close it."""
         if self in _opened and self._pid == os.getpid():
             _opened.discard(self)
             self._channel.close()
 
     def ask(self) -> Trial:
-        """The next trial. StudyEnded: there is none; StudyWaiting: not before another is told."""
-        answer = self._request({"ask": True})
-        if "done" in answer:
-            raise StudyEnded(f"the study has ended: {answer['done']}")
-        if "wait" in answer:
-            raise StudyWaiting("every trial that is left was asked for: tell one of them first")
-        return Trial(self, answer["trial"], answer["params"])
+        """Returns the next trial.
+
+        Raises StudyEnded if there are no more, or StudyWaiting if a running trial must end first.
+        """
+        response = self._request({"ask": True})
+        if "done" in response:
+            raise StudyEnded(f"the study has ended: {response['done']}")
+        if "wait" in response:
+            raise StudyWaiting("all remaining trials are running: call tell() for one first")
+        return Trial(self, response["trial"], response["params"])
 
     def tell(self, trial: Trial | int, value: float | Mapping[str, float] | None = None,
              state: str | None = None) -> None:
-        """Ends a trial with its value, or with its results by name; without one, or with NaN, it
-        failed. `state` may be "pruned" or "failed"."""
+        """Ends a trial with its value, or with a dict of values by objective name. If the value is
+        None or NaN, the trial fails. `state` may be "pruned" or "failed"."""
         number = trial.number if isinstance(trial, Trial) else trial
         request: dict[str, Any] = {"tell": number}
         if isinstance(value, Mapping):
@@ -224,19 +230,19 @@ class Study:
                  timeout: float | None = None, n_jobs: int = 1, catch: Catch = (),
                  callbacks: Sequence[Callable[[Study, Trial], object]] = (),
                  show_progress_bar: bool | None = None) -> None:
-        """Calls the function with trials until n_trials have ended, the seconds of timeout are
-        over, or the study's budget is used up."""
+        """Calls func(trial) until `n_trials` have ended, `timeout` seconds have passed, or the
+        study's budget is exhausted."""
         from winnow._optimize import run
         run(self, func, n_trials=n_trials, timeout=timeout, jobs=n_jobs, processes=False,
             catch=catch, callbacks=callbacks, progress=show_progress_bar)
 
     def stop(self) -> None:
-        """From a callback: no further trials are begun by the call of optimize under way."""
+        """Makes the running optimize() start no more trials. Call it from a callback."""
         self._stopped = True
 
     @property
     def trials(self) -> list[Trial]:
-        """All trials that have ended, those of earlier runs too."""
+        """All trials that have ended, including those of earlier runs."""
         if self._home is not None:
             rows = stored_trials("last", self._home, frame=False)
         else:
@@ -258,7 +264,7 @@ class Study:
 
     @property
     def front(self) -> list[Trial]:
-        """With several objectives the trials that no other beats in all of them."""
+        """The Pareto front of a study with several objectives."""
         numbers = self._request({"best": True}).get("front", [])
         known = {trial.number: trial for trial in self.trials}
         return [known[number] for number in numbers if number in known]
