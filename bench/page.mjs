@@ -323,8 +323,8 @@ const TRAIN = `BEGIN {
 /** What is clicked, one after the other, and where the answer stands then. */
 const TASKS = {
   "best trial and parameters": [[], (page) => page.getByLabel("best trial").getByText("dropout")],
-  "which parameter matters": [[], (page) => page.getByLabel("which parameters matter").getByText("lr")],
-  "what the best one printed": [[(page) => page.getByRole("link", { name: "its output" })],
+  "which parameter matters": [[], (page) => page.getByLabel("parameter importance").getByText("lr")],
+  "what the best one printed": [[(page) => page.getByRole("link", { name: "output", exact: true })],
     (page) => page.locator("pre").getByText("step=49")],
   "why a trial failed": [[], (page) => page.getByLabel("why trials failed").getByText("out of memory")],
   "two side by side": [[(page) => page.getByRole("button", { name: "Compare the best" })],

@@ -235,7 +235,7 @@ test("runs: curves, output, next one; comparison", async () => {
   await page.getByRole("link", { name: "Compare 2" }).click();
   await page.getByRole("rowheader", { name: "lr" }).waitFor();
   assert.equal(await page.getByRole("rowheader", { name: "b", exact: true }).count(), 0);
-  await page.getByLabel("only what differs").uncheck();
+  await page.getByLabel("only differences").uncheck();
   await page.getByRole("rowheader", { name: "b", exact: true }).waitFor();
 });
 
@@ -262,14 +262,14 @@ test("a run beside the best, its children, notes and tags", async () => {
       { run_id: made.run.info.run_id, key: "fold", value, timestamp: 1 });
   }
   await open("sweeps/digits/5");
-  await page.getByRole("columnheader", { name: /the best \d+ have/ }).waitFor();
+  await page.getByRole("columnheader", { name: /best \d+ trials/ }).waitFor();
   await page.getByRole("cell", { name: "2 ± 1" }).waitFor();
-  await page.getByRole("button", { name: "Write" }).click();
+  await page.getByRole("button", { name: "Add note" }).click();
   await page.getByLabel("notes").fill("look at this " + HOSTILE);
   await page.getByRole("button", { name: "Save" }).click();
   await page.getByText("look at this <img").waitFor();
-  await page.getByLabel("name of a tag").fill("team");
-  await page.getByLabel("its value").fill("blue");
+  await page.getByLabel("tag name").fill("team");
+  await page.getByLabel("tag value").fill("blue");
   await page.getByRole("button", { name: "Add tag" }).click();
   await page.getByRole("button", { name: "remove tag team" }).waitFor();
   const { tags } = JSON.parse(winnow("show", "digits/5", "-o", "json"));
@@ -278,9 +278,9 @@ test("a run beside the best, its children, notes and tags", async () => {
   await page.getByRole("button", { name: "remove tag team" }).waitFor({ state: "detached" });
   await page.getByRole("button", { name: "note.txt", exact: true }).click();
   await page.getByText("a file <img").waitFor();
-  await page.getByRole("button", { name: "Copy its command" }).click();
+  await page.getByRole("button", { name: "Copy command" }).click();
   await page.getByRole("status").getByText("python3 train.py").waitFor();
-  await page.getByRole("button", { name: "Run it again" }).click();
+  await page.getByRole("button", { name: "Reproduce" }).click();
   await page.getByRole("heading", { name: "digits-5-again" }).waitFor();
 });
 
@@ -329,10 +329,10 @@ test("models: stage, alias, a request, and who did it", async () => {
   await page.getByLabel("new alias of version 1").fill("champion");
   await page.getByLabel("new alias of version 1").press("Enter");
   await page.getByRole("button", { name: "remove alias champion" }).waitFor();
-  await page.getByLabel("ask for a stage of version 1").selectOption("Production");
+  await page.getByLabel("request a stage for version 1").selectOption("Production");
   await page.getByRole("button", { name: "Approve" }).click();
   await page.waitForFunction(() => document.querySelector("td select").value === "Production");
-  await page.getByText("Who changed what").click();
+  await page.getByText("Audit log").click();
   await page.getByRole("cell", { name: "transition requests: approve" }).waitFor();
   const { model_version: version } = await track("GET", "registered-models/alias?name=net&alias=champion");
   assert.equal(version.current_stage, "Production");
@@ -380,10 +380,10 @@ test("behind a proxy, with a token that is asked for once", async () => {
     const server = await proxy(direct, cut);
     const at = `http://127.0.0.1:${server.address().port}/lab`;
     await page.goto(cut ? at + "/" : at);
-    await page.getByLabel("Token of this coordinator").fill("wrong");
+    await page.getByLabel("Coordinator token").fill("wrong");
     await page.getByRole("button", { name: "Open" }).click();
-    await page.getByRole("alert").getByText("not its token").waitFor();
-    await page.getByLabel("Token of this coordinator").fill("secret-words");
+    await page.getByRole("alert").getByText("Invalid token").waitFor();
+    await page.getByLabel("Coordinator token").fill("secret-words");
     await page.getByRole("button", { name: "Open" }).click();
     await page.getByRole("link", { name: "digits" }).click();
     await page.locator(".plots canvas").first().waitFor();
@@ -422,7 +422,7 @@ search: {sampler: grid}
 
 test("the output of the best trial with one click", async () => {
   await open("sweeps/digits");
-  await page.getByRole("link", { name: "its output" }).click();
+  await page.getByRole("link", { name: "output", exact: true }).click();
   await page.locator("pre").getByText("step=7").last().evaluate((element) => new Promise((seen) => {
     new IntersectionObserver((all) => all.at(-1).isIntersecting && seen()).observe(element);
   }));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Changes that a view makes: a question before, and what was said about it.
+// Runs a user action after asking for confirmation, and shows its result or error.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 

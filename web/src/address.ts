@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The address behind the # holds the view and everything that was chosen in it:
-// #/sweeps/digits?filter=…&sort=-value. Each view can be sent to somebody as it is.
+// The URL fragment holds the view and all its settings, so every view can be shared as a link:
+// #/sweeps/digits?filter=…&sort=-value.
 import { signal } from "@preact/signals";
 
 export interface Address {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// An answer of the interface that a view shows, asked for again while it is looked at.
+// Hooks that fetch an API response and poll for updates while the view is visible.
 import { useEffect, useRef, useState } from "preact/hooks";
 import { get, getTracking, token } from "./api";
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Asks the coordinator, or the data that a report carries.
+// Sends requests to the coordinator, or reads the data embedded in a report.
 import { signal } from "@preact/signals";
 import { reported } from "./report";
 
@@ -90,7 +90,7 @@ function fromReport<T>(path: string, fields: URLSearchParams): T | undefined {
   }
   const found = reported(window.winnowReport, path, fields);
   if (found === undefined) {
-    throw new ApiError(404, "this report does not hold that");
+    throw new ApiError(404, "this data is not included in the report");
   }
   return found as T;
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Numbers and times as people read them.
+// Formats numbers and times.
 
 /** Six digits, as in the terminal. */
 export function digits(number: number | null | undefined): string {

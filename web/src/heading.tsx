@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The heading of a view, which is also the name of its tab and where a screen reader begins.
+// A view's heading, which also sets the tab title and the focus for screen readers.
 import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 

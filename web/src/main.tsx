@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The frame of the page: which view the address names, and the question for a token.
+// The page frame: navigation, routing and the token prompt.
 import { render } from "preact";
 import type { JSX } from "preact";
 import { address, linkTo } from "./address";
@@ -46,10 +46,10 @@ function Token(): JSX.Element {
   };
   return (
     <form class="token" onSubmit={submit}>
-      {token.value === "" ? null : <p class="failure" role="alert">This is not its token.</p>}
-      <label>Token of this coordinator <input name="token" type="password" required autofocus
+      {token.value === "" ? null : <p class="failure" role="alert">Invalid token.</p>}
+      <label>Coordinator token <input name="token" type="password" required autofocus
         autocomplete="current-password" /></label> <button>Open</button>
-      <p class="quiet">It stands in the file that --http-token-file names.</p>
+      <p class="quiet">The token is in the file given to --http-token-file.</p>
     </form>
   );
 }
@@ -67,7 +67,7 @@ function Page(): JSX.Element {
         ))}
         {token.value === "" || tokenWanted.value ? null : <button class="aside" onClick={() => {
           setToken("");
-        }}>Forget the token</button>}
+        }}>Log out</button>}
       </nav>
       <main>{tokenWanted.value ? <Token /> : <View key={path.join("/")} path={path} />}</main>
     </>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Answers for a page that is one file: what `winnow report` put into it. The server's work on a
-// list of trials, sorting and filtering, is done here for the few that a report holds.
+// Serves requests from the data that `winnow report` embeds in the page. It also sorts and filters
+// trials, which the server does otherwise.
 import { cell } from "./format";
 import type { Trial } from "./types";
 
@@ -34,7 +34,7 @@ function conditionOf(text: string): (trial: Trial) => boolean {
     .exec(text.trim());
   const [, name = "", sign = "", given = ""] = found ?? [];
   if (found === null) {
-    throw new Error(`a report knows conditions such as value < 0.1, not '${text}'`);
+    throw new Error(`unsupported filter '${text}': use a comparison such as value < 0.1`);
   }
   const key = keyOf(name);
   const texts = [...given.matchAll(/'((?:[^']|'')*)'/g)]

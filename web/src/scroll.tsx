@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A part that scrolls by itself, so that the page does not; also by keyboard.
+// A scrollable region that also works with the keyboard.
 import type { ComponentChildren, JSX } from "preact";
 
 interface Props {

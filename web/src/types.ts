@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the interface answers (docs/reference/json.md), as far as the page reads it.
+// The fields of API responses (docs/reference/json.md) that the page uses.
 
 export type TrialState = "queued" | "running" | "finished" | "pruned" | "failed" | "cancelled";
 export type SweepState = "created" | "running" | "paused" | "finished" | "stopped" | "failed";

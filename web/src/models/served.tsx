@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What models answer now: `winnow serve` writes it beside the sweep of their workers
-// (serving/server/note.c).
+// The models being served. `winnow serve` logs their statistics to the sweep of its workers.
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { linkTo } from "../address";
@@ -21,7 +20,7 @@ interface Run {
 const EVERY_MS = 5000;
 const COLUMNS = ["requests", "errors", "rejected", "rows"];
 
-/** The latest ones, looked for again while the view is open. */
+/** The latest servers, polled while the view is open. */
 function useServed(): Run[] {
   const [runs, setRuns] = useState<Run[]>([]);
   useEffect(() => {
@@ -48,7 +47,7 @@ function Row({ run: { info, data } }: { run: Run }): JSX.Element {
   return (
     <tr>
       <th scope="row"><a href={linkTo(["sweeps", info.run_id.slice(0, 8)])}>{tag("model")}</a></th>
-      <td>{info.status === "RUNNING" ? tag("state") : "over"}</td>
+      <td>{info.status === "RUNNING" ? tag("state") : "ended"}</td>
       <td>{time(info.start_time)}</td>
       {COLUMNS.map((name) => (
         <td key={name} class="number">{cell(valueOf(data.metrics, name))}</td>
@@ -68,11 +67,11 @@ export function Served(): JSX.Element | null {
   const runs = useServed();
   return runs.length === 0 ? null : (
     <section>
-      <h2>Served</h2>
+      <h2>Model serving</h2>
       <Scroll label="served models"><table class="rows">
         <thead><tr><th>model</th><th>state</th><th>since</th>
           {COLUMNS.map((name) => <th key={name} class="number">{name}</th>)}
-          <th class="number">latency, ms</th><th>what is wrong</th></tr></thead>
+          <th class="number">latency, ms</th><th>error</th></tr></thead>
         <tbody>{runs.map((run) => <Row key={run.info.run_id} run={run} />)}</tbody>
       </table></Scroll>
     </section>

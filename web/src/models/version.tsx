@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// One version of a model: its stage, aliases, what `winnow models check` found of it, and the
-// requests for another stage.
+// A model version: its stage, aliases, `winnow models check` results and transition requests.
 import type { JSX } from "preact";
 import { useAct } from "../act";
 import { linkTo } from "../address";
@@ -63,7 +62,7 @@ function Aliases({ version, onChange }: Props): JSX.Element {
     event.preventDefault();
     const form = event.currentTarget as HTMLFormElement;
     const alias = new FormData(form).get("alias") as string;
-    void act(`Let ${name}@${alias} mean version ${number}?`, async () => {
+    void act(`Point ${name}@${alias} to version ${number}?`, async () => {
       await change("registered-models/alias", { name, alias, version: number });
       form.reset();
       onChange();
@@ -120,11 +119,11 @@ function Requests({ version, state, onChange }: Props): JSX.Element {
           <button onClick={() => void decide("approve", stage)}>Approve</button>{" "}
           <button onClick={() => void decide("reject", stage)}>Reject</button></div>
       ))}
-      <select aria-label={`ask for a stage of version ${number}`} value="" onChange={(event) => {
+      <select aria-label={`request a stage for version ${number}`} value="" onChange={(event) => {
         const stage = event.currentTarget.value;
         event.currentTarget.value = "";
         const comment = stage === "" ? null
-          : prompt(`Ask for ${stage} for ${name}/${number}, because:`, "");
+          : prompt(`Reason for moving ${name}/${number} to ${stage}:`, "");
         if (comment !== null) {
           void act("", async () => {
             await change("transition-requests/create", { name, version: number, stage, comment });
@@ -132,7 +131,7 @@ function Requests({ version, state, onChange }: Props): JSX.Element {
             return undefined;
           });
         }
-      }}><option value="">ask for…</option>
+      }}><option value="">request…</option>
         {STAGES.filter((stage) => stage !== version.current_stage && stage !== "None")
           .map((stage) => <option key={stage}>{stage}</option>)}</select>
       {said}

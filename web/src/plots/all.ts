@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The parts of ECharts that the page draws with. They are a file of their own, which is asked
-// for after the first paint.
+// The ECharts modules that the page uses. They form a separate bundle, loaded after the first
+// paint.
 import { LineChart, ParallelChart, ScatterChart } from "echarts/charts";
 import { BrushComponent, GridComponent, ParallelComponent, ToolboxComponent }
   from "echarts/components";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A plot of ECharts in the page.
+// An ECharts plot as a component.
 import type { EChartsCoreOption, EChartsType } from "echarts/core";
 import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The lines of a parallel plot. ECharts makes an element of each, which it compares with the one
-// before, sorts and paints by itself. Here many lines are one element: a drag anywhere draws all
-// of them again.
+// Draws the lines of a parallel coordinates plot as one element. ECharts would diff, sort and paint
+// each line separately, which is too slow when a drag redraws all of them.
 import { extendChartView, graphic } from "echarts/core";
 
 type Line = [number, number][];

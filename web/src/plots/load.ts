@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The library of the plots is fetched once, when the first is shown.
+// Loads the plotting library when the first plot is shown.
 import type { init } from "echarts/core";
 
 declare global {
@@ -25,7 +25,7 @@ export function loadPlots(): Promise<{ init: typeof init }> {
     script.src = "assets/plots.js";
     script.onload = done;
     script.onerror = () => {
-      reject(new Error("the plots could not be fetched"));
+      reject(new Error("cannot load the plots; reload the page"));
     };
     document.head.append(script);
   });

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A plot as a file, drawn anew outside of the page.
+// Renders a plot off-screen and saves it as an image.
 import type { EChartsCoreOption } from "echarts/core";
 import { download } from "../save";
 import { colors } from "./colors";

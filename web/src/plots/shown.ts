@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which selection each plot shows already. Drawing one anew costs as much as the plot itself, and
-// most come from a drag on that very plot.
+// Tracks the selection that each plot shows, to avoid redrawing the plot in which it was made.
 import type { EChartsType } from "echarts/core";
 
 const shown = new WeakMap<EChartsType, Map<string, string>>();

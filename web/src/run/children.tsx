@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs below a run, as the folds of a cross-validation, with their mean and deviation.
+// Nested runs, such as cross-validation folds, with their mean and standard deviation.
 import type { JSX } from "preact";
 import { linkTo } from "../address";
 import { useAnswer } from "../answer";
@@ -34,7 +34,7 @@ export function Children({ run, live }: { run: string; live: boolean }): JSX.Ele
     .filter((value) => typeof value === "number");
   return (
     <section>
-      <h2>Children</h2>
+      <h2>Nested runs</h2>
       <Scroll low label="children"><table class="rows narrow">
         <thead><tr><th>run</th><th>status</th>
           {metrics.map((name) => <th key={name} class="number">{name}</th>)}</tr></thead>
@@ -49,7 +49,7 @@ export function Children({ run, live }: { run: string; live: boolean }): JSX.Ele
             </tr>
           ))}
           {data.length < 2 ? null : (
-            <tr><th scope="row">mean ± deviation</th>
+            <tr><th scope="row">mean ± std</th>
               <td>{data.length === CHILDREN_MAX ? `of the first ${CHILDREN_MAX}` : ""}</td>
               {metrics.map((name) => <td key={name} class="number">{spread(numbers(name))}</td>)}
             </tr>

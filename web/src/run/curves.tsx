@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Metrics of one or several runs over their steps: a plot for each metric, one cursor for all.
-// Zooming fetches the points of what is seen.
+// Learning curves of one or more runs: one plot per metric, with a shared cursor. Zooming fetches
+// the points in the visible range.
 import type { EChartsCoreOption } from "echarts/core";
 import type { JSX } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
@@ -196,7 +196,7 @@ function Curve({ runs, metric, look, every }: OneProps): JSX.Element {
       <div ref={place} role="img" aria-label={`${metric} over ${look.byTime ? "time" : "steps"}`} />
       {range === undefined ? null : <button onClick={() => {
         setRange(undefined);
-      }}>Whole curve</button>}
+      }}>Reset zoom</button>}
       <Save choices={(["svg", "png"] as const).map((kind) => [kind.toUpperCase(), () =>
         savePicture(metric, kind, pictureOf(metric, runs, latest.current, look), 300)])} />
     </div>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Files that a run left, with a look into pictures and texts.
+// A run's artifacts, with previews of images and text.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { useTracking } from "../answer";
@@ -24,7 +24,7 @@ async function previewOf(run: string, file: File): Promise<Preview> {
     return { path, picture: URL.createObjectURL(await getFile(run, path)) };
   }
   const text = file.file_size === 0 ? "" : await (await getFile(run, path, TEXT_MAX)).text();
-  return { path, text: text.includes("\0") ? "This is no text." : text };
+  return { path, text: text.includes("\0") ? "Binary file; no preview." : text };
 }
 
 /** A click that saves the file. With a token the browser cannot ask for it by itself. */

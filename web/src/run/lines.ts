@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Output in blocks of whole lines. What was there stays as it is when more comes, so that the
-// browser lays out the new lines only.
+// Splits a log into blocks of complete lines. Old blocks never change, so the browser only lays out
+// new lines.
 
 interface Block {
   /** Counted from the first that came. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Notes and tags of a run, which can be written: they are MLflow's, so its clients see them.
+// Edits a run's notes and tags, which MLflow clients also see.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { useAct } from "../act";
@@ -31,7 +31,7 @@ function Note({ run, tags, onChange }: Props): JSX.Element {
       <div class="tools"><h2>Notes</h2>
         {text !== undefined || fixed ? null : <button onClick={() => {
           setText(note);
-        }}>{note === "" ? "Write" : "Change"}</button>}</div>
+        }}>{note === "" ? "Add note" : "Edit note"}</button>}</div>
       {text === undefined ? (note === "" ? null : <p class="note">{note}</p>) : (
         <form onSubmit={(event) => {
           event.preventDefault();
@@ -85,8 +85,8 @@ function Tags({ run, tags, onChange }: Props): JSX.Element | null {
       ))}</dl>
       {fixed ? null : (
         <form class="tools" onSubmit={add}>
-          <input name="key" required placeholder="name" aria-label="name of a tag" />
-          <input name="value" placeholder="value" aria-label="its value" />
+          <input name="key" required placeholder="name" aria-label="tag name" />
+          <input name="value" placeholder="value" aria-label="tag value" />
           <button>Add tag</button>
         </form>
       )}

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Code and environment of a run: where they came from, their hashes, and what is new in them.
+// A run's source code and environment, and the changes since the previous sweep.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { useAct } from "../act";
@@ -8,17 +8,17 @@ import type { RunDetails, Sweep } from "../types";
 
 /** Of tags that winnow and MLflow's clients make, in this order. */
 const KNOWN: [string, string][] = [
-  ["mlflow.source.name", "from"],
+  ["mlflow.source.name", "source"],
   ["mlflow.source.git.repoURL", "repository"],
   ["mlflow.source.git.branch", "branch"],
   ["mlflow.source.git.commit", "commit"],
-  ["winnow.source.dirty", "files not committed"],
-  ["mlflow.user", "by"],
+  ["winnow.source.dirty", "uncommitted files"],
+  ["mlflow.user", "user"],
   ["winnow.project.hash", "project"],
-  ["winnow.project.not_packed", "project was not kept"],
+  ["winnow.project.not_packed", "project not stored"],
   ["winnow.env.hash", "environment"],
   ["winnow.env.packages", "packages"],
-  ["winnow.reproduces", "repeats"],
+  ["winnow.reproduces", "reproduces"],
   ["winnow.refused", "refused"],
   ["winnow.lines_unsearched", "lines not searched"],
 ];
@@ -44,13 +44,13 @@ async function changes(id: string): Promise<string> {
   const at = all.findIndex((sweep) => sweep.id === id);
   const last = all.slice(at + 1).find((sweep) => sweep.name === now.name);
   if (last === undefined) {
-    return `There is no earlier sweep ${now.name}.`;
+    return `There is no earlier sweep named ${now.name}.`;
   }
   const before = await get<Whole>(`sweeps/${last.id}`);
   const project = before.project === now.project
-    ? "The project's files are the same." : "The project's files differ.";
+    ? "The project files are the same." : "The project files differ.";
   const lines = differing(before.text ?? "", now.text ?? "");
-  return [project, lines.length === 0 ? "The sweep file is the same." : "The sweep file:",
+  return [project, lines.length === 0 ? "The sweep file is the same." : "Sweep file changes:",
     ...lines].join("\n");
 }
 
@@ -63,7 +63,7 @@ function Changes({ sweep }: { sweep: string }): JSX.Element {
         : <button onClick={() => void act("", async () => {
             setText(await changes(sweep));
             return undefined;
-          })}>What changed since the last sweep of this name</button>}
+          })}>Compare with the previous sweep of this name</button>}
       {said}
     </>
   );

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a run wrote, followed while it runs. Its text is never anything but text.
+// A run's log, followed while it runs. It is always rendered as plain text.
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { address } from "../address";
@@ -107,12 +107,12 @@ export function Output({ run, attempts }: Props): JSX.Element {
         <h2>Output</h2>
         <Choice attempts={attempts} chosen={attempt} onChoose={setAttempt} />
         {live ? <span class="state running">live</span> : null}
-        <input type="search" aria-label="search in the output" placeholder="search" value={search}
+        <input type="search" aria-label="search the output" placeholder="search" value={search}
           onInput={(event) => {
             setSearch(event.currentTarget.value);
           }} />
         {first === undefined || search !== "" ? null : <button onClick={jump}>First error</button>}
-        {cut ? <span class="quiet">only its end</span> : null}
+        {cut ? <span class="quiet">showing the end of the log</span> : null}
       </div>
       <pre class="output" ref={place} tabIndex={0} onScroll={(event) => {
         const element = event.currentTarget;

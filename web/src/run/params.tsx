@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The parameters of a run, each beside what the best tenth of its sweep has.
+// A run's parameters, next to the range of the best 10 % of its sweep.
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { get } from "../api";
@@ -86,7 +86,7 @@ export function Params({ run }: { run: RunDetails }): JSX.Element | null {
     <Scroll label="parameters">
       <table class="rows narrow">
         <thead><tr><th>parameter</th><th class="number">value</th>
-          {best.length === 0 ? null : <th colSpan={2}>the best {best.length} have</th>}</tr></thead>
+          {best.length === 0 ? null : <th colSpan={2}>best {best.length} trials</th>}</tr></thead>
         <tbody>{names.map((name) => {
           const values = best.map((trial) => trial.params[name])
             .filter((value) => value !== undefined);

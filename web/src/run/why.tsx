@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Why a trial is as it is, and what happened to it.
+// Explains a trial's state and lists its events.
 import type { JSX } from "preact";
 import { useAnswer } from "../answer";
 import { cell, time } from "../format";
@@ -59,14 +59,14 @@ export function Why({ place, live, explanation }: Props): JSX.Element | null {
         <p key={reason.text}>{reason.text}{reason.change === undefined ? null
           : <>: <code>{reason.change}</code></>}</p>
       ))}
-      {suggested === undefined ? null : <p class="quiet">Its point: {suggested}</p>}
+      {suggested === undefined ? null : <p class="quiet">Sampler: {suggested}</p>}
       {data.log_tail === undefined ? null : <>
         <h2>Last lines of attempt {data.log_tail.attempt}</h2>
         <pre class="output" tabIndex={0}>{data.log_tail.text}</pre></>}
       <details open={BESIDE.matches && data.events.length <= EVENTS_SHOWN}>
-        <summary>What happened to it ({data.events.length})</summary>
-        <Scroll low label="what happened"><table class="rows">
-          <thead><tr><th>when</th><th>what</th><th>details</th></tr></thead>
+        <summary>History ({data.events.length})</summary>
+        <Scroll low label="history"><table class="rows">
+          <thead><tr><th>time</th><th>event</th><th>details</th></tr></thead>
           <tbody>{data.events.map((event, i) => (
             <tr key={i}><td>{time(event.time)}</td>
               <td>{event.kind.toLowerCase().replaceAll("_", " ")}</td>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The best trial with its parameters, and a way to see it beside the next ones.
+// The best trial with its parameters, or the Pareto front.
 import type { JSX } from "preact";
 import { linkTo } from "../address";
 import { useAnswer } from "../answer";
@@ -16,11 +16,11 @@ async function compareBest(sweep: Sweep): Promise<void> {
   location.hash = linkTo(["compare", sweep.id, number.join(",")]);
 }
 
-/** With several objectives: the first of those that no other trial beats. */
+/** The first trials of the Pareto front. */
 function FrontList({ sweep, trials }: { sweep: Sweep; trials: Trial[] }): JSX.Element {
   return (
-    <section class="best" aria-label="front">
-      <strong>{trials.length} not beaten</strong>
+    <section class="best" aria-label="Pareto front">
+      <strong>{trials.length} on the Pareto front</strong>
       {trials.slice(0, LISTED).map((trial) => (
         <a key={trial.number} href={linkTo(["sweeps", sweep.id, trial.number])}>
           trial {trial.number}: {[trial.value, ...Object.values(trial.values ?? {})]
@@ -43,7 +43,7 @@ export function Best({ sweep }: { sweep: Sweep }): JSX.Element | null {
     <section class="best" aria-label="best trial">
       <strong>{sweep.metric} {digits(data.value)}</strong>
       <a href={linkTo(["sweeps", sweep.id, data.number])}>trial {data.number}</a>
-      <a href={linkTo(["sweeps", sweep.id, data.number], { at: "output" })}>its output</a>
+      <a href={linkTo(["sweeps", sweep.id, data.number], { at: "output" })}>output</a>
       <dl>{Object.entries(data.params).map(([name, value]) => (
         <div key={name}><dt>{name}</dt><dd>{cell(value)}</dd></div>
       ))}</dl>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// All trials of a sweep as arrays, in the form that plots and the selection work on.
+// A sweep's trials as column arrays, for the plots and the selection.
 import type { TrialState } from "../types";
 
 export interface Axis {

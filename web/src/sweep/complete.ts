@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What may come next in a filter (docs/reference/search.md): a name, a comparison, a value, or AND.
+// Completions for a filter (docs/reference/search.md): a name, an operator, a value, or AND.
 import type { Column } from "./columns";
 
 export interface Words {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The file of a sweep, changed while it runs: looked at first, then taken.
+// Edits the file of a sweep. A dry run shows the changes before they are applied.
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { useAct } from "../act";
@@ -34,9 +34,9 @@ function goTo(field: HTMLTextAreaElement, line: number, column: number): void {
 }
 
 function inWords({ changed, cancelled, queued }: Outcome): string {
-  const trials = cancelled > 0 ? `; ${cancelled} waiting trials no longer fit and are cancelled`
-    : queued > 0 ? `; ${queued} trials wait` : "";
-  return changed === undefined || changed === "" ? "Nothing changes."
+  const trials = cancelled > 0 ? `; cancels ${cancelled} queued trials outside the new space`
+    : queued > 0 ? `; ${queued} trials are queued` : "";
+  return changed === undefined || changed === "" ? "No changes."
     : `Changes ${changed}${trials}.`;
 }
 
@@ -78,7 +78,7 @@ export function Edit({ sweep, onClose }: Props): JSX.Element {
   };
   const save = (): Promise<void> => act("", async () => {
     const words = inWords(await send(true));
-    if (confirm(`${words} Take this file for ${sweep.name}?`)) {
+    if (confirm(`${words} Apply to ${sweep.name}?`)) {
       await send(false);
       onClose();
     }
@@ -90,7 +90,7 @@ export function Edit({ sweep, onClose }: Props): JSX.Element {
       void save();
     }}>
       <div class="tools">
-        <label>Version <select onChange={(event) => {
+        <label>Revision <select onChange={(event) => {
           setText(revisions[Number(event.currentTarget.value)]?.text ?? "");
         }}>{revisions.map((revision, i) => (
           <option key={i} value={i} selected={i === revisions.length - 1}>
@@ -99,7 +99,7 @@ export function Edit({ sweep, onClose }: Props): JSX.Element {
         ))}</select></label>
         {resumes ? <label><input type="checkbox" checked={resume} onChange={() => {
           setResume(!resume);
-        }} /> let it run again</label> : null}
+        }} /> resume the sweep</label> : null}
       </div>
       <textarea ref={field} class="wide code" rows={18} spellcheck={false} value={text}
         aria-label={`file of ${sweep.name}`} onInput={(event) => {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Why trials failed, grouped by cause, with what they have in common.
+// Failed trials grouped by cause, with their common parameter values.
 import type { JSX } from "preact";
 import { useAnswer, useSteps } from "../answer";
 import { choose } from "../address";
@@ -35,7 +35,7 @@ export function Failures({ sweep }: { sweep: Sweep }): JSX.Element | null {
       ))}
       <button onClick={() => {
         choose({ filter: "state = 'failed'" });
-      }}>Show the {failed} that failed</button>
+      }}>Show {failed} failed trials</button>
     </section>
   );
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The field of the filter, with what may come next below it.
+// The filter input, with completions.
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { choose } from "../address";
@@ -86,7 +86,7 @@ export function Filter({ sweep, text, params }: Props): JSX.Element {
         setActive(-1);
       }} onKeyDown={onKeyDown} onChange={submit} onBlur={submit} />
       {items.length === 0 ? null : (
-        <ul id="words" role="listbox" aria-label="what may come next">
+        <ul id="words" role="listbox" aria-label="completions">
           {items.map((item, i) => (
             <li key={item} id={`word-${i}`} role="option" aria-selected={i === active}
               onMouseDown={(event) => {

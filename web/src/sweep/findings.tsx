@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What qualifies the best trial (its gain over the guess, noise, bounds), and the forecast.
+// Notes on the best trial (gain over the guess, noise, bounds), and the forecast.
 import type { JSX } from "preact";
 import { useAnswer, useSteps } from "../answer";
 import { digits } from "../format";
@@ -24,8 +24,8 @@ export function Findings({ sweep }: { sweep: Sweep }): JSX.Element | null {
       {notes.map(({ text }) => <div key={text}>{text}</div>)}
       {forecast === undefined ? null : <div class="quiet">
         {forecast.trials} more trials: {Math.round(100 * forecast.chance)} % chance of a better
-        one{forecast.noise === undefined ? "" : ", by more than the noise"};{" "}
-        {forecast.percent} % that the best stays
+        result{forecast.noise === undefined ? "" : ", by more than the noise"};{" "}
+        {forecast.percent} % chance that the best stays
         between {digits(sweep.best)} and {digits(forecast.reach)}</div>}
     </section>
   );

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The first two objectives against each other, with the trials that no other beats. A click
-// opens a trial.
+// A scatter plot of the first two objectives, with the Pareto front. A click opens a trial.
 import type { EChartsCoreOption, EChartsType } from "echarts/core";
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
@@ -58,7 +57,7 @@ export function Front({ sweep, step }: { sweep: Sweep; step: number }): JSX.Elem
           pointsOf(data, (row) => data.missed[row] === true)),
         dots("others", 5, color.finished,
           pointsOf(data, (row) => row >= data.front && data.missed[row] !== true)),
-        dots("front", 9, color.best, pointsOf(data, (row) => row < data.front)),
+        dots("Pareto front", 9, color.best, pointsOf(data, (row) => row < data.front)),
       ],
     };
   }, [data, up, across]);

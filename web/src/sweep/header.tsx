@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// How far a sweep is, and what can be done with it.
+// A sweep's progress and its action buttons.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { useAct } from "../act";
@@ -20,17 +20,17 @@ function actionsOf(sweep: Sweep): Action[] {
   const actions: Action[] = [];
   if (state === "running") {
     actions.push({ verb: "pause", label: "Pause",
-      question: `Start no further trials of ${name}?` });
+      question: `Pause ${name}? Running trials continue.` });
   }
   if (state === "paused") {
-    actions.push({ verb: "resume", label: "Resume", question: `Go on with ${name}?` });
+    actions.push({ verb: "resume", label: "Resume", question: `Resume ${name}?` });
   }
   if (state === "running" || state === "paused") {
-    actions.push({ verb: "stop", label: "Stop", question: `End ${name}, with what runs now?` });
+    actions.push({ verb: "stop", label: "Stop", question: `Stop ${name} and its trials?` });
   }
   if (trials.failed > 0) {
     actions.push({ verb: "retry", label: `Retry ${trials.failed} failed`,
-      question: `Run ${trials.failed} failed trials of ${name} again?` });
+      question: `Retry ${trials.failed} failed trials of ${name}?` });
   }
   return actions;
 }
@@ -46,7 +46,7 @@ export function Header({ sweep }: { sweep: Sweep }): JSX.Element {
       <Heading text={sweep.name} />
       <span class={"state " + state}>{state}</span>
       <span>{ended} ended{trials.running > 0 ? `, ${trials.running} running` : ""}
-        {trials.pruned > 0 ? `, ${trials.pruned} stopped early` : ""}
+        {trials.pruned > 0 ? `, ${trials.pruned} pruned` : ""}
         {trials.failed > 0 ? `, ${trials.failed} failed` : ""}</span>
       {start === undefined ? null
         : <span class="quiet">{span((sweep.end_time ?? Date.now()) - start)}</span>}

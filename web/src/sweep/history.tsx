@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Values in the order of the trials, with the best so far; of several objectives the first one's,
-// with the trials that no other beats. A drag selects trials by number.
+// The optimization history: values in trial order with the best so far, or with the Pareto front
+// for several objectives. A drag selects trials by number.
 import type { EChartsCoreOption, EChartsType } from "echarts/core";
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
@@ -92,7 +92,7 @@ export function History({ columns, metric, goal, ranges }: Props): JSX.Element {
     const best = front === undefined
       ? { type: "line", name: "best so far", step: "end", symbol: "none",
           data: bestLine(columns, goal), lineStyle: { color: color.best, width: 2 } }
-      : { type: "scatter", name: "front", symbolSize: 8, data: pointsOf(columns, front),
+      : { type: "scatter", name: "Pareto front", symbolSize: 8, data: pointsOf(columns, front),
           itemStyle: { color: color.best } };
     return {
       animation: false,

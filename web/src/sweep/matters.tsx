@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which parameters matter most, for each objective. The server decides which may be named.
+// The most important parameters for each objective. The server decides which are significant.
 import type { JSX } from "preact";
 import { useAnswer, useSteps } from "../answer";
 import type { Sweep } from "../types";
@@ -33,11 +33,11 @@ function Headline({ result, named }: { result: Importance; named: boolean }): JS
   const shares = result.parameters.filter((share) => share.headline !== undefined)
     .sort((a, b) => (a.headline ?? 0) - (b.headline ?? 0));
   const objective = named ? ` for ${result.metric}` : "";
-  const stopped = result.stopped > 0 ? `, ${result.stopped} of them by a forecast` : "";
+  const stopped = result.stopped > 0 ? `, ${result.stopped} of them pruned` : "";
   return (
-    <section class="matters" aria-label={`which parameters matter${objective}`}>
+    <section class="matters" aria-label={`parameter importance${objective}`}>
       <span class="quiet" title={`from ${result.counted} of ${result.trials} trials${stopped}`}>
-        matters{objective}</span>
+        importance{objective}</span>
       {shares.length === 0 ? <span class="quiet">no parameter stands out so far</span>
         : shares.map(({ parameter, importance, low, high, when }) => (
           <div key={parameter} title={`${percent(low)} to ${percent(high)} %`}>

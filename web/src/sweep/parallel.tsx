@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// All parameters in one plot, the best tenth lit. A drag on an axis selects everywhere.
+// A parallel coordinates plot that highlights the best 10 %. A drag on an axis selects trials in
+// all plots.
 import type { EChartsCoreOption, EChartsType } from "echarts/core";
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
@@ -61,7 +62,7 @@ function seriesOf({ columns, params, goal, ranges }: Props): object[] {
   });
   const { faint, best: bright } = colors();
   return [series("others", shown.filter((row) => !best.has(row)), faint, 0.35),
-    series("best tenth", shown.filter((row) => best.has(row)), bright, 0.7)];
+    series("best 10 %", shown.filter((row) => best.has(row)), bright, 0.7)];
 }
 
 interface Selected {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// One selection for all plots, the table and the address: a range for each axis, and the text
-// of a filter. `range.lr=0.001..0.01` and `range.opt=0,2` (choices by their place) stand in
-// the address; the server gets both as one filter.
+// The selection shared by the plots, the table and the URL: a range per axis and a filter. The URL
+// has `range.lr=0.001..0.01` or `range.opt=0,2` (choices by index); the server gets one combined
+// filter.
 import type { Column, Columns } from "./columns";
 
 export type Range = { low: number; high: number } | { choices: number[] };

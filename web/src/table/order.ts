@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which trials a table has, in which order: the first screen at once, all of them after it.
+// Fetches the order of a table's trials: the first screen immediately, then the rest.
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { get } from "../api";
 import type { Trial } from "../types";

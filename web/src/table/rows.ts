@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What stands in the rows on the screen, fetched as they come into sight and kept.
+// Fetches and caches table rows as they scroll into view.
 import { useCallback, useEffect, useRef, useState } from "preact/hooks";
 import { get } from "../api";
 import type { Trial } from "../types";

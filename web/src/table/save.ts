@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The table as a file: the trials that the filter leaves, in the order of the page.
+// Saves the filtered, sorted table as a file.
 import { get } from "../api";
 import { csv, download } from "../save";
 import type { Sweep, Trial } from "../types";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The trials of a sweep: any number of them, sorted and filtered by the server.
+// The table of trials, sorted and filtered by the server.
 import type { JSX } from "preact";
 import { useCallback, useEffect, useState } from "preact/hooks";
 import { choose, linkTo } from "../address";
@@ -65,7 +65,7 @@ function State({ trial }: { trial: Trial }): JSX.Element {
   const missed = trial.missed?.join(", ");
   return (
     <td class={"state " + trial.state} title={trial.cause ?? ""}>{trial.state}
-      {trial.front === true ? <strong class="mark" title="no other trial beats it"> front</strong>
+      {trial.front === true ? <strong class="mark" title="on the Pareto front"> front</strong>
         : missed === undefined ? null : <span class="quiet"> misses {missed}</span>}</td>
   );
 }
@@ -146,7 +146,7 @@ export function Trials(props: Props): JSX.Element {
       <Save choices={[["CSV", () => saveCsv(sweep, order.numbers)],
         ["JSON", () => saveJson(sweep, order.numbers)]]} />
       {order.error === undefined ? null : <p class="failure" role="alert">{order.error.message}</p>}
-      {order.numbers.length === 0 && order.whole ? <p class="quiet">No trial fits.</p> : null}
+      {order.numbers.length === 0 && order.whole ? <p class="quiet">No trial matches.</p> : null}
       <Window total={items.length} screen={20} subject={filter + sort}
         busy={order.busy} row={row} onShow={onShow}
         head={<Head {...{ sweep, params, sort }} />} />

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Rows of a list of any length: only those on the screen are in the page.
+// A virtualised list: only visible rows are in the DOM.
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 

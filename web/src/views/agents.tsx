@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Agents: what they offer, and what is used of it.
+// Agents with their resources and usage.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { useAnswer } from "../answer";
@@ -28,7 +28,7 @@ export function Agents(): JSX.Element {
   }
   const drain = async (agent: Agent): Promise<void> => {
     const undo = agent.draining === true;
-    if (undo || confirm(`Give ${agent.id} no further trials? Those that run go on.`)) {
+    if (undo || confirm(`Drain ${agent.id}? Running trials will finish.`)) {
       try {
         await post(`agents/${encodeURIComponent(agent.id)}/drain`, undo ? { undo } : {});
         say("");
@@ -41,7 +41,7 @@ export function Agents(): JSX.Element {
     <>
       <Heading text="Agents" />
       {said === "" ? null : <p class="failure" role="alert">{said}</p>}
-      {data.length === 0 ? <p class="quiet">No agent has been here yet.</p> : null}
+      {data.length === 0 ? <p class="quiet">No agent has connected yet.</p> : null}
       <Scroll label="agents"><table class="rows">
         <thead><tr><th>agent</th><th>host</th><th>state</th><th class="number">trials</th>
           <th class="number">CPUs</th><th class="number">memory, GiB</th>
@@ -55,7 +55,7 @@ export function Agents(): JSX.Element {
             <td class="number">{share(agent.used_memory / GIB, agent.memory / GIB)}</td>
             <td class="number">{share(agent.used_gpus, agent.gpus)}</td>
             <td>{agent.connected ? <button onClick={() => void drain(agent)}>
-              {agent.draining === true ? "Use again" : "Drain"}</button> : null}</td>
+              {agent.draining === true ? "Undrain" : "Drain"}</button> : null}</td>
           </tr>
         ))}</tbody>
       </table></Scroll>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Trials beside each other: what differs, and their curves over each other.
+// Compares trials side by side and overlays their curves.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { linkTo } from "../address";
@@ -62,10 +62,10 @@ export function CompareView({ path }: { path: string[] }): JSX.Element {
   return (
     <>
       <div class="tools">
-        <Heading text="Compare" /><a href={linkTo(["sweeps", sweep])}>add from the sweep</a>
+        <Heading text="Compare" /><a href={linkTo(["sweeps", sweep])}>add trials</a>
         <label><input type="checkbox" checked={!all} onChange={() => {
           setAll(!all);
-        }} /> only what differs</label>
+        }} /> only differences</label>
       </div>
       <Scroll label="comparison"><table class="rows">
         <thead><tr><th />{runs.map((run, i) => (

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The model registry: models with their versions, and who changed what.
+// The model registry: models, versions and the audit log.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { useTracking } from "../answer";
@@ -37,7 +37,7 @@ function Versions({ name, state, onChange }: Part & { onChange: () => void }): J
   return (
     <Scroll label={`versions of ${name}`}><table class="rows">
       <thead><tr><th class="number">version</th><th>stage</th><th>aliases</th>
-        <th>check</th><th>requests</th><th>run</th><th>made</th><th>description</th></tr></thead>
+        <th>check</th><th>requests</th><th>run</th><th>created</th><th>description</th></tr></thead>
       <tbody>{(found?.model_versions ?? []).map((version) => (
         <VersionRow key={version.version} {...{ version, state, onChange }} />
       ))}</tbody>
@@ -56,7 +56,7 @@ function Log({ name, state }: Part): JSX.Element {
     { name, max_results: "100" }, state);
   return (
     <Scroll low label={`changes of ${name}`}><table class="rows">
-      <thead><tr><th>when</th><th>who</th><th class="number">version</th><th>what</th>
+      <thead><tr><th>time</th><th>user</th><th class="number">version</th><th>action</th>
         <th>details</th></tr></thead>
       <tbody>{(found?.events ?? []).map((event) => (
         <tr key={event.id}><td>{time(event.timestamp)}</td><td>{event.user_id}</td>
@@ -82,7 +82,7 @@ function ModelPart({ model }: { model: Model }): JSX.Element {
       <details onToggle={(event) => {
         setOpen(event.currentTarget.open);
       }}>
-        <summary>Who changed what</summary>
+        <summary>Audit log</summary>
         {open ? <Log name={name} state={state} /> : null}
       </details>
     </section>

@@ -29,8 +29,8 @@ function Attempts({ attempts }: { attempts: Attempt[] }): JSX.Element {
     <section>
       <h2>Attempts</h2>
       <Scroll low label="attempts"><table class="rows">
-        <thead><tr><th class="number">#</th><th>agent</th><th>end</th><th class="number">took</th>
-          <th class="number">exit</th><th>cause</th></tr></thead>
+        <thead><tr><th class="number">#</th><th>agent</th><th>outcome</th>
+          <th class="number">time</th><th class="number">exit</th><th>cause</th></tr></thead>
         <tbody>{attempts.map((attempt) => (
           <tr key={attempt.number}>
             <td class="number">{attempt.number}</td><td>{attempt.agent}</td>
@@ -67,7 +67,7 @@ JSX.Element | null {
   }
   const place = `sweeps/${run.sweep_id}/trials/${run.number}`;
   const again = (): Promise<void> => act(
-    `Run ${run.name ?? "it"} once more, with its files and parameters of then?`, async () => {
+    `Rerun ${run.name ?? "this trial"} with its original files and parameters?`, async () => {
       const made = await post<{ id: string; name: string }>(`${place}/reproduce`);
       location.hash = linkTo(["sweeps", made.id]);
       return undefined;
@@ -75,10 +75,10 @@ JSX.Element | null {
   return (
     <>
       <div class="tools">
-        <button onClick={() => void again()}>Run it again</button>
+        <button onClick={() => void again()}>Reproduce</button>
         {argv === undefined ? null : <button onClick={() => {
           void act("", () => copy(argv.map(quoted).join(" ")));
-        }}>Copy its command</button>}
+        }}>Copy command</button>}
         <a class="button" href={linkTo(["compare", run.sweep_id, run.number])}>Compare</a>
       </div>
       {said}

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A sweep: how far it is, its best trial, what matters, why some failed, and its trials.
+// One sweep: progress, best trial, parameter importance, failures and trials.
 import type { JSX } from "preact";
 import { useCallback, useEffect, useMemo, useState } from "preact/hooks";
 import { address, choose, linkTo } from "../address";

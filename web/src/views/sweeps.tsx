@@ -21,7 +21,7 @@ export function Sweeps(): JSX.Element {
     <><Heading text="Sweeps" /><Scroll label="sweeps"><table class="rows">
       <thead><tr>
         <th>sweep</th><th>state</th><th class="number">best</th><th class="number">ended</th>
-        <th class="number">failed</th><th>begun</th><th>cause</th>
+        <th class="number">failed</th><th>started</th><th>cause</th>
       </tr></thead>
       <tbody>
         {(data ?? []).map((sweep) => (
