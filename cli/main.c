@@ -11,44 +11,39 @@
 #include "cli/io/output.h"
 
 static const char overview_head[] =
-    "winnow runs hyperparameter sweeps: it suggests trials, runs them here or on "
-    "agents,\n"
-    "reads their metrics and keeps everything in one store.\n"
+    "usage: winnow COMMAND [OPTIONS] [ARGUMENTS]\n"
     "\n"
-    "usage: winnow VERB [OPTIONS] [ARGUMENTS]\n"
+    "winnow runs hyperparameter sweeps on one machine or a cluster, tracks their\n"
+    "results, and serves the trained models.\n"
     "\n";
 
 static const char overview_tail[] =
     "\n"
-    "winnow VERB --help says more. Verbs look at ./.winnow unless --home, --connect,\n"
-    "WINNOW_HOME or WINNOW_CONNECT says otherwise.\n";
+    "A sweep is given by name, by id or as `last`; a trial as SWEEP/NUMBER:\n"
+    "    winnow best digits               the best trial of the sweep digits\n"
+    "    winnow explain last/17           why trial 17 was stopped\n"
+    "    winnow logs last/17 --attempt 1  the output of its first attempt\n"
+    "    winnow importance last           which parameters matter\n"
+    "\n"
+    "Data is stored in the home, ./.winnow by default. Use --home or WINNOW_HOME for\n"
+    "another directory, or --connect or WINNOW_CONNECT for a remote coordinator.\n"
+    "See `winnow COMMAND --help` for the options of a command.\n";
 
-/* The overview goes by what people want to do. A verb that stands nowhere here is among
- * the last. */
+/* The overview groups commands by task. Those not named here join the last group. */
 static const struct {
     const char *title;
     const char *verbs;
 } groups[] = {
-    { "Begin", "init convert plan run" },
-    { "See what a sweep found",
-      "ls best trials compare importance plot report export" },
-    { "See why", "explain failures logs show metrics artifacts project replay" },
-    { "Ask a model", "serve score" },
-    { "Steer it", "top pause resume stop edit enqueue import retry confirm reproduce" },
-    { "Use several machines", "coordinator invite agent submit agents drain keygen" },
-    { "From a program of yours", "ask-tell log should-stop" },
-    { "Keep order", "runs models rm gc backup move-home offload doctor version" },
-};
-
-/* Answers to what people ask after a sweep, shown when the verb is there. */
-static const struct {
-    const char *verb;
-    const char *line;
-} questions[] = {
-    { "best", "best digits               the best trial of an older sweep" },
-    { "explain", "explain last/17           why trial 17 was stopped" },
-    { "logs", "logs last/17 --attempt 1  what a failed attempt printed" },
-    { "importance", "importance last           which parameter matters" },
+    { "Start a sweep", "init convert plan run" },
+    { "Examine results", "ls best trials runs compare importance plot report export" },
+    { "Inspect and debug trials",
+      "explain failures logs show metrics artifacts project replay" },
+    { "Control a sweep",
+      "top pause resume stop edit enqueue import retry confirm reproduce" },
+    { "Run on a cluster", "coordinator invite agent submit pool agents drain keygen" },
+    { "Register and serve models", "models serve score" },
+    { "Call from your own program", "ask-tell log should-stop" },
+    { "Maintain a home", "rm gc backup move-home offload doctor chaos version" },
 };
 
 static bool is_in(const char *verbs, const char *name)
@@ -100,14 +95,6 @@ static int overview(void)
         }
     }
     add_others(&out);
-    strbuf_adds(
-        &out,
-        "\nA sweep is a name, an id or `last`, the newest; a trial is SWEEP/NUMBER:\n");
-    for (size_t i = 0; i < ARRAY_LEN(questions); i++) {
-        if (commands_find(questions[i].verb) != NULL) {
-            strbuf_addf(&out, "    winnow %s\n", questions[i].line);
-        }
-    }
     strbuf_adds(&out, overview_tail);
     return output_flush(&out);
 }
@@ -125,9 +112,9 @@ static int unknown_verb(const char *name)
     }
     const char *nearest = str_nearest(str_from(name), names, len);
     if (nearest != NULL) {
-        output_say("unknown verb '%s', did you mean '%s'?", name, nearest);
+        output_say("unknown command '%s', did you mean '%s'?", name, nearest);
     } else {
-        output_say("unknown verb '%s', see winnow --help", name);
+        output_say("unknown command '%s', see winnow --help", name);
     }
     return err_exit_status(ERR_USAGE);
 }

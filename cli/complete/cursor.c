@@ -15,7 +15,7 @@ struct placeholder {
 
 static const struct placeholder placeholders[] = {
     { "FILE", EXPECT_FILE },      { "CURVES", EXPECT_FILE },
-    { "PLACE", EXPECT_FILE },     { "COMMAND", EXPECT_FILE },
+    { "STORE", EXPECT_FILE },     { "COMMAND", EXPECT_FILE },
     { "DIR", EXPECT_DIRECTORY },  { "SWEEP", EXPECT_SWEEP },
     { "OTHER", EXPECT_SWEEP },    { "REF", EXPECT_RUN },
     { "RUN", EXPECT_RUN },        { "SWEEP|RUN", EXPECT_RUN },

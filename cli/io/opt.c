@@ -188,7 +188,7 @@ enum err_code opt_parse(
         bool repeats = id == OPT_SET || id == OPT_UNSET || id == OPT_EXPERIMENT
                        || id == OPT_REQUIRE;
         if (repeats && !take_repeat(&opts, id)) {
-            return err_set(err, ERR_USAGE, "%s: %s stands there more than %d times",
+            return err_set(err, ERR_USAGE, "%s: %s can be given at most %d times",
                            verb->name, opt_name((enum opt_id)id), OPT_REPEATS_MAX);
         }
     }
@@ -226,7 +226,7 @@ void opt_u32(struct opt_reader *r, enum opt_id id, uint32_t low, uint32_t *out)
     if (num_parse_u64(str_from(text), &wide) != ERR_OK
         || u32_from_u64(wide, &value) != ERR_OK || value < low) {
         r->code =
-            err_set(r->err, ERR_USAGE, "%s is '%s', expected a whole number from %u on",
+            err_set(r->err, ERR_USAGE, "%s is '%s', expected an integer of at least %u",
                     opt_name(id), text, (unsigned)low);
         return;
     }
@@ -241,9 +241,9 @@ void opt_size_bytes(struct opt_reader *r, enum opt_id id, uint64_t *out)
         return;
     }
     if (num_parse_size_bytes(str_from(text), &value) != ERR_OK || value == 0) {
-        r->code =
-            err_set(r->err, ERR_USAGE, "%s is '%s', expected a size above 0 as 20GiB",
-                    opt_name(id), text);
+        r->code = err_set(r->err, ERR_USAGE,
+                          "%s is '%s', expected a positive size such as 20GiB",
+                          opt_name(id), text);
         return;
     }
     *out = value;
@@ -257,9 +257,10 @@ void opt_duration_ms(struct opt_reader *r, enum opt_id id, int64_t *out)
         return;
     }
     if (num_parse_duration_ms(str_from(text), &value) != ERR_OK || value <= 0) {
-        r->code = err_set(r->err, ERR_USAGE,
-                          "%s is '%s', expected a time with its unit, as 500ms or 30s",
-                          opt_name(id), text);
+        r->code =
+            err_set(r->err, ERR_USAGE,
+                    "%s is '%s', expected a duration with a unit, such as 500ms or 30s",
+                    opt_name(id), text);
         return;
     }
     *out = value;
@@ -270,13 +271,16 @@ bool opt_about(const struct verb *verb, enum opt_id id, struct opt_about *out)
     if (!has_option(verb, id)) {
         return false;
     }
-    bool says = verb->says.help != NULL && verb->says.id == id;
     *out = (struct opt_about){ .name = opt_rows[id].name,
                                .letter = opt_letters[id],
-                               .value = says && verb->says.value != NULL
-                                            ? verb->says.value
-                                            : opt_rows[id].value,
-                               .help = says ? verb->says.help : opt_rows[id].help };
+                               .value = opt_rows[id].value,
+                               .help = opt_rows[id].help };
+    for (size_t i = 0; i < ARRAY_LEN(verb->says); i++) {
+        if (verb->says[i].help != NULL && verb->says[i].id == id) {
+            out->help = verb->says[i].help;
+            out->value = verb->says[i].value != NULL ? verb->says[i].value : out->value;
+        }
+    }
     return true;
 }
 

@@ -16,165 +16,178 @@
 
 /* X(ID, "name", letter or 0, "VALUE" or NULL for a flag, "what it does") */
 #define OPT_TABLE(X)                                                                   \
-    X(HOME, "home", 0, "DIR", "folder of the store (WINNOW_HOME; default ./.winnow)")  \
+    X(HOME, "home", 0, "DIR", "data directory (default: $WINNOW_HOME or ./.winnow)")   \
     X(CONNECT, "connect", 0, "ENDPOINT",                                               \
-      "ask a running coordinator, tcp://HOST:PORT (WINNOW_CONNECT)")                   \
-    X(KEY, "key", 0, "FILE", "key file made by `winnow keygen` (WINNOW_KEY)")          \
-    X(OUTPUT, "output", 'o', "FORMAT", "table (default), json, csv or tsv")            \
-    X(SLOTS, "slots", 0, "N", "attempts at once (default: the number of CPUs)")        \
+      "use the coordinator at tcp://HOST:PORT (default: $WINNOW_CONNECT)")             \
+    X(KEY, "key", 0, "FILE", "key file from `winnow keygen` (default: $WINNOW_KEY)")   \
+    X(OUTPUT, "output", 'o', "FORMAT",                                                 \
+      "output format: table (default), json, csv or tsv")                              \
+    X(SLOTS, "slots", 0, "N",                                                          \
+      "maximum concurrent trials (default: the number of CPUs)")                       \
     X(WORK_DIR, "work-dir", 0, "DIR",                                                  \
-      "the agent's own folder: identity, spool, scratch (default ./.winnow-agent)")    \
+      "directory for the agent's state and trials (default ./.winnow-agent)")          \
     X(CACHE, "cache", 0, "DIR",                                                        \
-      "keeps projects and environments for later trials (~/.cache/winnow)")            \
+      "cache of projects and environments (default ~/.cache/winnow)")                  \
     X(CACHE_SIZE, "cache-size", 0, "SIZE",                                             \
-      "remove what was not used for longest beyond it (default 20GiB)")                \
-    X(CPUS, "cpus", 0, "N", "CPUs that trials may use, as 8 (default: all there are)") \
-    X(MEMORY, "memory", 0, "SIZE",                                                     \
-      "memory that trials may use, as 16GiB (default: all there is)")                  \
+      "cache limit; least recently used entries are evicted (default 20GiB)")          \
+    X(CPUS, "cpus", 0, "N", "number of CPUs for trials (default: all)")                \
+    X(MEMORY, "memory", 0, "SIZE", "memory for trials, such as 16GiB (default: all)")  \
     X(GPUS, "gpus", 0, "LIST",                                                         \
-      "GPUs for trials by index or UUID, as 0,1; '' is none (default: all)")           \
+      "GPU indexes or UUIDs, such as 0,1, or '' for none (default: all)")              \
     X(SAMPLE, "sample", 0, "TIME",                                                     \
-      "how often usage of trials is measured (default 10s), or off")                   \
+      "interval for measuring resource usage (default 10s), or off")                   \
     X(IDLE_EXIT, "idle-exit", 0, "TIME",                                               \
-      "end after so long without a trial, as 5min (default: never)")                   \
+      "exit after being idle this long, such as 5min (default: never)")                \
     X(TIME, "time", 0, "TIME",                                                         \
-      "end after so long; begin nothing longer (default: the limit of Slurm)")         \
+      "time limit of each job, such as 4h (default: the batch system's)")              \
     X(LEAD_TIME, "lead-time", 0, "TIME",                                               \
-      "signal trials so long before the job ends, to save (default 45s)")              \
+      "signal trials to checkpoint this long before the end (default 45s)")            \
     X(POOL, "pool", 0, "KIND",                                                         \
-      "run trials in jobs: slurm, kubernetes, ssh, pbs, lsf or a program")             \
-    X(NAME, "name", 0, "NAME", "another name than its kind")                           \
-    X(PARTITION, "partition", 0, "NAME", "of Slurm (default: the site's)")             \
-    X(MAX_JOBS, "max-jobs", 0, "N", "jobs at once (default 20)")                       \
+      "run trials as jobs: slurm, kubernetes, ssh, pbs, lsf or a program")             \
+    X(NAME, "name", 0, "NAME", "name of the pool (default: its kind)")                 \
+    X(PARTITION, "partition", 0, "NAME",                                               \
+      "Slurm partition (default: the cluster's default)")                              \
+    X(MAX_JOBS, "max-jobs", 0, "N",                                                    \
+      "maximum concurrent jobs (default 20; with ssh, all host slots)")                \
     X(MAX_WAITING, "max-waiting", 0, "N",                                              \
-      "maximum number of jobs waiting in the queue")                                   \
-    X(BEFORE, "before", 0, "COMMAND", "runs first in each job, as 'module load cuda'") \
-    X(IMAGE, "image", 0, "IMAGE", "of containers on Kubernetes; it has winnow")        \
-    X(HOSTS, "hosts", 0, "LIST", "to log in to by ssh, as node1,node2:4")              \
-    X(DETACH, "detach", 0, NULL, "return once the sweep runs, and leave it running")   \
+      "maximum jobs waiting in the queue (default: no limit)")                         \
+    X(BEFORE, "before", 0, "COMMAND",                                                  \
+      "shell command to run first in each job, such as 'module load cuda'")            \
+    X(IMAGE, "image", 0, "IMAGE",                                                      \
+      "container image for Kubernetes jobs; must contain winnow")                      \
+    X(HOSTS, "hosts", 0, "LIST",                                                       \
+      "hosts of an ssh pool, such as node1,node2:4 (4 jobs on node2)")                 \
+    X(DETACH, "detach", 0, NULL,                                                       \
+      "run the sweep in the background and return once it has started")                \
     X(COORDINATOR, "coordinator", 0, "WHERE",                                          \
       "with --detach: here, or job (the default with Slurm, PBS and LSF)")             \
     X(COORDINATOR_ARGS, "coordinator-args", 0, "ARGS",                                 \
-      "batch system arguments for the coordinator's job, as '-p cpu -A lab'")          \
-    X(NO_BIND, "no-bind", 0, NULL, "let trials run on any CPU")                        \
-    X(NEW, "new", 0, NULL, "start a new sweep although one of that name exists")       \
-    X(QUIET, "quiet", 'q', NULL, "no progress on stderr")                              \
+      "submit arguments for the coordinator's job, such as '-p cpu -A lab'")           \
+    X(NO_BIND, "no-bind", 0, NULL, "do not pin trials to CPUs")                        \
+    X(NEW, "new", 0, NULL, "start a new sweep even if one with this name exists")      \
+    X(QUIET, "quiet", 'q', NULL, "do not show progress")                               \
     X(LISTEN, "listen", 0, "ENDPOINT",                                                 \
-      "where agents connect (default tcp://127.0.0.1:5570; port * picks one)")         \
+      "address for agents (default tcp://127.0.0.1:5570; port * picks one)")           \
     X(SHARE, "share", 0, "DIR",                                                        \
-      "leave address and key in DIR, for agents and commands that start there")        \
+      "publish address and key to agents and commands started in DIR")                 \
     X(INVITE, "invite", 0, NULL,                                                       \
-      "listen for other machines, and print the line that starts an agent there")      \
+      "accept other machines, and print the command that joins them")                  \
     X(JOIN, "join", 0, "TOKEN",                                                        \
-      "join the coordinator whose `winnow invite` printed this (WINNOW_JOIN)")         \
-    X(FOR, "for", 0, "TIME", "how long it lets agents join (default 1h)")              \
-    X(USES, "uses", 0, "N", "how many agents may join by it (default 100)")            \
+      "join with a token from `winnow invite` (default: $WINNOW_JOIN)")                \
+    X(FOR, "for", 0, "TIME", "lifetime of the token (default 1h)")                     \
+    X(USES, "uses", 0, "N",                                                            \
+      "maximum agents that can join with the token (default 100)")                     \
     X(ADDRESS, "address", 0, "HOST",                                                   \
-      "how others reach this machine, HOST or HOST:PORT (default: its addresses)")     \
+      "HOST or HOST:PORT by which others reach this machine (default: detected)")      \
     X(HTTP, "http", 0, "HOST:PORT",                                                    \
-      "address of web page and MLflow (default 127.0.0.1:5000), or none")              \
+      "web page address (default 127.0.0.1:5000 or a free port), or none")             \
     X(WEB, "web", 0, "HOST:PORT",                                                      \
-      "address of the web page (default 127.0.0.1:5000 or a free port), or none")      \
+      "web page address (default 127.0.0.1:5000 or a free port), or none")             \
     X(HTTP_TOKEN_FILE, "http-token-file", 0, "FILE",                                   \
-      "clients of --http must send the token in FILE; other users may then, too")      \
+      "require the token in FILE for HTTP requests, and allow other users")            \
     X(HTTP_PREFIX, "http-prefix", 0, "PATH",                                           \
-      "where a reverse proxy shows --http, as /lab")                                   \
+      "URL path behind a reverse proxy, such as /lab")                                 \
     X(LEASE, "lease", 0, "TIME",                                                       \
-      "give an agent's trials to others after such a silence (default 30s)")           \
-    X(FOLLOW, "follow", 'f', NULL, "keep showing what is new until it ends")           \
-    X(DRAIN, "drain", 0, NULL, "let running attempts end by themselves")               \
-    X(UNDO, "undo", 0, NULL, "take it back")                                           \
-    X(ATTEMPT, "attempt", 0, "N", "this attempt instead of the newest")                \
-    X(TREE, "tree", 0, NULL, "show children below their parents")                      \
-    X(DEPTH, "depth", 0, "N", "with --tree: open so many levels")                      \
-    X(COLUMNS, "columns", 0, "NAMES", "these, in this order, as lr,value,cause")       \
-    X(TOP, "top", 'k', "N", "the N best, with their distance to the best")             \
-    X(REPEATS, "repeats", 0, "N", "runs of each besides its own (default 5)")          \
+      "reassign the trials of an agent that is silent this long (default 30s)")        \
+    X(FOLLOW, "follow", 'f', NULL, "keep printing new output")                         \
+    X(DRAIN, "drain", 0, NULL, "let running trials finish")                            \
+    X(UNDO, "undo", 0, NULL, "undo the command")                                       \
+    X(ATTEMPT, "attempt", 0, "N", "show this attempt instead of the latest")           \
+    X(TREE, "tree", 0, NULL, "show nested runs below their parents")                   \
+    X(DEPTH, "depth", 0, "N", "with --tree: number of levels to expand")               \
+    X(COLUMNS, "columns", 0, "NAMES",                                                  \
+      "columns to show, in order, such as lr,value,cause")                             \
+    X(TOP, "top", 'k', "N", "show the N best trials, with their gap to the best")      \
+    X(REPEATS, "repeats", 0, "N", "additional runs of each trial (default 5)")         \
     X(PREFER, "prefer", 0, "CONDITIONS",                                               \
-      "the best one for which they hold, as 'latency < 20, size < 3e6'")               \
-    X(EXPECTED, "expected", 0, NULL,                                                   \
-      "where results are noisy: by what a model of all trials expects")                \
+      "best trial that meets conditions, such as 'latency < 20, size < 3e6'")          \
+    X(EXPECTED, "expected", 0, NULL, "rank noisy results by a model of all trials")    \
     X(STATE, "state", 0, "STATE", "only trials in this state")                         \
-    X(WHERE, "where", 0, "EXPR", "only trials of which the expression is true")        \
-    X(DRY_RUN, "dry-run", 0, NULL, "say what would be done and do nothing")            \
-    X(LIMIT, "limit", 'n', "N", "at most so many rows")                                \
+    X(WHERE, "where", 0, "EXPR", "only trials for which EXPR is true")                 \
+    X(DRY_RUN, "dry-run", 0, NULL, "print what would be done, without doing it")       \
+    X(LIMIT, "limit", 'n', "N", "maximum number of rows")                              \
     X(FILTER, "filter", 0, "EXPR",                                                     \
-      "only those that fit, as \"metrics.loss < 0.5 and params.kernel = 'rbf'\"")      \
-    X(ORDER_BY, "order-by", 0, "KEYS", "as 'metrics.loss, start_time desc'")           \
+      "filter, such as \"metrics.loss < 0.5 and params.kernel = 'rbf'\"")              \
+    X(ORDER_BY, "order-by", 0, "KEYS",                                                 \
+      "sort order, such as 'metrics.loss, start_time desc'")                           \
     X(PAGE, "page", 0, "TOKEN",                                                        \
-      "go on with a list that -n cut; TOKEN stands at its end")                        \
-    X(FORMAT, "format", 0, "FORMAT", "csv (default), jsonl or, of score, tsv")         \
-    X(POINTS, "points", 0, NULL, "every point of every metric, one a line")            \
-    X(METRIC, "metric", 0, "NAME", "this metric instead of the objective")             \
-    X(FILE, "file", 0, "FILE", "points as JSON lines, or a table; - is stdin")         \
-    X(FROM, "from", 0, "SWEEP", "learn from the results of this sweep")                \
+      "continue a list that -n cut short, with the token that it printed")             \
+    X(FORMAT, "format", 0, "FORMAT", "output format: csv (default) or jsonl")          \
+    X(POINTS, "points", 0, NULL, "export every point of every metric, one per line")   \
+    X(METRIC, "metric", 0, "NAME", "use this metric instead of the objective")         \
+    X(FILE, "file", 0, "FILE", "read points from JSON lines or a table; - is stdin")   \
+    X(FROM, "from", 0, "SWEEP", "import the results of this sweep")                    \
     X(RELATED, "related", 0, NULL,                                                     \
-      "the results are of another task: try its best points, ignore its values")       \
-    X(GOAL, "goal", 0, "GOAL", "min or max: which values of a related file are best")  \
-    X(MLFLOW, "mlflow", 0, "PLACE",                                                    \
-      "where MLflow keeps runs: a folder mlruns, a database, a server")                \
-    X(EXPERIMENT, "experiment", 0, "NAME", "only this experiment (repeatable)")        \
+      "results are from another task: rerun its best points, ignore values")           \
+    X(GOAL, "goal", 0, "GOAL",                                                         \
+      "min or max: the direction of the objective in a related file")                  \
+    X(MLFLOW, "mlflow", 0, "STORE",                                                    \
+      "import an mlruns directory, MLflow database or tracking server")                \
+    X(EXPERIMENT, "experiment", 0, "NAME",                                             \
+      "with --mlflow: import only this experiment (repeatable)")                       \
     X(ARTIFACTS, "artifacts", 0, "BUCKET",                                             \
-      "keep files of runs in this bucket, as s3://lab/winnow, from now on")            \
-    X(CHECK, "check", 0, NULL, "derive again and name the differences")                \
-    X(SEED, "seed", 0, "S", "what the faults are drawn from (default: drawn)")         \
-    X(AGENTS, "agents", 0, "N", "agents to start (default 3)")                         \
-    X(KILLS, "kills", 0, "N", "processes to kill (default 10)")                        \
-    X(PARTITIONS, "partitions", 0, "N", "connections to cut or hold (default 4)")      \
+      "store artifacts in this S3 bucket from now on, such as s3://lab/winnow")        \
+    X(CHECK, "check", 0, NULL, "recompute the decisions and list the differences")     \
+    X(SEED, "seed", 0, "S", "random seed of the faults (default: random)")             \
+    X(AGENTS, "agents", 0, "N", "number of agents (default 3)")                        \
+    X(KILLS, "kills", 0, "N", "number of processes to kill (default 10)")              \
+    X(PARTITIONS, "partitions", 0, "N",                                                \
+      "number of connections to cut or stall (default 4)")                             \
     X(FULL_DISK, "full-disk", 0, "SIZE",                                               \
-      "fill the file system of --home, of at most SIZE, as 64MiB")                     \
+      "fill the file system of --home, which must be at most SIZE")                    \
     X(SET, "set", 0, "KEY=VALUE",                                                      \
-      "another key of `pools`, as queue=short (repeatable)")                           \
-    X(UNSET, "unset", 0, "KEY", "remove one key (repeatable)")                         \
-    X(RESUME, "resume", 0, NULL, "a paused or stopped sweep runs again")               \
-    X(REVISIONS, "revisions", 0, NULL, "list the versions of its file")                \
+      "set any other pool key, such as queue=short (repeatable)")                      \
+    X(UNSET, "unset", 0, "KEY", "remove a key (repeatable)")                           \
+    X(RESUME, "resume", 0, NULL, "also resume a paused, stopped or failed sweep")      \
+    X(REVISIONS, "revisions", 0, NULL, "list the revisions of the sweep file")         \
     X(SIMULATE, "simulate", 0, "CURVES",                                               \
-      "replay these recorded learning curves through early stopping")                  \
+      "simulate early stopping on recorded learning curves")                           \
     X(TRY, "try", 0, NULL,                                                             \
-      "run one trial for up to a minute and show what is read of it")                  \
+      "run one trial for up to a minute and show the metrics found")                   \
     X(RULES, "rules", 0, "RULES",                                                      \
-      "rules to compare: all, or as in `stop`, as 'asha, min: 2; auto'")               \
-    X(TRIALS, "trials", 0, "N", "trials drawn from the curves (default 200)")          \
-    X(PARALLEL, "parallel", 0, "N", "trials at once (default 8)")                      \
-    X(SEEDS, "seeds", 0, "N", "draws (default 20)")                                    \
-    X(GREP, "grep", 0, "REGEX", "only lines that match; exit status 1 when none does") \
-    X(CONTEXT, "context", 'C', "N", "with --grep: so many lines around each")          \
-    X(TAIL, "tail", 0, "N", "only the last N lines of each log")                       \
-    X(TO, "to", 0, "DIR", "fetch the files into this folder; - is standard output")    \
+      "pruners to compare: all, or a list such as 'asha, min: 2; auto'")               \
+    X(TRIALS, "trials", 0, "N", "trials per simulated sweep (default 200)")            \
+    X(PARALLEL, "parallel", 0, "N", "concurrent trials in the simulation (default 8)") \
+    X(SEEDS, "seeds", 0, "N", "number of simulated sweeps (default 20)")               \
+    X(GREP, "grep", 0, "REGEX",                                                        \
+      "print only matching lines; exit status 1 if there are none")                    \
+    X(CONTEXT, "context", 'C', "N", "with --grep: print N lines around each match")    \
+    X(TAIL, "tail", 0, "N", "print only the last N lines of each log")                 \
+    X(TO, "to", 0, "DIR", "download the files to this directory; - is stdout")         \
     X(ARTIFACT_QUOTA, "artifact-quota", 0, "SIZE",                                     \
-      "room for all artifacts together, as 50GiB (default: as the disk allows)")       \
+      "maximum total size of artifacts, such as 50GiB (default: free space)")          \
     X(NODES, "nodes", 0, "LIST",                                                       \
-      "machines for one trial, this one first, as n[1-4] (default: its job's)")        \
+      "hosts for multi-node trials, this one first (default: the job's)")              \
     X(USER_SLOTS, "user-slots", 0, "N",                                                \
-      "slots that the sweeps of one user hold together, at most")                      \
+      "maximum slots that one user's sweeps can use in total")                         \
     X(LOG_AGE, "log-age", 0, "TIME",                                                   \
-      "keep only beginning and end of output that is older, as 30d")                   \
+      "keep only the start and end of logs older than this, such as 30d")              \
     X(LOG_LIMIT, "log-limit", 0, "SIZE",                                               \
-      "keep only beginning and end of longer output of a trial (default 1GiB)")        \
-    X(CURRENT, "current", 0, NULL, "with the project's files as they are now")         \
+      "keep only the start and end of logs larger than this (default 1GiB)")           \
+    X(CURRENT, "current", 0, NULL,                                                     \
+      "use the current project files instead of the original ones")                    \
     X(ARCHIVE, "archive", 0, NULL,                                                     \
-      "move the versions that are in that stage to Archived")                          \
-    X(MESSAGE, "message", 'm', "TEXT", "words to keep with it")                        \
+      "archive the versions that are already in the target stage")                     \
+    X(MESSAGE, "message", 'm', "TEXT",                                                 \
+      "description of a new version, or comment on a request")                         \
     X(DELETED, "deleted", 0, "AGE",                                                    \
-      "remove for good what MLflow's clients deleted so long ago, as 30d")             \
-    X(FAST, "fast", 0, NULL, "a first answer: what the best tenth has in common")      \
-    X(REPLICAS, "replicas", 0, "N",                                                    \
-      "workers of the model at once (default 1; score: one a slot)")                   \
+      "purge what MLflow clients deleted at least AGE ago, such as 30d")               \
+    X(FAST, "fast", 0, NULL, "quick estimate from the best 10 % of trials")            \
+    X(REPLICAS, "replicas", 0, "N", "number of model workers (default 1)")             \
     X(ENV, "env", 0, "ENV",                                                            \
-      "system: this machine's own programs, not what the model says")                  \
-    X(TIMEOUT, "timeout", 0, "TIME",                                                   \
-      "what was not answered by then is an error (default 60s; score: 10min)")         \
-    X(DATA, "data", 0, "FILE", "rows whose right answers are known")                   \
+      "system: use this machine's packages, not the model's environment")              \
+    X(TIMEOUT, "timeout", 0, "TIME", "request timeout (default 60s)")                  \
+    X(DATA, "data", 0, "FILE", "labelled evaluation data, as a table or JSON lines")   \
     X(LABEL, "label", 0, "COLUMN",                                                     \
-      "where these stand (default: the column that the model does not read)")          \
+      "label column (default: the column that is not a model input)")                  \
     X(AGAINST, "against", 0, "VERSION",                                                \
-      "compare with this alias or version, on the same rows")                          \
+      "alias or version to compare with on the same rows")                             \
     X(REQUIRE, "require", 0, "EXPR",                                                   \
-      "what must hold, as 'accuracy > champion + 0.002' (repeatable)")                 \
+      "condition to pass, such as 'accuracy > champion + 0.002' (repeatable)")         \
     X(ALIAS, "alias", 0, "NAME",                                                       \
-      "the alias to move if all holds (default: that of --against)")                   \
+      "alias to move if all conditions pass (default: that of --against)")             \
     X(KEEP_GOING, "keep-going", 0, NULL,                                               \
-      "a row that is refused gets an error, and the others go on")                     \
+      "record an error for each rejected row and continue")                            \
     X(HELP, "help", 'h', NULL, "show this help")
 
 #define OPT_ENUM(id, name, letter, value, help) OPT_##id,
@@ -207,7 +220,7 @@ struct opts {
     char **raw_argv;
 };
 
-/* One row of the table in main.c. */
+/* One row of the table in commands.c. */
 struct verb {
     const char *name;
     /* Carries it out; gives the process's exit status. */
@@ -218,12 +231,12 @@ struct verb {
     size_t args_max;
     bool hidden; /* not told: for winnow itself */
     bool raw;    /* fn parses raw_argv itself, --help included */
-    /* For --help, where an option does for this verb what its own text cannot say. */
+    /* Help texts that replace those of OPT_TABLE for this command. */
     struct {
         enum opt_id id;
         const char *help;  /* NULL: none */
         const char *value; /* NULL: as elsewhere */
-    } says;
+    } says[4];
     const char *summary; /* one line, no full stop */
     const char *text;    /* paragraphs for --help; NULL: none */
     const char *example; /* one command line or more */

@@ -133,13 +133,13 @@ void man_page_verb(const struct verb *verb, struct strbuf *out)
 
 void man_page_program(const struct verb *verbs, size_t verbs_len, struct strbuf *out)
 {
-    add_head("winnow", "run hyperparameter sweeps, here or on a cluster", out);
-    strbuf_adds(out,
-                "\\fBwinnow\\fR \\fIVERB\\fR [OPTIONS] [ARGUMENTS]\n"
-                ".SH DESCRIPTION\n"
-                "Suggests trials, runs them on this machine or on agents, reads their "
-                "metrics and keeps everything in one store, the home.\n"
-                ".SH VERBS\n");
+    add_head("winnow", "run hyperparameter sweeps on one machine or a cluster", out);
+    strbuf_adds(out, "\\fBwinnow\\fR \\fICOMMAND\\fR [OPTIONS] [ARGUMENTS]\n"
+                     ".SH DESCRIPTION\n"
+                     "winnow suggests trials, runs them on this machine or on agents, "
+                     "and reads their metrics. "
+                     "All data is stored in one directory, the home.\n"
+                     ".SH COMMANDS\n");
     for (size_t i = 0; i < verbs_len; i++) {
         if (!verbs[i].hidden) {
             strbuf_adds(out, ".TP\n\\fB");
@@ -148,13 +148,14 @@ void man_page_program(const struct verb *verbs, size_t verbs_len, struct strbuf 
             add_line(str_from(verbs[i].summary), out);
         }
     }
-    strbuf_adds(out, ".SH ENVIRONMENT\n"
-                     ".TP\n\\fBWINNOW_HOME\\fR\nThe home, as \\fB\\-\\-home\\fR.\n"
-                     ".TP\n\\fBWINNOW_CONNECT\\fR\n"
-                     "A running coordinator, as \\fB\\-\\-connect\\fR.\n"
-                     ".TP\n\\fBWINNOW_KEY\\fR\nThe key file, as \\fB\\-\\-key\\fR.\n"
-                     ".SH FILES\n"
-                     ".TP\n\\fI./.winnow\\fR\nThe home, unless another is named.\n"
-                     ".SH SEE ALSO\n"
-                     "\\fBwinnow\\-\\fIVERB\\fR(1), as in \\fBman winnow\\-run\\fR\n");
+    strbuf_adds(out,
+                ".SH ENVIRONMENT\n"
+                ".TP\n\\fBWINNOW_HOME\\fR\nThe home; see \\fB\\-\\-home\\fR.\n"
+                ".TP\n\\fBWINNOW_CONNECT\\fR\n"
+                "The address of a coordinator; see \\fB\\-\\-connect\\fR.\n"
+                ".TP\n\\fBWINNOW_KEY\\fR\nThe key file; see \\fB\\-\\-key\\fR.\n"
+                ".SH FILES\n"
+                ".TP\n\\fI./.winnow\\fR\nThe default home.\n"
+                ".SH SEE ALSO\n"
+                "\\fBwinnow\\-\\fICOMMAND\\fR(1), as in \\fBman winnow\\-run\\fR\n");
 }

@@ -30,9 +30,9 @@ def help_of_each(lab):
 
 
 def wrong_verbs(lab):
-    lab.fails("tirals", says=["unknown verb 'tirals'", "did you mean 'trials'?"])
+    lab.fails("tirals", says=["unknown command 'tirals'", "did you mean 'trials'?"])
     lab.fails("sumbit", says="did you mean 'submit'?")
-    lab.fails("frobnicate", says=["unknown verb 'frobnicate'", "winnow --help"])
+    lab.fails("frobnicate", says=["unknown command 'frobnicate'", "winnow --help"])
     lab.fails("help", "bset", says="did you mean 'best'?")
 
 
@@ -48,8 +48,8 @@ def wrong_options(lab):
     lab.fails("metrics", "a", "b", "c", says="unexpected argument 'c'")
     lab.fails("ls", "-o", "jsn", says=["'jsn'", "did you mean 'json'?"])
     lab.fails("trials", "--state", "finishd", says="did you mean 'finished'?")
-    lab.fails("trials", "--limit", "many", says="whole number")
-    lab.fails("run", "x.yaml", "--slots", "0", says="whole number from 1")
+    lab.fails("trials", "--limit", "many", says="an integer")
+    lab.fails("run", "x.yaml", "--slots", "0", says="an integer of at least 1")
     lab.fails("coordinator", "--lease", "30", says=["--lease is '30'", "unit"])
     lab.fails("agent", says="--connect is missing")
     lab.fails("agent", "--connect", "tcp://127.0.0.1:1", "--gpus", "0,x", says="--gpus")
