@@ -99,8 +99,9 @@ static void on_signal(void *ctx, enum end_level level)
     struct agent_status status;
     agent_status(work->agent, &status);
     if (status.running > 0) {
-        output_say("ending %zu running trials; a second signal ends them at once",
-                   status.running);
+        output_say(
+            "terminating %zu running trials; a second signal kills them immediately",
+            status.running);
     }
     agent_shutdown(work->agent, AGENT_SHUTDOWN_NOW);
 }
@@ -125,9 +126,12 @@ static void on_life(uv_timer_t *timer)
 {
     static const char *const said[LIFETIME_NR] = {
         [LIFETIME_DRAIN] =
-            "another trial would not be finished when this job ends; taking none",
-        [LIFETIME_EXIT] = "this job ends soon; trials save now and go on elsewhere",
-        [LIFETIME_IDLE] = "nothing to do for a while; ending",
+            "accepting no more trials: they would not finish within this "
+            "job's time limit",
+        [LIFETIME_EXIT] =
+            "this job ends soon; signalling trials to save a checkpoint and "
+            "continue elsewhere",
+        [LIFETIME_IDLE] = "idle timeout reached; exiting",
     };
     struct work *work = timer->data;
     struct agent_status status;
@@ -162,7 +166,7 @@ lifetime_begin(struct work *work, const struct opts *opts, struct err *err)
     opt_duration_ms(&r, OPT_LEAD_TIME, &work->lifetime.lead_ms);
     if (left_ms > 0 && lifetime_lead_ms(&work->lifetime) < work->lifetime.lead_ms) {
         output_say(
-            "--lead-time is more than half of the time that this job has; using half");
+            "--lead-time is more than half of this job's remaining time; using half");
     }
     if (r.code == ERR_OK && (left_ms > 0 || work->lifetime.idle_exit_ms > 0)) {
         uv_timer_start(&work->lifetime_timer, on_life, LIFETIME_MS, LIFETIME_MS);
@@ -182,10 +186,10 @@ static void say_trouble(struct work *work, const char *text)
     work->told = true;
     work->told_at = now;
     if (strstr(text, work->endpoint) != NULL) { /* once is enough */
-        output_say("%s; trying on", text);
+        output_say("%s; retrying", text);
         return;
     }
-    output_say("%s: %s; trying on", work->endpoint, text);
+    output_say("%s: %s; retrying", work->endpoint, text);
 }
 
 static void say_ready(struct work *work)
@@ -206,7 +210,7 @@ static void on_notice(void *ctx, enum agent_notice notice, const char *text)
         say_ready(work);
         break;
     case AGENT_NOTICE_DISCONNECTED:
-        output_say("%s: connection lost; trials run on, trying to reconnect",
+        output_say("%s: connection lost; reconnecting while trials keep running",
                    work->endpoint);
         break;
     case AGENT_NOTICE_REFUSED:
@@ -232,7 +236,7 @@ static void say_folder(const struct work *work, const char *wanted)
     agent_status(work->agent, &status);
     if (fsx_real_path(wanted, &path, NULL) == ERR_OK
         && strcmp(path, status.work_dir) != 0) {
-        output_say("another agent uses '%s'; this one uses '%s'", wanted,
+        output_say("another agent uses '%s'; using '%s' instead", wanted,
                    status.work_dir);
     }
 }
@@ -250,7 +254,7 @@ static void say_offer(const struct work *work)
     output_say("offers %u slot%s, %s", (unsigned)status.slots,
                status.slots == 1 ? "" : "s", strbuf_cstr(&text));
     if (status.nodes != NULL) {
-        output_say("one trial may span the machines %s", status.nodes);
+        output_say("multi-node trials can use the hosts %s", status.nodes);
     }
     if (status.unbound != NULL) {
         output_say("trials are not bound to CPUs: %s", status.unbound);
@@ -391,7 +395,7 @@ static void say_results(const struct work *work)
                    work->access_dir);
     } else if (work->results == AGENT_RESULTS_HELD && work->used_dir != NULL) {
         output_say("undelivered results are in '%s'; to deliver them, start this agent "
-                   "again with that --work-dir before their trials are given to others",
+                   "again with that --work-dir before their trials are reassigned",
                    work->used_dir);
     }
 }
@@ -457,7 +461,8 @@ join(struct work *work, const struct opts *opts, const char *token, struct err *
         joining.try_ms = time_ms;
     }
     if (r.code == ERR_OK && opts->values[OPT_KEY] != NULL) {
-        return err_set(err, ERR_USAGE, "--join gets a key of its own: leave out --key");
+        return err_set(err, ERR_USAGE,
+                       "--key cannot be used with --join, which creates a new key");
     }
     enum err_code code =
         r.code == ERR_OK ? join_run(&joining, &work->joined, err) : r.code;
@@ -514,8 +519,8 @@ find_access(struct work *work, struct access *access, struct err *err)
     if (named != NULL) {
         return err_set(err, ERR_USAGE,
                        ACCESS_ENV
-                       ": cannot use '%s': expected the absolute path of "
-                       "an access file that this host sees and only you can read",
+                       ": cannot use '%s': expected the absolute path of an access "
+                       "file that exists on this host and only you can read",
                        named);
     }
     if (!access_read(kept, access) && access_find(access)) {
@@ -541,9 +546,9 @@ static enum err_code find_coordinator(struct work *work,
     if (where.connect == NULL) {
         return err_set(
             err, ERR_USAGE,
-            "agent: --join TOKEN or --connect is missing: `winnow invite` at "
-            "the coordinator prints a token; nor does a coordinator share "
-            "this folder (winnow coordinator --share)");
+            "agent: --join TOKEN or --connect is missing: run `winnow invite` on the "
+            "coordinator's machine to get a token, or start the agent in the directory "
+            "given to `winnow coordinator --share`");
     }
     work->endpoint = mem_strdup(where.connect);
     work->has_keys = where.key != NULL;

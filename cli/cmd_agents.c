@@ -102,12 +102,17 @@ static enum err_code request(const struct opts *opts,
 int cmd_agents(const struct opts *opts)
 {
     static const struct output_column columns[] = {
-        { "id", "agent", OUTPUT_TEXT },        { "host", "host", OUTPUT_TEXT },
-        { "task", "task", OUTPUT_TEXT },       { "state", "state", OUTPUT_TEXT },
-        { "slots", "slots", OUTPUT_TEXT },     { "running", "running", OUTPUT_TEXT },
-        { "cpus", "cpus", OUTPUT_TEXT },       { "memory", "memory", OUTPUT_SIZE },
-        { "gpus", "gpus", OUTPUT_RARE },       { "trials", "trials", OUTPUT_TEXT },
-        { "aside", "why aside", OUTPUT_TEXT },
+        { "id", "agent", OUTPUT_TEXT },
+        { "host", "host", OUTPUT_TEXT },
+        { "task", "task", OUTPUT_TEXT },
+        { "state", "state", OUTPUT_TEXT },
+        { "slots", "slots", OUTPUT_TEXT },
+        { "running", "running", OUTPUT_TEXT },
+        { "cpus", "cpus", OUTPUT_TEXT },
+        { "memory", "memory", OUTPUT_SIZE },
+        { "gpus", "gpus", OUTPUT_RARE },
+        { "trials", "trials", OUTPUT_TEXT },
+        { "aside", "quarantine reason", OUTPUT_TEXT },
     };
     AUTO_JSON json_t *agents = NULL;
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
@@ -127,12 +132,12 @@ static void print_drained(const json_t *response, struct strbuf *out)
     long long running = json_integer_value(json_object_get(response, "running"));
     output_clean(json_text(response, "agent"), out);
     if (!is_true(response, "drained")) {
-        strbuf_adds(out, " gets work again\n");
+        strbuf_adds(out, " accepts trials again\n");
     } else if (running == 0) {
-        strbuf_adds(out, " is drained: nothing runs there\n");
+        strbuf_adds(out, " is drained: no trials are running\n");
     } else {
-        strbuf_addf(out, " gets nothing new; %lld trial%s still run%s there\n", running,
-                    running == 1 ? "" : "s", running == 1 ? "s" : "");
+        strbuf_addf(out, " accepts no new trials; %lld trial%s still run%s there\n",
+                    running, running == 1 ? "" : "s", running == 1 ? "s" : "");
     }
 }
 

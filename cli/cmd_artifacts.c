@@ -111,7 +111,8 @@ static enum err_code fetch_one(struct look *look,
 {
     const char *path = json_text(file, "path");
     if (!str_is_inner_path(str_from(path))) {
-        return err_set(err, ERR_INVALID, "its name leads elsewhere");
+        return err_set(err, ERR_INVALID,
+                       "skipped, because its path points outside the target directory");
     }
     if (strcmp(dir, STDOUT_NAME) == 0) {
         return look_receive(look, json_text(file, "hash"), STDOUT_FILENO, err);
@@ -181,7 +182,7 @@ int cmd_artifacts(const struct opts *opts)
     }
     bool to_stdout = dir != NULL && strcmp(dir, STDOUT_NAME) == 0;
     if (to_stdout && json_array_size(files) != 1) {
-        err_set(&err, ERR_USAGE, "--to - writes one file, these are %zu",
+        err_set(&err, ERR_USAGE, "--to - needs exactly one file, but %zu match",
                 json_array_size(files));
         return output_fail(&err);
     }

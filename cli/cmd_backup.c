@@ -110,9 +110,8 @@ verify_copy(const char *home, const char *copy, bool keep_going, struct err *err
     enum err_code code = verify_backup(copy, home, &result, err);
     print_findings("warning: ", &result.warnings);
     if (result.pending > 0) {
-        output_say(
-            "warning: the copy lacks what the home has not received yet: back up "
-            "again once winnow doctor finds nothing missing");
+        output_say("warning: the copy lacks files that the home has not received yet: "
+                   "back up again once winnow doctor reports none missing");
     }
     print_findings(keep_going ? "warning: " : "", &result.damage);
     if (code == ERR_OK && result.damage.len == 0) {
@@ -135,7 +134,8 @@ back_up(const char *home, const char *to, bool keep_going, struct err *err)
 {
     AUTO_FREE char *part = mem_printf("%s.part", to);
     if (fsx_exists(to)) {
-        return err_set(err, ERR_EXISTS, "'%s' exists: a backup is a new folder", to);
+        return err_set(err, ERR_EXISTS,
+                       "'%s' exists: choose a new directory for the backup", to);
     }
     AUTO_FREE char *undelivered = collector_describe_waiting(home);
     if (undelivered != NULL) {
@@ -173,6 +173,6 @@ int cmd_backup(const struct opts *opts)
             "artifacts in %s were not copied or verified; the copy reads them there",
             address);
     }
-    output_say("saved; --home %s looks at it, and goes on from there", to);
+    output_say("saved; use --home %s to read or resume the backup", to);
     return 0;
 }

@@ -64,7 +64,7 @@ static enum err_code add_run(struct compare *compare, const char *text, struct e
     char *title = mem_strdup(name != NULL && name[0] != '\0' ? name : text);
     for (size_t i = 0; i < compare->len; i++) {
         if (strcmp(compare->titles[i], title) == 0) {
-            enum err_code same = err_set(err, ERR_USAGE, "'%s' is there twice", text);
+            enum err_code same = err_set(err, ERR_USAGE, "'%s' is given twice", text);
             mem_free(title);
             return same;
         }
@@ -268,7 +268,7 @@ static enum err_code print_table(const struct compare *compare,
     AUTO_TABLE struct table table = { .columns = columns,
                                       .columns_len = compare->len + 1,
                                       .width = output_width(),
-                                      .omitted_label = "no room for" };
+                                      .omitted_label = "not shown" };
     for (size_t i = 0; i < compare->len; i++) {
         columns[i + 1] = (struct table_column){ compare->titles[i], compare->titles[i],
                                                 OUTPUT_TEXT, TABLE_KEY };

@@ -62,7 +62,7 @@ static void on_signal(void *ctx, enum end_level level)
 
 static void on_fatal(void *ctx, const struct err *err)
 {
-    output_say("%s; starting it again resumes", err->msg);
+    output_say("%s; restart the coordinator to resume", err->msg);
     serve_end(ctx, 1);
 }
 
@@ -162,17 +162,17 @@ static enum err_code read_prefix(const struct opts *opts, char **out, struct err
     }
     AUTO_FREE char *text = mem_strndup(path.ptr, path.len);
     if (strspn(text, plain) != path.len || strstr(text, "//") != NULL) {
-        return err_set(
-            err, ERR_USAGE,
-            "--http-prefix: expected a path such as /lab, of letters, digits "
-            "and -._~");
+        return err_set(err, ERR_USAGE,
+                       "--http-prefix: expected a path such as /lab, with only "
+                       "letters, digits and -._~");
     }
     size_t first = str_chr(path, '/');
     for (size_t i = 0; i < ARRAY_LEN(ours); i++) {
         if (strlen(ours[i]) == first && strncmp(ours[i], text, first) == 0) {
             return err_set(
                 err, ERR_USAGE,
-                "--http-prefix: /%s is a path of winnow itself; take another", ours[i]);
+                "--http-prefix: /%s is reserved by winnow; choose another path",
+                ours[i]);
         }
     }
     *out = mem_printf("/%s", text);

@@ -161,7 +161,7 @@ static enum err_code send_project(const struct where *where,
         return err_set(err, code, "%s", why.msg);
     }
     if (code != ERR_OK) {
-        output_say("the project stays as it was: %s", why.msg);
+        output_say("the project was not updated: %s", why.msg);
         sent_project_fini(&edited->sent);
     }
     return ERR_OK;
@@ -228,7 +228,8 @@ static int print_answer(const struct opts *opts,
     int status = output_flush_as(&out, format);
     if (!held && !opt_given(opts, OPT_DRY_RUN) && state != NULL
         && strcmp(state, "running") == 0) {
-        output_say("no process holds this home: `winnow resume %s` goes on with it",
+        output_say("no coordinator is running in this home: continue the sweep with "
+                   "`winnow resume %s`",
                    opts->args[0]);
     }
     return status;
@@ -270,7 +271,7 @@ static void keep_or_remove(const struct edited *edited, bool done)
     if (edited->kept != NULL && done) {
         IGNORE_ERR(unlink(edited->kept), "it is only left over");
     } else if (edited->kept != NULL) {
-        output_say("your text is kept in %s", edited->kept);
+        output_say("your edits are saved in %s", edited->kept);
     }
 }
 

@@ -41,7 +41,7 @@ static enum err_code flush(struct export *export, struct err *err)
     bool good =
         output_flush_as(&export->out, export->lines ? OUTPUT_JSON : OUTPUT_CSV) == 0;
     strbuf_reset(&export->out);
-    return good ? ERR_OK : err_set(err, ERR_IO, "the export is not complete");
+    return good ? ERR_OK : err_set(err, ERR_IO, "the export is incomplete");
 }
 
 static void add_line(struct export *export, const json_t *row)
@@ -158,7 +158,7 @@ static int to_mlflow(const struct opts *opts)
     bool complete = false;
     for (size_t i = 0; i < ARRAY_LEN(others); i++) {
         if (opt_given(opts, others[i])) {
-            err_set(&err, ERR_USAGE, "--mlflow writes a folder: without %s",
+            err_set(&err, ERR_USAGE, "--mlflow cannot be used with %s",
                     opt_name(others[i]));
             return output_fail(&err);
         }

@@ -54,8 +54,8 @@ find_run(const struct where *where, const char *ref, json_t **out, struct err *e
     }
     if (strcmp(json_text(found, "kind"), "trial") == 0) {
         return err_set(err, ERR_USAGE,
-                       "'%s' is a trial, which goes with its sweep: others were chosen "
-                       "by what it told",
+                       "'%s' is a trial and cannot be removed alone, because later "
+                       "suggestions depend on it; remove its sweep instead",
                        ref);
     }
     json_put_str(found, "run", json_text(found, "run_id"));

@@ -23,8 +23,8 @@ int cmd_keygen(const struct opts *opts)
         return output_fail(&err);
     }
     strbuf_addf(&out, "%s\n", file);
-    output_say("copy that one file to '%s' and start: winnow agent --connect "
-               "tcp://HOST:PORT --key %s.key",
+    output_say("copy this file to '%s' and run: winnow agent --connect tcp://HOST:PORT "
+               "--key %s.key",
                name, name);
     return output_flush_as(&out, OUTPUT_TSV);
 }

@@ -56,10 +56,10 @@ static enum err_code pause_following(struct logs *logs, struct err *err)
     if (logs->alone_ns < ALONE_NS_MAX) {
         return ERR_OK;
     }
-    return err_set(err, ERR_CLOSED,
-                   "nothing more comes: no process runs the sweep any more; go on with "
-                   "winnow resume %.*s",
-                   (int)strcspn(logs->ref, "/"), logs->ref);
+    return err_set(
+        err, ERR_CLOSED,
+        "no coordinator is running this sweep; continue it with winnow resume %.*s",
+        (int)strcspn(logs->ref, "/"), logs->ref);
 }
 
 /* ---- one run ----------------------------------------------------------------------
@@ -266,7 +266,7 @@ read_options(struct logs *logs, const struct opts *opts, struct err *err)
         return err_set(err, ERR_USAGE, "--context: at most %u lines", LOG_CONTEXT_MAX);
     }
     if (text == NULL && opt_given(opts, OPT_CONTEXT)) {
-        return err_set(err, ERR_USAGE, "--context goes with --grep");
+        return err_set(err, ERR_USAGE, "--context needs --grep");
     }
     if (text != NULL
         && pattern_create(str_from(text), &logs->filter.pattern, err) != ERR_OK) {
@@ -290,7 +290,7 @@ static enum err_code show(struct logs *logs, struct err *err)
     }
     return logs->attempt == 0
                ? show_sweep(logs, err)
-               : err_set(err, ERR_USAGE, "--attempt is for the log of one trial");
+               : err_set(err, ERR_USAGE, "--attempt needs a single trial, not a sweep");
 }
 
 int cmd_logs(const struct opts *opts)

@@ -132,14 +132,14 @@ static const struct output_column attempt_columns[] = {
     { "exit_status", "exit", OUTPUT_TEXT },
     { "cpu_ms", "cpu time", OUTPUT_SPAN },
     { "max_rss_bytes", "memory", OUTPUT_SIZE },
-    { "points_thinned", "points left out", OUTPUT_RARE },
+    { "points_thinned", "points dropped", OUTPUT_RARE },
     { "cause", "cause", OUTPUT_TEXT },
 };
 
 static const struct output_column rung_columns[] = {
     { "rule", "rule", OUTPUT_TEXT },       { "bracket", "bracket", OUTPUT_TEXT },
     { "rung", "rung", OUTPUT_TEXT },       { "step", "step", OUTPUT_TEXT },
-    { "reached", "reached", OUTPUT_TEXT }, { "went_on", "went on", OUTPUT_TEXT },
+    { "reached", "reached", OUTPUT_TEXT }, { "went_on", "continued", OUTPUT_TEXT },
 };
 
 static const struct output_column metric_columns[] = {
@@ -180,7 +180,7 @@ static void show_interrupted(json_t *sweep)
 {
     if (json_is_true(json_object_get(sweep, "interrupted"))) {
         AUTO_FREE char *cause =
-            mem_printf("no process runs it; go on with winnow resume %s",
+            mem_printf("no coordinator is running; continue with winnow resume %s",
                        json_text(sweep, "name"));
         json_put_str(sweep, "state", "interrupted");
         json_put_str(sweep, "cause", cause);
@@ -422,10 +422,9 @@ static void say_luck(struct look *look, const char *sweep, const json_t *best)
                       json_object_get(best, "number"))) {
         return;
     }
-    output_say(
-        "it may be lucky, as trials near it did worse: trial %lld is expected to be "
-        "better (--expected), and `winnow confirm %s` tells",
-        (long long)json_integer_value(json_object_get(likely, "number")), sweep);
+    output_say("this result may be lucky, because similar trials did worse: trial %lld "
+               "is expected to be better (--expected); check with `winnow confirm %s`",
+               (long long)json_integer_value(json_object_get(likely, "number")), sweep);
 }
 
 /* One trial; of several objectives those that no other beats, as a table. */
@@ -442,7 +441,8 @@ static int best_found(const struct opts *opts, const json_t *args)
     }
     const json_t *first = json_is_array(best) ? json_array_get(best, 0) : best;
     if (json_object_get(first, "missed") != NULL) {
-        output_say("no trial holds all constraints; this one misses them least");
+        output_say(
+            "no trial meets all constraints; this one has the smallest violation");
     }
     if (json_is_array(best)) {
         int status = print_rows(opts, format, best, &best_view);
@@ -471,7 +471,7 @@ int cmd_best(const struct opts *opts)
         return best_list(opts, args);
     }
     if (opt_given(opts, OPT_COLUMNS)) {
-        output_say("--columns needs -k: one trial is no table");
+        output_say("--columns needs -k, which prints a table");
         return err_exit_status(ERR_USAGE);
     }
     return best_found(opts, args);

@@ -64,11 +64,11 @@ static void add_project_line(const json_t *project, struct strbuf *out)
     const json_t *files = json_object_get(project, "files");
     char size[NUM_TEXT_SIZE];
     if (problem != NULL) {
-        strbuf_addf(out, "# project: agents cannot be sent it: %s\n", problem);
+        strbuf_addf(out, "# project: cannot be sent to agents: %s\n", problem);
     } else if (files != NULL) {
         json_int_t bytes = json_integer_value(json_object_get(project, "bytes"));
         num_format_size_about((uint64_t)bytes, size);
-        strbuf_addf(out, "# project: %lld files and folders, %s\n",
+        strbuf_addf(out, "# project: %lld files and directories, %s\n",
                     (long long)json_integer_value(files), size);
     }
 }
@@ -96,7 +96,7 @@ static void add_size_line(const struct sweep_spec *spec,
     if (points.len == 0 && !points.exact) {
         strbuf_adds(out, "continuous");
     } else if (points.len == UINT64_MAX) {
-        strbuf_adds(out, "more points than can be counted");
+        strbuf_adds(out, "too many points to count");
     } else {
         strbuf_addf(out, "%llu points%s", (unsigned long long)points.len,
                     points.exact ? "" : " before conditions and forbid");
@@ -113,8 +113,9 @@ static void add_budget_lines(const struct sweep_spec *spec,
     if (trials != 0) {
         strbuf_addf(out, "%llu", (unsigned long long)trials);
     } else {
-        strbuf_adds(out, spec->budget.time_ms > 0 ? "as many as the time allows"
-                                                  : "until nothing gets better");
+        strbuf_adds(out, spec->budget.time_ms > 0
+                             ? "as many as the time allows"
+                             : "until the objective stops improving");
     }
     if (spec->budget.time_ms > 0) {
         char span[NUM_TEXT_SIZE];
@@ -123,9 +124,9 @@ static void add_budget_lines(const struct sweep_spec *spec,
     }
     strbuf_addf(out, "; sampler %s: %s\n", spec->sampler->name, spec->sampler->summary);
     if (spec->run.parallel != 0) {
-        strbuf_addf(out, "# parallel: %u at once\n", (unsigned)spec->run.parallel);
+        strbuf_addf(out, "# parallel: up to %u trials\n", (unsigned)spec->run.parallel);
     } else {
-        strbuf_adds(out, "# parallel: as many as there are slots\n");
+        strbuf_adds(out, "# parallel: one trial per slot\n");
     }
 }
 
@@ -195,7 +196,7 @@ static enum err_code check_options(const struct opts *opts, struct err *err)
     }
     if (opt_given(opts, OPT_TRY)) {
         return err_set(err, ERR_USAGE,
-                       "--try runs a trial, --simulate and --from none");
+                       "--try cannot be used with --simulate or --from");
     }
     for (size_t i = 0; i < ARRAY_LEN(how) && !simulates(opts); i++) {
         if (opt_given(opts, how[i])) {

@@ -26,7 +26,7 @@ range_parse(const char *text, struct trial_range *range_out, struct err *err)
     last = pair ? last : first;
     if (code != ERR_OK || last < first || last >= TRIALS_MAX) {
         return err_set(err, ERR_USAGE,
-                       "'%s': expected a trial's number or a range such as 3-9", text);
+                       "'%s': expected a trial number or a range such as 3-9", text);
     }
     *range_out =
         (struct trial_range){ .first = (uint32_t)first, .last = (uint32_t)last };
@@ -120,7 +120,8 @@ int cmd_retry(const struct opts *opts)
     int status = print_answer(opts, answer, format);
     if (!held && !retry->dry_run
         && json_integer_value(json_object_get(answer, "retried")) > 0) {
-        output_say("no process holds this home: `winnow resume %s` runs them",
+        output_say("no coordinator is running in this home: run the trials with "
+                   "`winnow resume %s`",
                    opts->args[0]);
     }
     return status;

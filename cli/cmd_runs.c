@@ -153,7 +153,7 @@ read_tree(const struct opts *opts, struct run_tree *tree, struct err *err)
     uint32_t limit = UINT32_MAX;
     for (size_t i = 0; i < ARRAY_LEN(others); i++) {
         if (opt_given(opts, others[i])) {
-            return err_set(err, ERR_USAGE, "--tree shows all runs: without %s",
+            return err_set(err, ERR_USAGE, "--tree cannot be used with %s",
                            opt_name(others[i]));
         }
     }

@@ -25,8 +25,8 @@ static void say_outside(const struct sweep_spec *spec, const char *folder)
         const char *word = command_word(spec->command, i);
         AUTO_FREE char *path = fsx_path_join(folder, word);
         if (strncmp(word, "../", 3) == 0 && fsx_exists(path)) {
-            output_say("'%s' lies outside the project and is not sent with it: "
-                       "'project.path' may name a folder that holds both",
+            output_say("'%s' is outside the project and is not sent to agents: set "
+                       "'project.path' to a directory that contains it",
                        word);
         }
     }
@@ -83,11 +83,10 @@ static enum err_code submit(const struct opts *opts,
             output_say);
     }
     if (code == ERR_CLOSED && where->connect == NULL) {
-        return err_set(
-            err, code,
-            "no process holds the home '%s': start winnow coordinator there, "
-            "give --connect, or use winnow run",
-            where->home);
+        return err_set(err, code,
+                       "no coordinator is running in the home '%s': start winnow "
+                       "coordinator there, pass --connect, or use winnow run",
+                       where->home);
     }
     return code;
 }
@@ -99,10 +98,10 @@ static void say_changed(const struct opts *opts, const json_t *answer)
     const char *name = json_string_value(json_object_get(answer, "name"));
     if (json_is_true(json_object_get(answer, "project_changed"))
         && !opt_given(opts, OPT_QUIET)) {
-        output_say(
-            "the project has changed since sweep %s began, which goes on with what "
-            "it has; `winnow edit %s FILE` takes the new one, --new starts again",
-            name, name);
+        output_say("the project has changed since sweep %s started, and the sweep "
+                   "keeps using the old files; update them with `winnow edit %s FILE`, "
+                   "or start a new sweep with --new",
+                   name, name);
     }
 }
 

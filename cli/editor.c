@@ -35,7 +35,7 @@ static enum err_code write_file(const char *text, char **path_out, struct err *e
         mem_printf("%s/winnow-edit-XXXXXX", folder != NULL ? folder : "/tmp");
     int fd = mkstemp(path);
     if (fd < 0) {
-        return err_set_errno(err, errno, "cannot make '%s'", path);
+        return err_set_errno(err, errno, "cannot create '%s'", path);
     }
     enum err_code code = fsx_write_all(fd, text, strlen(text), err);
     IGNORE_ERR(close(fd), "it is read back");

@@ -95,7 +95,7 @@ static void add_reasons(const json_t *now, struct strbuf *out)
         strbuf_addc(out, '\n');
         if (text_at(reason, "change")[0] != '\0') {
             add_label("", out);
-            strbuf_adds(out, "  changed by: ");
+            strbuf_adds(out, "  to change this: ");
             output_clean(text_at(reason, "change"), out);
             strbuf_addc(out, '\n');
         }
@@ -119,18 +119,28 @@ static void add_failure(const json_t *found, struct strbuf *out)
     }
 }
 
-/* "digits/17 is queued since 2026-01-31 23:59:59 UTC, 3m05s ago: cause" */
+/* "digits/17 has been queued since 2026-01-31 23:59:59 UTC, 3m05s ago: cause", or
+ * "digits/17 finished at …" */
 static void add_head(const json_t *found, struct wall wall, struct strbuf *out)
 {
-    int64_t since = int_at(found, "since");
-    bool interrupted = is_true(found, "interrupted");
-    strbuf_addf(out, "%s is %s", text_at(found, "name"),
+    bool interrupted = is_true(found, "interrupted"); /* since an unknown time */
+    int64_t since = interrupted ? 0 : int_at(found, "since");
+    bool ended =
+        text_is(found, "state", "finished") || text_is(found, "state", "failed");
+    bool was_ended = text_is(found, "state", "pruned")
+                     || text_is(found, "state", "cancelled")
+                     || text_is(found, "state", "stopped");
+    const char *verb = since <= 0  ? "is "
+                       : ended     ? ""
+                       : was_ended ? "was "
+                                   : "has been ";
+    strbuf_addf(out, "%s %s%s", text_at(found, "name"), verb,
                 interrupted ? "interrupted" : text_at(found, "state"));
     if (text_at(found, "phase")[0] != '\0') {
         strbuf_addf(out, " (%s)", text_at(found, "phase"));
     }
-    if (since > 0 && !interrupted) { /* nobody knows since when */
-        strbuf_adds(out, " since ");
+    if (since > 0) {
+        strbuf_adds(out, ended || was_ended ? " at " : " since ");
         add_time(since, true, out);
         strbuf_adds(out, ", ");
         add_span(wall.ms - since, out);
@@ -153,7 +163,7 @@ static void add_ended(const json_t *event, struct strbuf *out)
     if (at(event, "points_thinned") != NULL) {
         strbuf_adds(out, ", ");
         output_cell(at(event, "points_thinned"), out);
-        strbuf_adds(out, " points left out, there were too many");
+        strbuf_adds(out, " points dropped by the rate limit");
     }
     bool fails = text_is(event, "state", "queued") || text_is(event, "state", "failed");
     if (fails && is_true(event, "counts")) {
@@ -161,7 +171,7 @@ static void add_ended(const json_t *event, struct strbuf *out)
         strbuf_addf(out, "; counts against run.retry.%s",
                     exited ? "failed" : text_at(event, "end"));
     } else if (fails) {
-        strbuf_adds(out, "; counts against no limit");
+        strbuf_adds(out, "; does not count as a retry");
     }
     if (text_is(event, "state", "queued")) {
         strbuf_adds(out, "; queued again");
@@ -171,19 +181,20 @@ static void add_ended(const json_t *event, struct strbuf *out)
 static void add_assigned(const json_t *event, const json_t *now, struct strbuf *out)
 {
     if (is_true(at(now, "sweep"), "ask_tell")) {
-        strbuf_adds(out, "handed to whoever asked");
+        strbuf_adds(out, "returned by an ask request");
         return;
     }
-    strbuf_adds(out, "given to agent '");
+    strbuf_adds(out, "assigned to agent '");
     output_clean(text_at(event, "agent"), out);
     strbuf_adds(out, "' on ");
     output_clean(text_at(event, "host"), out);
     if (at(event, "cause") != NULL) {
         add_cause(event, out);
     } else if (is_true(event, "prefetched")) {
-        strbuf_adds(out, " ahead of time, to begin when one of the sweep ends there");
+        strbuf_adds(out,
+                    ", prefetched to start when another trial of the sweep ends there");
     } else {
-        strbuf_adds(out, ", which had room");
+        strbuf_adds(out, ", which had free capacity");
     }
     if (int_at(event, "revision") > 1) {
         strbuf_addf(out, "; revision %lld of the file", int_at(event, "revision"));
@@ -244,8 +255,8 @@ static void add_event(const json_t *event, const json_t *now, struct strbuf *out
     } else if (text_is(event, "kind", "ENDED")) {
         add_ended(event, out);
     } else if (text_is(event, "kind", "STARTED")) {
-        strbuf_adds(out,
-                    is_true(event, "resumed") ? "runs, from its checkpoint" : "runs");
+        strbuf_adds(out, is_true(event, "resumed") ? "resumed from its checkpoint"
+                                                   : "started");
         add_cause(event, out);
     } else if (text_is(event, "kind", "RUNG")) {
         add_rung(event, out);
@@ -261,13 +272,13 @@ static void add_event(const json_t *event, const json_t *now, struct strbuf *out
         strbuf_addf(out, "edited, revision %lld", int_at(event, "revision"));
         add_cause(event, out);
     } else if (text_is(event, "kind", "STOP_REQUESTED")) {
-        strbuf_addf(out, "asked to stop, %s", text_at(event, "stop_reason"));
+        strbuf_addf(out, "stop requested, %s", text_at(event, "stop_reason"));
         add_cause(event, out);
     } else if (text_is(event, "kind", "REQUEUED")) {
-        strbuf_adds(out, "suspect, queued again");
+        strbuf_adds(out, "presumed lost, queued again");
         add_cause(event, out);
     } else if (text_is(event, "kind", "ADOPTED")) {
-        strbuf_adds(out, "goes on");
+        strbuf_adds(out, "continues");
         add_cause(event, out);
     } else if (text_is(event, "kind", "LATE_END")) {
         strbuf_adds(out, "delivered its remaining reports");
@@ -283,7 +294,8 @@ static void add_events(const json_t *found, struct strbuf *out)
     const json_t *events = at(found, "events");
     size_t len = json_array_size(events);
     size_t from = len > EVENTS_SHOWN ? len - EVENTS_SHOWN : 0;
-    strbuf_adds(out, "\nwhat happened\n");
+    strbuf_adds(out, "\n"
+                     "history\n");
     if (from > 0) {
         strbuf_addf(out, "  (%zu earlier: see -o json)\n", from);
     }
@@ -341,8 +353,8 @@ static void add_marks(const json_t *now, struct strbuf *out)
     long long revision = int_at(at(trial, "attempt"), "revision");
     long long newest = int_at(at(now, "sweep"), "revision");
     if (is_true(trial, "by_user")) {
-        add_label("asked for", out);
-        strbuf_adds(out, "by a user, so it runs whatever the budgets\n");
+        add_label("requested", out);
+        strbuf_adds(out, "by a user, so it runs even if the budget is exhausted\n");
     }
     if (revision > 0 && revision < newest) {
         add_label("file", out);
@@ -352,12 +364,13 @@ static void add_marks(const json_t *now, struct strbuf *out)
     if (at(trial, "outside_since") != NULL) {
         add_label("space", out);
         strbuf_addf(out,
-                    "its point is outside since revision %lld: it is not tried again\n",
+                    "its parameters are outside the space since revision %lld, so it "
+                    "is not retried\n",
                     int_at(trial, "outside_since"));
     }
     if (at(trial, "checkpoint_agent") != NULL) {
         add_label("files", out);
-        strbuf_adds(out, "its checkpoint is at agent '");
+        strbuf_adds(out, "its checkpoint is on agent '");
         output_clean(text_at(trial, "checkpoint_agent"), out);
         strbuf_adds(out, "'\n");
     }
@@ -371,13 +384,13 @@ static void add_trial(const json_t *found, struct strbuf *out)
     add_value(found, now, out);
     if (at(trial, "queue_place") != NULL) {
         add_label("queue", out);
-        strbuf_addf(out, "place %lld of %lld\n", int_at(trial, "queue_place"),
+        strbuf_addf(out, "position %lld of %lld\n", int_at(trial, "queue_place"),
                     int_at(at(now, "sweep"), "queue_length"));
     }
     if (lease != NULL) {
         add_label("lease", out);
         add_span(json_integer_value(lease), out);
-        strbuf_adds(out, " left, renewed by each word of its agent\n");
+        strbuf_adds(out, " left, renewed by every message from its agent\n");
     }
     add_retries(trial, out);
     add_marks(now, out);
@@ -427,7 +440,7 @@ static void add_budget(const json_t *budget, struct strbuf *out)
         output_cell(at(budget, "target"), out);
     }
     if (at(budget, "patience") != NULL) {
-        strbuf_addf(out, ", until %lld trials bring nothing better",
+        strbuf_addf(out, ", until %lld trials in a row bring no improvement",
                     int_at(budget, "patience"));
     }
     strbuf_addc(out, '\n');
@@ -437,12 +450,12 @@ static void add_failures(const json_t *failures, struct strbuf *out)
 {
     long long first = int_at(failures, "first");
     add_label("failures", out);
-    strbuf_addf(out, "%lld of %lld ended; pauses itself ", int_at(failures, "failed"),
-                int_at(failures, "ended"));
+    strbuf_addf(out, "%lld of %lld ended trials; the sweep pauses ",
+                int_at(failures, "failed"), int_at(failures, "ended"));
     if (first > 0) {
-        strbuf_addf(out, "when the first %lld all fail, or ", first);
+        strbuf_addf(out, "if the first %lld all fail, or ", first);
     }
-    strbuf_addf(out, "above %g %% from %lld ended on\n",
+    strbuf_addf(out, "if over %g %% fail once %lld have ended\n",
                 json_number_value(at(failures, "max_share")) * 100,
                 int_at(failures, "share_from"));
 }
@@ -465,7 +478,7 @@ static void add_rate(const json_t *sweep, struct strbuf *out)
 
 void explain_forecast(const json_t *forecast, const json_t *best, struct strbuf *out)
 {
-    strbuf_addf(out, "%lld more trials: %.0f %% chance of a better one",
+    strbuf_addf(out, "%lld more trials: %.0f %% chance of a better result",
                 int_at(forecast, "trials"),
                 100 * json_number_value(at(forecast, "chance")));
     if (at(forecast, "noise") != NULL) {
@@ -475,7 +488,7 @@ void explain_forecast(const json_t *forecast, const json_t *best, struct strbuf 
         strbuf_adds(out, ", as the best is on the bounds of the space\n");
         return;
     }
-    strbuf_addf(out, "; %lld %% that the best stays between %.4g and %.4g\n",
+    strbuf_addf(out, "; %lld %% chance that the best stays between %.4g and %.4g\n",
                 int_at(forecast, "percent"), json_number_value(best),
                 json_number_value(at(forecast, "reach")));
 }
@@ -507,7 +520,7 @@ static void add_aside(const json_t *agent, struct strbuf *out)
     }
     long long left_ms = int_at(agent, "probe_left_ms");
     add_label("", out);
-    strbuf_adds(out, "  set aside: ");
+    strbuf_adds(out, "  quarantined: ");
     output_clean(text_at(agent, "aside_cause"), out);
     strbuf_adds(out, "\n");
     add_label("", out);
@@ -518,7 +531,7 @@ static void add_aside(const json_t *agent, struct strbuf *out)
     } else {
         strbuf_adds(out, "at a time");
     }
-    strbuf_adds(out, ", is in use again when one ends well\n");
+    strbuf_adds(out, ", and is released when one succeeds\n");
 }
 
 static void add_agents(const json_t *agents, struct strbuf *out)
@@ -531,7 +544,7 @@ static void add_agents(const json_t *agents, struct strbuf *out)
                     int_at(agent, "used_slots"), int_at(agent, "slots"),
                     int_at(agent, "of_sweep"),
                     is_true(agent, "leaving")   ? "; shutting down"
-                    : is_true(agent, "drained") ? "; drained: gets nothing new"
+                    : is_true(agent, "drained") ? "; drained: accepts no new trials"
                                                 : "");
         add_aside(agent, out);
     }
@@ -541,7 +554,7 @@ static void add_not_notified(const json_t *troubles, struct strbuf *out)
 {
     for (size_t i = 0; i < json_array_size(troubles); i++) {
         const json_t *trouble = json_array_get(troubles, i);
-        add_label(i == 0 ? "not told" : "", out);
+        add_label(i == 0 ? "notify" : "", out);
         output_clean(text_at(trouble, "to"), out);
         strbuf_adds(out, ": ");
         output_clean(text_at(trouble, "error"), out);

@@ -17,7 +17,7 @@ static void print_outlook(const struct contest *contest, struct strbuf *out)
     AUTO_JSON json_t *best = NULL;
     AUTO_JSON json_t *forecast = contest_outlook(contest, &best);
     if (forecast != NULL) {
-        strbuf_adds(out, "# after all of them, ");
+        strbuf_adds(out, "# forecast: ");
         explain_forecast(forecast, best, out);
     }
 }
@@ -49,24 +49,24 @@ static void print(const struct contest *contest,
         { "gap_mean_percent", "mean gap %", OUTPUT_TEXT },
     };
     if (format == OUTPUT_TABLE) {
-        strbuf_addf(out, "# %zu curves; %u trials, %u at once, %u seeds; %s %s\n",
+        strbuf_addf(out, "# %zu curves; %u trials, %u in parallel, %u seeds; %s %s\n",
                     contest->file.curves.len, contest->trials, contest->parallel,
                     contest->seeds, contest->spec->stop_metric,
-                    contest->spec->stop_goal == GOAL_MAX ? "up" : "down");
+                    contest->spec->stop_goal == GOAL_MAX ? "maximized" : "minimized");
         if (contest->file.gaps > 0) {
-            strbuf_addf(out, "# left out: %zu rows without a value\n",
+            strbuf_addf(out, "# skipped: %zu rows without a value\n",
                         contest->file.gaps);
         }
         print_outlook(contest, out);
         if (contest->spec->sampler->learns && has_auto(contest)) {
             strbuf_addf(
                 out,
-                "# in shuffled rows `auto` stops at rungs; with the sampler '%s' "
-                "this sweep stops by forecast, which saves less\n",
+                "# in shuffled rows `auto` prunes at rungs; with the sampler '%s' this "
+                "sweep prunes by extrapolating curves, which saves less\n",
                 contest->sampler.ops->name);
         }
         if (contest->file.no_points != NULL) {
-            strbuf_addf(out, "# without the sampler '%s': %s\n",
+            strbuf_addf(out, "# the sampler '%s' is not simulated: %s\n",
                         contest->sampler.ops->name, contest->file.no_points);
         }
     }
@@ -97,8 +97,9 @@ read_contest(struct contest *contest, const struct opts *opts, struct err *err)
         return r.code;
     }
     if (contest->parallel > PARALLEL_MAX || contest->seeds > SEEDS_MAX) {
-        return err_set(err, ERR_USAGE, "at most %u at once and %u seeds", PARALLEL_MAX,
-                       SEEDS_MAX);
+        return err_set(err, ERR_USAGE,
+                       "--parallel can be at most %u, and --seeds at most %u",
+                       PARALLEL_MAX, SEEDS_MAX);
     }
     enum err_code code = contest_add_rules(contest, opts->values[OPT_RULES], err);
     return code == ERR_OK ? read_curves(contest, opts, err) : code;

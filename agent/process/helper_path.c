@@ -20,8 +20,10 @@ enum err_code helper_path(char **out, struct err *err)
     AUTO_FREE char *folder = mem_strndup(exe, (size_t)(slash - exe));
     AUTO_FREE char *path = fsx_path_join(folder, "winnow-trial");
     if (access(path, X_OK) != 0) {
-        return err_set(err, ERR_NOTFOUND,
-                       "the helper '%s' is missing: it belongs beside winnow", path);
+        return err_set(
+            err, ERR_NOTFOUND,
+            "the helper '%s' is missing: install it in the same directory as winnow",
+            path);
     }
     *out = mem_take(&path);
     return ERR_OK;

@@ -63,7 +63,7 @@ static void warn_of_trial(const struct confirm *confirm,
 {
     uint32_t number = number_of(finalist->trial);
     if (finalist->runs_missed > 0) {
-        output_say("trial %u: %u of %u further runs miss a constraint", number,
+        output_say("trial %u: %u of %u repeats violate a constraint", number,
                    finalist->runs_missed, finalist->runs.len + finalist->lost);
     }
     if (leaderboard_is_erratic(&confirm->leaderboard, finalist)) {
@@ -79,12 +79,10 @@ static void warn_of_trial(const struct confirm *confirm,
     }
     if (json_integer_value(json_object_get(finalist->trial, "start_time"))
         < confirm->edit_time) {
-        output_say(
-            "trial %u first ran before an edit of the command or project, so its "
-            "further runs use the earlier ones; to test the edited program, start a "
-            "new "
-            "sweep (winnow init --from)",
-            number);
+        output_say("trial %u first ran before an edit of the command or project, so "
+                   "its repeats use the old version; to test the edited program, start "
+                   "a new sweep (winnow init --from)",
+                   number);
     }
 }
 
@@ -101,9 +99,8 @@ static void warn_of_pruned(const struct confirm *confirm)
         }
     }
     if (confirm->leaderboard.len < confirm->wanted && confirm->stopped > 0) {
-        output_say(
-            "only %zu trial%s finished; those that were stopped early are not compared",
-            confirm->leaderboard.len, confirm->leaderboard.len == 1 ? "" : "s");
+        output_say("only %zu trial%s finished; pruned trials are not compared",
+                   confirm->leaderboard.len, confirm->leaderboard.len == 1 ? "" : "s");
     }
 }
 
@@ -125,18 +122,16 @@ static void print_warnings(const struct confirm *confirm)
         repeated += finalist->runs.len > 1;
         warn_of_trial(confirm, finalist);
         if (finalist_failures(finalist) > 0) {
-            output_say("trial %u: %u of %u further runs failed or diverged (winnow "
-                       "show %.8s/%u)",
-                       number_of(finalist->trial), finalist_failures(finalist),
-                       finalist->runs.len + finalist->lost,
-                       json_text(finalist->trial, "sweep_id"),
-                       number_of(finalist->trial));
+            output_say(
+                "trial %u: %u of %u repeats failed or diverged (winnow show %.8s/%u)",
+                number_of(finalist->trial), finalist_failures(finalist),
+                finalist->runs.len + finalist->lost,
+                json_text(finalist->trial, "sweep_id"), number_of(finalist->trial));
         }
     }
     if (is_biased(confirm)) {
-        output_say(
-            "most of these runs are those of 'repeats', by which the trials were "
-            "chosen: raise --repeats for an independent test");
+        output_say("most of these runs come from the sweep's 'repeats' and were used "
+                   "to choose the trials: raise --repeats for an independent test");
     }
     if (confirm->spec != NULL && objectives_len(confirm->spec) > 1) {
         output_say("the trials are compared in the first objective only");
@@ -175,8 +170,8 @@ static void print_conclusion(const struct confirm *confirm)
         output_say("no trial is confirmed: each misses a constraint%s",
                    unreliable > 0 ? " or mostly fails" : "");
     } else if (open > 0 && !identical) {
-        output_say("trial %u leads, but %zu other%s may be as good: more --repeats "
-                   "tell, or choose among them by something else",
+        output_say("trial %u leads, but %zu other%s may be as good: raise --repeats, "
+                   "or choose by another criterion",
                    number, open, open == 1 ? "" : "s");
     } else if (finalist_failures(winner) > 0) {
         output_say("trial %u leads, but only in the runs that gave a result", number);
@@ -189,7 +184,7 @@ static void print_conclusion(const struct confirm *confirm)
     } else if (identical || is_biased(confirm)) {
         output_say("trial %u leads in these runs", number);
     } else {
-        output_say("trial %u is the best of them, beyond luck", number);
+        output_say("trial %u is significantly better than the others", number);
     }
 }
 
@@ -231,8 +226,9 @@ int cmd_confirm(const struct opts *opts)
     enum err_code code = r.code;
     if (code == ERR_OK
         && (steer.confirm.best > RUNS_MAX || steer.confirm.runs >= RUNS_MAX)) {
-        code = err_set(&err, ERR_USAGE, "at most %u trials, and %u repeats", RUNS_MAX,
-                       RUNS_MAX - 1);
+        code =
+            err_set(&err, ERR_USAGE, "-k can be at most %u, and --repeats at most %u",
+                    RUNS_MAX, RUNS_MAX - 1);
     }
     if (code == ERR_OK) {
         code = output_format_get(opts, &format, &err);

@@ -63,7 +63,8 @@ static enum err_code find(struct reproduction *repro, const char *ref, struct er
     repro->held = look_is_held(look);
     const char *sweep = json_text(repro->trial, "sweep_id");
     if (json_object_get(repro->trial, "attempts_list") == NULL) {
-        return err_set(err, ERR_INVALID, "'%s' is not a trial, expected one as last/3",
+        return err_set(err, ERR_INVALID,
+                       "'%s' is not a trial; expected SWEEP/NUMBER, such as last/3",
                        ref);
     }
     if (trial_last_attempt(repro->trial) == NULL) {
@@ -214,7 +215,7 @@ open_files(struct reproduction *repro, bool current, struct err *err)
     }
     repro->file = &repro->now_file;
     if (now == ERR_OK && repro->now_file.project.folder == NULL) {
-        return err_set(err, ERR_NOTFOUND, "the project's folder '%s' is not there",
+        return err_set(err, ERR_NOTFOUND, "the project directory '%s' does not exist",
                        directory);
     }
     return now == ERR_OK ? ERR_OK : err_set(err, now, "%s", gone.msg);
@@ -305,11 +306,15 @@ print_files(const struct reproduction *repro, const json_t *files, struct strbuf
     size_t len = json_array_size(files);
     bool ran_then = repro->file == &repro->then_file;
     if (!repro->has_snapshot) {
-        strbuf_adds(out, "\nThe project's files were not kept; those of now ran.\n");
+        strbuf_adds(out, "\n"
+                         "The original project files were not stored, so the current "
+                         "files were used.\n");
     } else if (len > 0) {
-        strbuf_addf(out, "\nFiles of the project that differ since (%s ran%s):\n",
-                    ran_then ? "those of then" : "those of now",
-                    ran_then ? "; --current runs those of now" : "");
+        strbuf_addf(
+            out,
+            "\n"
+            "Project files changed since the original run (used the %s files%s):\n",
+            ran_then ? "original" : "current", ran_then ? "; see --current" : "");
     }
     for (size_t i = 0; i < len && i < FILES_SHOWN_MAX; i++) {
         const json_t *row = json_array_get(files, i);
@@ -327,23 +332,23 @@ print_table(const struct reproduction *repro, const json_t *report, struct strbu
 {
     static const struct output_column metric_columns[] = {
         { "key", "metric", OUTPUT_TEXT },
-        { "then", "points then", OUTPUT_TEXT },
-        { "now", "points now", OUTPUT_TEXT },
+        { "then", "original points", OUTPUT_TEXT },
+        { "now", "new points", OUTPUT_TEXT },
         { "same", "same", OUTPUT_TEXT },
-        { "step", "from step", OUTPUT_TEXT },
-        { "value_then", "value then", OUTPUT_TEXT },
-        { "value_now", "value now", OUTPUT_TEXT },
+        { "step", "differs at step", OUTPUT_TEXT },
+        { "value_then", "original value", OUTPUT_TEXT },
+        { "value_now", "new value", OUTPUT_TEXT },
     };
     static const struct output_column place_columns[] = {
         { "what", "differs", OUTPUT_TEXT },
-        { "then", "then", OUTPUT_TEXT },
-        { "now", "now", OUTPUT_TEXT },
+        { "then", "original", OUTPUT_TEXT },
+        { "now", "new", OUTPUT_TEXT },
     };
     bool same = json_is_true(json_object_get(report, "same"));
     const json_t *places = json_object_get(report, "places");
-    strbuf_addf(out, "%s again, as %s: %s\n\n", json_text(report, "run"),
+    strbuf_addf(out, "reproduced %s as %s: %s\n\n", json_text(report, "run"),
                 json_text(report, "again"),
-                same ? "the same metrics" : "the metrics differ");
+                same ? "the metrics are identical" : "the metrics differ");
     output_rows(json_object_get(report, "metrics"), metric_columns,
                 ARRAY_LEN(metric_columns), OUTPUT_TABLE, output_width(), out);
     if (json_array_size(places) > 0) {

@@ -11,7 +11,7 @@
 static const struct output_column cause_columns[] = {
     { "count", "trials", OUTPUT_TEXT },
     { "cause", "cause", OUTPUT_TEXT },
-    { "words", "last words", OUTPUT_TEXT },
+    { "words", "last error line", OUTPUT_TEXT },
     { "rule.text", "in common", OUTPUT_TEXT },
 };
 
@@ -49,7 +49,7 @@ static void print_cause(const json_t *cause, struct strbuf *out)
     if (rule != NULL) {
         print_rule(rule, out);
     } else if (json_array_size(trials) > 2) {
-        strbuf_adds(out, "    no common cause seen\n");
+        strbuf_adds(out, "    no common parameter values found\n");
     }
     const json_t *repeats = json_object_get(cause, "repeats");
     const json_t *named = repeats != NULL ? repeats : trials;

@@ -20,7 +20,7 @@
 static const struct output_column share_columns[] = {
     { "parameter", "parameter", OUTPUT_TEXT },
     { "share", "importance", OUTPUT_TEXT },
-    { "about", "about", OUTPUT_TEXT },
+    { "about", "90 % interval", OUTPUT_TEXT },
     { "note", "", OUTPUT_TEXT },
 };
 
@@ -117,7 +117,7 @@ static void add_pairs(json_t *rows, const json_t *response)
                 json_t *row = json_object();
                 json_put_str(row, "parameter", name);
                 put_share(row, share);
-                json_put_str(row, "note", "only together");
+                json_put_str(row, "note", "interaction");
                 json_push(rows, row);
             }
         }
@@ -131,7 +131,7 @@ static void add_rest(json_t *rows, const json_t *response)
         json_t *row = json_object();
         json_put_str(row, "parameter", "the rest");
         put_share(row, rest);
-        json_put_str(row, "note", "other pairs, and more than two together");
+        json_put_str(row, "note", "other interactions");
         json_push(rows, row);
     }
 }
@@ -141,13 +141,15 @@ static void print_counts(const json_t *response, struct strbuf *out)
     int counted = (int)number(response, "counted");
     int diverged = (int)number(response, "diverged");
     int sample = (int)number(response, "sample");
-    strbuf_addf(out, "\n%d of %d trials count", counted,
-                (int)number(response, "trials"));
+    strbuf_addf(out,
+                "\n"
+                "based on %d of %d trials",
+                counted, (int)number(response, "trials"));
     if (sample > 0) {
-        strbuf_addf(out, ", %d of them were looked at", sample);
+        strbuf_addf(out, ", of which %d were sampled", sample);
     }
     if (number(response, "stopped") > 0) {
-        strbuf_addf(out, "; %d were stopped early and count with a forecast",
+        strbuf_addf(out, "; %d were pruned and use a forecast",
                     (int)number(response, "stopped"));
     }
     if (number(response, "unfinished") > 0) {
@@ -158,9 +160,8 @@ static void print_counts(const json_t *response, struct strbuf *out)
     }
     strbuf_addc(out, '\n');
     if (strcmp(json_text(response, "method"), "fast") == 0) {
-        strbuf_adds(out,
-                    "What the best tenth has in common; without --fast: what moves "
-                    "the result.\n");
+        strbuf_adds(out, "--fast shows what the best tenth of the trials have in "
+                         "common; omit it to measure effects on the objective.\n");
     }
 }
 
@@ -238,7 +239,7 @@ static int print_effects(const json_t *response, enum output_format format)
                    json_text(response, "metric"));
     }
     if (number(response, "stopped") > 0) {
-        output_say("%d of the %d trials were stopped early and count with a forecast",
+        output_say("%d of the %d trials were pruned and use a forecast",
                    (int)number(response, "stopped"), (int)number(response, "trials"));
     }
     output_rows(rows, effect_columns, ARRAY_LEN(effect_columns), format, output_width(),

@@ -66,7 +66,7 @@ static enum err_code make_home(struct try_run *run, struct err *err)
     AUTO_FREE char *home =
         fsx_path_join(tmp != NULL && tmp[0] == '/' ? tmp : "/tmp", "winnow-try-XXXXXX");
     if (mkdtemp(home) == NULL) {
-        return err_set_errno(err, errno, "cannot make a folder '%s'", home);
+        return err_set_errno(err, errno, "cannot create the directory '%s'", home);
     }
     run->home = mem_take(&home);
     return ERR_OK;
@@ -93,7 +93,8 @@ static int run_trial(struct try_run *run, struct err *err)
         && project_pack(&run->single, run->spec, blobs, NULL, &sent, err) != ERR_OK) {
         return output_fail(err);
     }
-    output_say("running the first trial, for " TRY_LIMIT " at most; Ctrl-C ends it");
+    output_say("running the first trial for at most " TRY_LIMIT
+               "; press Ctrl-C to stop it");
     return local_run(&config);
 }
 

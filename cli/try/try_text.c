@@ -48,7 +48,7 @@ static void add_lines(const char *text, struct strbuf *out)
     struct str rest = str_from(text);
     struct str line;
     if (rest.len == 0) {
-        strbuf_adds(out, "It printed nothing.\n\n");
+        strbuf_adds(out, "The trial printed nothing.\n\n");
         return;
     }
     while (rest.len > 0 && str_split_next(&rest, '\n', &line)) {

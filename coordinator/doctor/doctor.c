@@ -110,7 +110,7 @@ check_limit(struct doctor *doctor, const char *name, int resource, uint64_t enou
 {
     struct rlimit limit;
     if (getrlimit(resource, &limit) != 0) {
-        report(doctor, name, LEVEL_WARN, "not known");
+        report(doctor, name, LEVEL_WARN, "unknown");
     } else if (limit.rlim_cur == RLIM_INFINITY) {
         report(doctor, name, LEVEL_OK, "unlimited");
     } else {
@@ -146,10 +146,10 @@ static void check_memory_limits(struct doctor *doctor)
     AUTO_FREE char *name = mem_printf("doctor-%d", (int)getpid());
     struct groups *groups = groups_open(name, &err);
     if (groups != NULL) {
-        report(doctor, "memory limits", LEVEL_OK,
-               "by the kernel, control groups of version %d", groups_version(groups));
+        report(doctor, "memory limits", LEVEL_OK, "enforced by cgroups v%d",
+               groups_version(groups));
     } else {
-        report(doctor, "memory limits", LEVEL_OK, "by looking at trials: %s", err.msg);
+        report(doctor, "memory limits", LEVEL_OK, "enforced by polling: %s", err.msg);
     }
     groups_close(groups);
 }
@@ -187,8 +187,8 @@ static void check_port(struct doctor *doctor)
         report(doctor, "port", LEVEL_OK, "%d is free on loopback", PORT_DEFAULT);
     } else {
         report(doctor, "port", LEVEL_WARN,
-               "%d is taken on loopback: a coordinator runs, or choose another with "
-               "--listen",
+               "%d is in use on loopback; unless your coordinator has it, choose "
+               "another with --listen",
                PORT_DEFAULT);
     }
 }
@@ -231,7 +231,7 @@ static void check_filesystem(struct doctor *doctor)
         bool is_local_home = fsx_exists(lock);
         report(doctor, "file system", is_local_home ? LEVEL_FAIL : LEVEL_OK, "%s%s",
                network,
-               is_local_home ? ", but a home for one machine: run winnow move-home"
+               is_local_home ? ", but this is not a shared home: run winnow move-home"
                              : "");
         return;
     }
@@ -257,7 +257,7 @@ static void check_shared_holder(struct doctor *doctor)
         report(doctor, "holder", LEVEL_OK, "none");
     } else {
         report(doctor, "holder", LEVEL_OK, "%s %s", holder.name,
-               holder.state == HOLDER_CURRENT ? "writes this home"
+               holder.state == HOLDER_CURRENT ? "has locked this home"
                                               : "let its lease expire");
     }
 }
@@ -279,7 +279,7 @@ static void check_holder(struct doctor *doctor)
     }
     enum err_code code = fsx_lock(path, &fd, &pid, &err);
     if (code == ERR_LOCKED) {
-        report(doctor, "holder", LEVEL_OK, "process %lld writes this home",
+        report(doctor, "holder", LEVEL_OK, "process %lld has locked this home",
                (long long)pid);
     } else if (code == ERR_OK) {
         report(doctor, "holder", LEVEL_OK, "none");
@@ -369,7 +369,7 @@ static void check_store(struct doctor *doctor)
     } else {
         report(doctor, "store", LEVEL_OK, "sound");
         report(doctor, "agents", aside.len > 0 ? LEVEL_WARN : LEVEL_OK, "%s",
-               aside.len > 0 ? strbuf_cstr(&aside) : "none is set aside");
+               aside.len > 0 ? strbuf_cstr(&aside) : "none is quarantined");
         check_files(doctor, reader);
         probe_bucket(doctor, reader);
     }
@@ -402,7 +402,7 @@ static void check_bucket(struct doctor *doctor)
     const struct err *failure = &doctor->bucket.failure;
     const char *why = failure->code != ERR_OK ? failure->msg : trouble;
     report(doctor, "bucket", why != NULL ? LEVEL_WARN : LEVEL_OK,
-           "%s%s, %llu files wait for it%s%s", address,
+           "%s%s, %llu files waiting for upload%s%s", address,
            failure->code != ERR_OK ? " cannot be read" : "",
            (unsigned long long)waiting.files, why != NULL ? ": " : "",
            why != NULL ? why : "");
@@ -445,12 +445,12 @@ static void check_home(struct doctor *doctor)
     struct where where = { .home = doctor->home };
     struct err err = { 0 };
     if (!fsx_is_dir(doctor->home)) {
-        report(doctor, "home", LEVEL_WARN, "no folder '%s' yet", doctor->home);
+        report(doctor, "home", LEVEL_WARN, "'%s' does not exist yet", doctor->home);
         return;
     }
     bool writable = access(doctor->home, W_OK) == 0;
     report(doctor, "home", writable ? LEVEL_OK : LEVEL_FAIL, "%s%s", doctor->home,
-           writable ? "" : " may not be written");
+           writable ? "" : " is not writable");
     check_space(doctor);
     check_filesystem(doctor);
     check_keys(doctor);

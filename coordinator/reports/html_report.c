@@ -161,7 +161,7 @@ read_sweep(struct page_data *report, const char *ref, struct err *err)
     const char *id = json_text(sweep, "id");
     if (id == NULL || json_text(sweep, "goal") == NULL) {
         json_decref(sweep);
-        return err_set(err, ERR_INVALID, "'%s' is no sweep", ref);
+        return err_set(err, ERR_INVALID, "'%s' is not a sweep", ref);
     }
     AUTO_FREE char *page = mem_printf("sweeps/%s", id);
     report->sweep = mem_strdup(id);
@@ -218,8 +218,8 @@ static enum err_code add_file(const char *name,
     AUTO_FREE char *bytes = page_file(name, &len);
     if (bytes == NULL) {
         return err_set(err, ERR_UNSUPPORTED,
-                       "this winnow was built without its web page (node and npm were "
-                       "missing); its packages have one");
+                       "this winnow was built without its web page: rebuild it with "
+                       "node and npm, or install a release package");
     }
     strbuf_adds(out, before);
     if (strcmp(after, "</script>\n") == 0) {

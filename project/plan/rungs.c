@@ -120,21 +120,19 @@ print_estimate(const struct sweep_spec *spec, uint64_t trials, struct strbuf *ou
                     "only %.0f %% of the trials can be stopped, because of `explore`",
                     100 * (1 - explore));
     } else if (spec->more_len > 0) {
-        strbuf_adds(out,
-                    "with several objectives it saves little, and needs all of them "
-                    "reported early");
+        strbuf_adds(out, "saves little with several objectives, and needs intermediate "
+                         "values of all of them");
     } else if (learns) {
-        strbuf_addf(
-            out,
-            "by forecast, once %u trials have finished. Of 50 trials it typically "
-            "saves a sixth of the compute and may lose a good one; a fifth more "
-            "trials make up for that",
-            whole);
+        strbuf_addf(out,
+                    "by forecast, once %u trials have finished. With 50 trials it "
+                    "typically saves a sixth of the compute and may prune a good "
+                    "trial; 20 %% more trials make up for that",
+                    whole);
     } else {
         strbuf_adds(
             out,
-            "of 200 trials it typically saves four fifths of the steps, less where "
-            "curves cross, and may lose the best trial if that starts slowly");
+            "with 200 trials it typically saves four fifths of the steps, less if "
+            "learning curves cross, and may prune the best trial if it starts slowly");
     }
 }
 

@@ -184,7 +184,7 @@ make_advice(const char *metric, struct str log, json_t *names, bool stopped)
 {
     const char *alike = metric_similar_name(metric, names);
     if (alike != NULL) {
-        return mem_printf("'%s' looks like it: write `objective: {metric: '%s'}`",
+        return mem_printf("did you mean '%s'? Then set `objective: {metric: '%s'}`",
                           alike, alike);
     }
     char *advice = output_advice(metric, log);
@@ -192,11 +192,12 @@ make_advice(const char *metric, struct str log, json_t *names, bool stopped)
         return advice;
     }
     if (stopped && json_object_size(names) == 0) {
-        return mem_strdup("it may come later than this trial was given time");
+        return mem_strdup(
+            "the trial may have been stopped before it reported the metric");
     }
     return mem_printf("print it as `%s=0.5`%s", metric,
                       json_object_size(names) > 0
-                          ? ", or name one of those above in `objective.metric`"
+                          ? ", or set `objective.metric` to one of the metrics above"
                           : "");
 }
 

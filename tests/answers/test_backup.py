@@ -54,7 +54,7 @@ def held_by_nobody(lab):
     for name in ("store.db", "artifacts", "blobs"):
         assert os.path.exists(lab.path("copy", name)), name
     equal(lab.json("trials", env={"WINNOW_HOME": lab.path("copy")}), lab.json("trials"))
-    lab.fails("backup", lab.path("copy"), status=None, says="a backup is a new folder")
+    lab.fails("backup", lab.path("copy"), status=None, says="choose a new directory")
     lab.fails("backup", "--home", lab.path("none"), lab.path("other"),
               status=None, says="no winnow home")
     assert not os.path.exists(lab.path("other.part"))

@@ -33,7 +33,7 @@ def drained(lab):
     equal(len(runs), 1)
 
     text = lab.winnow("drain", first).out
-    assert text == f"{first} gets nothing new; 1 trial still runs there\n", text
+    assert text == f"{first} accepts no new trials; 1 trial still runs there\n", text
     equal(agents(lab)[first]["state"], "draining")
     trial = lab.json("show", runs[0])["params"]
     lab.write(f"go-{trial['x']}-{trial['y']}", "")
@@ -57,7 +57,7 @@ def drained(lab):
     lab.write("go-2-4", "")
     wait_for("the end", lambda: lab.state() == "finished")
     text = lab.winnow("drain", first, "--undo").out
-    equal(text, f"{first} gets work again\n")
+    equal(text, f"{first} accepts trials again\n")
     equal(agents(lab)[first]["state"], "idle")
     lab.fails("drain", "nobody", says="no agent 'nobody'")
 

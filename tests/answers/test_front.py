@@ -62,7 +62,7 @@ def edited(lab):
               says=["'constraints' cannot use a new metric"])
     lab.winnow("edit", "front", "--set", "constraints=[kb < 0]")
     found = lab.winnow("best", "front")
-    assert "no trial holds all constraints" in found.err, found.err
+    assert "no trial meets all constraints" in found.err, found.err
     equal(lab.json("best", "front")[0]["missed"], ["kb < 0"])
 
 

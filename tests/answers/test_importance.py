@@ -35,7 +35,7 @@ def importance(lab):
     assert by_name["m"]["trials"] < by_name["n"]["trials"]
     equal(rows, lab.json("importance", "known"), "again")
     text = lab.winnow("importance").out
-    assert "80 of" in text and "trials count" in text, text
+    assert "based on 80 of" in text, text
     equal(lab.json("importance", "known", "--fast")[0]["parameter"], "n")
     assert "fewer than 200 trials" in lab.winnow("importance", "known", "--fast").err
 

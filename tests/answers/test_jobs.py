@@ -27,7 +27,7 @@ def idle(lab):
     endpoint = begin(lab, 1, 3)
     agent = lab.agent(endpoint, "a", "--slots", "1", "--idle-exit", "1s")
     equal(agent.wait(), 0)
-    assert "nothing to do for a while" in agent.err(), agent.err()
+    assert "idle timeout reached" in agent.err(), agent.err()
     equal(lab.counts()["finished"], 3)
 
 
@@ -36,7 +36,7 @@ def nothing_that_would_not_finish(lab):
     endpoint = begin(lab, 8, 30)
     agent = lab.agent(endpoint, "a", "--slots", "1", "--time", "4500ms")
     equal(agent.wait(), 0)
-    assert "would not be finished" in agent.err(), agent.err()
+    assert "would not finish within" in agent.err(), agent.err()
     ends = [a["end"] for t in lab.json("trials") if t["attempts"]
             for a in lab.json("show", f"last/{t['number']}")["attempts_list"]
             if "start_time" in a]  # the others were given back before they began
@@ -48,7 +48,7 @@ def longer_than_the_job(lab):
     endpoint = begin(lab, 600, 2)
     agent = lab.agent(endpoint, "a", "--slots", "1", "--time", "2s")
     equal(agent.wait(), 0)
-    assert "trials save now" in agent.err(), agent.err()
+    assert "trials to save a checkpoint" in agent.err(), agent.err()
     trial = lab.json("show", "last/0")
     equal((trial["state"], trial["attempts_list"][0]["end"]), ("queued", "preempted"))
 

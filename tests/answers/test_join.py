@@ -142,7 +142,7 @@ def guests_only_join(lab):
     token = invite(lab, endpoint)
     agent = join(lab, "a", token, env={"WINNOW_CONNECT": "tcp://127.0.0.1:1"})
     agent.wait_err("connected to")
-    lab.fails("agent", "--join", token, "--key", "x.key", says="leave out --key")
+    lab.fails("agent", "--join", token, "--key", "x.key", says="--key cannot be used")
 
 
 def too_many_files(lab):

@@ -174,7 +174,7 @@ def simulated(lab):
         equal(by_rule[rule]["gap_worst_percent"], 0, rule)
         equal(by_rule[rule]["best"], round(0.9 - 0.3 / 27, 6))
     text = lab.winnow("plan", path, "--simulate", table).out
-    assert "# 60 curves; 60 trials, 8 at once, 20 seeds" in text, text
+    assert "# 60 curves; 60 trials, 8 in parallel, 20 seeds" in text, text
     assert "asha of the file" in text and "hyperband" not in text, text
 
 

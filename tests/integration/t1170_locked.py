@@ -25,7 +25,7 @@ def second_run(lab):
 
 def nobody(lab):
     path = lab.write("sweep.yaml", grid("g", 1, 1))
-    lab.fails("submit", path, status=1, says=["no process holds", "winnow run"])
+    lab.fails("submit", path, status=1, says=["no coordinator is running", "winnow run"])
     lab.fails("submit", path, "--connect", "tcp://127.0.0.1:1", status=1,
               says="127.0.0.1:1")
     lab.fails("ls", "--connect", "nonsense", says="nonsense")

@@ -175,7 +175,7 @@ def editor(lab):
     edit("true", 0)
     edit("exit 3", 1)
     said = edit('sed -i "s/trials: 5/trials: none/" "$2"', 2)
-    kept = said.split("kept in ")[1].strip()
+    kept = said.split("saved in ")[1].strip()
     assert "trials: none" in open(kept).read()
     equal(lab.json("show", "s")["revision"], 2)
 

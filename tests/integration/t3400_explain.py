@@ -42,13 +42,14 @@ def finished_and_failed(lab):
     equal(found["since"], end["time"], "since its end")
     equal(found["log_tail"], {"attempt": 1, "text": "first\nvalue=2\nwhy\n"})
     equal(found["now"]["trial"]["retries"]["failed"], {"used": 1, "limit": 0})
-    says(lab.winnow("explain", "g/1").out, "g/1 is failed since ", ": exit status 3",
-         "suggested by sampler 'grid', seed ", "attempt 1 given to agent '",
-         "1 attempt counted as failed, and run.retry.failed is 0", "changed by: winnow retry g 1",
+    says(lab.winnow("explain", "g/1").out, "g/1 failed at ", ": exit status 3",
+         "suggested by sampler 'grid', seed ", "attempt 1 assigned to agent '",
+         "1 attempt counted as failed, and run.retry.failed is 0",
+         "to change this: winnow retry g 1",
          "last lines of attempt 1\n  | first\n  | value=2\n  | why\n")
     # finished: which point is its value
     text = lab.winnow("explain", "g/2").out
-    says(text, "g/2 is finished since ", "3 at step 0: the last of 'value' (objective.read)")
+    says(text, "g/2 finished at ", "3 at step 0: the last of 'value' (objective.read)")
     assert "last lines" not in text and "retries" not in text, text
     # the sweep, by name, by `last` and by a prefix of its id
     found = lab.json("explain", "last")
@@ -56,7 +57,7 @@ def finished_and_failed(lab):
     equal(kinds(found), ["SWEEP_CREATED", "SWEEP_STATE"])
     equal(found["now"]["sweep"]["best"], 3)
     equal(lab.json("explain", found["id"][:8])["id"], found["id"])
-    says(lab.winnow("explain").out, "g is finished since ", "every point tried", "2 finished",
+    says(lab.winnow("explain").out, "g finished at ", "every point tried", "2 finished",
          "1 failed", "3 by trial 2", "winnow run FILE")
     lab.fails("explain", "g/3", status=2, says="no trial 3")
     lab.fails("explain", "gg", status=2, says="did you mean 'g'")
@@ -75,30 +76,32 @@ def waiting(lab):
     equal((found["state"], found["now"]["live"]), ("queued", True))
     equal(codes(found), ["agents_full"])
     equal(found["now"]["trial"]["queue_place"], 1)
-    says(lab.winnow("explain", "g/2").out, "g/2 is queued since ",
+    says(lab.winnow("explain", "g/2").out, "g/2 has been queued since ",
          "2 of 2 slots on 1 agent are in use, 2 by this sweep",
-         "changed by: wait for an attempt to finish", "place 1 of 2")
+         "to change this: wait for an attempt to finish", "position 1 of 2")
     found = lab.json("explain", "g/0")
     equal(codes(found), ["running"])
     assert 0 < found["now"]["trial"]["attempt"]["lease_left_ms"] <= 30000, found
-    says(lab.winnow("explain", "g").out, "g is running", "2 of 2 slots taken, 2 by this sweep",
+    says(lab.winnow("explain", "g").out, "g has been running",
+         "2 of 2 slots taken, 2 by this sweep",
          "0 of 9 trials")
     lab.winnow("edit", "g", "--set", "run.parallel=2")
     equal(codes(lab.json("explain", "g/2")), ["parallel"])
     says(lab.winnow("explain", "g/2").out,
-         "changed by: wait for an attempt to finish, or winnow edit g --set run.parallel=N")
+         "to change this: wait for an attempt to finish, or winnow edit g --set run.parallel=N")
     says(lab.winnow("explain", "g/0").out, "file      runs with revision 1, the newest is 2")
     says(lab.winnow("explain", "g").out, "file      revision 2",
          "edited, revision 2: run.parallel")
     lab.winnow("pause", "g")
     equal(codes(lab.json("explain", "g/2")), ["paused"])
-    says(lab.winnow("explain", "g").out, "g is paused since ", "changed by: winnow resume g")
+    says(lab.winnow("explain", "g").out, "g has been paused since ",
+         "to change this: winnow resume g")
     run.kill()
     # nobody holds the home any more
     wait_for("the home to be free", lambda: not lab.json("explain", "g")["now"]["live"])
     equal(codes(lab.json("explain", "g")), ["paused", "no_coordinator"])
     says(lab.winnow("explain", "g/0").out, "no coordinator is running; attempt 1 stays on",
-         "changed by: winnow resume g")
+         "to change this: winnow resume g")
 
 
 def cluster(lab):
@@ -118,8 +121,9 @@ def cluster(lab):
     explained_as(lab, "g/0", "running")
     a.kill()
     explained_as(lab, "g/0", "suspect", "no_agent")
-    says(lab.winnow("explain", "g/0").out, "g/0 is queued (suspect) since", "suspect, queued again: agent",
-         "did not respond for 1 s", "changed by: start another agent: winnow agent --connect")
+    says(lab.winnow("explain", "g/0").out, "g/0 has been queued (suspect) since",
+         "presumed lost, queued again: agent",
+         "did not respond for 1 s", "to change this: start another agent: winnow agent --connect")
     lab.agent(endpoint, "b", "--slots", "1")
     explained_as(lab, "g/0", "running")
     found = lab.json("explain", "g/0")
@@ -148,7 +152,7 @@ def checkpoints(lab):
     equal(a.end(), 0)
     explained_as(lab, "c/0", "no_agent")
     name = lab.json("explain", "c/0")["now"]["trial"]["checkpoint_agent"]
-    says(lab.winnow("explain", "c/0").out, f"files     its checkpoint is at agent '{name}'")
+    says(lab.winnow("explain", "c/0").out, f"files     its checkpoint is on agent '{name}'")
     b = lab.agent(endpoint, "b", "--slots", "1")
     explained_as(lab, "c/0", "running")
     found = lab.json("explain", "c/0")
@@ -163,7 +167,7 @@ def checkpoints(lab):
     found = lab.json("explain", "c/0")
     equal([e["resumed"] for e in found["events"] if e["kind"] == "STARTED"],
           [False, False, True])
-    says(lab.winnow("explain", "c/0").out, "attempt 3 runs, from its checkpoint")
+    says(lab.winnow("explain", "c/0").out, "attempt 3 resumed from its checkpoint")
 
 
 def asked_for(lab):
@@ -173,9 +177,10 @@ def asked_for(lab):
     lab.winnow("run", lab.write("sweep.yaml", text + "enqueue: [{x: 1, y: 1}]\nbudget: {trials: 1}\n"),
                "--slots", "1", "-q")
     says(lab.winnow("explain", "g/0").out, "created from `enqueue` of the sweep file",
-         "changed by: winnow retry g 0")
+         "to change this: winnow retry g 0")
     says(lab.winnow("explain", "g").out, "the sweep is finished: trial budget used up",
-         "changed by: winnow edit g --set budget.trials=N, or start a new sweep: winnow run FILE")
+         "to change this: winnow edit g --set budget.trials=N, "
+         "or start a new sweep: winnow run FILE")
     lab.write("go", "")
     lab.winnow("retry", "g", "0")
     lab.winnow("enqueue", "g", "x=7", "y=1")
@@ -184,7 +189,7 @@ def asked_for(lab):
         equal(found["now"]["trial"]["by_user"], True)
         equal(codes(found), ["no_coordinator"])
     says(lab.winnow("explain", "g/0").out, "queued again by `winnow retry`: ",
-         "asked for by a user, so it runs whatever the budgets")
+         "requested by a user, so it runs even if the budget is exhausted")
     lab.winnow("resume", "g", "-q")
     equal(lab.counts("g")["finished"], 3)
     says(lab.winnow("explain", "g/2").out, "created by `winnow enqueue`")
@@ -206,7 +211,7 @@ budget: {patience: 20}
     forecast = found["forecast"]
     equal((forecast["trials"], forecast["percent"]), (50, 90))
     assert 0 <= forecast["reach"] <= found["best"] and 0 < forecast["chance"] < 1, forecast
-    says(lab.winnow("explain", "e").out, "changed by: winnow edit e --set budget.patience=N",
+    says(lab.winnow("explain", "e").out, "to change this: winnow edit e --set budget.patience=N",
          "outlook   50 more trials: ")
     lab.winnow("edit", "e", "--set", "budget.patience=25")
     lab.winnow("resume", "e", "-q")

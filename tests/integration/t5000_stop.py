@@ -89,7 +89,7 @@ v=$((100 - n)); printf "step=1 value=$v\\nstep=2 value=$v\\nstep=3 value=$v\\n"
     equal([r["reached"] for r in show["rungs"]], [5, 1])
     assert set(show["saved"]) == {"steps", "time"}, show
     table = lab.winnow("show").out
-    assert re.search(r"\nrule +bracket +rung +step +reached +went on\n", table), table
+    assert re.search(r"\nrule +bracket +rung +step +reached +continued\n", table), table
     best = lab.json("best")
     equal((best["number"], best["value"]), (0, 100))
     equal(differences(lab, status=0), (4, []))

@@ -64,7 +64,7 @@ def lists_and_fetches(lab):
     assert not os.path.exists(lab.path("trials/1/a.txt"))
     equal(lab.winnow("artifacts", "last/1", "a.*", "--to", "-").out, "a2")
     lab.fails("artifacts", "last/1", "nothing", says="no artifact 'nothing'")
-    lab.fails("artifacts", "last/1", "--to", "-", says="these are 3")
+    lab.fails("artifacts", "last/1", "--to", "-", says="but 3 match")
 
 
 def over_a_connection(lab):

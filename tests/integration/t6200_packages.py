@@ -71,7 +71,7 @@ def submitted(lab):
     lab.write("project/train.sh", "echo loss=1\n")
     again = lab.winnow("submit", path, "--connect", endpoint)
     equal(again.out, first)
-    assert "the project has changed since sweep s began" in again.err, again
+    assert "the project has changed since sweep s started" in again.err, again
     equal(packed(lab)["train.sh"], "echo loss=$1\n")
     answer = lab.json("edit", "s", path, "--connect", endpoint)
     equal((answer["changed"], answer["revision"]), ("project (its files)", 2))
@@ -93,7 +93,7 @@ def runs_elsewhere(lab):
 def not_sent(lab):
     """What cannot be sent is one line, and no sweep."""
     path = project(lab)
-    lab.fails("submit", path, status=1, says=["no process holds the home"])
+    lab.fails("submit", path, status=1, says=["no coordinator is running in the home"])
     _, endpoint = lab.coordinator()
     os.symlink("/etc", lab.path("project", "etc"))
     for where in ([], ["--connect", endpoint]):

@@ -129,7 +129,7 @@ def machines(lab):
     wait_for("the reason", lambda: "2 nodes requested, but the most available is 1 node"
              in lab.winnow("explain", "w").out)
     broad = lab.agent(endpoint, "broad", "--slots", "2", "--cpus", "2", "--nodes", "n[1-3]")
-    broad.wait_err("may span the machines n1,n2,n3")
+    broad.wait_err("can use the hosts n1,n2,n3")
     wait_for("the sweep", lambda: lab.state("w") == "finished")
     equal(lab.winnow("logs", "w", "--grep", "on 2: n1,n2$").out.count("on 2"), 3)
     lab.winnow("submit", lab.write("s.yaml", grid("s", 3, 1, says)), *there)

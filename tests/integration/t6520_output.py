@@ -29,7 +29,7 @@ def flood(lab):
     equal((points[0], points[200000], points[250000], points[299999]), (1, -7, 99, 5))
     equal((trial["value"], trial["step"]), (-7, 200000))
     assert str(thinned) in lab.winnow("show", "last/0").out
-    assert f"{thinned} points left out" in lab.winnow("explain", "last/0").out
+    assert f"{thinned} points dropped" in lab.winnow("explain", "last/0").out
 
 
 def long_lines_and_garbage(lab):

@@ -54,7 +54,7 @@ def edited_file(lab):
     metric = report["metrics"][0]
     equal((metric["step"], metric["value_now"] - metric["value_then"]), (3, 1))
     table = lab.winnow("reproduce", "s/0", "-q").out
-    assert "the same metrics" in table and "changed  train.sh" in table, table
+    assert "the metrics are identical" in table and "changed  train.sh" in table, table
 
 
 def stopped_trial(lab):
@@ -120,7 +120,7 @@ def confirmed(lab):
     equal(lab.json("best", "s")["runs"], 4)
     equal(json.loads(lab.winnow(*words, "-o", "json").out), rows)
     equal(lab.json("ls")[0]["state"], "finished")
-    lab.fails("confirm", "s", "--repeats", "40", status=2, says="31 repeats")
+    lab.fails("confirm", "s", "--repeats", "40", status=2, says="--repeats at most 31")
 
 
 NOISY = """sweep: 1

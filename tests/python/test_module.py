@@ -149,7 +149,7 @@ class Module(unittest.TestCase):
             numbers.append(int(said))
             self.assertEqual(numbers, [0, 1, 2, 3])
             self.assertIsInstance(pickle.dumps(study), bytes)
-            with self.assertRaisesRegex(winnow.WinnowError, "another sweep"):
+            with self.assertRaisesRegex(winnow.WinnowError, "a different study"):
                 winnow.Study({"x": [1, 2]}, home=self.home)
 
     def test_threads(self):

@@ -57,7 +57,7 @@ def noise_and_guess(lab):
     assert "noise" not in result.out, result
     said = lab.winnow("confirm", "exact", "-k", "2", "--repeats", "2", "--http", "none").err
     says(said, "gave the same value")
-    assert "beyond luck" not in said, said
+    assert "significantly better" not in said, said
     result = run(lab, "broken", 'if ({x} == 1) exit 1; print "y=" {x}',
                  "{x: {int: [1, 2], guess: 1}, z: [a, b]}")
     says(result.out, "the guess (trial 0, with the sampler's choice of z) failed")
@@ -76,7 +76,7 @@ def failed_runs(lab):
                         "-o", "json")
     equal([(row["trial"], row["failed"], row["verdict"]) for row in json.loads(result.out)],
           [(1, 0, "best"), (0, 3, "mostly fails")])
-    says(result.err, "trial 0: 3 of 4 further runs failed or diverged")
+    says(result.err, "trial 0: 3 of 4 repeats failed or diverged")
 
 
 def confirm(lab, name, count, repeats=3):
@@ -91,7 +91,7 @@ def confirm_constraints(lab):
     run(lab, "slow", program, "{x: [1, 2, 3]}", "search: {sampler: grid}\nconstraints: [lat < 20]")
     verdicts, said = confirm(lab, "slow", 3)
     equal(verdicts, [(1, "best"), (2, "worse"), (0, "misses a constraint")])
-    says(said, "trial 0: 3 of 3 further runs miss a constraint")
+    says(said, "trial 0: 3 of 3 repeats violate a constraint")
 
 
 def infinite_run(lab):
@@ -149,7 +149,7 @@ def rough_objective_with_repeats(lab):
     equal(lab.json("best", "rough", "--expected")["number"], best[0])
     verdicts, said = confirm(lab, "rough", 2, 2)
     equal([number for number, _ in verdicts], best)
-    says(said, "most of these runs are those of 'repeats'")
+    says(said, "most of these runs come from the sweep's 'repeats'")
 
 
 def collapsed_run(lab):

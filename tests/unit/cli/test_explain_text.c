@@ -37,19 +37,19 @@ static const struct {
       "suggested by sampler 'tpe', seed 7\n" },
     { "\"kind\":\"ASSIGNED\",\"attempt\":2,\"agent\":\"a\",\"host\":\"h\","
       "\"prefetched\":false",
-      "attempt 2 given to agent 'a' on h, which had room\n" },
+      "attempt 2 assigned to agent 'a' on h, which had free capacity\n" },
     { "\"kind\":\"ASSIGNED\",\"attempt\":1,\"agent\":\"a\",\"host\":\"h\","
       "\"prefetched\":true",
-      "ahead of time, to begin when one of the sweep ends there\n" },
+      "prefetched to start when another trial of the sweep ends there\n" },
     { "\"kind\":\"ASSIGNED\",\"attempt\":1,\"agent\":\"a\",\"host\":\"h\","
       "\"prefetched\":false,\"cause\":\"a reason\"",
       "on h: a reason\n" },
-    { "\"kind\":\"STARTED\",\"attempt\":1", "attempt 1 runs\n" },
+    { "\"kind\":\"STARTED\",\"attempt\":1", "attempt 1 started\n" },
     { "\"kind\":\"STARTED\",\"attempt\":2,\"resumed\":true",
-      "attempt 2 runs, from its checkpoint\n" },
+      "attempt 2 resumed from its checkpoint\n" },
     { "\"kind\":\"ASSIGNED\",\"attempt\":1,\"agent\":\"a\",\"host\":\"h\","
       "\"prefetched\":false,\"revision\":3",
-      "on h, which had room; revision 3 of the file\n" },
+      "on h, which had free capacity; revision 3 of the file\n" },
     { "\"kind\":\"SWEEP_EDITED\",\"revision\":2,\"cause\":\"run.parallel, stop\"",
       "edited, revision 2: run.parallel, stop\n" },
     { "\"kind\":\"RUNG\",\"rung\":1,\"bracket\":0,\"step\":9,\"value\":0.5",
@@ -64,12 +64,12 @@ static const struct {
       "queued again: it failed at agent 'a', which was set aside\n" },
     { "\"kind\":\"STOP_REQUESTED\",\"attempt\":1,\"stop_reason\":\"cancelled\","
       "\"cause\":\"enough\\u001b[2J\"",
-      "attempt 1 asked to stop, cancelled: enough [2J\n" },
+      "attempt 1 stop requested, cancelled: enough [2J\n" },
     { "\"kind\":\"REQUEUED\",\"attempt\":1,\"state\":\"queued\",\"cause\":"
       "\"silent\"",
-      "attempt 1 suspect, queued again: silent\n" },
+      "attempt 1 presumed lost, queued again: silent\n" },
     { "\"kind\":\"ADOPTED\",\"attempt\":1,\"state\":\"running\",\"cause\":\"back\"",
-      "attempt 1 goes on: back\n" },
+      "attempt 1 continues: back\n" },
     { "\"kind\":\"ENDED\",\"attempt\":1,\"state\":\"queued\",\"end\":\"oom\","
       "\"counts\":true",
       "attempt 1 ended oom; counts against run.retry.oom; queued again\n" },
@@ -78,7 +78,7 @@ static const struct {
       "without 'acc'; counts against run.retry.failed\n" },
     { "\"kind\":\"ENDED\",\"attempt\":1,\"state\":\"queued\",\"end\":\"lost\","
       "\"counts\":false",
-      "ended lost; counts against no limit; queued again\n" },
+      "ended lost; does not count as a retry; queued again\n" },
     { "\"kind\":\"ENDED\",\"attempt\":1,\"state\":\"finished\",\"end\":\"exited\","
       "\"counts\":true,\"value\":0.5,\"step\":3",
       "ended exited, value 0.5\n" },
@@ -112,7 +112,7 @@ static void test_ask_tell_runs_nowhere(void **state)
           "\"time\":1,\"kind\":\"ASSIGNED\",\"attempt\":1,\"agent\":\"ask-tell\","
           "\"host\":\"\"}],\"now\":{\"sweep\":{\"ask_tell\":true}}}",
           &out);
-    assert_says(&out, "attempt 1 handed to whoever asked\n");
+    assert_says(&out, "attempt 1 returned by an ask request\n");
 }
 
 static void test_long_histories_are_cut(void **state)
@@ -129,9 +129,9 @@ static void test_long_histories_are_cut(void **state)
     strbuf_adds(&json, "]}");
     print(strbuf_cstr(&json), &out);
     assert_says(&out, "(10 earlier: see -o json)\n");
-    assert_null(strstr(strbuf_cstr(&out), "attempt 10 runs"));
-    assert_says(&out, "attempt 11 runs\n");
-    assert_says(&out, "attempt 50 runs\n");
+    assert_null(strstr(strbuf_cstr(&out), "attempt 10 started"));
+    assert_says(&out, "attempt 11 started\n");
+    assert_says(&out, "attempt 50 started\n");
 }
 
 /* The engine was a moment ahead: what it says of another state is left out. */
@@ -146,9 +146,9 @@ static void test_reasons_of_another_state(void **state)
     "\"now\":{\"trial\":{\"state\":\"" state "\"},\"reasons\":["                       \
     "{\"code\":\"parallel\",\"text\":\"too many\",\"change\":\"fewer\"}]}}"
     print(FOUND("queued"), &same);
-    assert_says(&same, "s/1 is queued since ");
+    assert_says(&same, "s/1 has been queued since ");
     assert_says(&same, ", 1m05s ago\n");
-    assert_says(&same, "why       too many\n            changed by: fewer\n");
+    assert_says(&same, "why       too many\n            to change this: fewer\n");
     print(FOUND("running"), &other);
     assert_null(strstr(strbuf_cstr(&other), "too many"));
 #undef FOUND
@@ -172,9 +172,10 @@ static void test_a_sweep(void **state)
     assert_says(&out, "best      0.25 by trial 2\n");
     assert_says(&out, "budget    3 of 10 trials, 2m00s of 1h00m, until the objective "
                       "reaches 0.1\n");
-    assert_says(&out,
-                "failures  1 of 4 ended; pauses itself when the first 3 all fail, "
-                "or above 10 % from 20 ended on\n");
+    assert_says(
+        &out,
+        "failures  1 of 4 ended trials; the sweep pauses if the first 3 all fail, "
+        "or if over 10 % fail once 20 have ended\n");
     assert_says(&out, "rate      2 trials a minute\n");
     assert_says(&out,
                 "agents    a: 3 of 4 slots taken, 2 by this sweep; shutting down\n");
@@ -191,10 +192,11 @@ static void test_an_agent_set_aside(void **state)
         "{\"id\":\"b\",\"slots\":1,\"aside\":true,\"probe_left_ms\":0}]}}",
         &out);
     assert_says(&out, "file      revision 3\n");
-    assert_says(&out, "a: 0 of 1 slots taken, 0 by this sweep\n"
-                      "            set aside: its last 5 attempts failed\n"
-                      "            gets one attempt in 1m00s, is in use again when one "
-                      "ends well\n");
+    assert_says(
+        &out,
+        "a: 0 of 1 slots taken, 0 by this sweep\n"
+        "            quarantined: its last 5 attempts failed\n"
+        "            gets one attempt in 1m00s, and is released when one succeeds\n");
     assert_says(&out, "gets one attempt at a time");
 }
 
@@ -207,10 +209,12 @@ static void test_what_edits_and_users_made_of_a_trial(void **state)
           "\"revision\":3},\"trial\":{\"by_user\":true,\"outside_since\":2,"
           "\"checkpoint_agent\":\"a\",\"attempt\":{\"revision\":1}}}}",
           &out);
-    assert_says(&out, "asked for by a user, so it runs whatever the budgets\n");
+    assert_says(&out,
+                "requested by a user, so it runs even if the budget is exhausted\n");
     assert_says(&out, "file      runs with revision 1, the newest is 3\n");
-    assert_says(&out, "space     its point is outside since revision 2: it is not");
-    assert_says(&out, "files     its checkpoint is at agent 'a'\n");
+    assert_says(&out, "space     its parameters are outside the space since revision "
+                      "2, so it is not");
+    assert_says(&out, "files     its checkpoint is on agent 'a'\n");
 }
 
 static void test_output_of_a_trial_is_cleaned(void **state)
