@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* end_signals.c – signals that ask a command to end in order.
- * Owns what each signal means after those before it. Does not know what ends. */
+/* end_signals.c – turns signals into shutdown levels. */
 #include "cli/end_signals.h"
 
 #include <signal.h>
@@ -8,8 +7,8 @@
 #include "base/assert.h"
 #include "base/compiler.h"
 
-/* A TERM so soon after the last one is the same wish, on another way. */
-#define SAME_WISH_MS 1000
+/* A TERM this soon after the last one is a duplicate. */
+#define DUPLICATE_MS 1000
 
 static const int signals[] = { SIGINT, SIGTERM, SIGHUP, SIGUSR1, SIGUSR2, SIGXCPU };
 static_assert(ARRAY_LEN(signals) == END_SIGNALS_NR, "a handle for each");
@@ -18,7 +17,7 @@ static enum end_level level_after(struct end_signals *self, int signum)
 {
     struct mono now = clock_mono();
     bool first = !self->asked;
-    bool soon = !first && mono_diff_ms(now, self->asked_at) < SAME_WISH_MS;
+    bool soon = !first && mono_diff_ms(now, self->asked_at) < DUPLICATE_MS;
     if (signum != SIGINT && signum != SIGTERM) {
         return END_LEVEL_STOP;
     }

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* door.c – two ways in, one row of numbers.
- *
- * Owns: both transports, the keys of the folder, the token.
- * Knows: the socket's name is the public key that the token tells, so who has the token
- * finds both. Does not know: what is said. */
+/* door.c – accepts workers on TCP and on a Unix socket, and numbers them in one
+ * sequence. The socket is named after the public key in the token, so the token is
+ * enough to find both. */
 #include "serving/door.h"
 
 #include <string.h>
@@ -24,7 +22,7 @@ enum way {
     WAY_NR
 };
 
-/* What a transport calls back with. */
+/* Callback context of one transport. */
 struct entry {
     struct door *door;
     struct transport *transport; /* NULL: closed */

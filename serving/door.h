@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* door.h – how workers reach the one who asks: over the network with the key in a
- * token, or, as processes of the same user on this machine, over a socket of its own.
- * On the caller's loop. */
+/* door.h – the endpoint that workers connect to: over the network, authenticated
+ * by a token, or over a Unix socket for the same user on this machine. Runs on the
+ * caller's loop. */
 #ifndef SERVING_DOOR_H
 #define SERVING_DOOR_H
 
@@ -31,14 +31,13 @@ enum err_code door_open(const struct door_config *config,
                         struct door **out,
                         struct err *err) MUST_USE;
 
-/* What workers connect with; borrowed. */
+/* The token that workers connect with; borrowed. */
 const char *door_token(const struct door *door);
 
-/* Takes data. A worker that is gone, or hears nothing, does not get it. */
+/* Takes data. It is dropped if the worker is disconnected or not reading. */
 void door_send(struct door *door, uint64_t worker, uint8_t *data, size_t len);
 
-/* Nobody is heard any more. closed comes from the loop, when the door's memory is gone.
- */
+/* Stops receiving. `closed` is called from the loop after the listener is freed. */
 void door_close(struct door *door, void (*closed)(void *), void *ctx);
 
 #endif

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* front.c – the shell around serving/engine/.
+/* front.c – the I/O shell around serving/engine/: converts frames (serving/link.h)
+ * to events and effects to frames.
  *
- * Owns: a timer, and what comes in by the door.
- * Knows: frames (serving/link.h) and events. Whatever came in one turn of the loop,
- * questions or answers, is read before batches leave, so that they are as full as they
- * can be: `prepare` has the last word before the loop waits.
- * Does not know: which worker gets what. */
+ * All input of one loop iteration is processed before batches are sent, so that
+ * they are as full as possible. They are sent from `prepare`, just before the loop
+ * waits. */
 #include "serving/front.h"
 
 #include <string.h>
@@ -20,11 +19,11 @@
 #include "serving/engine/serving.h"
 #include "serving/link.h"
 
-/* Questions without an answer: more than the connections that a server has. */
+/* Requests without a response: more than the connections that a server has. */
 #define OPEN_MAX       10000u
 #define OPEN_BYTES_MAX ((uint64_t)1024 * 1024 * 1024)
 #define TIME_LIMIT_MS  ((int64_t)60000)
-/* At the end workers are waited for so long, so that they hear of it. */
+/* Time allowed for BYE to reach the workers at shutdown. */
 #define CLOSE_MS 1000
 
 struct front {
@@ -33,11 +32,11 @@ struct front {
     uv_prepare_t prepare;
     uv_timer_t timer;
     struct mono timer_at; /* INT64_MAX: it does not run */
-    bool due;             /* something came since the last SERVING_EV_TIME */
-    bool closing;         /* the owner hears nothing any more … */
-    bool ending;          /* … and workers neither */
+    bool due;             /* there was input since the last SERVING_EV_TIME */
+    bool closing;         /* no more callbacks to the owner */
+    bool ending;          /* no more messages to workers */
     struct mono close_at;
-    unsigned open; /* handles and the door */
+    unsigned open; /* handles and the listener */
     void (*closed)(void *);
     void *closed_ctx;
     struct front_callbacks cb;
@@ -167,7 +166,7 @@ static void on_frame(struct front *front, uint64_t peer, const struct link_frame
         event.kind = SERVING_EV_FAILED;
         break;
     case LINK_BEAT:
-    case LINK_WORK: /* no worker says that; but it lives */
+    case LINK_WORK: /* not a worker's message, but a sign of life */
     case LINK_RESTART:
     case LINK_BYE:
     case LINK_KIND_NR:
@@ -261,15 +260,15 @@ static void on_timer(uv_timer_t *timer)
     front->due = true;
 }
 
-/* Timers are set again only to come earlier: most come to nothing, as questions are
- * answered before. */
+/* The timer is only ever moved earlier: most requests complete before their deadline.
+ */
 static void set_timer(struct front *front)
 {
     struct mono at = serving_deadline(front->serving);
     if (front->closing && mono_before(front->close_at, at)) {
         at = front->close_at;
     }
-    if (front->due) { /* the owner wanted more when it heard of this */
+    if (front->due) { /* a callback submitted more */
         at.ns = 0;
     }
     if (!mono_before(at, front->timer_at)) {
@@ -344,8 +343,8 @@ front_create(const struct front_config *config, struct front **out, struct err *
         front_end(front);
         return code;
     }
-    /* Behind the door: what begins last comes first, and sends before that one
-     * looks at its socket. */
+    /* After the listener: libuv runs the prepare handle that was started last first, so
+     * this one sends before the listener polls its socket. */
     rc = uv_prepare_start(&front->prepare, on_prepare);
     ASSERT(rc == 0);
     *out = front;
@@ -357,7 +356,7 @@ const char *front_token(const struct front *front)
     return door_token(front->door);
 }
 
-/* ---- what is wanted ---- */
+/* ---- commands ---- */
 
 static struct serving_question question_from(struct work *work)
 {

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* link.c – frames between front and worker.
+/* link.c – encodes, decodes and validates the frames of serving/scoring.proto.
  *
- * Owns: nothing but the memory of a frame that was read.
- * Knows: serving/scoring.proto, and what a frame of each kind must have. Answers travel
- * as one text with their lengths, so that a batch costs the same few allocations
- * whatever it holds. Does not know: when which frame is due. */
+ * Responses travel as one string with a list of lengths, so the number of
+ * allocations does not depend on the size of a batch. */
 #include "serving/link.h"
 
 #include "base/assert.h"
@@ -17,7 +15,7 @@
 
 #define LINK_VERSION 1u
 
-/* How an answer's code travels: releases may number theirs in other ways. */
+/* How a response's code travels: releases may number theirs in other ways. */
 enum outcome {
     OUTCOME_OK,
     OUTCOME_REFUSED,
@@ -79,7 +77,7 @@ static size_t answers_bytes(const struct link_frame *frame)
     return bytes;
 }
 
-/* columns: twice as many numbers as answers. */
+/* columns: room for two numbers per response. */
 static void
 fill_answers(const struct link_frame *frame, uint32_t *columns, Winnow__Scoring *out)
 {
@@ -188,7 +186,7 @@ static enum err_code check(const Winnow__Scoring *message, struct err *err)
     return ERR_OK;
 }
 
-/* Each answer's part of the text. */
+/* Splits the text into the responses. */
 static enum err_code read_answers(struct link_read *hold, struct err *err)
 {
     const Winnow__Scoring *message = hold->message;

@@ -1,17 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* link.h – what workers and the one who asks say to each other, one frame of
+/* link.h – the messages between the dispatcher and its workers, one frame of
  * proto/transport.h each (serving/scoring.proto).
  *
- *   worker   HELLO   first on every connection: for which model it works
- *            READY   the model can be asked, and no batch is under way here
- *            DONE    answers to the next questions of a batch, in order; as many frames
- *                    as they need
- *            FAILED  the model's program ended, or cannot be started; it tries again
- *            BEAT    it is alive, every LINK_BEAT_MS whatever the program does
- *   front    WORK    a batch. Up to two are on their way, answered in order. One that
- *                    comes while the model cannot be asked is dropped
- *            RESTART forget all batches, begin anew whatever the program does
- *            BYE     end */
+ * From a worker:
+ *   HELLO    first on every connection; names its model version
+ *   READY    the model is loaded, and no batch is in progress
+ *   DONE     responses to the next requests of a batch, in order; a batch may take
+ *            several frames
+ *   FAILED   the model process exited or cannot start; the worker retries
+ *   BEAT     a heartbeat, every LINK_BEAT_MS
+ *
+ * From the dispatcher:
+ *   WORK     a batch. Up to two are in flight, and they complete in order. A batch
+ *            that arrives while the model is not ready is dropped
+ *   RESTART  drop all batches and restart the model process
+ *   BYE      exit */
 #ifndef SERVING_LINK_H
 #define SERVING_LINK_H
 
@@ -36,11 +39,11 @@ enum link_kind {
     LINK_KIND_NR
 };
 
-/* To one question: JSON, or a message for people. */
+/* To one request: JSON, or a message for people. */
 struct link_answer {
-    enum err_code code; /* ERR_OK; ERR_USAGE: the model refused these rows, or one asked
-                           with them; ERR_TOOBIG: the answer fits no frame; others come
-                           as ERR_INTERNAL */
+    enum err_code code; /* ERR_OK; ERR_USAGE: the model rejected these rows or others in
+                           the batch; ERR_TOOBIG: the response exceeds a frame; any
+                           other code arrives as ERR_INTERNAL */
     struct str text;
 };
 
@@ -52,15 +55,15 @@ struct link_frame {
     uint64_t batch;                    /* WORK, DONE; FAILED: which the program had when
                                           it ended, 0: none */
     const char *head;                  /* WORK: as in struct work */
-    struct str rows;                   /* WORK: of all questions, one after the other */
-    const uint32_t *counts;            /* WORK: rows of each question */
-    size_t counts_len;                 /* questions */
+    struct str rows;                   /* WORK: of all requests, one after the other */
+    const uint32_t *counts;            /* WORK: rows of each request */
+    size_t counts_len;                 /* requests */
     const struct link_answer *answers; /* DONE */
     size_t answers_len;
 };
 
-/* Bytes of rows, or of answers, that surely fit into a frame with up to LINK_PARTS_MAX
- * questions, and a head of LINK_HEAD_BYTES_MAX. */
+/* Bytes of rows, or of responses, that surely fit into a frame with up to
+ * LINK_PARTS_MAX requests, and a head of LINK_HEAD_BYTES_MAX. */
 #define LINK_BYTES_MAX      ((size_t)7 * 1024 * 1024)
 #define LINK_PARTS_MAX      4096u
 #define LINK_HEAD_BYTES_MAX ((size_t)512 * 1024)

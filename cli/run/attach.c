@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* attach.c – see attach.h. */
+/* attach.c – follows or reports a sweep that is already running in the home. */
 #include "cli/run/attach.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* background.c – see background.h.
+/* background.c – forks a detached child that reports its start-up through a pipe.
  *
  * _GNU_SOURCE for pipe2. */
 #define _GNU_SOURCE

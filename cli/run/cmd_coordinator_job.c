@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_coordinator_job.c – the steps inside a coordinator's batch job:
  *
- *   run          be the coordinator until the sweep rests or the job is about to time
- * out next STATUS  after `run` has exited or crashed: arrange for the next job, if one
- * is needed signalled    the job got a signal: arrange for the next one only if it was
- * preempted */
+ *   run          coordinate until the sweep stops or the job is about to time out
+ *   next STATUS  after `run` has exited or crashed, submit the next job if needed
+ *   signalled    after a signal, submit the next job only if this one was preempted */
 #include "cli/io/cmd.h"
 
 #include <errno.h>

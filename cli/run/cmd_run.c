@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cmd_run.c – `winnow run FILE`.
- * Knows the sweep file, its project and local_run. Does not know how a sweep is run. */
+/* cmd_run.c – `winnow run FILE`: reads the options, the sweep file and its
+ * project. */
 #include "cli/io/cmd.h"
 
 #include "base/mem.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* resume.c – see resume.h. */
+/* resume.c – resumes or cleans up a sweep, using its launch record. */
 #include "cli/run/resume.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* start.c – see start.h. Owns the launch record while a sweep is being started. */
+/* start.c – starts a sweep's coordinator and writes the launch record. */
 #include "cli/run/start.h"
 
 #include <string.h>

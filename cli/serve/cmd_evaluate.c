@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cmd_evaluate.c – `winnow evaluate`: what the trial of `winnow models check` runs, in
- * the model's folder. The metrics are those of the trial. */
+/* cmd_evaluate.c – `winnow evaluate`: the command of the trial of `winnow models
+ * check`. It runs in the model's directory and prints the metrics. */
 #include "cli/io/cmd.h"
 
 #include <math.h>
@@ -50,7 +50,7 @@ int cmd_evaluate(const struct opts *opts)
     if (code == ERR_OK) {
         return print_metrics(&metrics);
     }
-    /* As any program says it, so that it is told as what the trial failed of. */
+    /* Without winnow's prefix, so that it becomes the trial's last error line. */
     AUTO_FREE char *words = mem_printf("%s\n", err.msg);
     output_chatter(words);
     return err_exit_status(code);

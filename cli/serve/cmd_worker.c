@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cmd_worker.c – `winnow worker`: what trials of a served model run. Its counts are
- * metrics of the trial. Does not know how a model answers (serving/worker/worker.h). */
+/* cmd_worker.c – `winnow worker`: the command of a served model's trials. It
+ * prints its request counts as metrics of the trial. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,8 +18,8 @@ static void print_counts(uint64_t answered, uint64_t rows, uint64_t errors)
     IGNORE_ERR(fflush(stdout), "nobody reads it any more");
 }
 
-/* Other users of the machine see command lines, and no variables: `-` stands for the
- * trial's parameter `token`. */
+/* `-` means the trial's parameter `token`, because other users of the machine can read
+ * command lines but not the environment. */
 static const char *find_token(const char *word)
 {
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): one thread */

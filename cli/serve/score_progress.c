@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* score_progress.c – rows, their rate and what is left as a line of text. How many rows
- * there are nobody knows before the end, but how much of the file is behind. */
+/* score_progress.c – formats rows, rate and remaining time. The total number of
+ * rows is unknown, so the estimate uses the bytes read. */
 #include "cli/serve/score_progress.h"
 
 #include "base/num.h"
@@ -8,10 +8,10 @@
 #include "cli/io/output.h"
 
 #define LINE_SIZE 512
-/* Plain lines for the whole way; without its length, one each so many rows. */
+/* Without a terminal: lines per file or, if its size is unknown, rows per line. */
 #define PLAIN_PARTS 10
 #define PLAIN_ROWS  1000000
-/* A rate from less than this says nothing. */
+/* Minimum elapsed time for a meaningful rate. */
 #define RATE_MS_MIN 500
 
 void course_init(struct course *course,

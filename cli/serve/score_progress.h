@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* score_progress.h – how far the rows are, on stderr: a line that is redrawn on a
- * terminal, else one each tenth of the way. */
+/* score_progress.h – the progress of `winnow score` on stderr: a line that is
+ * redrawn on a terminal, or else one line per tenth of the input. */
 #ifndef CLI_SERVE_SCORE_PROGRESS_H
 #define CLI_SERVE_SCORE_PROGRESS_H
 
@@ -13,7 +13,7 @@ struct course {
     uint64_t size;    /* its bytes; 0: not known */
     struct mono start;
     struct flow_figures first; /* done before */
-    uint64_t said;             /* parts of the way that plain lines told */
+    uint64_t said;             /* the last step that was printed without a terminal */
 };
 
 /* The name is borrowed. */

@@ -34,7 +34,7 @@ void check_fini(struct check *check)
     mem_free(check->label);
 }
 
-/* ---- what was typed ---- */
+/* ---- versions and requirements ---- */
 
 static enum err_code
 find_side(struct look *look, const char *text, struct side *side, struct err *err)
@@ -86,8 +86,7 @@ static enum err_code require(struct check *check, const char *text, struct err *
     return code;
 }
 
-/* Metrics say nothing of rows that were rejected, so these must not become more without
- * a word from the user. */
+/* Metrics ignore rejected rows, so by default their number must not increase. */
 static enum err_code read_requirements(struct check *check, struct err *err)
 {
     const struct check_config *config = &check->config;
@@ -132,7 +131,7 @@ open_folder(struct check *check, struct side *side, struct err *err)
     return model_folder_open(check->config.where, name, &side->folder, err);
 }
 
-/* Finds the column with the right answers. */
+/* Finds the label column and hashes the file. */
 static enum err_code read_data(struct check *check, struct err *err)
 {
     struct held_out *file = NULL;
@@ -306,7 +305,7 @@ static enum err_code judge(struct check *check, struct err *err)
                : ERR_OK;
 }
 
-/* Whoever has the alias now must be the one that was compared. */
+/* The alias must still point to the version that was compared. */
 static enum err_code check_unmoved(const struct check *check, struct err *err)
 {
     AUTO_LOOK struct look *look = NULL;

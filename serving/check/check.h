@@ -25,7 +25,7 @@ struct side {
     struct metrics metrics;
 };
 
-/* Something that is required. */
+/* A requirement and its result. */
 struct demand {
     struct requirement *requirement; /* owned */
     bool holds;

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* check_trial.c – writes the sweep of an evaluation and reads its run.
+/* check_trial.c – writes the sweep file of an evaluation and reads its run.
  *
- *   project  a copy of the model's folder
- *            winnow-check/held-out.csv
- *
- * What was evaluated stands among the run's parameters, where everybody finds it, and
- * where the next check looks whether it has to be done again. */
+ * The project is a copy of the model's directory, with the data in winnow-check/.
+ * The model, data hash and label are parameters of the run, so that a later check
+ * can reuse the result. */
 #include "serving/check/check_trial.h"
 
 #include <errno.h>
@@ -123,7 +121,7 @@ enum err_code check_trial_begin(const struct where *where,
     return ERR_OK;
 }
 
-/* ---- what it found ---- */
+/* ---- results ---- */
 
 static void read_metrics(const json_t *found, struct metrics *out)
 {

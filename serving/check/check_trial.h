@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* check_trial.h – a version's evaluation as a trial, so that it runs on an agent, in
- * the model's environment, and leaves a run with log and metrics. Blocking. */
+/* check_trial.h – runs the evaluation of a version as a trial, so that it uses an
+ * agent and the model's environment and leaves a run with a log and metrics.
+ * Blocking. */
 #ifndef SERVING_CHECK_CHECK_TRIAL_H
 #define SERVING_CHECK_CHECK_TRIAL_H
 
@@ -13,7 +14,7 @@
 #include "serving/deploy/model_folder.h"
 #include "serving/measure/measure.h"
 
-/* The rows and their right answers. */
+/* The labelled evaluation data. */
 struct check_data {
     const char *path;
     struct blob_hash hash;
@@ -32,7 +33,7 @@ void check_trial_fini(struct check_trial *trial);
 struct check_wish {
     const struct model_folder *folder;
     const struct check_data *data;
-    const char *env; /* `project.env` of its sweep; NULL: as the model says */
+    const char *env; /* `project.env` of its sweep; NULL: the model's own */
     bool is_remote;  /* agents elsewhere need the files sent */
 };
 
@@ -48,7 +49,8 @@ enum err_code check_trial_end(const struct where *where,
                               struct metrics *out,
                               struct err *err) MUST_USE;
 
-/* What an earlier run found; false: it is gone, or was about other data. */
+/* Reads the metrics of an earlier evaluation. False if it is gone or used other data.
+ */
 bool check_trial_kept(const struct where *where,
                       const char *run,
                       const struct check_data *data,

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* evaluate.c – one question after the other, until all rows have their answer.
- * Owns the loop on which the model's program lives. Knows that one bad row spoils a
- * question, or even ends the program: then each half is asked again, down to the row
- * that is the cause. Does not know what answers are worth (serving/measure). */
+/* evaluate.c – runs the model on a private loop, one request at a time.
+ *
+ * One bad row can fail a request or crash the model. The rows are then bisected
+ * until that row is found. */
 #include "serving/check/evaluate.h"
 
 #include <uv.h>
@@ -15,10 +15,10 @@
 
 #define QUESTION_BYTES_MAX ((size_t)1024 * 1024 * 1024)
 #define REJECTED_TOLD_MAX  10
-/* A model that rows end so often is not evaluated to its end. */
+/* The evaluation fails after this many crashes of the model process. */
 #define ENDS_MAX 50
 
-/* Rows [from, to) of the piece. */
+/* Rows [from, to) of the chunk. */
 struct range {
     size_t from, to;
 };
@@ -32,11 +32,11 @@ struct evaluation {
     uv_loop_t loop;
     struct program *program;
     bool is_ready;
-    size_t ends; /* of programs, by themselves */
+    size_t ends; /* crashes of the model process */
     struct held_rows rows;
-    VEC(struct range) left; /* of them, still to be asked; the next one last */
+    VEC(struct range) left; /* ranges still to be submitted, as a stack */
     struct range asked;
-    struct work work; /* the question, until it is answered */
+    struct work work; /* the request in flight */
     bool over;
     uint64_t rejected;
     char *first;     /* why the first row is rejected; owned; NULL: none is */
@@ -51,7 +51,7 @@ static void end(struct evaluation *e, enum err_code code)
     program_end(e->program);
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 static void tell_rejected(struct evaluation *e, size_t row, const char *why)
 {
@@ -121,7 +121,7 @@ static void on_answered(void *ctx, const struct link_answer *answers, size_t len
     }
 }
 
-/* ---- questions ---- */
+/* ---- requests ---- */
 
 static enum err_code
 read_question(struct evaluation *e, struct range range, struct err *err)
@@ -147,7 +147,7 @@ static enum err_code next_rows(struct evaluation *e)
     return code;
 }
 
-/* Asks the next question, or ends. */
+/* Submits the next request, or finishes. */
 static void go_on(struct evaluation *e)
 {
     for (;;) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* evaluate.h – asks a model about rows whose right answers are known. Blocking. */
+/* evaluate.h – computes a model's metrics on labelled rows. Blocking. */
 #ifndef SERVING_CHECK_EVALUATE_H
 #define SERVING_CHECK_EVALUATE_H
 

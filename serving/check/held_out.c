@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* held_out.c – takes labels out of rows.
- * Owns the choice of the column. Knows the reader of `winnow score`, so that a file
- * means the same to both. Does not know what is asked with the rows. */
+/* held_out.c – chooses the label column and separates it from the inputs. It uses
+ * the reader of `winnow score`, so both commands read a file in the same way. */
 #include "serving/check/held_out.h"
 
 #include <stdatomic.h>
@@ -11,7 +10,7 @@
 #include "base/str.h"
 #include "serving/score/reader.h"
 
-/* Asked at once: models answer many rows nearly as fast as one. */
+/* Rows per request: models predict many rows nearly as fast as one. */
 #define ROWS_MAX 1000
 /* More than a reader gives for one row. */
 #define ROW_BYTES_MAX ((size_t)64 * 1024 * 1024)

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* held_out.h – a file of rows whose right answers stand in one of their columns, a
- * piece at a time. Blocking. */
+/* held_out.h – reads a file of labelled rows in chunks. Blocking. */
 #ifndef SERVING_CHECK_HELD_OUT_H
 #define SERVING_CHECK_HELD_OUT_H
 

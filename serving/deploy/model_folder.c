@@ -1,11 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* model_folder.c – see model_folder.h.
+/* model_folder.c – resolves a model reference and fetches its files.
  *
- *   NAME@ALIAS, NAME/3, … ─▶ version ─▶ address of its files ─▶ a folder of this
- * machine
- *
- * Owns the order in which a text is understood. Knows where versions may have their
- * files. Does not know what a model does. */
+ *   NAME@ALIAS, NAME/3, … ─▶ version ─▶ artifact URI ─▶ local directory */
 #include "serving/deploy/model_folder.h"
 
 #include <errno.h>
@@ -26,7 +22,7 @@
 
 #define MODELS "models:/"
 #define RUNS   "runs:/"
-/* A version may name another one, that a third, … */
+/* Maximum length of a chain of versions that refer to other versions. */
 #define STEPS_MAX          8
 #define MLMODEL_BYTES_MAX  ((size_t)4 * 1024 * 1024)
 #define EXECUTABLE_DIGITS  0111
@@ -48,7 +44,7 @@ static void source_fini(struct source *source)
 
 /* ---- which files are meant ---- */
 
-/* One answer's text member, which stands in an object; takes the request. */
+/* Requests an `artifact_uri`, found under `path` in the response. Takes the request. */
 static enum err_code ask_uri(struct look *look,
                              enum endpoint_id endpoint,
                              json_t *request_taken,
@@ -97,8 +93,7 @@ logged_uri(struct look *look, const char *id, char **out, struct err *err)
     return ask_uri(look, EP_LOGGED_MODEL_GET, request, place, out, err);
 }
 
-/* What the version gives as the place of its files. The first version that is asked is
- * the one that people mean. */
+/* The download URI of a version. The first version of a chain names the model. */
 static enum err_code version_uri(struct look *look,
                                  const char *text,
                                  struct source *source,
@@ -195,7 +190,7 @@ fetch_file(struct look *look, const json_t *file, const char *path, struct err *
     return code;
 }
 
-/* The path of a file below the folder `top` of its run; its name if it is `top`. */
+/* The path of a file below the directory `top` of its run; its name if it is `top`. */
 static const char *path_below(const char *path, const char *top)
 {
     size_t len = strlen(top);
@@ -237,9 +232,9 @@ static enum err_code fetch_all(struct look *look,
     return code;
 }
 
-/* ---- a folder with an MLmodel ---- */
+/* ---- a directory with an MLmodel ---- */
 
-/* A file of this machine, copied into the folder. */
+/* A file of this machine, copied into the directory. */
 static enum err_code take_lone(const char *path, const char *folder, struct err *err)
 {
     struct blob_hash hash;
@@ -254,7 +249,7 @@ static enum err_code take_lone(const char *path, const char *folder, struct err 
     return blob_copy_fd(fd, copy, &hash, &size, err);
 }
 
-/* The user's own folder stays as it is. */
+/* The user's own directory stays as it is. */
 static enum err_code own_copy(struct model_folder *folder, struct err *err)
 {
     enum err_code code = project_make_scratch(&folder->scratch, err);
@@ -288,7 +283,7 @@ complete(const char *named, warn_fn *warn, struct model_folder *folder, struct e
     if (code != ERR_OK) {
         return code;
     }
-    const char *text = files.all.ptr[files.all.len - 1].text; /* it comes last */
+    const char *text = files.all.ptr[files.all.len - 1].text; /* the MLmodel is last */
     AUTO_FREE char *path = fsx_path_join(folder->path, MLMODEL_FILE);
     return fsx_write_atomic(path, text, strlen(text), 0600, err);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* model_folder.h – a model as a folder on this machine, whatever the user calls it: a
- * registered version's files are fetched, a folder stays where it is. Blocking. */
+/* model_folder.h – provides a model as a local directory. A registered version is
+ * downloaded; a directory is used in place. Blocking. */
 #ifndef SERVING_DEPLOY_MODEL_FOLDER_H
 #define SERVING_DEPLOY_MODEL_FOLDER_H
 
@@ -13,20 +13,20 @@
 
 /* All owned. */
 struct model_folder {
-    char *name; /* of the registered model; NULL: a folder that is not registered */
+    char *name; /* of the registered model; NULL: a directory that is not registered */
     int64_t version; /* 0: none */
     char *path;      /* absolute */
-    char *scratch;   /* removed in the end; NULL: the folder is the user's own */
+    char *scratch;   /* removed in the end; NULL: the directory is the user's own */
     struct mlmodel model;
 };
 
-/* text: NAME/3, NAME@ALIAS, … as in cli/mlflow/models.h, also behind "models:/"; or a
- * folder with a file MLmodel, as ./model. */
+/* text: NAME/3, NAME@ALIAS, … as in cli/mlflow/models.h, also after "models:/"; or a
+ * directory with a file MLmodel, as ./model. */
 enum err_code model_folder_open(const struct where *where,
                                 const char *text,
                                 struct model_folder *out,
                                 struct err *err) MUST_USE;
-/* Which version the text means now, without fetching it; 0 for a folder. */
+/* Which version the text means now, without fetching it; 0 for a directory. */
 enum err_code model_folder_version(const struct where *where,
                                    const char *text,
                                    int64_t *version_out,

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* workers.c – writes the sweep file of a model's workers.
+/* workers.c – writes, submits and monitors the sweep of a model's workers.
  *
- * A worker ends by itself with status 0 when it is told so, or when nobody has asked it
- * for a while. So a sweep whose asker was killed comes to rest without anybody.
- * Owns: the file, and the tags by which such sweeps are known. Knows: who may be asked
- * (where.h). Does not know: what workers are asked. */
+ * A worker exits with status 0 on BYE, or after some time without a dispatcher, so
+ * the sweep finishes even if the process that submitted it was killed. Tags
+ * identify such sweeps and that process. */
 #include "serving/deploy/workers.h"
 
 #include <inttypes.h>
@@ -23,10 +22,10 @@
 
 #define NAME_PREFIX "serve-"
 #define TAG_ASKER   "winnow.serve.asker"
-/* Sweeps of workers that are over: enough to look why some ended. */
+/* Finished worker sweeps that are kept for troubleshooting. */
 #define OVER_MAX 8u
-/* Machines may go as often as they like. A worker that ends by itself cannot work,
- * which its asker hears after so many tries. */
+/* Lost machines are retried practically forever. A worker that exits cannot work, so it
+ * is retried only a few times. */
 #define RETRIES_LOST   1000
 #define RETRIES_FAILED 2
 #define FILE_BYTES_MAX ((size_t)64 * 1024)
@@ -43,7 +42,7 @@ enum err_code workers_listen(struct front_config *config,
     return code == ERR_OK ? front_create(config, out, err) : code;
 }
 
-/* ---- who asks -------------------------------------------------------------------- */
+/* ---- the owning process ---------------------------------------------------------- */
 
 /* "MACHINE PID TICKS" of this process. */
 static char *asker_name(void)
@@ -77,7 +76,7 @@ static bool asker_is_gone(const char *name)
 
 /* ---- the file -------------------------------------------------------------------- */
 
-/* "serve-digits": of the model, else of its folder. */
+/* "serve-digits": of the model, else of its directory. */
 static char *sweep_name(const struct model_folder *folder)
 {
     static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
@@ -100,8 +99,8 @@ static void add_text(struct strbuf *out, const char *before, const char *text)
     json_emit_str(str_from(text), out);
 }
 
-/* The token stands among the parameters because other users see command lines, and not
- * variables. */
+/* The token is a parameter because other users can read command lines but not the
+ * environment. */
 static void write_file(const struct workers_wish *wish, struct strbuf *out)
 {
     const struct model_folder *folder = wish->folder;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* workers.h – a model's workers as trials of a sweep, so that agents, slots,
- * environments, restarts and logs are as for all others. Blocking. */
+/* workers.h – runs a model's workers as the trials of a sweep, which gives them
+ * agents, slots, environments, retries and logs. Blocking. */
 #ifndef SERVING_DEPLOY_WORKERS_H
 #define SERVING_DEPLOY_WORKERS_H
 
@@ -14,7 +14,7 @@
 #include "serving/deploy/model_folder.h"
 #include "serving/front.h"
 
-/* The tag of their sweep that says what they answer for: "digits/7", or a folder. */
+/* Sweep tag that names the served model: "digits/7", or a directory. */
 #define WORKERS_TAG_MODEL "winnow.serve.model"
 
 /* Creates the dispatcher that workers connect to. Sets `listen` and `dir` of the
@@ -31,8 +31,8 @@ struct workers_wish {
     const char *token; /* front_token */
     uint32_t model;    /* its number there */
     uint32_t replicas;
-    const char *env; /* `project.env` of the sweep file; NULL: as the model says */
-    bool is_remote;  /* agents elsewhere need the folder sent */
+    const char *env; /* `project.env` of the sweep file; NULL: the model's own */
+    bool is_remote;  /* agents elsewhere need the directory sent */
 };
 
 /* Submits the sweep; its id is owned. A coordinator must be running. Until
@@ -41,17 +41,17 @@ enum err_code workers_begin(const struct where *where,
                             const struct workers_wish *wish,
                             char **sweep_out,
                             struct err *err) MUST_USE;
-/* ERR_STATE with the reason when the sweep has come to rest, because workers cannot
- * start, or none is left. */
+/* ERR_STATE with the reason if the sweep has stopped because workers cannot start or
+ * none is left. */
 enum err_code
 workers_check(const struct where *where, const char *sweep, struct err *err) MUST_USE;
-/* The same of a model that works: who failed is to try again, and a pause ends. */
+/* As workers_check, but first retries failed workers and resumes a paused sweep. */
 enum err_code
 workers_mend(const struct where *where, const char *sweep, struct err *err) MUST_USE;
 /* Ends what still runs. */
 void workers_end(const struct where *where, const char *sweep);
-/* Ends workers whose asker on this machine was killed, and removes all but the latest
- * sweeps that are over. */
+/* Stops workers whose owning process on this machine has died, and removes all but the
+ * latest finished worker sweeps. */
 void workers_clear(const struct where *where);
 
 #endif

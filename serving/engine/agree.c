@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* agree.c – see agree.h. Owns nothing. Knows where numbers begin and end. Does not know
- * the rest of JSON, which must be equal. */
+/* agree.c – compares two JSON texts: numbers approximately, everything else
+ * exactly. */
 #include "serving/engine/agree.h"
 
 #include <string.h>

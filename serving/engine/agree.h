@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* agree.h – whether two answers of a model say the same. Pure. */
+/* agree.h – whether two responses of a model are equivalent. Pure. */
 #ifndef SERVING_ENGINE_AGREE_H
 #define SERVING_ENGINE_AGREE_H
 

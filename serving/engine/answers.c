@@ -1,17 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* answers.c – what becomes of a batch: answered piece by piece, or lost.
+/* answers.c – handles the responses to a batch, and the loss of one.
  *
- * Owns: nothing.
- * Knows: that a bad row can spoil the answers to all that was asked with it, so that
- * only what was asked alone is believed to be wrong; that a question which ends
- * programs must not end them all; and how to find out whether a model's answers depend
- * on what is asked beside: its example must have the same answer alone and with another
- * question beside it. Does not know: queue and clocks. */
+ * A bad row can fail its whole batch, so a request is rejected only after it has
+ * failed alone. A request that crashes the model must not crash every worker.
+ * Batching is enabled only if the example gets the same response alone and
+ * together with another request. */
 #include "serving/engine/internal.h"
 
 #include "serving/engine/agree.h"
 
-/* A client's question that a model without an example is tried with. */
+/* A client's request that a model without an example is tried with. */
 #define LEARN_BYTES_MAX ((size_t)64 * 1024)
 
 /* ---- the example ---- */
@@ -34,7 +32,7 @@ static void try_twice(struct serving *serving, struct worker *worker)
     batch_send(serving, worker, batch);
 }
 
-/* The example has the answer that it had alone; what is beside it has one. */
+/* The example has the response that it had alone; what is beside it has one. */
 static bool is_as_alone(const struct worker *worker,
                         const struct piece *piece,
                         const struct serving_answer *got)
@@ -77,7 +75,7 @@ example_done(struct serving *serving, struct worker *worker, enum batch_kind kin
     }
 }
 
-/* A model without an example: its first good answer serves as one. */
+/* For a model without an input example, the first successful request becomes one. */
 static void learn(struct worker *worker, const struct piece *piece, struct str text)
 {
     struct version *version = worker->version;
@@ -91,7 +89,7 @@ static void learn(struct worker *worker, const struct piece *piece, struct str t
     }
 }
 
-/* ---- clients' questions ---- */
+/* ---- clients' requests ---- */
 
 static void refuse(struct serving *serving,
                    struct worker *worker,
@@ -211,7 +209,7 @@ static void example_lost(struct version *version, unsigned strikes)
     if (strikes >= STRIKE_PROGRAM) {
         version->together = TOGETHER_NO;
     } else if (version->learned) {
-        /* the next question will do as well */
+        /* the next request will do as well */
         version_drop_example(version);
         version->learned = false;
     }

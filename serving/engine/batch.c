@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* batch.c – which pieces go together, and to whom.
+/* batch.c – forms batches and assigns them to workers.
  *
- * Owns: batches.
- * Knows: that rows asked together cost little more than one (a thousand of them 4 times
- * as much, for usual models), so that what waits goes in as few batches as there are
- * workers without any; that a batch must not take so long that its first question waits
- * for the last one; and what is long for a model, from what it took before.
- * Does not know: answers. */
+ * For typical models a thousand rows cost about four times as much as one, so the
+ * queue is split into only as many batches as there are idle workers. The model's
+ * past durations limit the size of a batch, so that its first request is not held
+ * up for long. */
 #include "serving/engine/internal.h"
 
 #include <string.h>
@@ -16,18 +14,18 @@
 #define BATCH_MS       ((int64_t)100)
 #define BATCH_QUICKEST 4
 #define ROWS_MAX       16384u
-/* Waiting pieces of other heads that are passed over for the same batch. */
+/* Waiting chunks of other heads that are passed over for the same batch. */
 #define PASSED_MAX 64u
-/* Some models cost so much for each call, whatever it has, that a full batch is worth a
- * moment without work: the clients that were answered together come back together. Only
- * small questions are held, as rows cost something too, and long messages take time. */
+/* For models with a high fixed cost per call, it pays to wait briefly for a full batch,
+ * because clients that got their responses together tend to return together. Only small
+ * requests are held back. */
 #define CALL_NS       (2 * NS_PER_MS)
 #define HELD_ROWS_MAX 32u
-#define HELD_SHARE    2 /* of the time of the last batch, but at most … */
+#define HELD_SHARE    2 /* of the last batch's duration, up to the maximum below */
 #define HELD_NS_MAX   (20 * NS_PER_MS)
 
-/* What others wait behind may take a sixth of the time limit, and longer for models
- * that took long lately and for large questions. */
+/* A batch that blocks others may take a sixth of the timeout; longer for slow models
+ * and large requests. */
 #define PATIENCE_SHARE   6
 #define PATIENCE_SLOWEST 20
 #define PATIENCE_MIB_MS  ((int64_t)10000)
@@ -114,7 +112,7 @@ static size_t rows_out(const struct worker *worker)
     return rows;
 }
 
-/* Nothing waits behind what may end the program. */
+/* Nothing waits after what may end the program. */
 static bool has_room(const struct worker *worker)
 {
     return worker->state == WORKER_READY
@@ -123,7 +121,7 @@ static bool has_room(const struct worker *worker)
                    && worker->out[0]->pieces[0]->strikes == 0));
 }
 
-/* Who has least to do, and how many have nothing; NULL: all have enough. */
+/* The least loaded worker, and the number of idle ones. NULL: all are full. */
 static struct worker *least_loaded(const struct version *version, size_t *idle_out)
 {
     struct worker *best = NULL;
@@ -155,7 +153,8 @@ static bool heads_equal(const struct question *a, const struct question *b)
            && (a->head_len == 0 || memcmp(a->head, b->head, a->head_len) == 0);
 }
 
-/* Moves what goes with the first one from the queue to `picked`. */
+/* Moves the chunks that can be batched with the first one from the queue to `picked`.
+ */
 static void pick(struct serving *serving,
                  const struct version *version,
                  size_t pieces_max,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* figures.c – see figures.h. Owns nothing. Does not know who shows them. */
+/* figures.c – counts requests, errors and latencies. */
 #include "serving/engine/figures.h"
 
 #include "base/assert.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* figures.h – what became of the questions to one version of a model. Pure. */
+/* figures.h – request statistics of one model version. Pure. */
 #ifndef SERVING_ENGINE_FIGURES_H
 #define SERVING_ENGINE_FIGURES_H
 
@@ -10,12 +10,12 @@
 #include "base/str.h"
 #include "base/times.h"
 
-/* How questions end that get no answer from the model. */
+/* How requests end that get no response from the model. */
 enum figures_error {
-    FIGURES_REJECTED, /* the rows were wrong: by the signature, or the model said so */
+    FIGURES_REJECTED, /* by the signature or by the model */
     FIGURES_TIMEOUT,
     FIGURES_FULL,   /* too many waited already */
-    FIGURES_TOOBIG, /* question or answer */
+    FIGURES_TOOBIG, /* the request or the response */
     FIGURES_FATAL,  /* the model's program ended over it */
     FIGURES_BROKEN, /* anything else */
     FIGURES_ERROR_NR
@@ -37,18 +37,18 @@ struct front_reason {
 };
 
 struct front_figures {
-    size_t workers; /* that answer now */
-    size_t loading; /* … that are there, and not yet or not any more */
+    size_t workers; /* ready */
+    size_t loading; /* connected but not ready */
     uint64_t answered;
-    uint64_t rows; /* of these */
+    uint64_t rows; /* in successful requests */
     uint64_t errors[FIGURES_ERROR_NR];
     uint64_t batches;
-    uint64_t latency[FIGURES_BUCKETS_LEN + 1]; /* answered questions by the time from
-                                                  asking to the answer; not cumulated */
-    int64_t latency_us;                        /* of all of them together */
+    uint64_t latency[FIGURES_BUCKETS_LEN
+                     + 1]; /* successful requests per latency bucket; not cumulative */
+    int64_t latency_us;    /* their total latency */
     struct front_reason reasons[FIGURES_REASONS_MAX]; /* latest rejections, a ring: */
-    uint64_t reasons_len; /* so many there were; the next goes to the place
-                             reasons_len % FIGURES_REASONS_MAX */
+    uint64_t reasons_len; /* total count; the next index is reasons_len %
+                             FIGURES_REASONS_MAX */
 };
 
 /* "rejected", "timeout" …; static. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* internal.h – what the files of the engine share. */
+/* internal.h – types and functions shared by the files of the engine. */
 #ifndef SERVING_ENGINE_INTERNAL_H
 #define SERVING_ENGINE_INTERNAL_H
 
@@ -8,12 +8,12 @@
 #include "base/vec.h"
 #include "serving/engine/serving.h"
 
-/* Batches on their way to a worker: it begins the second while the answers to the first
- * travel. */
+/* Batches on their way to a worker: it begins the second while the responses to the
+ * first travel. */
 #define BATCHES_OUT_MAX 2u
-/* What ended a program is asked alone. It is refused when it has got so many strikes:
- * one when its worker vanished with it, which often is a machine's doing; two when the
- * program ended and its worker lives to tell. */
+/* A chunk that was in flight during a crash is retried alone, and rejected after this
+ * many strikes. A lost worker counts one, since the machine is often at fault; a crash
+ * of the model process counts two. */
 #define STRIKES_MAX    4u
 #define STRIKE_GONE    1u
 #define STRIKE_PROGRAM 2u
@@ -22,13 +22,13 @@ struct question;
 
 struct piece {
     struct list_node waiting;  /* in serving->waiting */
-    struct question *question; /* its memory holds the piece */
-    struct piece *next;        /* of the same question, in the order of rows */
+    struct question *question; /* its memory holds the chunk */
+    struct piece *next;        /* of the same request, in the order of rows */
     struct str rows;
     uint32_t count;
     unsigned strikes;
-    bool single;   /* goes alone: something was wrong when it went with others */
-    bool answered; /* `answer` is kept until all pieces have theirs */
+    bool single;   /* it failed in a batch, so it is retried alone */
+    bool answered; /* `response` is kept until all chunks have one */
     char *answer;
     size_t answer_len;
 };
@@ -44,14 +44,15 @@ struct question {
     size_t rows_len;
     uint32_t count;
     bool alone;
-    uint32_t left;      /* pieces without an answer */
+    uint32_t left;      /* chunks without a response */
     struct piece first; /* others are allocated */
 };
 
 enum batch_kind {
     BATCH_ASKED,
-    BATCH_EXAMPLE, /* the version's example, alone … */
-    BATCH_TWICE,   /* … and with another question beside: whether that counts */
+    BATCH_EXAMPLE, /* the version's example, alone */
+    BATCH_TWICE,   /* the example with another request, to test whether batching changes
+                      predictions */
 };
 
 struct batch {
@@ -59,17 +60,17 @@ struct batch {
     enum batch_kind kind;
     struct mono begun; /* when the worker could begin it */
     size_t rows, bytes;
-    size_t answered; /* pieces[0 … answered) */
+    size_t answered; /* number of leading chunks that have a response */
     size_t len;
     struct piece *pieces[];
 };
 
 enum worker_state {
     WORKER_LOADING,
-    WORKER_TRYING, /* it is asked the example */
+    WORKER_TRYING, /* it is running the example */
     WORKER_READY,
-    WORKER_REFUSED, /* … and has no answer to it: it stays so until it begins anew */
-    WORKER_LEAVING  /* BYE was said */
+    WORKER_REFUSED, /* the example failed; lasts until the worker restarts */
+    WORKER_LEAVING  /* BYE was sent */
 };
 
 struct worker {
@@ -77,9 +78,9 @@ struct worker {
     struct version *version;
     struct list_node node; /* in version->workers */
     enum worker_state state;
-    struct batch *out[BATCHES_OUT_MAX]; /* in the order in which they are answered */
+    struct batch *out[BATCHES_OUT_MAX]; /* in the order of their responses */
     size_t out_len;
-    struct mono free_since; /* of the batch that it answered last */
+    struct mono free_since; /* of its last completed batch */
     struct mono heard;
     struct mono since; /* it is in its state */
     char *answer;      /* its own to the example; NULL: none yet */
@@ -100,7 +101,8 @@ struct version {
     size_t ready; /* of them */
     struct question *example;
     struct question *beside; /* its first row, if there are more; else NULL */
-    bool learned; /* … was a client's question, asked for `together` alone */
+    bool learned; /* the example was a client's request, used only to determine
+                     `together` */
     enum together together;
     size_t rows_at_once;             /* that a batch has, kept by batch_learn */
     int64_t quickest_ns, slowest_ns; /* batch, the latter lately; 0: none */
@@ -115,15 +117,15 @@ struct version {
 struct serving {
     struct serving_config config;
     struct mono now;         /* of the current step */
-    struct map_u64 by_id;    /* open questions */
-    struct list open;        /* … by age, which is also the order of their ends */
-    uint64_t open_bytes;     /* … their rows */
-    struct list waiting;     /* pieces that no worker has */
+    struct map_u64 by_id;    /* open requests */
+    struct list open;        /* ordered by age, and so by deadline */
+    uint64_t open_bytes;     /* bytes of their rows */
+    struct list waiting;     /* chunks that no worker has */
     struct map_u64 workers;  /* by connection */
     struct list versions;    /* in the order in which they were added */
     struct version *current; /* NULL: none yet */
-    size_t crowd;            /* open questions when the last batch was answered */
-    struct mono held_until;  /* what waits goes then at the latest */
+    size_t crowd;            /* open requests when the last batch completed */
+    struct mono held_until;  /* latest time at which queued chunks are sent */
     uint64_t last_batch;
     VEC(struct serving_effect) effects;
     size_t effects_taken;
@@ -150,21 +152,20 @@ static inline bool question_is_open(const struct question *question)
 {
     return list_node_is_linked(&question->open);
 }
-/* Its one answer, with what is wrong. version: whose figures count it; NULL: nobody's.
- */
+/* Fails the request. version: whose statistics count it; may be NULL. */
 void question_fail(struct serving *serving,
                    struct question *question,
                    struct version *version,
                    enum figures_error error,
                    struct str why);
-/* No answer: nobody waits for it. */
+/* Ends the request without a response, because the client is gone. */
 void question_drop(struct serving *serving, struct question *question);
-/* The model's answer to a piece; the last one ends the question. */
+/* The model's response to a chunk; the last one completes the request. */
 void piece_answered(struct serving *serving,
                     struct version *version,
                     struct piece *piece,
                     struct str text);
-/* The piece becomes two, which wait. False: it cannot be cut. */
+/* The chunk becomes two, which wait. False: it cannot be cut. */
 bool piece_halve(struct serving *serving, struct piece *piece);
 /* Before all others, because it has waited already. */
 void piece_wait_again(struct serving *serving, struct piece *piece);
@@ -173,28 +174,28 @@ void piece_wait_again(struct serving *serving, struct piece *piece);
 
 /* Sends what waits to whom has least to do. */
 void batches_send(struct serving *serving);
-/* With room for so many pieces. */
+/* With capacity for this many chunks. */
 struct batch *
 batch_create(struct serving *serving, enum batch_kind kind, size_t len) MUST_USE;
 void batch_add(struct batch *batch, struct piece *piece);
-/* The worker has room for it, and owns it. */
+/* The worker must have capacity for it, and takes ownership. */
 void batch_send(struct serving *serving, struct worker *worker, struct batch *batch);
 /* Takes the worker's first batch from it, and frees it. */
 void batch_end(struct serving *serving, struct worker *worker);
-/* Its time says how many rows the next ones have. */
+/* Its duration determines the size of later batches. */
 void batch_learn(const struct serving *serving,
                  struct version *version,
                  const struct batch *batch);
 /* How long the worker may be at its first batch. */
 int64_t batch_patience_ms(const struct serving *serving, const struct worker *worker);
 
-/* ---- answers.c ---- */
+/* ---- responses.c ---- */
 
 void on_done(struct serving *serving,
              struct worker *worker,
              const struct serving_event *event);
-/* The worker answers none of its batches any more. What it was at gets `strikes`; why:
- * for those that are refused over it. */
+/* Withdraws the worker's batches. The one in progress gets `strikes`; why: the error
+ * for requests that are rejected as a result. */
 void batches_lost(struct serving *serving,
                   struct worker *worker,
                   unsigned strikes,
@@ -206,12 +207,12 @@ void on_worker(struct serving *serving, const struct serving_event *event);
 void worker_set(struct serving *serving,
                 struct worker *worker,
                 enum worker_state state);
-/* What is wrong with it, for people. */
+/* Reports a worker's error to the user. */
 void worker_trouble(struct serving *serving,
                     const struct worker *worker,
                     const char *what,
                     struct str why);
-/* Takes its batches, and tells it to begin anew. */
+/* Withdraws its batches and sends RESTART. */
 void worker_restart(struct serving *serving,
                     struct worker *worker,
                     unsigned strikes,
@@ -226,7 +227,7 @@ struct version *version_find(const struct serving *serving, uint32_t model);
 /* Takes a reference. */
 void version_set_example(struct version *version, struct question *example);
 void version_drop_example(struct version *version);
-/* Who takes over, and who has nothing to do any more. */
+/* Detects versions that are ready to take over, and retired ones that are idle. */
 void versions_look(struct serving *serving);
 void version_destroy(struct version *version);
 

@@ -1,15 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* question.c – questions from asking to their one answer.
+/* question.c – the life of a request, from submission to its single response.
  *
- * Owns: a question's memory, which lives as long as a batch names it, and its pieces.
- * Knows: that rows are lines, and that a list is what a model says of several: so a
- * question that no message holds is cut, and the lists are joined.
- * Does not know: workers. */
+ * A request lives as long as a batch refers to it. If it exceeds a message, it is
+ * split into chunks of rows, and the lists of predictions are concatenated. */
 #include "serving/engine/internal.h"
 
 #include <string.h>
 
-/* ---- pieces ---- */
+/* ---- chunks ---- */
 
 static uint32_t count_lines(struct str rows)
 {
@@ -207,7 +205,7 @@ static void question_answer(struct serving *serving,
     question_close(serving, question);
 }
 
-/* What is between the brackets of a list; false: it is none. */
+/* The text between the brackets of a list; false if it is not a list. */
 static bool list_inside(const struct piece *piece, struct str *out)
 {
     struct str text = str_trim(str_from_n(piece->answer, piece->answer_len));
@@ -218,7 +216,7 @@ static bool list_inside(const struct piece *piece, struct str *out)
     return true;
 }
 
-/* One list of all pieces' lists; owned. NULL: one of them is none. */
+/* One list of all chunks' lists; owned. NULL: one of them is none. */
 static char *join(const struct question *question, size_t *len_out)
 {
     size_t bytes = 2;

@@ -1,19 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* serving.c – the engine's outside: questions as they are asked, steps, effects.
- *
- * Owns: the queue and its limits, time limits, the effects of a step.
- * Knows: that a time limit is the same for all questions, so that the oldest ends
- * first. Does not know: what effects lead to. */
+/* serving.c – the engine's interface: the queue and its limits, timeouts, steps
+ * and effects. All requests have the same timeout, so the oldest expires first. */
 #include "serving/engine/serving.h"
 
 #include <inttypes.h>
 
 #include "serving/engine/internal.h"
 
-/* While there are workers, they are looked at so often. */
+/* Interval between health checks of workers. */
 #define LOOK_MS ((int64_t)1000)
-/* No step for so long, though there was to be one: this program did not run, and what
- * workers said meanwhile waits to be read. */
+/* A gap this long between steps means that this process was stalled, and messages from
+ * workers are still unread. */
 #define AWAY_MS ((int64_t)3000)
 
 struct serving *serving_create(const struct serving_config *config)
@@ -105,7 +102,7 @@ void serving_destroy(struct serving *serving)
     mem_free(serving);
 }
 
-/* ---- questions ---- */
+/* ---- requests ---- */
 
 static enum err_code
 has_room(const struct serving *serving, size_t bytes, struct err *err)
@@ -212,7 +209,7 @@ static void expire(struct serving *serving)
     }
 }
 
-/* Nobody was silent while this program did not listen. */
+/* A stall of this process does not count as silence of the workers. */
 static void excuse(struct serving *serving)
 {
     size_t pos = 0;

@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* serving.h – which worker answers which questions, and when a version takes over.
+/* serving.h – schedules requests on workers, and decides when a version takes
+ * over.
  *
- * Pure: no clock, no sockets. Callers say what is wanted (serving_ask, serving_use …),
- * which changes state only; events of the world go through serving_step. What is to be
- * done comes out as effects, one by one, in order. Batches leave with SERVING_EV_TIME
- * alone, so that questions which came together go together.
+ * Pure: no clock, no sockets. Commands (serving_submit, serving_use …) only change
+ * state; external events go through serving_step. Actions come out as effects, in
+ * order. Batches are sent only on SERVING_EV_TIME, so that requests which arrive
+ * together are batched together.
  *
- *   question: what one client asks. Waits in one queue, whoever had it before, and ends
- *             once: answered, refused, out of time or forgotten.
- *   piece:    what of it goes to one worker: all of it, or some rows when a message
- *             cannot hold them.
- *   batch:    pieces with equal heads that a worker gets together. */
+ *   request: one client's rows. It waits in a single queue and ends once: completed,
+ *            rejected, timed out or cancelled.
+ *   chunk:   the part of a request that goes to one worker: all of it, or some rows
+ *            if it exceeds a message.
+ *   batch:   chunks with equal heads that a worker gets together. */
 #ifndef SERVING_ENGINE_SERVING_H
 #define SERVING_ENGINE_SERVING_H
 
@@ -26,25 +27,25 @@
 
 /* No frame of a worker for so long: it is lost, or does not run. */
 #define SERVING_SILENT_MS 5000
-/* A version takes over with fewer workers than the one before it had, when no more came
- * for so long after the first. */
+/* A version takes over with fewer workers than its predecessor if no more have become
+ * ready this long after the first. */
 #define SERVING_GATHER_MS 10000
 
 struct serving;
 
 struct serving_config {
-    size_t open_max; /* questions without an answer; one more is ERR_AGAIN */
+    size_t open_max; /* requests without a response; one more is ERR_AGAIN */
     uint64_t open_bytes_max;
-    int64_t time_limit_ms;  /* from asking to the answer */
+    int64_t time_limit_ms;  /* from submission to the response */
     size_t piece_bytes_max; /* of rows in one message */
     size_t head_bytes_max;
     size_t pieces_max; /* in one message */
 };
 
-/* A question; head and rows are owned. */
+/* A request; head and rows are owned. */
 struct serving_question {
     uint64_t id;     /* that no open one has */
-    char *head;      /* questions with equal ones can be answered together; NULL: "" */
+    char *head;      /* requests with equal heads can be batched; NULL: "" */
     char *rows;      /* a line each */
     size_t rows_len; /* bytes */
     uint32_t count;  /* rows */
@@ -52,23 +53,23 @@ struct serving_question {
 };
 
 struct serving *serving_create(const struct serving_config *config) MUST_USE;
-/* Open questions are gone without an answer. NULL allowed. */
+/* Open requests are gone without a response. NULL allowed. */
 void serving_destroy(struct serving *serving);
 
-/* ---- what is wanted ---- */
+/* ---- commands ---- */
 
-/* Workers may come for this version, a new number. example: what each of them is asked
- * first; takes its texts; NULL: nothing, and then it is learned from the first question
- * whether several may be asked together. */
+/* Accepts workers for a new version number. example: the warm-up request for each
+ * worker, whose strings are taken. If it is NULL, the first real request is used to
+ * test whether batching is safe. */
 void serving_add(struct serving *serving,
                  uint32_t model,
                  struct serving_question *example);
-/* Questions go to its workers from now on. */
+/* Requests go to its workers from now on. */
 void serving_use(struct serving *serving, uint32_t model);
-/* Its workers end when they have answered what they have. */
+/* Retires the version: its workers exit after their current batches. */
 void serving_leave(struct serving *serving, uint32_t model);
 
-/* Forgets all questions, and leaves all versions. */
+/* Forgets all requests, and leaves all versions. */
 void serving_end(struct serving *serving);
 /* Whether all workers have gone. */
 bool serving_is_empty(const struct serving *serving);
@@ -78,9 +79,9 @@ enum err_code serving_ask(struct serving *serving,
                           struct mono now,
                           struct serving_question *asked,
                           struct err *err) MUST_USE;
-/* No answer comes, also not from effects that wait. */
+/* Cancels the request, including a response among the pending effects. */
 void serving_forget(struct serving *serving, uint64_t id);
-/* A question that was not even asked, because its rows are wrong. */
+/* Counts a request that was rejected before it was submitted. */
 void serving_rejected(struct serving *serving, struct mono now, struct str why);
 
 /* False: there is no such version. */
@@ -97,7 +98,7 @@ enum serving_event_kind {
     SERVING_EV_FAILED,
     SERVING_EV_BEAT,
     SERVING_EV_GONE, /* the worker's connection ended */
-    SERVING_EV_TIME, /* serving_deadline has come, or there is nothing else to read */
+    SERVING_EV_TIME, /* serving_deadline has passed, or there is no more input */
     SERVING_EV_NR
 };
 
@@ -114,7 +115,7 @@ struct serving_event {
     uint32_t model;                       /* HELLO */
     const char *text;                     /* HELLO: where it runs; FAILED: why */
     uint64_t batch;                       /* DONE, FAILED */
-    const struct serving_answer *answers; /* DONE: to the next pieces of the batch */
+    const struct serving_answer *answers; /* DONE: to the next chunks of the batch */
     size_t answers_len;
 };
 
@@ -128,7 +129,7 @@ enum serving_effect_kind {
     SERVING_FX_WORK,    /* send a batch to `worker` */
     SERVING_FX_RESTART, /* frames of serving/link.h to `worker` */
     SERVING_FX_BYE,
-    SERVING_FX_ANSWER,  /* the one answer to `question` */
+    SERVING_FX_ANSWER,  /* the one response to `request` */
     SERVING_FX_READY,   /* `model` can take over with `workers` */
     SERVING_FX_TROUBLE, /* `text`: what is wrong with a worker of `model` */
     SERVING_FX_IDLE,    /* `model` was left, and no worker of it has anything to do */
@@ -142,8 +143,8 @@ struct serving_effect {
     uint64_t worker;
     const struct batch *batch; /* WORK */
     uint64_t question;
-    enum err_code code; /* ANSWER */
-    struct str text;    /* ANSWER, TROUBLE */
+    enum err_code code; /* RESPONSE */
+    struct str text;    /* RESPONSE, ERROR */
     uint32_t model;
     size_t workers;
 };
@@ -155,7 +156,7 @@ bool serving_next(struct serving *serving, struct serving_effect *out);
 uint64_t batch_id(const struct batch *batch);
 const char *batch_head(const struct batch *batch);
 size_t batch_len(const struct batch *batch);
-/* Rows of its i-th piece, and their number. */
+/* Rows of its i-th chunk, and their number. */
 struct str batch_rows(const struct batch *batch, size_t i, uint32_t *count_out);
 
 #endif

@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* version.c – versions of a model as they come, take over and are left.
- *
- * Owns: versions.
- * Knows: when a new one has enough workers to take over, and when an old one's have
- * nothing to do any more.
- * Does not know: who starts workers. */
+/* version.c – tracks model versions: when a new one has enough workers to take
+ * over, and when a retired one is idle. */
 #include "serving/engine/internal.h"
 
 /* Rows in a batch, until more is known of the model. */
@@ -21,9 +17,9 @@ struct version *version_find(const struct serving *serving, uint32_t model)
     return NULL;
 }
 
-/* The first of several rows, as a question. Beside it a model that looks at all rows it
- * gets, as to scale them, answers the others differently; beside themselves it may not.
- */
+/* A request made of the example's first row. A model that depends on all rows of a
+ * call, for example to scale them, changes its predictions when this is added; it might
+ * not if the whole example were repeated. */
 static struct question *first_row(const struct question *example)
 {
     struct str rows = example->first.rows;
@@ -158,7 +154,7 @@ static bool is_awaited(const struct worker *worker)
     return false;
 }
 
-/* Its workers end one by one, each when it has answered. */
+/* Each of its workers exits after its current batches. */
 static void look_left(struct serving *serving, struct version *version)
 {
     bool busy = false;

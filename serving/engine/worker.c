@@ -1,14 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* worker.c – workers as they come, work, fail and go.
+/* worker.c – the engine's state machine for a worker, and its timeouts.
  *
- *   HELLO ─► loading ─READY─► trying ─example answered─► ready
- *               ▲               │                          │
- *               │               └─example refused─► refused│
- *               └──── FAILED, silent, or too long at a batch, or refused for a while
- *
- * Owns: workers.
- * Knows: what a worker may do next, how long silence may last.
- * Does not know: which questions there are. */
+ *   HELLO ─► loading ─READY─► trying ─example succeeded─► ready
+ *               ▲               │                           │
+ *               │               └─example failed─► refused  │
+ *               └──── FAILED, silent, a batch timed out, or refused for a while */
 #include "serving/engine/internal.h"
 
 #include <inttypes.h>
@@ -143,7 +139,7 @@ void on_worker(struct serving *serving, const struct serving_event *event)
         batches_lost(serving, worker, STRIKE_GONE, "its worker vanished");
         worker_destroy(serving, worker);
         break;
-    case SERVING_EV_HELLO: /* said twice */
+    case SERVING_EV_HELLO: /* a duplicate */
     case SERVING_EV_BEAT:
     case SERVING_EV_TIME:
     case SERVING_EV_NR:

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* judge.c – the metrics, as scikit-learn defines them.
- * Owns nothing. Does not know where rows come from. */
+/* judge.c – the metrics, as scikit-learn defines them. */
 #include "serving/measure/judge.h"
 
 #include <float.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* judge.h – metrics of classes and of numbers. Only for the files of this room. */
+/* judge.h – classification and regression metrics. Private to this module. */
 #ifndef SERVING_MEASURE_JUDGE_H
 #define SERVING_MEASURE_JUDGE_H
 

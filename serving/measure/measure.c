@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* measure.c – labels and answers side by side.
- * Owns them until the end, because only all of them together say what is measured.
- * Knows in which forms models answer. Does not know how answers are judged (judge.h).
+/* measure.c – collects labels and predictions. The kind of task is inferred at the
+ * end, from all of them:
  *
- *   answers                                     labels              measured
- *   a probability for each class                any                 classes, log loss
- *   one number in 0..1, not all of them whole   0 and 1             classes, log loss
- *   texts, whole numbers                        texts, whole        classes
- *   other numbers                               numbers             numbers */
+ *   predictions                           labels              metrics
+ *   a probability per class               any                 classification, log loss
+ *   one number in 0..1, not all integers  0 and 1             classification, log loss
+ *   strings, integers                     strings, integers   classification
+ *   other numbers                         numbers             regression */
 #include "serving/measure/measure.h"
 
 #include <math.h>
@@ -18,7 +17,7 @@
 #include "serving/measure/judge.h"
 #include "serving/measure/seen.h"
 
-/* So many whole numbers may be classes though the model writes them as 3.0. */
+/* Up to this many distinct integers may be classes even if written as 3.0. */
 #define CLASSES_IN_REALS_MAX 20
 /* How far the probabilities of a row may be from 1 together: models round. */
 #define SHARES_OFF_MAX 0.01
@@ -29,8 +28,8 @@ struct measure {
     VEC(struct seen) answers; /* one a label, unless there are shares */
     VEC(double) shares;       /* `columns` a label */
     size_t columns;           /* 0: no probabilities */
-    VEC(char *) names;        /* of the columns, owned; none: they only have an order */
-    bool reals;               /* some number is not written as a whole one */
+    VEC(char *) names; /* of the columns, owned; empty: the columns are unnamed */
+    bool reals;        /* some number is not written as an integer */
     size_t rejected;
 };
 
@@ -75,8 +74,7 @@ void measure_destroy(struct measure *measure)
 
 /* ---- rows ---- */
 
-/* The only value of a list or object, as tables with one column answer; else the answer
- * itself. */
+/* Unwraps a list or object with one value, as single-column tables produce. */
 static json_t *unpack(json_t *answer)
 {
     if (json_array_size(answer) == 1) {
@@ -87,7 +85,7 @@ static json_t *unpack(json_t *answer)
                : answer;
 }
 
-/* The first answer decides what all have. */
+/* The first response decides what all have. */
 static void set_columns(struct measure *measure, json_t *answer)
 {
     const char *name = NULL;
@@ -101,7 +99,7 @@ static void set_columns(struct measure *measure, json_t *answer)
     }
 }
 
-/* Appends the probabilities of a row; false: the answer is something else. */
+/* Appends the probabilities of a row; false: the response is something else. */
 static bool add_shares(struct measure *measure, const json_t *answer)
 {
     size_t before = measure->shares.len;
@@ -122,7 +120,7 @@ static bool add_shares(struct measure *measure, const json_t *answer)
     return good;
 }
 
-/* The first answer that can be used decides how all are read. */
+/* The first response that can be used decides how all are read. */
 static bool add_answer(struct measure *measure, json_t *answer)
 {
     struct seen seen;
@@ -170,7 +168,7 @@ void measure_reject(struct measure *measure)
     measure->rejected++;
 }
 
-/* ---- what is measured ---- */
+/* ---- classification or regression ---- */
 
 static bool is_whole(struct seen seen)
 {
@@ -205,7 +203,7 @@ static bool all_between_0_and_1(const struct seen *list, size_t len)
     return i == len;
 }
 
-/* Each answer is how likely 1 is. */
+/* Each prediction is the probability of class 1. */
 static bool answers_are_shares(const struct measure *measure)
 {
     size_t len = measure->labels.len;
@@ -264,7 +262,7 @@ static enum err_code find_classes(struct measure *measure,
     return ERR_OK;
 }
 
-/* The likeliest class of each row becomes its answer. */
+/* The likeliest class of each row becomes its response. */
 static enum err_code settle_shares(struct measure *measure,
                                    const struct seen_set *labels,
                                    struct metrics *out,

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* require.c – requirements are expressions (core/spec/expr.h) over a space whose
- * parameters are metrics:
+/* require.c – evaluates requirements as expressions (core/spec/expr.h) over a
+ * space whose parameters are metrics:
  *
- *   accuracy … rejected          of the version
- *   OTHER.accuracy …             of the other one
- *   OTHER                        the same metric of the other one
- *
- * Owns that space. Does not know grammar. */
+ *   accuracy … rejected          of the checked version
+ *   OTHER.accuracy …             of the baseline
+ *   OTHER                        the same metric of the baseline */
 #include "serving/measure/require.h"
 
 #include <float.h>
@@ -27,7 +25,7 @@ enum {
 struct requirement {
     struct space *space;
     struct expr *expr;
-    enum metric same; /* which one OTHER alone stands for */
+    enum metric same; /* the metric that a bare OTHER means */
 };
 
 static void add_name(struct space *space, const char *name)
@@ -69,7 +67,7 @@ bool requirement_names(const struct requirement *requirement, enum metric metric
     return has_name(requirement, OWN + metric);
 }
 
-/* What OTHER alone stands for. */
+/* Finds the metric that a bare OTHER means. */
 static enum err_code
 find_same(struct requirement *requirement, const char *other, struct err *err)
 {

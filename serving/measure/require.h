@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* require.h – what must hold of a version's metrics before it is taken, as people write
- * it: "accuracy > champion + 0.002 and rejected == 0". */
+/* require.h – conditions on a version's metrics, such as "accuracy > champion +
+ * 0.002 and rejected == 0". */
 #ifndef SERVING_MEASURE_REQUIRE_H
 #define SERVING_MEASURE_REQUIRE_H
 
@@ -24,7 +24,7 @@ void requirement_destroy(struct requirement *requirement);
 
 /* In canonical spelling; borrowed. */
 const char *requirement_text(const struct requirement *requirement);
-/* Whether it says something about a metric of the version itself. */
+/* Whether it refers to this metric of the checked version. */
 bool requirement_names(const struct requirement *requirement, enum metric metric);
 
 /* ERR_INVALID: it names a metric that is not there. other: NULL if there is none. */

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* seen.c – values of labels and answers.
- * Owns their texts. Does not know which are right. */
+/* seen.c – normalises, interns and sorts labels and predictions. */
 #include "serving/measure/seen.h"
 
 #include <stdlib.h>

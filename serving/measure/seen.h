@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* seen.h – a label or an answer, comparable however a program writes it: 1, 1.0, "1"
- * and true are the same class. Only for the files of this room. */
+/* seen.h – a label or a prediction in comparable form: 1, 1.0, "1" and true are
+ * the same class. Private to this module. */
 #ifndef SERVING_MEASURE_SEEN_H
 #define SERVING_MEASURE_SEEN_H
 

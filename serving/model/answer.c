@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* answer.c – what clients get. Always JSON that every parser reads: Python's NaN and
- * Infinity are none. */
+/* answer.c – builds response bodies. They are always strict JSON, without Python's
+ * NaN and Infinity. */
 #include "base/json.h"
 #include "base/json_view.h"
 #include "serving/model/question.h"

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cell.c – cells by the type of their column.
- * Owns what MLflow takes for a number, a boolean or a time, and where it would have
- * changed a value silently: 1.5 or 2^40 for a 32-bit column is refused, and "no" is
- * false. Does not know rows.
+/* cell.c – converts cells to the type of their column.
  *
- * Nearly all cells are plain numbers; they are copied as they are. */
+ * It accepts what MLflow accepts as a number, boolean or datetime, except where
+ * MLflow would silently change the value: 1.5 or 2^40 in a 32-bit integer column
+ * is rejected, and "no" is false. Plain numbers, the common case, are copied
+ * unchanged. */
 #include "serving/model/cell.h"
 
 #include <float.h>
@@ -18,10 +18,10 @@
 #include "base/num.h"
 #include "serving/model/moment.h"
 
-/* A number without exponent and of so many characters fits into 32 bits. */
+/* A number of up to this many characters, without exponent, fits into 32 bits. */
 #define PLAIN_BYTES_MAX 38u
 
-/* ---- what is wrong ---- */
+/* ---- errors ---- */
 
 static const char *kind_text(struct str value)
 {
@@ -244,7 +244,7 @@ static void add_bytes(struct str bytes, struct strbuf *out)
     }
 }
 
-/* Base64 as it came, without ends of lines, which encoders put in. */
+/* Copies base64 without the line breaks that encoders insert. */
 static enum err_code add_base64_text(const struct field *field,
                                      struct str text,
                                      struct strbuf *out,
@@ -300,7 +300,7 @@ static enum err_code add_scalar_text(const struct field *field,
     UNREACHABLE();
 }
 
-/* Missing numbers are NaN, missing texts and times nothing; whole numbers and booleans
+/* Missing numbers are NaN, missing texts and times nothing; integers and booleans
  * have no value for it. */
 static enum err_code add_nothing(const struct cells *cells,
                                  const struct field *field,
@@ -521,7 +521,7 @@ enum err_code cell_add_json(struct cells *cells,
 
 /* ---- cells of a table ---- */
 
-/* What pandas reads as nothing. */
+/* Strings that pandas reads as missing values. */
 static bool is_nothing(struct str text)
 {
     static const char *const words[] = { "NA",   "NaN",  "nan", "null", "NULL",
@@ -535,7 +535,7 @@ static bool is_nothing(struct str text)
     return text.len == 0;
 }
 
-/* Without a signature each cell is typed by itself, so that all pieces of a table are
+/* Without a signature each cell is typed by itself, so that all chunks of a table are
  * read alike. */
 static void add_untyped(struct str text, struct strbuf *out)
 {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cell.h – whether a cell fits its column, and how models get it (work.h). */
+/* cell.h – validates a cell against its column and writes it for the model
+ * (work.h). */
 #ifndef SERVING_MODEL_CELL_H
 #define SERVING_MODEL_CELL_H
 
@@ -9,7 +10,7 @@
 #include "base/strbuf.h"
 #include "serving/model/signature.h"
 
-/* What every reader takes for infinity; JSON has no word for it. */
+/* JSON has no infinity; all parsers read this number as it. */
 #define CELL_INFINITY STR_LIT("1e999")
 
 enum cell_rules {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* lone_file.c – see lone_file.h. Knows how files of the three libraries begin, which
- * holds whatever they are called, and which names MLflow's loaders expect. */
+/* lone_file.c – recognises the three libraries' files by their first bytes, and
+ * uses the keys that MLflow's loaders expect. */
 #include "serving/model/lone_file.h"
 
 #include <stdbool.h>
@@ -13,13 +13,12 @@
 
 struct library {
     const char *name;
-    const char *begins;   /* the file, with this … */
-    const char *contains; /* … and has this soon after; NULL: nothing more */
-    const char *more;     /* members of its flavour */
+    const char *begins;   /* the file starts with this */
+    const char *contains; /* and contains this soon after; may be NULL */
+    const char *more;     /* fields of its flavour */
 };
 
-/* XGBoost writes an object in JSON or in UBJSON, whose keys stand behind their length.
- */
+/* XGBoost writes an object in JSON or in UBJSON, where each key follows its length. */
 static const struct library libraries[] = {
     { "catboost", "CBM1", NULL, "model_type: CatBoost\n    save_format: cbm" },
     { "lightgbm", "tree\n", "version=", "model_class: lightgbm.basic.Booster" },

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* lone_file.h – a model that is one file of XGBoost, LightGBM or CatBoost: what its
- * MLmodel would say. Pure. */
+/* lone_file.h – generates an MLmodel for a single XGBoost, LightGBM or CatBoost
+ * file. Pure. */
 #ifndef SERVING_MODEL_LONE_FILE_H
 #define SERVING_MODEL_LONE_FILE_H
 
 #include "base/compiler.h"
 #include "base/str.h"
 
-/* As much of a file's beginning as tells whose it is. */
+/* Bytes at the start of a file that identify its library. */
 #define LONE_FILE_HEAD_BYTES ((size_t)4096)
 
-/* The text of an MLmodel that lies beside the file `name` (mem_free); NULL: it is of
- * none of them. head: how it begins. */
+/* Returns an MLmodel (mem_free) for the file `name`, which starts with `head`. NULL:
+ * the format is unknown. */
 char *lone_file_mlmodel(const char *name, struct str head) MUST_USE;
 
 #endif

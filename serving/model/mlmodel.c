@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* mlmodel.c – reads the file MLmodel.
- * Owns which flavours there are and where they name their files. Takes signatures as
- * MLflow writes them, texts that hold JSON, and as people do, in YAML. */
+/* mlmodel.c – parses the flavors and the signature of an MLmodel file. A signature
+ * may be JSON in strings, as MLflow writes it, or plain YAML. */
 #include "serving/model/mlmodel.h"
 
 #include <string.h>
@@ -25,7 +24,7 @@ static const struct {
     [MODEL_CATBOOST] = { "catboost", "data", "model_type", "catboost_version" },
 };
 
-/* What is being read. */
+/* Parser state. */
 struct source {
     const char *name;
     struct err *err;
@@ -72,7 +71,7 @@ static enum err_code opt_text(const struct source *source,
     return ERR_OK;
 }
 
-/* The same for a file, which lies in the model's folder. */
+/* The same for a path inside the model's directory. */
 static enum err_code opt_path(const struct source *source,
                               const struct yaml_node *map,
                               const char *key,
@@ -227,7 +226,7 @@ static bool is_pickle(const char *path)
                || str_ends(str_from(path), STR_LIT(".skops")));
 }
 
-/* What a library says of a model that it wrote: the first one that there is. */
+/* Reads the first library flavor that is present. */
 static enum err_code read_origin(const struct source *source,
                                  const struct yaml_node *flavour,
                                  size_t kind,
@@ -285,7 +284,7 @@ static enum err_code read_flavours(const struct source *source,
                    source->name);
 }
 
-/* CSV has one header for all questions. */
+/* CSV has one header for all requests. */
 static enum err_code check_csv(const struct source *source, const struct mlmodel *model)
 {
     const struct signature *signature = model->signature;

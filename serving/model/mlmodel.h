@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* mlmodel.h – what a model says of itself: the file MLmodel in its folder, as MLflow
- * writes it, and the flavour `command` of winnow's own. */
+/* mlmodel.h – a model's MLmodel file, as MLflow writes it, with winnow's own
+ * flavor `command`. */
 #ifndef SERVING_MODEL_MLMODEL_H
 #define SERVING_MODEL_MLMODEL_H
 
@@ -13,7 +13,7 @@
 
 #define MLMODEL_FILE "MLmodel"
 
-/* Who can answer for it. */
+/* The ways to run a model. */
 enum model_kind {
     MODEL_COMMAND, /* a program that reads and writes lines */
     MODEL_PYTHON,  /* MLflow's python_function */
@@ -26,20 +26,20 @@ enum model_kind {
 /* All owned. */
 struct mlmodel {
     bool has[MODEL_KIND_NR]; /* flavours that are there */
-    char *run;               /* COMMAND: its command line, started in the folder */
+    char *run;               /* COMMAND: its command line, started in the directory */
     bool csv;                /* COMMAND: it wants rows as CSV, not as JSON */
-    /* The flavour's file or folder, from the model's folder. */
+    /* The flavour's file or directory, from the model's directory. */
     char *data[MODEL_KIND_NR];
     char *loader;     /* PYTHON: the module that loads it, "mlflow.sklearn" */
-    char *code;       /* PYTHON: a folder of modules that it needs; NULL: none */
+    char *code;       /* PYTHON: a directory of modules that it needs; NULL: none */
     char *class_name; /* of a library's model: "xgboost.sklearn.XGBClassifier" */
     char *release;    /* of the library that wrote it, "3.4.2"; NULL: unknown */
-    char *example;    /* a file with a body for its first question; NULL: none */
-    struct signature *signature; /* what it is asked; NULL: anything */
+    char *example;    /* a file with a body for its first request; NULL: none */
+    struct signature *signature; /* its inputs; NULL: any */
 };
 
-/* `source` names the file in messages. Flavours that nobody here knows are passed over;
- * ERR_UNSUPPORTED when no other is there. */
+/* `source` names the file in messages. Unknown flavors are skipped; ERR_UNSUPPORTED if
+ * there are no others. */
 enum err_code mlmodel_parse(struct str text,
                             const char *source,
                             struct mlmodel *out,

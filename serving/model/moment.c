@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* moment.c – times as text.
- * Knows the calendar before a date; what comes after it is base/times.h. */
+/* moment.c – parses and formats dates; base/times.h handles the time of day. */
 #include "serving/model/moment.h"
 
 #include "base/times.h"

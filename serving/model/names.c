@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* names.c – finds columns by name, the usual one without a look at the map. */
+/* names.c – finds columns by name, trying the expected position before the map. */
 #include "serving/model/names.h"
 
 #include <string.h>
 
 #include "base/mem.h"
 
-/* Different columns in one question; tables of genes have tens of thousands. */
+/* Different columns in one request; tables of genes have tens of thousands. */
 #define COLUMNS_MAX 100000
 
 void names_fini(struct names *names)

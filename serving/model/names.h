@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* names.h – the columns of a question, in the order in which they came. */
+/* names.h – the column names of a request, in their original order. */
 #ifndef SERVING_MODEL_NAMES_H
 #define SERVING_MODEL_NAMES_H
 
@@ -21,8 +21,8 @@ struct names {
 void names_fini(struct names *names);
 #define AUTO_NAMES CLEANUP(names_fini)
 
-/* The place of a name, or `len`. likely: where it should stand, since rows are mostly
- * written alike. */
+/* The index of a name, or `len`. likely: the index to try first, since most rows have
+ * the same order. */
 size_t names_find(const struct names *names, struct str name, size_t likely);
 /* ERR_USAGE: it is there already, or holds a NUL; ERR_TOOBIG: there are too many. */
 enum err_code names_add(struct names *names, struct str name, struct err *err) MUST_USE;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* question.c – a request's body.
- * Owns content types, the keys at the top of a body, and parameters. Rows are rows.h.
- */
+/* question.c – parses the content type, top-level keys and parameters of a
+ * request. rows.h reads the rows. */
 #include "serving/model/question.h"
 
 #include <string.h>
@@ -18,7 +17,7 @@ enum key {
     KEY_RECORDS,
     KEY_INSTANCES,
     KEY_INPUTS,
-    KEY_ROWS_NR, /* one of those above says the rows */
+    KEY_ROWS_NR, /* exactly one of the keys above holds the rows */
     KEY_PARAMS = KEY_ROWS_NR,
     KEY_MESSAGES, /* one of these makes it a chat */
     KEY_PROMPT,
@@ -47,7 +46,7 @@ static bool is_type(struct str name, const char *type)
     return name.len == strlen(type) && strncasecmp(name.ptr, type, name.len) == 0;
 }
 
-/* charset=utf-8 is all that may stand behind a type. */
+/* The only parameter allowed after a type is charset=utf-8. */
 static enum err_code check_parameters(struct str rest, struct err *err)
 {
     struct str part = { .len = 0 };
@@ -261,7 +260,7 @@ read_json(struct asking *asking, struct str text, struct work *out, struct err *
     return code;
 }
 
-/* A table in another form than JSON, which says no parameters. */
+/* A table that is not JSON, and so has no parameters. */
 static enum err_code read_table(struct asking *asking,
                                 enum body_type type,
                                 struct str body,

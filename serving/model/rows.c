@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* rows.c – rows of JSON.
- * Owns the shapes of `dataframe_split`, `dataframe_records`, `inputs` and `instances`.
- * Does not know types.
+/* rows.c – reads `dataframe_split`, `dataframe_records`, `inputs` and `instances`.
  *
- * Nothing of the body is copied before its cells are written: records are looked
- * through twice, first for the names that any of them has. */
+ * The body is not copied. Records are scanned twice, first to collect the column
+ * names. */
 #include "serving/model/rows.h"
 
 #include "base/json_view.h"
@@ -217,7 +215,7 @@ enum err_code rows_records(const struct asking *asking,
 
 /* ---- columns ---- */
 
-/* A column that is being read: its list, or the one value that stands in each row. */
+/* A column being read: its list, or a single value for all rows. */
 struct source {
     struct json_items items;
     struct str only; /* empty: there is a list */
@@ -319,7 +317,7 @@ static enum err_code rows_columns(const struct asking *asking,
 
 /* ---- items ---- */
 
-/* The model's only column or tensor; NULL: it has several, or says nothing. */
+/* The model's only column or tensor; NULL if it has several, or no signature. */
 static const struct field *only_field(const struct signature *signature)
 {
     if (signature == NULL || signature->columns_len + signature->tensors_len != 1) {
@@ -357,7 +355,7 @@ static enum err_code rows_items(const struct asking *asking,
     return code == ERR_OK ? sheet_close(&sheet, out, err) : code;
 }
 
-/* Whether all members are lists of one length, so that they can be cut into rows. */
+/* Whether all fields are lists of one length, so that they can be cut into rows. */
 static bool is_even(struct str object)
 {
     struct json_items items = json_items(object);

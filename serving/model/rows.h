@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* rows.h – the forms in which rows come. Each function reads one of them into a
- * question. Values are those of json_view_check. */
+/* rows.h – one reader for each input format of a request. JSON values must have
+ * passed json_view_check. */
 #ifndef SERVING_MODEL_ROWS_H
 #define SERVING_MODEL_ROWS_H
 
@@ -27,8 +27,8 @@ enum err_code rows_values(const struct asking *asking,
                           struct str list,
                           struct work *out,
                           struct err *err) MUST_USE;
-/* An object that the model gets whole, as a chat. Parameters that stand in it go apart
- * for python. */
+/* An object that is passed to the model unchanged, such as a chat. For Python,
+ * parameters in it are passed separately. */
 enum err_code rows_whole(const struct asking *asking,
                          struct str object,
                          struct work *out,

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* rows_csv.c – a body of CSV, as programs write it: commas, quotes as RFC 4180 has
- * them. Tables of people, with other signs, are read by core/table and written anew
- * before they are asked. */
+/* rows_csv.c – reads a CSV body: strict RFC 4180, without copying cells.
+ *
+ * The tokenizer of core/table is lenient, and would accept bodies that must be
+ * rejected. `winnow score` uses it for files, and rewrites them in this form. */
 #include <stdio.h>
 #include <string.h>
 
@@ -33,8 +34,8 @@ static void skip_line_end(struct csv *csv)
     csv->line++;
 }
 
-/* Behind the opening quote. The cell lies in the text, or in room when it has quotes.
- */
+/* Starts after the opening quote. The result points into the text, or into `room` if
+ * the cell contains quotes. */
 static enum err_code
 quoted_cell(struct csv *csv, struct strbuf *room, struct str *out, struct err *err)
 {
@@ -65,7 +66,7 @@ quoted_cell(struct csv *csv, struct strbuf *room, struct str *out, struct err *e
     return err_set(err, ERR_USAGE, "CSV: line %zu: a quote without its end", line);
 }
 
-/* One cell and the comma behind it. */
+/* One cell and the comma after it. */
 static enum err_code
 next_cell(struct csv *csv, struct strbuf *room, struct str *out, struct err *err)
 {
@@ -133,7 +134,7 @@ static enum err_code read_header(struct csv *csv, struct names *names, struct er
     return ERR_OK;
 }
 
-/* A row's cells, and room for those that have quotes inside. */
+/* A row's cells, and buffers for those that contain quotes. */
 struct row {
     struct str *cells;
     struct strbuf *rooms;

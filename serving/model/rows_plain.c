@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* rows_plain.c – questions that are no table: lists of anything, and objects that only
- * the model understands.
- * Owns the forms `values` and `whole` of work.h. */
+/* rows_plain.c – reads requests that are not tables: lists of arbitrary values,
+ * and opaque objects. These are the forms `values` and `whole` of work.h. */
 #include "base/json_view.h"
 #include "serving/model/rows.h"
 
@@ -73,7 +72,7 @@ static bool is_param(const struct signature *signature, struct str name)
     return false;
 }
 
-/* The members are the signature's columns, if it has any: a chat is no question to a
+/* The fields are the signature's columns, if it has any: a chat is no request to a
  * model of tables. */
 static enum err_code
 check_members(const struct signature *signature, struct str object, struct err *err)

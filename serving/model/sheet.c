@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sheet.c – writes rows.
- * Owns the choice of columns. Does not know how the rows came; what is said of them all
- * is sheet_head.c.
+/* sheet.c – selects the model's columns and writes each row as a line.
  *
- * What a line takes is bounded by the body: a row that leaves out most columns is
- * short, and its line is not. */
+ * The output is limited in proportion to the body, because a row that omits most
+ * columns expands to a long line. */
 #include "serving/model/sheet.h"
 
 #include <string.h>
@@ -85,7 +83,7 @@ static const struct field *input_at(const struct signature *signature, size_t at
                                       : &signature->tensors[at].field;
 }
 
-/* Names that came and nobody reads: one of them may be a missing one, misspelled. */
+/* Lists unused columns, since one of them may be a misspelling of a missing input. */
 static void add_unread(const struct signature *signature,
                        const struct names *names,
                        struct strbuf *out)
@@ -105,7 +103,7 @@ static void add_unread(const struct signature *signature,
     }
 }
 
-/* As MLflow says it, since people look for these words. */
+/* Uses MLflow's wording, because users search for it. */
 static enum err_code
 missing(const struct signature *signature, const struct names *names, struct err *err)
 {
@@ -151,7 +149,7 @@ static enum err_code choose_named(struct sheet *sheet,
                : err_set(err, ERR_INVALID, "none of the model's inputs is there");
 }
 
-/* By their places, under the names that they came with. */
+/* Matches columns by position and keeps the request's names. */
 static enum err_code choose_placed(struct sheet *sheet,
                                    const struct signature *signature,
                                    const struct names *names,
@@ -192,7 +190,7 @@ static bool has_names(const struct signature *signature)
 
 /* ---- opening ---- */
 
-/* A command has no head: what it must know stands in each row. */
+/* A command gets no head, so each row carries the parameters. */
 static enum err_code make_tail(struct sheet *sheet, struct err *err)
 {
     const struct signature *signature = sheet->asking->model->signature;
@@ -243,8 +241,8 @@ enum err_code sheet_open(struct sheet *sheet,
 
 /* ---- rows ---- */
 
-/* Where a table has no text, pandas has NaN, for which models look; None is a null that
- * somebody sent. */
+/* An empty table cell becomes NaN, as in pandas; None is reserved for an explicit null.
+ */
 static bool is_nan_in_python(const struct sheet *sheet,
                              const struct sheet_column *column)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sheet.h – a question's rows on their way into lines: which of its columns the model
- * reads, in which order, and in which form (work.h). */
+/* sheet.h – writes a request's rows as lines for the model: the columns that it
+ * reads, in its order and format (work.h). */
 #ifndef SERVING_MODEL_SHEET_H
 #define SERVING_MODEL_SHEET_H
 
@@ -17,12 +17,12 @@
 #include "serving/model/tensor_item.h"
 #include "serving/model/work.h"
 
-/* How a question was asked. All borrowed. */
+/* The format of a request and the model that it is for. All borrowed. */
 struct asking {
     const struct mlmodel *model;
     enum model_kind kind;
     const char *const *params; /* a value of JSON for each of the signature's */
-    size_t bytes;              /* of the body, which bounds what is made of it */
+    size_t bytes;              /* of the body; limits the size of the output */
     bool table;                /* `dataframe_*` or CSV: python gets a DataFrame */
     bool text;                 /* cells are text, not JSON */
     bool list;                 /* `inputs`: python gets a list as a list */
@@ -34,9 +34,9 @@ struct asking {
 struct sheet_column {
     const struct field *field;   /* NULL: anything */
     const struct tensor *tensor; /* NULL: none */
-    size_t from;                 /* its place in a row as it came */
+    size_t from;                 /* its index in the request's rows */
     char *key;                   /* `"sl":`; NULL: it has no name */
-    struct item_shape shape;     /* of what stood in it */
+    struct item_shape shape;     /* of its values */
 };
 
 struct sheet {
@@ -48,7 +48,7 @@ struct sheet {
     bool csv;
     bool items;         /* a line is its only cell */
     struct strbuf tail; /* parameters, in each row of a command */
-    struct strbuf cell; /* of CSV, as JSON */
+    struct strbuf cell; /* a CSV cell converted to JSON */
     struct strbuf lines;
     uint32_t count;
 };
@@ -63,7 +63,7 @@ enum err_code sheet_open(struct sheet *sheet,
 /* A cell for each of the names; without ptr: it was left out. */
 enum err_code
 sheet_add(struct sheet *sheet, const struct str *cells, struct err *err) MUST_USE;
-/* Gives the question. ERR_INVALID: no rows, or tensors of another shape. */
+/* Gives the request. ERR_INVALID: no rows, or tensors of another shape. */
 enum err_code
 sheet_close(struct sheet *sheet, struct work *out, struct err *err) MUST_USE;
 void sheet_fini(struct sheet *sheet);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sheet_head.c – ends a question: its head, and whether others may join it.
- * Owns the forms `columns`, `tensor`, `tensors` and `lines` of work.h. */
+/* sheet_head.c – finishes a request: writes its head (the forms `columns`,
+ * `tensor`, `tensors` and `lines` of work.h) and decides whether it can be
+ * batched. */
 #include "base/json.h"
 #include "core/table/csv_cell.h"
 #include "serving/model/sheet.h"
@@ -60,7 +61,7 @@ void sheet_add_params(const struct asking *asking, struct strbuf *out)
     strbuf_addc(out, '}');
 }
 
-/* The members of one column or tensor. */
+/* The fields of one column or tensor. */
 static void add_column(const struct sheet *sheet, size_t at, struct strbuf *out)
 {
     const struct sheet_column *column = &sheet->columns[at];
@@ -69,7 +70,7 @@ static void add_column(const struct sheet *sheet, size_t at, struct strbuf *out)
     if (column->key != NULL && !sheet->items
         && (field == NULL || field->name == NULL)) {
         strbuf_addf(out, "\"name\":%s", column->key);
-        strbuf_truncate(out, out->len - 1); /* the colon behind the name */
+        strbuf_truncate(out, out->len - 1); /* the colon after the name */
         between = ",";
     }
     if (field != NULL) {
@@ -108,7 +109,7 @@ static void add_table(const struct sheet *sheet, struct strbuf *out)
     sheet_add_params(sheet->asking, out);
 }
 
-/* A command's head says only how CSV begins; its parameters are columns too. */
+/* A command's head holds only the CSV header, which includes the parameters. */
 static void add_command(const struct sheet *sheet, struct strbuf *out)
 {
     const struct signature *signature = sheet->asking->model->signature;

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* signature.c – reads a signature.
- * Owns the names of types. Does not know questions. */
+/* signature.c – parses a signature and its type names. */
 #include "serving/model/signature.h"
 
 #include <string.h>
@@ -24,7 +23,7 @@ static const struct type_name column_types[] = {
     { "object", FIELD_OBJECT, 0, false },     { "map", FIELD_MAP, 0, false },
 };
 
-/* Of others anything is taken: texts, bytes, objects. */
+/* Other dtypes accept anything: strings, bytes, objects. */
 static const struct type_name tensor_types[] = {
     { "bool", FIELD_BOOLEAN, 0, false },  { "int8", FIELD_WHOLE, 8, false },
     { "int16", FIELD_WHOLE, 16, false },  { "int32", FIELD_WHOLE, 32, false },
@@ -90,7 +89,7 @@ void signature_destroy(struct signature *signature)
 static enum err_code
 read_field(const json_t *node, const char *path, struct field *out, struct err *err);
 
-/* What an array or a map holds. */
+/* The element type of an array or a map. */
 static enum err_code read_held(const json_t *node,
                                const char *key,
                                const char *path,
@@ -178,8 +177,8 @@ read_field(const json_t *node, const char *path, struct field *out, struct err *
 
 /* NOLINTEND(misc-no-recursion) */
 
-/* The node's members as they stand in a head: a reader need not know which columns may
- * be missing. */
+/* The node's fields as written in a head, without `required`, which readers do not
+ * need. */
 static char *head_of(json_t *node)
 {
     AUTO_JSON json_t *copy = json_copy(node);
@@ -235,7 +234,7 @@ read_tensor(const json_t *node, const char *path, struct tensor *out, struct err
 
 /* ---- parameters ---- */
 
-/* Their type stands beside a shape: null is a value, [-1] a list of them. */
+/* A parameter has a type and a shape: null for a scalar, [-1] for a list. */
 static enum err_code
 read_param(const json_t *node, const char *path, struct field *out, struct err *err)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* signature.h – what a model wants to be asked: columns, or tensors, and parameters, as
- * MLflow writes them into the file MLmodel. */
+/* signature.h – a model's inputs (columns or tensors) and parameters, as MLflow
+ * writes them into MLmodel. */
 #ifndef SERVING_MODEL_SIGNATURE_H
 #define SERVING_MODEL_SIGNATURE_H
 
@@ -16,7 +16,7 @@
 enum field_type {
     FIELD_ANY,
     FIELD_BOOLEAN,
-    FIELD_WHOLE, /* integer, long, and the whole numbers of tensors */
+    FIELD_WHOLE, /* integer, long, and the integers of tensors */
     FIELD_REAL,  /* float, double */
     FIELD_STRING,
     FIELD_BINARY,
@@ -37,8 +37,8 @@ struct field {
     bool required;       /* it may neither be left out nor be null */
     struct field *parts; /* ARRAY, MAP: what they hold; OBJECT: its properties */
     size_t parts_len;
-    char *head; /* column, tensor: as it stands in a question's head, without its
-                   braces; parameter: its default as JSON */
+    char *head; /* column, tensor: its entry in a request's head, without braces;
+                   parameter: its default as JSON */
 };
 
 /* -1 in a shape: any length. */
@@ -55,11 +55,11 @@ struct signature {
     size_t tensors_len;
     struct field *params; /* ARRAY: a list of any length */
     size_t params_len;
-    bool hinted; /* it comes from type hints: the model gets a list */
+    bool hinted; /* derived from type hints: the model gets a list */
 };
 
-/* inputs, params: lists as MLflow has them; NULL or null: none. Errors name the part.
- * *out is NULL when both say nothing. */
+/* inputs, params: lists in MLflow's format; NULL or null: none. Errors name the part.
+ * *out is NULL if both are absent. */
 enum err_code signature_read(const json_t *inputs,
                              const json_t *params,
                              struct signature **out,

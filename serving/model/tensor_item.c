@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tensor_item.c – measures lists while they are written.
- * The first item says the shape, and all others are held against it. */
+/* tensor_item.c – measures nested lists while writing them. The first item sets
+ * the shape, and the others must match it. */
 #include "serving/model/tensor_item.h"
 
 #include "base/json_view.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tensor_item.h – lists within lists as items of a tensor: what they hold, and their
- * shape, which all items of a question share. */
+/* tensor_item.h – nested lists as the items of a tensor, which all have one shape
+ * within a request. */
 #ifndef SERVING_MODEL_TENSOR_ITEM_H
 #define SERVING_MODEL_TENSOR_ITEM_H
 
@@ -11,7 +11,7 @@
 #include "serving/model/cell.h"
 
 struct item_shape {
-    bool known;                     /* there was an item, which says the others */
+    bool known;                     /* the first item has set the shape */
     size_t rank;                    /* levels of lists */
     size_t lengths[JSON_DEPTH_MAX]; /* at each level */
     bool ragged;                    /* an item, or a part of one, has another shape */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* work.c – owns nothing but the memory of one question. */
+/* work.c – frees a parsed request. */
 #include "serving/model/work.h"
 
 #include "base/mem.h"

@@ -1,48 +1,46 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* work.h – a question to a model, in the form in which the model's program reads it:
- * rows as lines.
+/* work.h – a parsed request, in the form that the model's program reads: rows as
+ * lines.
  *
- * `head` is a JSON object in one line. Its `form` says what a line of `rows` is, and
- * with which of its other members to read it:
+ * `head` is a JSON object on one line. Its `form` specifies what a line of `rows` is,
+ * and which other fields describe it:
  *
- *   form      a line                               beside it in the head
+ *   form      a line                               fields of the head
  *   columns   an array, a cell for each column     "columns": [{"name": "sl",
  *                                                  "type": "double"}, …]
  *   tensor    an item of the first axis            "dtype": "float64", "shape": [4]
  *   tensors   an array, such an item of each       "tensors": [{"name": "x", "dtype":
  *             tensor                               "float64", "shape": [4]}, …]
  *   values    an item of a list
- *   lines     what a command reads as it stands    "header": "sl,sw", only for CSV
- *   whole     all that was asked, one object;
+ *   lines     a command's input line, verbatim     "header": "sl,sw", only for CSV
+ *   whole     the whole input as one object;
  *             there is one line
  *   parquet   no lines: the bytes of a file, which
  *             count as one
  *
- * A command gets `lines` and `whole`, a C library `columns` and `tensor`, and python
- * all but `lines`. `params` stands in every head whose model has parameters, each with
- * its value: {"params": {"add": 10.0}}. In the rows of a command they are cells like
- * others.
+ * A command gets `lines` and `whole`, a C library `columns` and `tensor`, and Python
+ * all but `lines`. If the model has parameters, the head holds their values:
+ * {"params": {"add": 10.0}}. For a command they are additional cells of each row.
  *
- * Cells fit their column's type, so that readers need not check them:
+ * Cells match their column's type, so readers need not check them:
  *
- *   boolean   true, false          integer, long   a whole number in their range
- *   string    a text; a number or boolean if it    float, double   a number; infinity
- *             was asked so                         is 1e999, which readers take for it
- *   datetime  "2026-01-02T03:04:05", UTC,          binary   base64
- *             with up to 9 digits of a second
- *   array, object, map: of such cells, as the signature has them (`items`,
- *             `properties`, `values` beside `type`); any: whatever was asked
+ *   boolean        true, false
+ *   integer, long  an integer within their range
+ *   float, double  a number; infinity is 1e999
+ *   string         a string, or a number or boolean if the request had one
+ *   datetime       "2026-01-02T03:04:05" in UTC, with up to 9 fractional digits
+ *   binary         base64
+ *   array, object, map   of such cells (`items`, `properties`, `values` next to `type`)
+ *   any            whatever the request had
  *
- * null stands for what is missing: NaN for float and double. For python a text that was
- * not even asked (an empty cell of CSV) is NaN, as in pandas. A column or tensor
- * without `type`, `dtype` or `name` has none in the model's signature either, and what
- * was asked stands there as it came; its `seen` only tells heads apart. `shape` is that
- * of an item, which may also be one list of all its values; a tensor without it has
- * items of different shapes.
+ * null is a missing value: NaN for float and double. For Python an empty CSV cell in a
+ * string column is NaN, as in pandas. A column or tensor without `type`, `dtype` or
+ * `name` has none in the signature either, and its values are passed unchanged; its
+ * `seen` only distinguishes heads. `shape` is that of an item, which may also be a flat
+ * list of its values; a tensor without it has items of different shapes.
  *
- * What a program answers is one value of JSON: to `whole` that of its line, to all
- * other forms one for all lines of the question, usually an array with an item for
- * each. */
+ * A program's response is one JSON value for the whole request, usually an array with
+ * an item per line. */
 #ifndef SERVING_MODEL_WORK_H
 #define SERVING_MODEL_WORK_H
 
@@ -51,12 +49,12 @@
 #include <stdint.h>
 
 struct work {
-    char *head; /* as above. Questions with equal heads can be answered together … */
-    char *rows; /* lines, each with its newline */
+    char *head;      /* as above; requests with equal heads can be batched */
+    char *rows;      /* lines, each with its newline */
     size_t rows_len; /* bytes */
     uint32_t count;  /* lines */
-    bool alone;      /* … unless this is set */
-    bool bare;       /* clients expect the answer without "predictions" around it */
+    bool alone;      /* never batch it with others */
+    bool bare;       /* clients expect the response without "predictions" around it */
 };
 
 /* Zeroed structs are allowed. */

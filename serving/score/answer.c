@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* answer.c – one value of JSON as many.
- * Owns nothing. Knows the shapes in which models answer: arrays and tables come as
- * lists, a dict of arrays as an object of columns. Does not know what values mean.
+/* answer.c – splits a response into rows. Arrays and tables arrive as lists, and a
+ * dict of arrays as an object of columns.
  *
- * Lists are cut without reading what is in them: that is looked at once, when it is
- * printed. */
+ * List items are not parsed here; they are validated once, when they are written. */
 #include "serving/score/answer.h"
 
 #include "base/json.h"

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* answer.h – what a model says of several rows, taken apart into what it says of each.
- * Pure. */
+/* answer.h – splits a model's response into one prediction per row. Pure. */
 #ifndef SERVING_SCORE_ANSWER_H
 #define SERVING_SCORE_ANSWER_H
 
@@ -12,12 +11,13 @@
 #include "base/vec.h"
 
 struct answer_rows {
-    VEC(struct str) values; /* JSON, one a row; borrowed from the answer or from … */
-    char *text;             /* … this, which is owned; NULL: from the answer alone */
+    VEC(struct str)
+    values;     /* JSON, one per row; points into the response or into `text` */
+    char *text; /* owned; may be NULL */
 };
 
-/* answer: a list with a value for each row, an object of such lists, or, for one row,
- * any value. Else ERR_CORRUPT. */
+/* The response is a list with a value per row, an object of such lists or, for a single
+ * row, any value. Otherwise ERR_CORRUPT. */
 enum err_code answer_split(struct str answer,
                            size_t rows,
                            struct answer_rows *out,

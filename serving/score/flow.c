@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* flow.c – pieces on their way from the reader over the model's workers to the writer.
+/* flow.c – moves chunks from the reader through the workers to the writer.
  *
- *     reader ──thread──► pieces, in order ──questions──► front
- *     writer ◄──thread── the first, when it is whole ◄──answers──┘
+ *     reader ──thread──► chunks, in order ──requests──► dispatcher
+ *     writer ◄──thread── the first, once complete ◄──responses──┘
  *
- * Owns the pieces. Reader and writer each work on a thread of the pool, with one piece
- * at a time, while the loop asks and hears answers. When a model refuses a question,
- * its rows are asked again in halves, until the one is found that is wrong. */
+ * Reader and writer each run on the thread pool, one chunk at a time. A rejected
+ * request is bisected until the bad row is found. */
 #include "serving/score/flow.h"
 
 #include <uv.h>
@@ -18,11 +17,11 @@
 #include "serving/model/question.h"
 #include "serving/score/pace.h"
 
-/* Memory that pieces may take together, about. */
+/* Memory that chunks may take together, about. */
 #define OPEN_BYTES_MAX ((size_t)64 * 1024 * 1024)
 #define BODY_BYTES_MAX ((size_t)256 * 1024 * 1024)
 
-/* Rows [from, to) of a piece, which are asked together. */
+/* Rows [from, to) of a chunk. */
 struct question {
     struct piece *piece;
     size_t from;
@@ -30,14 +29,14 @@ struct question {
     struct mono asked_at;
 };
 
-/* What a thread does, and what came of it. */
+/* A job on the thread pool, and its result. */
 struct errand {
     uv_work_t work;
     bool busy;
     struct piece *piece;
-    size_t rows;           /* reader: at most so many */
-    struct work question;  /* reader: about the whole piece … */
-    enum err_code refused; /* … unless it is one that no model gets */
+    size_t rows;           /* reader: maximum number of rows */
+    struct work question;  /* reader: the request for the whole chunk */
+    enum err_code refused; /* reader: why that request could not be built */
     enum err_code code;
     struct err err;
 };
@@ -49,9 +48,9 @@ struct flow {
     VEC(struct piece *) pieces; /* in order */
     struct map_u64 questions;   /* by their number; owned */
     uint64_t last_question;
-    VEC(struct question) again; /* to be asked in parts */
-    size_t rows;                /* of all pieces … */
-    size_t bytes;               /* … and their memory */
+    VEC(struct question) again; /* halves of rejected requests, to be submitted */
+    size_t rows;                /* in all chunks */
+    size_t bytes;               /* their memory */
     struct errand reading;
     struct errand writing;
     bool read_all;
@@ -89,7 +88,7 @@ void flow_fail(struct flow *flow, enum err_code code, const char *why)
     end_if_idle(flow);
 }
 
-/* ---- questions ------------------------------------------------------------------- */
+/* ---- requests -------------------------------------------------------------------- */
 
 static enum err_code make_question(const struct flow *flow,
                                    const struct piece *piece,
@@ -104,14 +103,14 @@ static enum err_code make_question(const struct flow *flow,
                          out, err);
 }
 
-/* Whether the error is about the rows, so that fewer of them may have an answer. */
+/* Whether the error is about the rows, so that fewer of them may have a response. */
 static bool is_about_rows(enum err_code code)
 {
     return code == ERR_USAGE || code == ERR_INVALID || code == ERR_TOOBIG
            || code == ERR_TIMEOUT;
 }
 
-/* There is no answer to all of these rows together. */
+/* There is no response to all of these rows together. */
 static void refused(struct flow *flow,
                     const struct question *question,
                     enum err_code code,
@@ -121,7 +120,7 @@ static void refused(struct flow *flow,
     if (half == question->from) {
         piece_refuse(question->piece, question->from, code, why);
         flow->figures.refused++;
-        /* What follows is not written. */
+        /* Rows after a rejected one are not written. */
         flow->read_all = flow->read_all || !flow->config.errors;
         return;
     }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* flow.h – all rows of a reader are asked, and their answers written in order. */
+/* flow.h – submits all rows of a reader and writes their predictions in order. */
 #ifndef SERVING_SCORE_FLOW_H
 #define SERVING_SCORE_FLOW_H
 
@@ -21,7 +21,7 @@ struct flow_config {
     struct reader *reader;
     struct writer *writer;
     const struct mlmodel *model;
-    enum model_kind kind; /* who answers for it */
+    enum model_kind kind; /* how the model is run */
     size_t workers;
     bool errors;       /* a refused row does not end the flow */
     atomic_bool *stop; /* set when it ends: the reader's */
@@ -34,9 +34,9 @@ struct flow;
 struct flow *flow_create(const struct flow_config *config) MUST_USE;
 /* NULL allowed; after `ended` only. */
 void flow_destroy(struct flow *flow);
-/* The front answers from now on. */
+/* Starts submitting requests. */
 void flow_begin(struct flow *flow, struct front *front);
-/* For front_callbacks; number: of the question. */
+/* For front_callbacks; number: of the request. */
 void flow_answered(struct flow *flow,
                    uint64_t number,
                    enum err_code code,
@@ -47,7 +47,7 @@ void flow_fail(struct flow *flow, enum err_code code, const char *why);
 struct flow_figures {
     uint64_t rows;    /* written, by earlier processes too */
     uint64_t refused; /* by this one */
-    uint64_t bytes;   /* of the input behind which they are */
+    uint64_t bytes;   /* of input that these rows took */
 };
 struct flow_figures flow_figures(const struct flow *flow);
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* form.c – values as text. Knows cells (core/table/csv_cell.h) and JSON. Does not know
- * which columns there are. */
+/* form.c – formats values as table cells or JSON fields. */
 #include "serving/score/form.h"
 
 #include "base/json.h"

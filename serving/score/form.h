@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* form.h – how the output writes values: as cells of a table or as members of JSON.
- * Pure. */
+/* form.h – the output format of `winnow score`: a table or JSON lines. Pure. */
 #ifndef SERVING_SCORE_FORM_H
 #define SERVING_SCORE_FORM_H
 
@@ -20,10 +19,10 @@ bool form_is_number(struct str text);
 
 /* A value of JSON, or nothing when that is broken: of a model nothing is believed. */
 void form_add_value(const struct form *form, struct str json, struct strbuf *out);
-/* A text. */
+/* A string. */
 void form_add_text(const struct form *form, struct str text, struct strbuf *out);
-/* What stands before a value: the column's name, or what separates cells. `out` holds
- * the row so far, and is not at its beginning. */
+/* Appends what precedes a value: its key, or the separator. `out` holds the row so far,
+ * which is not empty. */
 void form_add_next(const struct form *form, struct str name, struct strbuf *out);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* journal.c – lines of JSON. A line that a crash cut is not there, and nothing behind
- * it. Owns the file and its lock. Does not know what the head means. */
+/* journal.c – reads, appends to and locks the journal, a file of JSON lines. A
+ * line truncated by a crash is ignored, as is everything after it. */
 #include "serving/score/journal.h"
 
 #include <errno.h>
@@ -77,7 +77,7 @@ enum err_code journal_open(const char *path, struct journal *out, struct err *er
     return code;
 }
 
-/* Writes the file anew, as the struct has it. */
+/* Writes the file again, as the struct has it. */
 static enum err_code rewrite(struct journal *journal, struct err *err)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(JOURNAL_BYTES_MAX);
@@ -116,7 +116,7 @@ journal_add(struct journal *journal, const struct journal_mark *mark, struct err
 
 void journal_remove(struct journal *journal)
 {
-    /* What is left over is looked at by the next run, and then useless. */
+    /* If this fails, the next run finds that the journal does not match. */
     (void)unlink(journal->path);
 }
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* journal.h – how far an output that is not finished has come, in a file beside it.
+/* journal.h – records the progress of an unfinished output in a file next to it.
  *
- * The first line says what the output is made of and how. Each line behind it is a
- * mark: the input up to a place, and the bytes of output that were made of it and are
- * on the disk. Blocking; one thread at a time. */
+ * The first line describes the model and format. Each later line is a checkpoint:
+ * a position in the input, and the output bytes for it that are on disk. Blocking;
+ * one thread at a time. */
 #ifndef SERVING_SCORE_JOURNAL_H
 #define SERVING_SCORE_JOURNAL_H
 
@@ -30,7 +30,7 @@ struct journal {
 /* Reads it, or makes an empty one. ERR_LOCKED: another process writes this output. */
 enum err_code
 journal_open(const char *path, struct journal *out, struct err *err) MUST_USE;
-/* Begins anew with that head, which is borrowed. */
+/* Begins again with that head, which is borrowed. */
 enum err_code
 journal_begin(struct journal *journal, json_t *head, struct err *err) MUST_USE;
 /* Forgets the marks from `len` on. */
@@ -39,7 +39,7 @@ journal_cut(struct journal *journal, size_t len, struct err *err) MUST_USE;
 enum err_code journal_add(struct journal *journal,
                           const struct journal_mark *mark,
                           struct err *err) MUST_USE;
-/* The output is finished: the file goes. */
+/* Removes the journal of a finished output. */
 void journal_remove(struct journal *journal);
 void journal_close(struct journal *journal);
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* object_rows.c – objects as rows. Knows where one ends without reading it. Does not
- * know where text comes from. */
+/* object_rows.c – finds, parses and formats the objects of a JSON input. */
 #include "serving/score/object_rows.h"
 
 #include <string.h>
@@ -69,7 +68,7 @@ void object_rows_columns(struct object_reader reader, struct row_columns *out)
     }
 }
 
-/* The object's members as cells; ERR_INVALID: it has others. */
+/* The object's fields as cells; ERR_INVALID: it has others. */
 static enum err_code show_cells(const struct row_columns *columns,
                                 json_t *object,
                                 const struct form *form,
@@ -117,7 +116,7 @@ enum err_code object_rows_next(const struct row_columns *columns,
     }
     json_emit(object, &piece->asked.text, false);
     if (form->json) {
-        /* Without its last bracket, before which more members come. */
+        /* Without the closing brace, because more fields follow. */
         struct str text = lines_open(&piece->asked);
         strbuf_add_str(&piece->shown.text, str_sub(text, 0, text.len - 1));
     } else {

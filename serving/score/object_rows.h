@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* object_rows.h – rows as JSON objects, one behind the other: each on its line, over
- * several, or as items of one list. Pure. */
+/* object_rows.h – reads rows that are JSON objects: one per line, spread over
+ * lines, or the items of a list. Pure. */
 #ifndef SERVING_SCORE_OBJECT_ROWS_H
 #define SERVING_SCORE_OBJECT_ROWS_H
 
@@ -17,7 +17,7 @@ struct object_reader {
     size_t line; /* from 1 */
 };
 
-/* Passes over what stands between objects. */
+/* Skips the separators between objects. */
 void object_rows_skip(struct object_reader *reader);
 /* Adds the object at the place to the texts. ERR_AGAIN: its end is not in the text.
  * ERR_INVALID: there is no object, or it has a member that is none of the columns; for
@@ -27,7 +27,7 @@ enum err_code object_rows_next(const struct row_columns *columns,
                                const struct form *form,
                                struct piece *piece,
                                struct err *err) MUST_USE;
-/* The members of the objects of a text: what a table has as columns. */
+/* The fields of the objects of a string: what a table has as columns. */
 void object_rows_columns(struct object_reader reader, struct row_columns *out);
 
 #endif

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pace.c – see pace.h. Owns nothing but the rule. */
+/* pace.c – adapts the number of rows in flight to the response time. */
 #include "serving/score/pace.h"
 
-/* Pieces for each worker: one that it works on, and those that wait for it. */
+/* Chunks for each worker: one that it works on, and those that wait for it. */
 #define PIECES_EACH 4
-/* Rows of a piece: more do not make a model quicker, and are lost with a worker. */
+/* Rows of a chunk: more do not make a model quicker, and are lost with a worker. */
 #define PIECE_ROWS_MAX 4096
 #define ROWS_MAX       ((size_t)256 * 1024)
 #define ROWS_FIRST     16
-/* Answers that come sooner let more rows go out … */
+/* Faster responses increase the number of rows in flight. */
 #define SOON_MS 10000
-/* … and those that come later fewer. */
+/* Slower responses decrease it. */
 #define LATE_MS 30000
 
 static size_t least(const struct pace *pace)

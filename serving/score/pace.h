@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pace.h – how many rows are asked at once, and in which pieces. Pure.
+/* pace.h – flow control: the number of rows in flight, and the chunk size. Pure.
  *
- * Nobody knows before whether a model takes a microsecond or a minute for a row. So few
- * are asked at first, and more as long as answers come soon. */
+ * A model may take a microsecond or a minute per row, so the window starts small
+ * and grows while responses are fast. */
 #ifndef SERVING_SCORE_PACE_H
 #define SERVING_SCORE_PACE_H
 
@@ -15,9 +15,9 @@ struct pace {
 };
 
 void pace_init(struct pace *pace, size_t workers);
-/* Rows of the next piece, while `open` are on their way; 0: none now. */
+/* Rows of the next chunk, while `open` are on their way; 0: none now. */
 size_t pace_piece(const struct pace *pace, size_t open);
-/* So many rows were answered after this time, waiting included. */
+/* Records that these rows completed after this time, including queueing. */
 void pace_answered(struct pace *pace, size_t rows, int64_t ms);
 
 #endif

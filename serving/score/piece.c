@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* piece.c – rows and their replies.
- * Owns the texts of both. Does not know files, questions or workers. */
+/* piece.c – stores the rows of a chunk and their predictions. */
 #include "serving/score/piece.h"
 
 #include "base/assert.h"
 #include "base/mem.h"
 #include "serving/score/answer.h"
 
-/* Far above what one piece gets to hold: rows are added until it is large enough. */
+/* Far above what one chunk gets to hold: rows are added until it is large enough. */
 #define LINES_BYTES_MAX ((size_t)1024 * 1024 * 1024)
 
 void lines_init(struct lines *lines)
@@ -82,7 +81,7 @@ size_t piece_bytes(const struct piece *piece)
     return piece->asked.text.cap + piece->shown.text.cap;
 }
 
-/* A copy that lives as long as the piece. */
+/* A copy that lives as long as the chunk. */
 static struct str keep(struct piece *piece, struct str text)
 {
     char *copy = mem_strndup(text.ptr, text.len);

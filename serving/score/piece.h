@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* piece.h – some rows of the input on their way: as questions, as the output will show
- * them, and what the model says of each. Pure. */
+/* piece.h – consecutive input rows: as the model gets them, as the output shows
+ * them, and their predictions. Pure. */
 #ifndef SERVING_SCORE_PIECE_H
 #define SERVING_SCORE_PIECE_H
 
@@ -14,18 +14,18 @@
 #include "base/vec.h"
 #include "project/package/blob.h"
 
-/* Texts, one behind the other. */
+/* Texts, one after the other. */
 struct lines {
     struct strbuf text;
     VEC(size_t) ends; /* of each in `text` */
 };
 void lines_init(struct lines *lines);
 void lines_fini(struct lines *lines);
-/* What was added to `text` since the last one is a line. */
+/* Ends the line that has been appended to `text`. */
 void lines_end(struct lines *lines);
 /* Takes away what was added since the last one. */
 void lines_undo(struct lines *lines);
-/* What was added since the last one; borrowed. */
+/* The unfinished line; borrowed. */
 struct str lines_open(const struct lines *lines);
 /* Lines [from, to) together; borrowed. */
 struct str lines_between(const struct lines *lines, size_t from, size_t to);
@@ -34,11 +34,11 @@ struct str lines_between(const struct lines *lines, size_t from, size_t to);
 struct place {
     uint64_t rows;         /* before it, without the header */
     uint64_t line;         /* that begins there, from 1 */
-    uint64_t text;         /* bytes of text before it … */
-    struct blob_hash hash; /* … and their hash */
+    uint64_t text;         /* bytes of text before it */
+    struct blob_hash hash; /* hash of that text */
 };
 
-/* What the model says of a row. */
+/* The result for one row. */
 struct reply {
     enum err_code code;
     struct str text; /* JSON, or why there is none */
@@ -50,9 +50,9 @@ struct piece {
     VEC(size_t) at; /* for each row: the line of the input in which it begins */
     struct place begin;
     struct place end;
-    struct reply *replies; /* one a row, once it is asked */
+    struct reply *replies; /* one per row */
     size_t replied;
-    VEC(char *) texts; /* in which the replies lie; owned */
+    VEC(char *) texts; /* storage of the replies; owned */
 };
 
 struct piece *piece_create(void) MUST_USE;
@@ -62,8 +62,8 @@ size_t piece_rows(const struct piece *piece);
 /* Memory that it holds, about. */
 size_t piece_bytes(const struct piece *piece);
 
-/* The model's answer to rows [from, to): one value of JSON for all of them.
- * ERR_CORRUPT: it has not one for each. */
+/* Stores the model's response to rows [from, to), one JSON value. ERR_CORRUPT: it does
+ * not have a prediction per row. */
 enum err_code piece_answer(struct piece *piece,
                            size_t from,
                            size_t to,

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* predictions.c – columns of the answers.
- * Owns their names. The first answers decide which there are, since what follows is
- * written while the rest of the input is not yet read. */
+/* predictions.c – names and writes the prediction columns. The first predictions
+ * determine them, because output begins before all input is read. */
 #include "serving/score/predictions.h"
 
 #include "base/json_reader.h"
@@ -35,7 +34,7 @@ static char *free_name(const struct predictions *predictions,
     return found;
 }
 
-/* For that member of the answers; NULL: for all that they are. */
+/* For that member of the responses; NULL: for all that they are. */
 static void add_column(struct predictions *out,
                        const struct row_columns *input,
                        const char *name,
@@ -149,7 +148,7 @@ static void add_value(const struct form *form,
     form_add_value(form, strbuf_str(&text), out);
 }
 
-/* Why the answer does not fit the columns; NULL: it does. Owned. */
+/* Why the response does not fit the columns; NULL: it does. Owned. */
 static char *misfit_of(const struct predictions *predictions, json_t *value)
 {
     const char *member = NULL;
@@ -171,7 +170,7 @@ static char *misfit_of(const struct predictions *predictions, json_t *value)
     return NULL;
 }
 
-/* The members of an object as columns; gives why they do not fit, or NULL. */
+/* The fields of an object as columns; gives why they do not fit, or NULL. */
 static char *add_members(const struct predictions *predictions,
                          const struct form *form,
                          const struct reply *reply,
@@ -180,7 +179,7 @@ static char *add_members(const struct predictions *predictions,
     AUTO_JSON json_t *object = NULL;
     char *misfit = NULL;
     if (reply->code == ERR_OK) {
-        /* What is no JSON is no object either. */
+        /* Invalid JSON counts as not being an object. */
         IGNORE_ERR(json_parse_within(reply->text, &limits, &object, NULL), "see above");
         misfit = misfit_of(predictions, object);
     }

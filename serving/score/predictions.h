@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* predictions.h – what stands behind the input's columns: `prediction`, or the members
- * of predictions that are objects, and maybe `error`. Pure. */
+/* predictions.h – the columns appended to the input's: `prediction`, or the fields
+ * of object predictions, and optionally `error`. Pure. */
 #ifndef SERVING_SCORE_PREDICTIONS_H
 #define SERVING_SCORE_PREDICTIONS_H
 
@@ -14,13 +14,13 @@
 
 struct predictions {
     struct row_columns
-        columns; /* `asked` is a member's own name; NULL: the whole value */
+        columns; /* `sent` is the key in the prediction; NULL: the whole value */
     char *error; /* name of the column for errors; NULL: there is none */
 };
 void predictions_fini(struct predictions *predictions);
 
-/* Columns for answers as this piece's first good one. Names that the input has get a
- * number. */
+/* Derives the columns from the chunk's first successful prediction. Names that the
+ * input already has get a number. */
 void predictions_find(struct predictions *out,
                       const struct piece *piece,
                       const struct row_columns *input,
@@ -35,8 +35,8 @@ enum err_code predictions_load(struct predictions *out,
 void predictions_titles(const struct predictions *predictions,
                         const struct form *form,
                         struct strbuf *out);
-/* Appends what the model says of a row. ERR_CORRUPT: it does not fit the columns, and
- * there is none for errors. */
+/* Appends a row's prediction. ERR_CORRUPT: it does not fit the columns, and there is no
+ * error column. */
 enum err_code predictions_add(const struct predictions *predictions,
                               const struct form *form,
                               const struct reply *reply,

@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* reader.c – from a file to pieces.
- * Owns the file, the text that was read of it and is in no piece yet, and the sum over
- * all that was passed. Does not know who is asked.
+/* reader.c – buffers the input, cuts it into chunks, and hashes the consumed text.
  *
- *     sum        │ text: at ──► rows that are read │ rest
- *     ───────────┴──────────────────────────────────┴─────
+ *     hashed     │ text: at ──► parsed rows │ rest
+ *     ───────────┴──────────────────────────┴─────
  *                base
  *
- * A row is whole when text follows it, or when the file has ended. Else more is read,
- * and the row is read again. */
+ * A row is complete if text follows it or the file has ended. Otherwise more is
+ * read, and the row is parsed again. */
 #include "serving/score/reader.h"
 
 #include <errno.h>
@@ -24,14 +22,14 @@
 #include "serving/score/object_rows.h"
 #include "serving/score/table_rows.h"
 
-/* Of the beginning, as much tells what the columns are and how numbers are written. */
+/* Size of the sample from which columns and number format are detected. */
 #define SAMPLE_BYTES ((size_t)1024 * 1024)
 #define READ_BYTES   ((size_t)256 * 1024)
-/* Longer ones are quotes that nobody closed. */
+/* A longer row is almost certainly an unclosed quote. */
 #define ROW_BYTES_MAX ((size_t)16 * 1024 * 1024)
 /* More is read ahead only to compare it with an earlier run. */
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024 * 1024)
-/* A piece is full with so much, however few rows it has. */
+/* Maximum size of a chunk, however few rows it has. */
 #define PIECE_BYTES_MAX ((size_t)1024 * 1024)
 #define STOP_LOOK_MS    100
 
@@ -49,9 +47,9 @@ struct reader {
     uint64_t rows; /* before `at` */
     size_t line;   /* that begins there */
     bool is_json;
-    struct table_rows table; /* of JSON only the columns */
+    struct table_rows table; /* for JSON, only its columns are used */
     struct cell_reader csv;
-    struct strbuf head; /* of questions */
+    struct strbuf head; /* CSV header of requests */
     struct form form;
 };
 
@@ -105,7 +103,7 @@ static enum err_code fill(struct reader *reader, size_t len, struct err *err)
     return code;
 }
 
-/* What was read is behind. */
+/* Hashes and discards the consumed text. */
 static void settle(struct reader *reader)
 {
     if (reader->at > 0) {
@@ -125,7 +123,7 @@ static void hash_of(const struct blob_sum *sum, struct blob_hash *out)
 
 /* ---- the beginning ---- */
 
-/* The same however the file came in. */
+/* Independent of how the reads were split. */
 static struct str sample_of(const struct reader *reader)
 {
     return str_sub(strbuf_str(&reader->text), 0, SAMPLE_BYTES);
@@ -302,7 +300,7 @@ static enum err_code try_row(struct reader *reader,
                            err);
 }
 
-/* The row at the place goes on behind the text that is there. */
+/* The row at the place continues after the text that is there. */
 static enum err_code
 more_of_row(struct reader *reader, enum err_code code, struct err *err)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* reader.h – a file of rows, of any size, a piece at a time. Tables and JSON are told
- * apart by what the file holds. Blocking; any thread, one at a time. */
+/* reader.h – streams a file of rows in chunks, detecting whether it is a table or
+ * JSON. Blocking; any thread, one at a time. */
 #ifndef SERVING_SCORE_READER_H
 #define SERVING_SCORE_READER_H
 
@@ -28,7 +28,8 @@ struct reader_config {
     const char *path; /* "-": standard input */
     enum reader_output output;
     const struct map_str *known; /* as in table_rows.h */
-    const atomic_bool *stop;     /* set: whoever waits for input gets ERR_CLOSED */
+    const atomic_bool
+        *stop; /* once set, a read that waits for input returns ERR_CLOSED */
 };
 
 struct reader;
@@ -41,23 +42,24 @@ void reader_close(struct reader *reader);
 
 const struct form *reader_form(const struct reader *reader);
 const struct row_columns *reader_columns(const struct reader *reader);
-/* Bytes of the file; 0: nobody knows, as of a pipe. */
+/* Bytes of the file; 0: unknown, as for a pipe. */
 uint64_t reader_size(const struct reader *reader);
 
-/* Goes on from that place if the text before it is what it was when the place was
- * noted; else stays where it is. Places come in their order, before the first piece. */
+/* Skips to that place if the text before it is unchanged; otherwise does not move. Pass
+ * places in order, before reading the first chunk. */
 enum err_code reader_pass(struct reader *reader,
                           const struct place *place,
                           bool *same_out,
                           struct err *err) MUST_USE;
-/* The next rows, at most so many, given to the caller; NULL: there are no more. Errors
- * say where. */
+/* Reads up to this many rows into a chunk that the caller owns; NULL at the end. Errors
+ * name the row and line. */
 enum err_code reader_next(struct reader *reader,
                           size_t rows,
                           struct piece **out,
                           struct err *err) MUST_USE;
 
-/* What a question about the piece's rows [from, to) says: its body and its type. */
+/* Builds the request body for rows [from, to) of the chunk, and returns its content
+ * type. */
 const char *reader_question(const struct reader *reader,
                             const struct piece *piece,
                             size_t from,

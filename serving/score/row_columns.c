@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* row_columns.c – owns the names of the input's columns. */
+/* row_columns.c – stores the column names of the input. */
 #include "serving/score/row_columns.h"
 
 #include "base/mem.h"

@@ -107,7 +107,7 @@ void scorer_destroy(struct scorer *score)
     mem_free(score);
 }
 
-/* ---- what the front says --------------------------------------------------------- */
+/* ---- dispatcher callbacks -------------------------------------------------------- */
 
 static void
 on_answered(void *ctx, uint64_t question, enum err_code code, struct str text)
@@ -125,7 +125,7 @@ static void on_ready(void *ctx, uint32_t model, size_t workers)
     flow_begin(score->flow, score->front);
 }
 
-/* Workers try again by themselves; before the first answer it is the model that is
+/* Workers try again by themselves; before the first response it is the model that is
  * wrong. */
 static void on_trouble(void *ctx, uint32_t model, const char *why)
 {
@@ -164,7 +164,7 @@ static void on_checked(uv_work_t *work, int status)
     struct scorer *score = container_of(work, struct scorer, check);
     UNUSED(status);
     score->checking = false;
-    /* Any other error: whoever holds the place may be starting again. */
+    /* Other errors are ignored: the coordinator may be restarting. */
     if (score->check_err.code == ERR_STATE && !score->ending) {
         flow_fail(score->flow, ERR_STATE, score->check_err.msg);
     }
@@ -189,7 +189,7 @@ static void on_tick(uv_timer_t *timer)
 
 /* ---- start ----------------------------------------------------------------------- */
 
-/* A worker in each slot, of this machine or of those who run trials now. */
+/* One worker per slot of the connected agents, or per CPU if no coordinator runs. */
 static uint32_t replicas_for(const struct where *where)
 {
     AUTO_JSON json_t *agents = NULL;
@@ -206,7 +206,7 @@ static uint32_t replicas_for(const struct where *where)
     return slots < 1 ? 1 : slots < REPLICAS_MAX ? (uint32_t)slots : REPLICAS_MAX;
 }
 
-/* A registered version never changes; of a folder the files tell. */
+/* A registered version is immutable; a directory is identified by its hash. */
 static enum err_code open_model(struct scorer *score, struct err *err)
 {
     struct model_folder *folder = &score->folder;

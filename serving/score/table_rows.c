@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* table_rows.c – a table's rows, cell by cell.
- * Owns how a file writes numbers: 1,5 and 1.234,5 become 1.5 and 1234.5 for the model,
- * while the output keeps what stands in the file. Knows headers (core/table/csv.h).
- * Does not know where text comes from. */
+/* table_rows.c – converts table rows cell by cell, using the tokenizer of
+ * core/table.
+ *
+ * 1,5 and 1.234,5 become 1.5 and 1234.5 for the model; the output keeps the
+ * original. */
 #include "serving/score/table_rows.h"
 
 #include <string.h>
@@ -17,7 +18,7 @@
 #include "core/table/number.h"
 #include "serving/score/titles.h"
 
-/* Rows that tell how numbers are written. */
+/* Rows sampled to detect the number format. */
 #define SAMPLE_ROWS 1000
 
 /* ---- numbers ---- */
@@ -37,15 +38,15 @@ static char decimal_of(struct str text)
         (void)cell_parse(text, &decimal, &value);
         return decimal;
     }
-    /* 1.234 may be more than a thousand, as 1,234 may: ask for that. */
+    /* 1.234 is as ambiguous as 1,234, so test it in that form. */
     memcpy(swapped, text.ptr, text.len);
     swapped[dot] = ',';
     (void)cell_parse((struct str){ swapped, text.len }, &decimal, &value);
     return (char)(decimal == ',' ? '.' : '\0');
 }
 
-/* By the first number that is clear. Else commas that separate cells are no fractions,
- * and who separates by semicolons has others. */
+/* The first unambiguous number decides. Without one, comma-separated files use a point
+ * and semicolon-separated files a comma. */
 static char find_decimal(const struct table_rows *table, struct cell_reader csv)
 {
     char decimal = '\0';
@@ -110,7 +111,7 @@ static enum err_code plain_cell(const struct table_rows *table,
 
 /* ---- header ---- */
 
-/* The names as they stand in the file. */
+/* Reads the names as written in the file. */
 static enum err_code
 read_columns(struct row_columns *columns, struct cell_reader *csv, struct err *err)
 {
@@ -131,7 +132,7 @@ static void name_columns(struct row_columns *columns,
 {
     struct row_columns all = { 0 };
     if (json_array_size(names) > columns->list.len) {
-        row_columns_add(&all, STR_LIT("")); /* of the numbers in front of R's rows */
+        row_columns_add(&all, STR_LIT("")); /* R's unnamed column of row numbers */
     }
     for (size_t i = 0; i < columns->list.len; i++) {
         row_columns_add(&all, str_from(columns->list.ptr[i].name));
@@ -243,7 +244,7 @@ static enum err_code too_many(const struct cell_reader *csv, struct err *err)
                    strbuf_cstr(&csv->cell), csv->sep);
 }
 
-/* Each cell has put a comma behind itself. A line must not be blank: that is no row. */
+/* Each cell has put a comma after itself. A line must not be blank: that is no row. */
 static void end_question(struct lines *asked)
 {
     struct str row = lines_open(asked);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* titles.c – a title has fewer cells than the table beneath it. Owns nothing. */
+/* titles.c – detects title lines, which have fewer cells than the table below
+ * them. */
 #include "serving/score/titles.h"
 
 #include <string.h>

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* writer.c – owns the output's file until it has its name.
- * Knows that a mark may stand in the journal only when what it covers is on the disk.
- * Does not know where answers come from. */
+/* writer.c – writes the partial output, checkpoints it, and renames it at the end.
+ * A checkpoint enters the journal only after its output is on disk. */
 #include "serving/score/writer.h"
 
 #include <errno.h>
@@ -19,7 +18,8 @@
 #include "serving/score/predictions.h"
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024 * 1024)
-/* What a crash costs at most, in time and in text that is compared at once. */
+/* Checkpoint intervals, in time and in input. They bound the work that a crash loses.
+ */
 #define MARK_EVERY_MS    1000
 #define MARK_EVERY_BYTES ((uint64_t)16 * 1024 * 1024)
 
@@ -29,7 +29,7 @@ struct writer {
     char *part;       /* its name until it is whole */
     const char *name; /* for messages */
     int fd;
-    json_t *about; /* what must be the same for going on */
+    json_t *about; /* the settings that must match in order to resume */
     bool errors;
     struct journal journal;
     struct predictions predictions;
@@ -90,7 +90,7 @@ static json_t *about(const struct writer *writer, const char *model)
     return about;
 }
 
-/* What differs from the process before; owned. */
+/* Describes how this run differs from the previous one; owned. */
 static char *difference(const json_t *then, const json_t *now)
 {
     const char *model = json_string_value(json_object_get(then, "model"));
@@ -100,7 +100,7 @@ static char *difference(const json_t *then, const json_t *now)
     return mem_strdup("what is there has other columns");
 }
 
-/* Brings the reader behind what is done already. size: bytes of the output so far. */
+/* Brings the reader after what is done already. size: bytes of the output so far. */
 static enum err_code pass_done(struct writer *writer,
                                struct reader *reader,
                                uint64_t size,
@@ -180,7 +180,7 @@ static enum err_code open_part(struct writer *writer, struct err *err)
                : err_set_errno(err, errno, "cannot write '%s'", writer->part);
 }
 
-/* The file that the path means, also behind a link; NULL: it is none, or standard
+/* The file that the path means, also after a link; NULL: it is none, or standard
  * output. */
 static char *target_of(const char *path)
 {
@@ -247,7 +247,7 @@ uint64_t writer_rows(const struct writer *writer)
 
 /* ---- rows ---- */
 
-/* The first answers say which columns there are. */
+/* The first predictions determine the columns. */
 static enum err_code
 begin(struct writer *writer, const struct piece *piece, struct err *err)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* writer.h – the output: pieces in their order, in a file that gets its name when it is
- * whole. Until then it lies beside as OUTPUT.part, with a journal (journal.h) by which
- * a later process goes on. Blocking; any thread, one at a time. */
+/* writer.h – writes chunks in order to OUTPUT.part, which is renamed when
+ * complete. A journal (journal.h) lets a later run resume. Blocking; any thread,
+ * one at a time. */
 #ifndef SERVING_SCORE_WRITER_H
 #define SERVING_SCORE_WRITER_H
 
@@ -15,14 +15,14 @@
 struct writer_config {
     const char *path;  /* NULL or "-": standard output. Devices and pipes are written to
                           as they are. */
-    const char *model; /* whose answers these are: another one begins anew */
-    bool errors;       /* a column says why a row has no prediction */
+    const char *model; /* whose responses these are: another one begins again */
+    bool errors;       /* add an error column for rows without a prediction */
 };
 
 struct writer;
-/* Both are borrowed, the reader for as long as the writer. Looks how far an earlier
- * process came, and brings the reader there. *why_out: why its work, or a part of it,
- * is done anew; NULL: it is not; owned. */
+/* Both are borrowed, the reader for the writer's lifetime. Advances the reader past the
+ * rows that an earlier run has written. *why_out (owned): why some of its output was
+ * discarded, or NULL. */
 enum err_code writer_open(const struct writer_config *config,
                           struct reader *reader,
                           struct writer **out,
@@ -31,12 +31,12 @@ enum err_code writer_open(const struct writer_config *config,
 /* Rows that the output has. */
 uint64_t writer_rows(const struct writer *writer);
 /* ERR_USAGE: a row was refused, and there is no column for errors; what is before this
- * piece is kept. */
+ * chunk is kept. */
 enum err_code
 writer_add(struct writer *writer, const struct piece *piece, struct err *err) MUST_USE;
 /* The output is whole. */
 enum err_code writer_finish(struct writer *writer, struct err *err) MUST_USE;
-/* What is not finished stays for a later process. NULL allowed. */
+/* Unfinished output is kept so that it can be resumed. NULL allowed. */
 void writer_close(struct writer *writer);
 
 #endif

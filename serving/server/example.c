@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* example.c – see example.h. Does not know whether the model likes zeros. */
+/* example.c – fills a signature with zeros and empty strings. */
 #include "serving/server/example.h"
 
 #include "base/json.h"
@@ -53,7 +53,7 @@ static json_t *value_of(const struct field *field)
     UNREACHABLE();
 }
 
-/* Of an axis of any length one item. */
+/* An axis of variable length gets one item. */
 /* NOLINTNEXTLINE(misc-no-recursion) */
 static json_t *tensor_of(const struct tensor *tensor, size_t axis)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* example.h – a question for a model whose maker left no example. Pure. */
+/* example.h – builds a sample request for a model without an input example. Pure. */
 #ifndef SERVING_SERVER_EXAMPLE_H
 #define SERVING_SERVER_EXAMPLE_H
 

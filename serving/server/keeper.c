@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* keeper.c – a version's life, and what is due next.
+/* keeper.c – the life cycle of served versions.
  *
- *   opened ──sweep submitted──► starting ──front: ready──► used ──next one is──► left
+ *   opened ──sweep submitted──► starting ──ready──► active ──successor ready──► retired
  *      │                           │                                              │
- *      └──── another version is meant, or it cannot start ────► over ◄─front: idle┘
+ *      └──── the alias moved, or it cannot start ────► over ◄────── idle ─────────┘
  *
- * Owns the versions. One thing at a time is done on the pool, so the registry and the
- * coordinator are asked in order, and nothing that blocks meets the loop. Knows the
- * front and the sweeps of workers. Does not know who asks questions. */
+ * Blocking calls to the registry and the coordinator run on the thread pool, one
+ * at a time, so they stay in order. */
 #include "serving/server/keeper.h"
 
 #include <inttypes.h>
@@ -24,19 +23,18 @@
 #include "serving/server/note.h"
 #include "serving/worker/program.h"
 
-/* Between two looks at what the alias means. */
+/* Interval between polls of the alias. */
 #define TICK_MS 1000
-/* Ticks between two looks at the sweeps; also between two notes on what was answered.
- */
+/* Ticks between checks of the worker sweeps, and between reports of statistics. */
 #define CHECK_TICKS 5u
 #define NOTE_TICKS  10u
-/* … before a version that could not be had, or not be started, is tried again. */
+/* Ticks before a version that failed to download or start is retried. */
 #define AGAIN_TICKS 60u
-/* … before more is said of a version's workers. */
+/* Minimum ticks between warnings about a version's workers. */
 #define QUIET_TICKS 60u
-/* Versions that are told of. */
+/* Versions that are kept for /metrics. */
 #define KEPT_MAX 16u
-/* So often may the first one fail before its user hears that it will not start. */
+/* Worker failures after which the first version is given up. */
 #define TROUBLES_MAX      3u
 #define EXAMPLE_BYTES_MAX ((size_t)1024 * 1024)
 
@@ -45,17 +43,17 @@ enum job_kind {
     JOB_LOOK,  /* which version is meant */
     JOB_OPEN,  /* its files, and the example */
     JOB_BEGIN, /* its workers */
-    JOB_CHECK, /* whether they can go on */
-    JOB_NOTE,  /* what was answered, beside their sweep */
+    JOB_CHECK, /* whether they can continue */
+    JOB_NOTE,  /* statistics, logged to their sweep */
     JOB_END    /* of the workers and the files */
 };
 
-/* What is done now on the pool; the loop reads its results when it is over. */
+/* The job on the thread pool. The loop reads its results when it is done. */
 struct job {
     uv_work_t work;
     enum job_kind kind;
     struct kept *kept;
-    bool mends; /* CHECK: it has answered before */
+    bool mends; /* CHECK: the version is active, so failed workers are retried */
     struct work example;
     struct note note;
     char *sweep;
@@ -75,12 +73,12 @@ struct keeper {
     int64_t version_tried; /* the one that was meant last; -1: none */
     uint32_t ticks;
     uint32_t again_at; /* at which a version that failed is tried again */
-    uint32_t troubles; /* before any version answered */
+    uint32_t troubles; /* before any version became active */
     bool look_due;
     bool open_due;
     bool closing;
     bool front_closing;
-    char *said; /* the latest trouble of the registry or the coordinator */
+    char *said; /* the latest registry or coordinator error */
     void (*closed)(void *ctx);
     void *closed_ctx;
 };
@@ -103,7 +101,7 @@ static struct kept *find(const struct keeper *keeper, uint32_t model)
     return NULL;
 }
 
-/* It is to become the one that answers. */
+/* Whether it is on its way to becoming the active version. */
 static bool is_coming(const struct kept *kept)
 {
     return kept->state == KEPT_OPENED || kept->state == KEPT_STARTING;
@@ -145,9 +143,9 @@ const struct kept *keeper_at(const struct keeper *keeper, size_t i)
     return i < keeper->versions.len ? keeper->versions.ptr[i] : NULL;
 }
 
-/* ---- what is said ---------------------------------------------------------------- */
+/* ---- messages -------------------------------------------------------------------- */
 
-/* What stays wrong is said once. */
+/* A persistent error is reported once. */
 static bool is_news(char **said, const char *text)
 {
     if (*said != NULL && strcmp(*said, text) == 0) {
@@ -168,7 +166,7 @@ static void say_goes_on(const struct keeper *keeper, const char *what, const cha
     }
 }
 
-/* Nothing answers yet, so whoever typed the command wants to know. */
+/* An error is fatal as long as no version is active. */
 static void fail_first(struct keeper *keeper, enum err_code code, const char *text)
 {
     struct err err = { 0 };
@@ -178,7 +176,8 @@ static void fail_first(struct keeper *keeper, enum err_code code, const char *te
     }
 }
 
-/* The registry or the coordinator: what answers goes on, and all is tried again. */
+/* After a registry or coordinator error the active version keeps serving, and the call
+ * is retried. */
 static void cannot_look(struct keeper *keeper, const struct err *err)
 {
     if (keeper->used == NULL) {
@@ -188,7 +187,7 @@ static void cannot_look(struct keeper *keeper, const struct err *err)
     }
 }
 
-/* A version that will not answer. */
+/* Abandons a version that cannot start. */
 static void give_up(struct keeper *keeper, struct kept *kept, const struct err *err)
 {
     AUTO_FREE char *what = mem_printf("%s cannot start", kept->label);
@@ -208,8 +207,7 @@ static void give_up(struct keeper *keeper, struct kept *kept, const struct err *
 
 /* ---- jobs: on the pool ----------------------------------------------------------- */
 
-/* What can be asked of the model as its maker has asked it. One that does not fit says
- * nothing of the model. */
+/* Loads the model's input example. An invalid example is ignored. */
 static void read_example(struct kept *kept, struct work *out)
 {
     const struct mlmodel *model = &kept->folder.model;
@@ -295,9 +293,9 @@ static void job_run(uv_work_t *work)
     }
 }
 
-/* ---- jobs: what came of them ----------------------------------------------------- */
+/* ---- job results ----------------------------------------------------------------- */
 
-/* The alias may have come back to the version that answers. */
+/* The alias may have moved back to the active version. */
 static void looked(struct keeper *keeper, const struct job *job)
 {
     struct kept *coming = newest(keeper);
@@ -340,7 +338,7 @@ static void opened(struct keeper *keeper, struct job *job)
     }
 }
 
-/* Its workers may have answered already. */
+/* Its workers may be ready already. */
 static void begun(struct keeper *keeper, struct job *job)
 {
     struct kept *kept = job->kept;
@@ -371,8 +369,7 @@ static void say_waits(struct keeper *keeper, struct kept *kept)
     say_goes_on(keeper, kept->label, kept->trouble);
 }
 
-/* Workers that are all gone are begun anew where they answered, as after `winnow stop`.
- */
+/* Restarts the active version's workers if all are gone, as after `winnow stop`. */
 static void checked(struct keeper *keeper, const struct job *job)
 {
     struct kept *kept = job->kept;
@@ -380,7 +377,7 @@ static void checked(struct keeper *keeper, const struct job *job)
         say_waits(keeper, kept);
     }
     if ((job->code != ERR_STATE && job->code != ERR_NOTFOUND) || keeper->closing) {
-        return; /* whoever holds the place may be starting again */
+        return; /* the coordinator may be restarting */
     }
     if (kept == keeper->used) {
         keeper->config.warn("the workers of %s have ended (%s) and are started again",
@@ -422,7 +419,7 @@ static void job_done(uv_work_t *work, int status)
     next(keeper);
 }
 
-/* ---- what is due ----------------------------------------------------------------- */
+/* ---- scheduling ------------------------------------------------------------------ */
 
 static void start(struct keeper *keeper, enum job_kind kind, struct kept *kept)
 {
@@ -445,7 +442,7 @@ static bool is_due(bool *flag)
     return was;
 }
 
-/* What is due for one version. */
+/* The next job for one version. */
 static enum job_kind due_for(struct kept *kept)
 {
     if (kept->sweep != NULL && is_due(&kept->note_due)) {
@@ -484,7 +481,8 @@ static void on_front_closed(void *ctx)
     next(keeper);
 }
 
-/* All is written down: workers are told to end, then their sweeps and files end. */
+/* After the last report: closes the dispatcher, then stops the sweeps and removes the
+ * files. */
 static void close_next(struct keeper *keeper)
 {
     if (keeper->front != NULL && !keeper->front_closing) {
@@ -548,7 +546,7 @@ static void on_tick(uv_timer_t *timer)
     next(keeper);
 }
 
-/* ---- what the front says --------------------------------------------------------- */
+/* ---- dispatcher callbacks -------------------------------------------------------- */
 
 void keeper_ready(struct keeper *keeper, uint32_t model, size_t workers)
 {

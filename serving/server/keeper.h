@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* keeper.h – keeps the version at work that a name or alias means now. On the caller's
- * loop; what blocks is done on its thread pool. */
+/* keeper.h – keeps the version running that a name or alias currently points to.
+ * Runs on the caller's loop, and blocks only on its thread pool. */
 #ifndef SERVING_SERVER_KEEPER_H
 #define SERVING_SERVER_KEEPER_H
 
@@ -19,8 +19,8 @@ struct uv_loop_s;
 
 enum kept_state {
     KEPT_OPENED,   /* its files are here */
-    KEPT_STARTING, /* its workers may come */
-    KEPT_USED,     /* it answers */
+    KEPT_STARTING, /* its workers are starting */
+    KEPT_USED,     /* it serves requests */
     KEPT_LEFT,     /* its workers finish what they have */
     KEPT_OVER,
     KEPT_STATE_NR
@@ -28,25 +28,25 @@ enum kept_state {
 
 /* A version, from its files to the end of its workers, and a while longer. */
 struct kept {
-    uint32_t model; /* its number at the front */
+    uint32_t model; /* its number at the dispatcher */
     enum kept_state state;
-    char *label;   /* "digits/7", or a folder */
-    char *example; /* a body that it can be asked; NULL: none */
-    char *trouble; /* what was wrong last; NULL: nothing since it is in use */
+    char *label;   /* "digits/7", or a directory */
+    char *example; /* an example request body; NULL: none */
+    char *trouble; /* the latest error; cleared when it becomes active */
     char *sweep;   /* of its workers; NULL: none */
     struct model_folder folder;
     enum model_kind kind;
-    uint32_t readers; /* others who need the folder a little longer */
-    /* Of the keeper alone. */
-    uint64_t noted;       /* questions that were written down */
-    uint32_t quiet_until; /* tick before which nothing more is said of it */
+    uint32_t readers; /* threads that still use the directory */
+    /* Private to the version manager. */
+    uint64_t noted;       /* requests that were written down */
+    uint32_t quiet_until; /* no warnings about it before this tick */
     bool begin_due, check_due, note_due;
 };
 
 struct keeper_callbacks {
-    /* This version answers from now on. */
+    /* This version has become the active one. */
     void (*used)(void *ctx, const struct kept *kept, size_t workers);
-    /* No version ever answered, and none will. */
+    /* The first version failed, so there is nothing to serve. */
     void (*failed)(void *ctx, const struct err *err);
 };
 
@@ -71,13 +71,13 @@ void keeper_ready(struct keeper *keeper, uint32_t model, size_t workers);
 void keeper_trouble(struct keeper *keeper, uint32_t model, const char *why);
 void keeper_idle(struct keeper *keeper, uint32_t model);
 
-/* The version that answers; NULL: none yet. */
+/* The active version; NULL: none yet. */
 struct kept *keeper_used(struct keeper *keeper);
 /* The latest ones, oldest first; NULL beyond them. */
 const struct kept *keeper_at(const struct keeper *keeper, size_t i);
 
-/* Closes the front and ends all workers; `closed` when nothing is left. Nothing else is
- * called from now. */
+/* Closes the dispatcher and ends all workers; `closed` when nothing is left. Nothing
+ * else is called from now. */
 void keeper_close(struct keeper *keeper, void (*closed)(void *ctx), void *ctx);
 
 #endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* note.c – figures as a batch of MLflow's interface.
- * Owns the names of these metrics and tags (docs/guides/serving.md,
- * web/src/models/served.tsx). Does not know when they are due. */
+/* note.c – logs statistics as an MLflow batch. docs/guides/serving.md and
+ * web/src/models/served.tsx depend on the names of these metrics and tags. */
 #include "serving/server/note.h"
 
 #include "base/json.h"

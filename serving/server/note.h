@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* note.h – what a served version did so far, written beside the sweep of its workers as
- * metrics and tags of its run. The page's view of models reads them there. */
+/* note.h – logs a served version's statistics as metrics and tags of its worker
+ * sweep, where the web page reads them. */
 #ifndef SERVING_SERVER_NOTE_H
 #define SERVING_SERVER_NOTE_H
 

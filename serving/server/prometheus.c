@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* prometheus.c – figures of all versions as Prometheus reads them.
- * Owns the names, which stand in docs/guides/serving.md. A metric's lines stand
- * together, as the format wants it. Does not know who counts. */
+/* prometheus.c – formats the statistics of all versions for Prometheus, which
+ * requires the lines of a metric to be adjacent. docs/guides/serving.md lists the
+ * names. */
 #include "serving/server/prometheus.h"
 
 #include <inttypes.h>
@@ -18,7 +18,7 @@ typedef void (*lines_fn)(const char *name,
                          const struct front_figures *figures,
                          struct strbuf *out);
 
-/* A value of a label; folders may have any name. */
+/* A value of a label; directories may have any name. */
 static void add_label(const char *text, struct strbuf *out)
 {
     for (; *text != '\0'; text++) {

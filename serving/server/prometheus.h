@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* prometheus.h – the page /metrics of a served model. */
+/* prometheus.h – the /metrics page of a served model. */
 #ifndef SERVING_SERVER_PROMETHEUS_H
 #define SERVING_SERVER_PROMETHEUS_H
 

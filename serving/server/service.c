@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* service.c – from requests to questions and back.
+/* service.c – routes, authentication and status codes, compatible with `mlflow
+ * models serve` down to its 404 and 405 bodies.
  *
- * Owns: routes, status codes, and what waits here. Knows: the protocol of `mlflow
- * models serve`, whose bodies of 404 and 405 are its own. Does not know: what is in a
- * body (serving/model/question.h), nor who answers.
- *
- * A question has the number of its request, and in the last bit whether its answer goes
- * out bare. Long bodies are read on the thread pool, so that short ones need not wait
- * for them. */
+ * A dispatcher request's number is the HTTP request's id, with a low bit that
+ * marks a bare response. Long bodies are parsed on the thread pool, so that they
+ * do not delay short ones. */
 #include "serving/server/service.h"
 
 #include <string.h>
@@ -28,16 +25,16 @@
 #include "serving/server/keeper.h"
 #include "serving/server/prometheus.h"
 
-/* Nobody asks a model by long addresses. */
+/* Maximum size of request headers. */
 #define HEAD_BYTES ((size_t)16 * 1024)
 /* As the container that MLflow makes. */
 #define BODY_BYTES_MAX ((size_t)100 * 1024 * 1024)
 /* From here on a body takes milliseconds to read. */
 #define BODY_BYTES_LONG ((size_t)64 * 1024)
-/* An answer, and a page of figures. */
+/* A response, and a page of statistics. */
 #define ANSWER_BYTES_MAX ((size_t)1024 * 1024 * 1024)
-/* Between two looks whether all is answered, and how often after the last answer a slow
- * reader is waited for. */
+/* Poll interval while draining, and the number of polls that wait for slow readers
+ * after the last response. */
 #define DRAIN_MS        20
 #define DRAIN_LOOKS_MAX 250u
 
@@ -47,17 +44,17 @@ struct service {
     char *token;
     struct keeper *keeper; /* NULL: not started */
     struct front *front;
-    size_t asked;   /* questions that wait for the front */
+    size_t asked;   /* requests that wait for the dispatcher */
     size_t reading; /* bodies on the pool */
     bool draining;
-    bool hurried;   /* nobody is waited for */
+    bool hurried;   /* open requests are abandoned */
     uint32_t looks; /* since nothing waits */
     uv_timer_t timer;
-    void (*done)(void *); /* of drain, then of close */
+    void (*done)(void *); /* callback of drain, then of close */
     void *done_ctx;
 };
 
-/* ---- answers --------------------------------------------------------------------- */
+/* ---- responses ------------------------------------------------------------------- */
 
 static void answer_text(struct service *service,
                         uint64_t id,
@@ -93,7 +90,7 @@ static void answer_error(struct service *service,
     http_answer(service->server, id, &answer);
 }
 
-/* MLflow's words for what went wrong with a question. */
+/* MLflow's words for what went wrong with a request. */
 static void answer_failed(struct service *service,
                           uint64_t id,
                           enum err_code code,
@@ -105,7 +102,7 @@ static void answer_failed(struct service *service,
                  status == 503 ? &again : NULL);
 }
 
-/* ---- questions ------------------------------------------------------------------- */
+/* ---- requests -------------------------------------------------------------------- */
 
 /* Takes work. */
 static void ask(struct service *service, uint64_t id, struct work *work)
@@ -136,7 +133,7 @@ void service_answered(struct service *service,
     uint64_t id = question >> 1;
     ASSERT(service->asked > 0);
     service->asked--;
-    if (code == ERR_TOOBIG) { /* the answer; the client did nothing wrong */
+    if (code == ERR_TOOBIG) { /* the response; the client did nothing wrong */
         code = ERR_INTERNAL;
     }
     if (code != ERR_OK) {
@@ -152,7 +149,7 @@ void service_answered(struct service *service,
 
 /* ---- long bodies ----------------------------------------------------------------- */
 
-/* The request keeps its body until it is answered. */
+/* The HTTP request owns the body until the response is sent. */
 struct reading {
     uv_work_t job;
     struct service *service;
@@ -252,7 +249,7 @@ static const struct route {
     const char *path;
     const char *method;
     void (*fn)(struct service *service, struct http_request *request);
-    bool needs_model; /* there is no answer before one can be asked, nor in the end */
+    bool needs_model; /* 503 before a version is ready and while draining */
     bool is_open;     /* to those without a token */
 } routes[] = {
     { "/invocations", "POST", on_invocations, true, false },
@@ -272,7 +269,7 @@ static const struct route *find_route(struct str path)
     return NULL;
 }
 
-/* ---- who may ask ----------------------------------------------------------------- */
+/* ---- authentication -------------------------------------------------------------- */
 
 static const char *const refusals[ACCESS_NR] = {
     [ACCESS_OTHER_USER] = "only the user who started it may use this server without a "
@@ -295,7 +292,7 @@ static bool admit_owner(struct service *service, struct http_request *request)
         .fetch_dest = http_request_header(request, "Sec-Fetch-Dest"),
         .type = http_request_header(request, "Content-Type"),
         .has_body = http_request_has_body(request),
-        .takes_file = true, /* of which types it is, the model's reader says */
+        .takes_file = true, /* question_read checks the content type */
     };
     bool is_owner =
         http_request_owner(request, &uid) == ERR_OK && socket_owner_is_trusted(uid);
@@ -326,7 +323,7 @@ admit(struct service *service, struct http_request *request, const struct route 
 
 /* ---- requests -------------------------------------------------------------------- */
 
-/* Some clients add a slash. */
+/* Redirects paths with a trailing slash, which some clients add. */
 static void answer_unknown(struct service *service, struct http_request *request)
 {
     uint64_t id = http_request_id(request);
@@ -380,7 +377,7 @@ on_begin(void *ctx, struct http_request *request, struct http_body_plan *plan)
     plan->bytes_max = BODY_BYTES_MAX;
 }
 
-/* Meanwhile a long body may have come, and the end. */
+/* Shutdown may have begun while a long body was arriving. */
 static void on_handle(void *ctx, struct http_request *request)
 {
     struct service *service = ctx;
@@ -440,7 +437,7 @@ void service_start(struct service *service, struct keeper *keeper, struct front 
     service->front = front;
 }
 
-/* Answers are on their way a little longer than the front knows of them. */
+/* Also waits for responses that are still being sent. */
 static void on_drain(uv_timer_t *timer)
 {
     struct service *service = timer->data;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* service.h – a model's address: MLflow's scoring protocol over HTTP. */
+/* service.h – the HTTP endpoint of a served model: MLflow's scoring protocol. */
 #ifndef SERVING_SERVER_SERVICE_H
 #define SERVING_SERVER_SERVICE_H
 
@@ -14,9 +14,9 @@ struct keeper;
 struct service;
 struct uv_loop_s;
 
-/* Listens; until service_start nobody is answered but with "not yet". token: asked of
- * everybody; NULL: only the user who started it is listened to, and on loopback alone
- * (ERR_DENIED). */
+/* Listens; requests get 503 until service_start. token: required of all clients. If it
+ * is NULL, only the same user has access, and an address other than loopback is
+ * ERR_DENIED. */
 enum err_code service_create(struct uv_loop_s *loop,
                              const char *listen,
                              const char *token,
@@ -26,15 +26,15 @@ enum err_code service_create(struct uv_loop_s *loop,
 const char *service_address(const struct service *service);
 /* NULL, after service_drain: both are about to go. */
 void service_start(struct service *service, struct keeper *keeper, struct front *front);
-/* As front_callbacks.answered. */
+/* Forward front_callbacks.completed here. */
 void service_answered(struct service *service,
                       uint64_t question,
                       enum err_code code,
                       struct str text);
 
-/* Takes no new questions; `drained` when those that were asked are answered. */
+/* Refuses new requests, and calls `drained` when the open ones are complete. */
 void service_drain(struct service *service, void (*drained)(void *ctx), void *ctx);
-/* … or at once, whoever waits. */
+/* Ends the drain without waiting for open requests. */
 void service_hurry(struct service *service);
 /* When neither keeper nor front are left. */
 void service_close(struct service *service, void (*closed)(void *ctx), void *ctx);

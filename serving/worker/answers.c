@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* answers.c – see answers.h. Owns the text of all answers, in one piece. Knows how much
- * a frame holds. Does not know who answers. */
+/* answers.c – stores the responses in one buffer and enforces the frame size. */
 #include "serving/worker/answers.h"
 
-/* Of a whole batch: each of its answers may fill a frame, but not all of them. */
+/* Limit for a whole batch, which is less than a full frame per response. */
 #define TEXT_BYTES_MAX ((size_t)64 * 1024 * 1024)
 
 void answers_init(struct answers *answers)

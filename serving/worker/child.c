@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* child.c – see child.h. Owns the process, its pipes and what of its output has no
- * newline yet. Passes on what it writes to standard error, and keeps the last line for
- * whoever asks why it ended. Knows how a trial's programs are made to flush each line.
- * Does not know what is said. */
+/* child.c – runs the process and splits its output into lines. Its standard error
+ * is forwarded, and the last line is kept to explain an exit.
+ *
+ * Its output is a pipe, not the socket that libuv would create, because the
+ * library that makes stdio line-buffered (agent/helper/flush.c) looks for the
+ * pipes named in WINNOW_OUTPUTS. */
 #include "serving/worker/child.h"
 
 #include <signal.h>
@@ -15,7 +17,7 @@
 #include "base/sys/fsx.h"
 #include "base/sys/subprocess.h"
 
-/* One answer, also one that no frame holds: the client is told so. */
+/* Maximum output line. It exceeds a frame, so that the client gets a proper error. */
 #define LINE_MAX_BYTES ((size_t)64 * 1024 * 1024)
 #define SAID_BYTES_MAX 160u
 
@@ -24,10 +26,10 @@ struct child {
     struct subprocess *process;
     struct strbuf text;
     size_t seen;                   /* bytes of it that hold no newline */
-    char *why;                     /* it was ended; NULL: it may answer */
+    char *why;                     /* why it was killed; NULL: it was not */
     char said[SAID_BYTES_MAX + 1]; /* the last line of its log, its beginning */
     size_t said_len;
-    bool said_all; /* … and its newline */
+    bool said_all; /* including the newline */
 };
 
 /* ---- its log ---- */

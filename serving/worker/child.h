@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* child.h – a program that reads what it is told and answers by lines. What it writes
- * to standard error goes where ours goes. Programs that have ended are not to take us
- * with them: SIGPIPE is ignored from the first start on. */
+/* child.h – a subprocess with line-based input and output, whose standard error
+ * goes to ours. Starting one makes this process ignore SIGPIPE. */
 #ifndef SERVING_WORKER_CHILD_H
 #define SERVING_WORKER_CHILD_H
 
@@ -20,20 +19,20 @@ struct child_config {
     char **argv;        /* ends in NULL; argv[0] is looked for in PATH */
     /* Without its newline; borrowed. May call the functions below. */
     void (*line)(void *ctx, struct str line);
-    /* It and the processes of its group are gone. why: "exit status 3: " and the last
-     * line of its log, or what child_end said. Comes once, and the child is freed
-     * behind it. */
+    /* The process and its group have exited. why: "exit status 3: " and its last error
+     * line, or the reason given to child_end. Called once; the child is freed
+     * afterwards. */
     void (*ended)(void *ctx, const char *why);
     void *ctx;
 };
 
-/* argv and folder are borrowed for the call. */
+/* argv and directory are borrowed for the call. */
 enum err_code child_start(const struct child_config *config,
                           struct child **out,
                           struct err *err) MUST_USE;
 /* Sends the parts, one after the other. */
 void child_write(struct child *child, const struct str *parts, size_t len);
-/* Kills it: no line comes any more. why: for `ended`. */
+/* Kills it; no more lines are delivered. `why` is passed to `ended`. */
 void child_end(struct child *child, const char *why);
 
 #endif

@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* command.c – a model that is a program of the user's: rows as lines in, a line for
- * each out.
+/* command.c – runs a model that is the user's program: one line in and one line
+ * out per row.
  *
- * Owns its process, which runs on between questions, and the answers of the batch.
- * Knows that rows of CSV stand below a header, which is read once: for another one the
- * program begins anew. Does not know what a line says.
- *
- * A line too many is the end of the program, since nobody could tell any more which
- * line answers which row. */
+ * The process stays alive between requests. It reads the CSV header once, so a
+ * different header restarts it. A surplus output line kills it, because lines
+ * could no longer be matched to rows. */
 #include <string.h>
 
 #include "base/json.h"
@@ -22,13 +19,13 @@ struct command {
     struct program program;
     struct child *child;
     bool over;
-    char *head;   /* of the last batch, and what it says: */
+    char *head;   /* of the last batch, parsed into the fields below */
     char *header; /* NULL: none */
-    bool whole;   /* one line is all that was asked */
+    bool whole;   /* the request is a single line */
     char *read;   /* the header that the process has read; NULL: none */
     struct answers answers;
-    VEC(uint32_t) counts; /* rows of each question that wait for their line */
-    size_t at;            /* question that the next line belongs to */
+    VEC(uint32_t) counts; /* rows of each request that wait for their line */
+    size_t at;            /* request that the next line belongs to */
     uint32_t rows;        /* lines that it has */
     char *later;          /* rows for the next process; NULL: none */
     size_t later_len;
@@ -44,9 +41,9 @@ static bool is_asked(const struct command *command)
     return command->at < command->counts.len;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
-/* Questions without rows, too, have an answer: an empty list. */
+/* Requests without rows, too, have a response: an empty list. */
 static void close_questions(struct command *command)
 {
     while (is_asked(command) && command->rows == command->counts.ptr[command->at]) {
@@ -92,7 +89,7 @@ static void on_line(void *ctx, struct str line)
     }
 }
 
-/* ---- questions ---- */
+/* ---- requests ---- */
 
 static void read_head(struct command *command, const char *head)
 {

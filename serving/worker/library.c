@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* library.c – a model that a C library reads, without Python.
+/* library.c – runs a model through its C library (library_ops.h), without Python.
+ * Batches are predicted on the thread pool.
  *
- * Owns the library's model, and the batch while the thread pool works on it: the loop
- * goes on meanwhile. Knows where libraries lie: beside the python that PATH names,
- * since that environment has the version that the model was made with, else where the
- * system has them. Does not know any of them (library_ops.h). */
+ * The library is looked up next to the python on PATH first, since that
+ * environment has the version that wrote the model, and then in the system's
+ * directories. */
 #include <dlfcn.h>
 #include <glob.h>
 #include <math.h>
@@ -131,13 +131,13 @@ struct library {
     bool is_busy;
     bool is_over;
 
-    char *head;         /* of the last batch, and what it says: */
+    char *head;         /* of the last batch, parsed into the fields below */
     json_t *form;       /* owns the names */
     const char **names; /* of its columns; NULL: none */
     size_t names_len;
-    struct err head_err; /* why such questions cannot be answered */
+    struct err head_err; /* why requests with this head are rejected */
 
-    char *rows; /* of the batch, with a NUL behind them */
+    char *rows; /* of the batch, with a NUL after them */
     VEC(uint32_t) counts;
     struct answers answers;
 };
@@ -213,8 +213,8 @@ static void read_head(struct library *library, const char *head)
     }
 }
 
-/* A number, true, false or null; *at goes behind it. strtod takes 1e999 for infinity,
- * as it is meant. */
+/* Parses a number, true, false or null, and advances *at. strtod reads 1e999 as
+ * infinity, as intended. */
 static bool read_cell(const char **at, double *out)
 {
     static const struct {
@@ -280,7 +280,7 @@ read_table(const struct library *library, struct table *out, struct err *err)
     return ERR_OK;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 /* As Python writes them, so that clients see the same types: 1.0 for a number, 1 for a
  * label. */

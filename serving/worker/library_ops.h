@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* library_ops.h – what library.c needs of each C library that reads a model's file.
+/* library_ops.h – the interface that library.c needs from each model library.
  *
- * The libraries are loaded when they are needed, and no headers of theirs are: the few
- * functions are declared where they are used, as they have been for years. */
+ * Libraries are loaded on demand. Their few stable functions are declared where
+ * they are used, so their headers are not needed. */
 #ifndef SERVING_WORKER_LIBRARY_OPS_H
 #define SERVING_WORKER_LIBRARY_OPS_H
 
@@ -21,7 +21,7 @@ struct table {
     const char *const *names; /* of the columns; NULL: they have none */
 };
 
-/* What a model says of the rows. */
+/* The model's raw output for the rows. */
 struct scores {
     double *values; /* row by row */
     size_t rows;
@@ -33,11 +33,10 @@ struct library_ops {
     const char *const
         *names;        /* how the file is called, the best one first; NULL ends */
     const char *place; /* in an environment's site-packages, when pip made it */
-    /* Whether it answers for models of this class (flavour's `model_class`) as their
-     * python does. */
+    /* Whether it predicts exactly as Python does for this `model_class`. */
     bool (*knows)(const char *class_name);
-    /* Whether it reads files that this release wrote; older ones may take them for
-     * something else. NULL: it always says so itself. */
+    /* Whether it can read files of this release; older libraries may misread them.
+     * NULL: the library detects that itself. */
     bool (*reads)(void *library, const char *release);
     /* `library` is of dlopen and stays open. *out is for `close`. */
     enum err_code (*open)(void *library,
@@ -46,8 +45,7 @@ struct library_ops {
                           void **out,
                           struct err *err);
     void (*close)(void *model);
-    /* Any thread, one at a time. scores->values has room for nothing: it is allocated
-     * here, and freed by the caller. */
+    /* Any thread, one at a time. Allocates scores->values, which the caller frees. */
     enum err_code (*predict)(void *model,
                              const struct table *table,
                              struct scores *out,

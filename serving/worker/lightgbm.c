@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* lightgbm.c – boosters of LightGBM, by lib_lightgbm. Owns the booster. Its classes for
- * scikit-learn are saved as pickles, which only python reads. */
+/* lightgbm.c – LightGBM boosters, through lib_lightgbm. Its scikit-learn classes
+ * are saved as pickles, which need Python. */
 #include <assert.h>
 #include <stdint.h>
 

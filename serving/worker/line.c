@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* line.c – which way leads to the one who asks.
- *
- * Owns: the transport in use, a timer. Knows: an address that does not answer is left
- * for the next one; the network's connection comes back by itself, the socket's does
- * not. Does not know: what is said. */
+/* line.c – chooses the transport to the dispatcher. An address that does not
+ * respond is given up for the next. TCP reconnects automatically; the Unix socket
+ * does not. */
 #include "serving/worker/line.h"
 
 #include <uv.h>
@@ -13,9 +11,9 @@
 #include "proto/transport_unix.h"
 #include "proto/transport_zmq.h"
 
-/* An address that does not answer; the next one is tried. */
+/* Time after which the next address is tried. */
 #define PLACE_MS 3000
-/* Answers on their way: two batches of the longest. */
+/* Send buffer: two batches of the maximum size. */
 #define BACKLOG_BYTES_MAX ((size_t)256 * 1024 * 1024)
 #define LINGER_MS         1000
 
@@ -86,7 +84,7 @@ static void on_no_answer(uv_timer_t *timer)
     }
 }
 
-/* ---- what the transport tells ---- */
+/* ---- transport callbacks ---- */
 
 static void on_peer_up(void *ctx, uint64_t peer)
 {
@@ -101,7 +99,7 @@ static void on_peer_down(void *ctx, uint64_t peer)
     struct line *line = ctx;
     UNUSED(peer);
     line->peer = 0;
-    if (line->is_near) { /* who asks may still be there */
+    if (line->is_near) { /* the dispatcher may still be running */
         uv_timer_start(&line->timer, on_no_answer, 0, PLACE_MS);
     }
     line->config.down(line->config.ctx);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* line.h – a worker's connection to the one who asks (serving/door.h): by the socket of
- * this machine, else by the addresses of the token, one after the other. */
+/* line.h – a worker's connection to the dispatcher (serving/door.h): over the
+ * local Unix socket, or else over each address of the token in turn. */
 #ifndef SERVING_WORKER_LINE_H
 #define SERVING_WORKER_LINE_H
 
@@ -35,7 +35,7 @@ enum err_code line_open(const struct line_config *config,
 /* Takes data. ERR_NOTFOUND: not connected; else as transport_send. */
 enum err_code line_send(struct line *line, uint8_t *data, size_t len) MUST_USE;
 
-/* No callback comes any more. What was sent last gets out while the loop runs. */
+/* Stops all callbacks. Pending frames are still sent while the loop runs. */
 void line_close(struct line *line);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* program.c – which kind of program answers for a model, and what all kinds share: news
- * that come from the loop, and the end. Does not know how any of them works. */
+/* program.c – chooses how to run a model, and implements the deferred callbacks
+ * and the shutdown that all kinds share. */
 #include "serving/worker/program.h"
 
 #include "base/assert.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* program.h – a model at work: loaded once, asked often. On the caller's loop.
+/* program.h – a loaded model that predicts batches. Runs on the caller's loop.
  *
- * Callbacks come from the loop only, never from inside these functions, and may call
- * them. */
+ * Callbacks come only from the loop, never from inside these functions, and may
+ * call them. */
 #ifndef SERVING_WORKER_PROGRAM_H
 #define SERVING_WORKER_PROGRAM_H
 
@@ -19,13 +19,13 @@ struct program;
 struct uv_loop_s;
 
 struct program_callbacks {
-    /* It is loaded and can be asked. */
+    /* The model is loaded. */
     void (*ready)(void *ctx);
-    /* An answer to each question that was asked last. Borrowed for the call. */
+    /* One response per request of the last batch. Borrowed for the call. */
     void (*answered)(void *ctx, const struct link_answer *answers, size_t len);
-    /* It is over; what was asked last has no answer. why: to stand behind "the model's
-     * program ended: ". Comes once, also after program_end, and the program is freed
-     * behind it. */
+    /* The program has exited, and the last batch gets no response. why: the reason,
+     * without a subject. Called once, also after program_end; the program is freed
+     * afterwards. */
     void (*ended)(void *ctx, const char *why);
 };
 
@@ -38,8 +38,8 @@ struct program_config {
     void *ctx;
 };
 
-/* Who answers for a model on this machine: its command; a C library that is here; else
- * python. */
+/* Chooses how to run a model here: its command, an installed C library, or else Python.
+ */
 enum model_kind program_kind(const struct mlmodel *model);
 
 /* Starts to load it. */

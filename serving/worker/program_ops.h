@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* program_ops.h – what each kind of program.h does. Only for the files that implement
- * one. */
+/* program_ops.h – the operations of each kind of program.h. Only for their
+ * implementations. */
 #ifndef SERVING_WORKER_PROGRAM_OPS_H
 #define SERVING_WORKER_PROGRAM_OPS_H
 
@@ -28,22 +28,21 @@ struct program_ops {
 struct program {
     const struct program_ops *ops;
     struct program_config config;
-    uv_timer_t soon; /* for what must come from the loop */
+    uv_timer_t soon; /* defers callbacks to the loop */
     char *why;       /* it ended */
 };
 
 void program_init(struct program *program,
                   const struct program_config *config,
                   const struct program_ops *ops);
-/* `ready` comes from the loop. */
+/* Schedules `ready` on the loop. */
 void program_is_ready(struct program *program);
-/* Says `ended` and frees the program, from the loop. Nothing else may be under way. */
+/* Schedules `ended` and frees the program. No other work may be pending. */
 void program_is_over(struct program *program, const char *why);
-/* Frees one that could not start; nobody hears of it. */
+/* Frees a program that failed to start, without callbacks. */
 void program_was_nothing(struct program *program);
 
-/* Whether a C library for such a model is here, and this model is one that it answers
- * for as MLflow does. */
+/* Whether a C library for this model is installed and predicts as MLflow does. */
 bool library_is_here(const struct mlmodel *model, enum model_kind kind);
 
 enum err_code command_start(const struct program_config *config,

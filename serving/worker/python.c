@@ -1,16 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* python.c – a model of MLflow's kind python_function, behind runner.py, which works in
- * the python that PATH names: the one of the model's environment.
+/* python.c – runs an MLflow python_function model through runner.py, in the python
+ * on PATH, which is that of the model's environment.
  *
- *   to it, a batch      BYTES ROWS …     of all lines; lines of each question
- *                       HEAD             as in serving/model/work.h
- *                       the lines
- *   from it, at first   =                the model is loaded
- *                       !TEXT            it cannot be: why
- *   then, a question    =JSON
- *                       !TEXT            the model refused it: why
- *
- * Owns the process and its answers. Does not know what rows say. */
+ *   to it, per batch       BYTES ROWS …   size of all lines; rows of each request
+ *                          HEAD           as in serving/model/work.h
+ *                          the lines
+ *   from it, at start-up   =              the model is loaded
+ *                          !TEXT          why it cannot be loaded
+ *   from it, per request   =JSON
+ *                          !TEXT          why the model rejected it */
 #include "base/mem.h"
 #include "base/strbuf.h"
 #include "serving/worker/answers.h"
@@ -28,7 +26,7 @@ struct python {
     struct program program;
     struct child *child;
     struct answers answers;
-    size_t asked; /* questions; 0: none is open */
+    size_t asked; /* requests; 0: none is open */
     bool is_ready;
 };
 

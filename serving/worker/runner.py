@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-"""runner.py - a model of MLflow's kind python_function at work, in its own environment.
+"""runner.py - runs an MLflow python_function model in its own environment.
 
-`winnow worker` starts it (python.c tells what both say to each other) with the model's
-folder as working directory. MLflow loads the model if it is there; else its documented
-contract does: LOADER._load_pyfunc(DATA), with the folder CODE on the path.
+`winnow worker` starts it in the model's directory; python.c describes the protocol. If
+MLflow is installed, it loads the model. Otherwise its documented contract is followed:
+LOADER._load_pyfunc(DATA), with the directory CODE on the path.
 
-A batch becomes one value, as serving/model/work.h describes it, and one call of predict
-answers all of its questions, if the answer has a row for each row.
+A batch becomes one value, as serving/model/work.h describes. One call of predict serves
+all of its requests if the result has a row for each input row.
 
-What the model prints goes to standard error. Needs Python 3.8, numpy and pandas.
+The model's own output goes to standard error. Needs Python 3.8, numpy and pandas.
 """
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ import traceback
 from collections.abc import Sequence
 from typing import Any, BinaryIO, Callable
 
-numpy: Any = None  # imported in `load`, so that whoever asks hears what is missing
+numpy: Any = None  # imported in `load`, so that a missing package is reported
 pandas: Any = None
 
 Json = Any
@@ -45,8 +45,8 @@ def read_items(lines: bytes) -> list[Json]:
     return items
 
 
-def mend(value: Json, spec: dict[str, Any]) -> Json:
-    """What JSON has no form for, also deep in lists and objects."""
+def convert(value: Json, spec: dict[str, Any]) -> Json:
+    """Converts binary and datetime values, also inside lists and objects."""
     kind = spec.get("type")
     if value is None or kind is None:
         return value
@@ -55,12 +55,12 @@ def mend(value: Json, spec: dict[str, Any]) -> Json:
     if kind == "datetime":
         return numpy.datetime64(value, "ns")
     if kind == "array":
-        return [mend(item, spec["items"]) for item in value]
+        return [convert(item, spec["items"]) for item in value]
     if kind == "map":
-        return {name: mend(item, spec["values"]) for name, item in value.items()}
+        return {name: convert(item, spec["values"]) for name, item in value.items()}
     if kind == "object":
         known = spec["properties"]
-        return {name: mend(item, known.get(name, {})) for name, item in value.items()}
+        return {name: convert(item, known.get(name, {})) for name, item in value.items()}
     return value
 
 
@@ -73,7 +73,7 @@ def make_column(cells: Sequence[Json], spec: dict[str, Any]) -> Any:
     if kind is None or kind in SCALARS:
         return pandas.Series(cells)
     column = numpy.empty(len(cells), dtype=object)
-    column[:] = [mend(cell, spec) for cell in cells]
+    column[:] = [convert(cell, spec) for cell in cells]
     return column
 
 
@@ -126,7 +126,7 @@ FORMS: dict[str, Callable[[dict[str, Any]], Build]] = {
 # ---- from what it returns to JSON ----
 
 def bare(value: Any) -> Json:
-    """For json.dumps, what it does not know itself: as MLflow's server writes it."""
+    """Converts what json.dumps cannot serialize, as MLflow's server does."""
     if value is pandas.NaT or value is pandas.NA:
         return None
     if isinstance(value, (numpy.ndarray, numpy.generic)):
@@ -139,7 +139,7 @@ def bare(value: Any) -> Json:
         return as_list(value)
     if hasattr(value, "model_dump"):  # of pydantic
         return value.model_dump()
-    raise TypeError(f"an answer of type {type(value).__name__} has no form in JSON")
+    raise TypeError(f"a prediction of type {type(value).__name__} is not JSON serializable")
 
 
 def finite(value: Any) -> Json:
@@ -163,15 +163,15 @@ def dump(value: Any) -> bytes:
     return text.encode("ascii")
 
 
-def as_list(answer: Any) -> Any:
-    """Rows of an answer that has some; else the answer."""
-    if isinstance(answer, numpy.ndarray):
-        return answer.tolist()
-    if isinstance(answer, pandas.Series):
-        answer = pandas.DataFrame(answer)
-    if isinstance(answer, pandas.DataFrame):
-        return answer.to_dict(orient="records")
-    return answer
+def as_list(response: Any) -> Any:
+    """The rows of a tabular result; any other result unchanged."""
+    if isinstance(response, numpy.ndarray):
+        return response.tolist()
+    if isinstance(response, pandas.Series):
+        response = pandas.DataFrame(response)
+    if isinstance(response, pandas.DataFrame):
+        return response.to_dict(orient="records")
+    return response
 
 
 # ---- the model ----
@@ -190,7 +190,7 @@ def load(loader: str, code: str, data: str) -> Predict:
     global numpy, pandas
     numpy = importlib.import_module("numpy")
     pandas = importlib.import_module("pandas")
-    # a model that is served has nothing to tell MLflow's authors
+    # a served model sends no telemetry
     os.environ.setdefault("MLFLOW_DISABLE_TELEMETRY", "true")
     if importlib.util.find_spec("mlflow") is None:
         return load_plain(loader, code, data)
@@ -208,41 +208,41 @@ class Model:
         self.head = b""
         self.build: Build = read_items
         self.params: dict[str, Any] | None = None
-        self.has_whole_numbers = False
+        self.has_integers = False
 
     def read_head(self, head: bytes) -> None:
         """Most batches have the head of the one before."""
         if head != self.head:
-            said = json.loads(head)
-            self.build = FORMS[said["form"]](said)
-            self.params = said.get("params")
-            kinds = {spec.get("type") for spec in said.get("columns", [])}
-            self.has_whole_numbers = bool(kinds & {"boolean", "integer", "long"})
+            fields = json.loads(head)
+            self.build = FORMS[fields["form"]](fields)
+            self.params = fields.get("params")
+            kinds = {spec.get("type") for spec in fields.get("columns", [])}
+            self.has_integers = bool(kinds & {"boolean", "integer", "long"})
             self.head = head
 
-    def ask(self, lines: bytes) -> Any:
+    def run(self, lines: bytes) -> Any:
         return as_list(self.predict(self.build(lines), self.params))
 
-    def answer_alone(self, lines: bytes) -> bytes:
+    def respond_alone(self, lines: bytes) -> bytes:
         try:
-            return b"=" + dump(self.ask(lines))
+            return b"=" + dump(self.run(lines))
         except (Exception, SystemExit) as error:  # noqa: BLE001
-            return tell(error)
+            return error_response(error)
 
-    def answer(self, counts: list[int], lines: bytes) -> list[bytes]:
-        """An answer for each question, with so many lines each."""
+    def respond(self, counts: list[int], lines: bytes) -> list[bytes]:
+        """A response per request; `counts` has the number of lines of each."""
         if len(counts) == 1:
-            return [self.answer_alone(lines)]
-        # a missing whole number makes its column real, for all questions in it
-        if not (self.has_whole_numbers and b"null" in lines):
+            return [self.respond_alone(lines)]
+        # a missing integer would turn its column into floats for all requests
+        if not (self.has_integers and b"null" in lines):
             try:
-                rows = self.ask(lines)
+                rows = self.run(lines)
                 if isinstance(rows, (list, tuple)) and len(rows) == sum(counts):
                     return [b"=" + dump(part) for part in split(rows, counts)]
             except (Exception, SystemExit) as error:  # noqa: BLE001
-                return [tell(error)] * len(counts)  # whoever asks finds out which
+                return [error_response(error)] * len(counts)  # the dispatcher retries each alone
         parts = split([line + b"\n" for line in lines.split(b"\n")[:-1]], counts)
-        return [self.answer_alone(b"".join(part)) for part in parts]
+        return [self.respond_alone(b"".join(part)) for part in parts]
 
 
 def split(items: Sequence[Any], counts: list[int]) -> list[Sequence[Any]]:
@@ -254,15 +254,15 @@ def split(items: Sequence[Any], counts: list[int]) -> list[Sequence[Any]]:
     return parts
 
 
-def tell(error: BaseException) -> bytes:
-    """One line for people; the log has the rest."""
+def error_response(error: BaseException) -> bytes:
+    """A one-line error response; the traceback goes to the log."""
     traceback.print_exception(type(error), error, error.__traceback__)
     text = " ".join(f"{type(error).__name__}: {error}".split())
     return b"!" + text.encode("utf-8", "replace")
 
 
 def open_pipes() -> tuple[BinaryIO, BinaryIO]:
-    """Ours alone: what the model prints goes to the log, and it reads nothing."""
+    """Private pipes: the model's stdout goes to the log, and its stdin is empty."""
     pipes = os.fdopen(os.dup(0), "rb", 1 << 16), os.fdopen(os.dup(1), "wb", 1 << 16)
     nothing = os.open(os.devnull, os.O_RDONLY)
     os.dup2(nothing, 0)
@@ -271,21 +271,21 @@ def open_pipes() -> tuple[BinaryIO, BinaryIO]:
 
 
 def main(loader: str, code: str, data: str) -> int:
-    asked, answers = open_pipes()
+    requests, responses = open_pipes()
     try:
         model = Model(load(loader, code, data))
     except (Exception, SystemExit) as error:  # noqa: BLE001
-        answers.write(tell(error) + b"\n")
-        answers.flush()
+        responses.write(error_response(error) + b"\n")
+        responses.flush()
         return 1
-    answers.write(b"=\n")
-    answers.flush()
-    for line in asked:
+    responses.write(b"=\n")
+    responses.flush()
+    for line in requests:
         size, *counts = [int(word) for word in line.split()]
-        model.read_head(asked.readline())
-        for answer in model.answer(counts, asked.read(size)):
-            answers.write(answer + b"\n")
-        answers.flush()
+        model.read_head(requests.readline())
+        for response in model.respond(counts, requests.read(size)):
+            responses.write(response + b"\n")
+        responses.flush()
     return 0
 
 

@@ -1,16 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* worker.c – see worker.h, and serving/link.h for what is said.
+/* worker.c – the worker process; serving/link.h describes its messages.
  *
  *   program     starting ──► ready ◄──► at work
  *                  ▲           │           │
  *                  └── pause ◄─┴─── ended ◄┘
  *
- * Owns the connection, the program and the batches that wait for it. A batch belongs to
- * the connection that brought it: when that is gone, so is its answer, since the front
- * asks somebody else. The front may send only after READY, and READY is said only while
- * the program has nothing to do.
- *
- * Does not know what rows and answers say. */
+ * A batch belongs to the connection that delivered it. If that closes, the
+ * response is dropped, because the dispatcher retries on another worker. The
+ * dispatcher may send only after READY, and READY is sent only while the program
+ * is idle. */
 #include "serving/worker/worker.h"
 
 #include <signal.h>
@@ -26,7 +24,7 @@
 #include "serving/worker/line.h"
 #include "serving/worker/program.h"
 
-/* The one who asks has been away for so long that it will not come back. */
+/* The worker exits after this long without a dispatcher. */
 #define AWAY_MS 30000
 /* Between two counts. */
 #define COUNT_MS 10000
@@ -58,13 +56,13 @@ struct worker {
 
     struct mlmodel model;
     struct program *program; /* NULL: none runs */
-    bool is_loaded;          /* … and it can be asked */
-    bool is_open;            /* READY was said on this connection, and still holds */
-    bool restarts;           /* the program ends because it was asked to */
+    bool is_loaded;          /* and the model is loaded */
+    bool is_open;            /* READY was sent on this connection and still holds */
+    bool restarts;           /* the program was stopped on purpose */
     int64_t pause_ms;        /* before the next start */
 
     bool is_busy;
-    uint64_t batch; /* with the program; 0: nobody waits for it any more */
+    uint64_t batch; /* the batch in progress; 0: its response is not needed */
     uint64_t batch_rows;
     struct link_read *next_hold; /* NULL: no batch waits */
     struct link_frame next;
@@ -72,10 +70,10 @@ struct worker {
     uint64_t answered;
     uint64_t rows;
     uint64_t errors;
-    uint64_t counted; /* `answered` when it was last told */
+    uint64_t counted; /* `completed` at the last report */
 };
 
-/* ---- to the front ---- */
+/* ---- to the dispatcher ---- */
 
 static void say(struct worker *worker, const struct link_frame *frame)
 {
@@ -90,13 +88,13 @@ static void say(struct worker *worker, const struct link_frame *frame)
         code = line_send(worker->line, data, len);
     }
     if (code != ERR_OK) {
-        /* the connection is gone or going, and the front asks somebody else */
+        /* the connection is closing, and the dispatcher retries on another worker */
         log_warn("worker.unsent", "kind=%d reason=%s", (int)frame->kind,
                  err_name(code));
     }
 }
 
-/* As many frames as the answers need. */
+/* As many frames as the responses need. */
 static void say_done(struct worker *worker, const struct link_answer *answers, size_t n)
 {
     size_t from = 0;
@@ -277,7 +275,7 @@ static void restart(struct worker *worker)
 
 /* ---- the end ---- */
 
-/* What is open closes, and with the last handle the loop ends. */
+/* Closes all handles, which ends the loop. */
 static void finish(struct worker *worker)
 {
     if (worker->is_over) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* worker.h – a model's worker: connects to who asks (serving/front.h) and answers until
- * it is told to end, or nobody has been there for a while. */
+/* worker.h – a model's worker: connects to the dispatcher (serving/front.h) and
+ * predicts until it receives BYE or the dispatcher has been gone for a while. */
 #ifndef SERVING_WORKER_WORKER_H
 #define SERVING_WORKER_WORKER_H
 
@@ -13,12 +13,12 @@ struct worker_config {
     const char *token;  /* front_token */
     uint32_t model;     /* its number there */
     const char *folder; /* of the model */
-    /* What was done so far: now and then, and at the end. */
+    /* Reports the totals periodically and at exit. */
     void (*counted)(uint64_t answered, uint64_t rows, uint64_t errors);
 };
 
-/* Blocks. ERR_OK: it was told to end, or the one who asked is gone. Else it could not
- * begin: a wrong token, no model in the folder, or nobody was ever reached. */
+/* Blocks. ERR_OK: it received BYE, or the dispatcher is gone. Otherwise it could not
+ * start: an invalid token, no model in the directory, or an unreachable dispatcher. */
 enum err_code worker_run(const struct worker_config *config, struct err *err) MUST_USE;
 
 #endif

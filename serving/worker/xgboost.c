@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* xgboost.c – models of XGBoost, by libxgboost. Owns the booster. Knows what the
- * classes of its Python module make of the booster's numbers: a classifier answers with
- * labels, and all of them with the best iteration, if one is noted. */
+/* xgboost.c – XGBoost models, through libxgboost. It matches the Python classes: a
+ * classifier predicts labels, and all use the best iteration if one is recorded. */
 #include <assert.h>
 #include <inttypes.h>
 #include <math.h>
@@ -13,12 +12,12 @@
 #include "base/mem.h"
 #include "serving/worker/library_ops.h"
 
-/* How it is asked: by which iterations, 0: all. */
+/* The prediction config for these iterations; 0: all. */
 #define PREDICT_TEXT                                                                   \
     "{\"type\": 0, \"training\": false, \"iteration_begin\": 0, "                      \
     "\"iteration_end\": %ld, \"strict_shape\": false, \"missing\": NaN, "              \
     "\"cache_id\": 0}"
-/* Cells as they lie in memory. */
+/* The array interface that describes the cells in memory. */
 #define CELLS_TEXT                                                                     \
     "{\"data\": [%" PRIuPTR ", true], \"shape\": [%zu, %zu], \"typestr\": \"<f8\", "   \
     "\"version\": 3}"
@@ -114,7 +113,7 @@ static bool xgboost_knows(const char *class_name)
     return false;
 }
 
-/* 1.7 takes a model of 3.4 and answers wrong, without a word. */
+/* XGBoost 1.7 loads a model of 3.4 and silently predicts wrong values. */
 static bool xgboost_reads(void *library, const char *release)
 {
     static const char *const names[] = { "XGBoostVersion" };
@@ -214,7 +213,7 @@ static enum err_code xgboost_open(void *library,
     return ERR_OK;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 /* As the Python module does: names count, and so does their order. */
 static enum err_code
@@ -278,7 +277,7 @@ static void take_all(const struct xgboost *self,
 struct result {
     const uint64_t *shape;
     uint64_t dimensions;
-    const float *values; /* the booster's, until it is asked again */
+    const float *values; /* owned by the booster until its next prediction */
 };
 
 static enum err_code ask_matrix(const struct xgboost *self,
