@@ -187,7 +187,7 @@ static void pool_tick(struct local *local)
     if (local->phase == LOCAL_ENDING) {
         pool_end(local);
     } else if (local->phase != LOCAL_STARTING && why != NULL) {
-        AUTO_FREE char *text = mem_printf("no job runs: %s", why);
+        AUTO_FREE char *text = mem_printf("the pool cannot start any job: %s", why);
         local_fail(local, ERR_STATE, text);
     }
 }
@@ -266,7 +266,7 @@ static void on_fatal(void *ctx, const struct err *err)
 {
     struct local *local = ctx;
     progress_clear(&local->progress);
-    output_say("%s; running it again resumes", err->msg);
+    output_say("%s; run the same command again to resume", err->msg);
     local->phase = LOCAL_ENDING;
     local->status = 1;
     local->keeps_jobs = true;
@@ -301,13 +301,13 @@ static void on_signal(void *ctx, enum end_level level)
         agent_close_once(local);
     } else if (level == END_LEVEL_STOP) {
         output_say(local->config->once
-                       ? "stopping it"
-                       : "stopping what runs; the sweep can be resumed");
+                       ? "stopping the trial"
+                       : "stopping the running trials; the sweep can be resumed");
         local_end(local, EXIT_INTERRUPTED);
     } else if (local->phase != LOCAL_ENDING) {
-        output_say("nothing new starts, %zu running trials may end; Ctrl-C again stops "
-                   "them",
-                   coordinator_attempts_live(local->cluster.coordinator));
+        output_say(
+            "waiting for %zu running trials to finish; press Ctrl-C again to stop them",
+            coordinator_attempts_live(local->cluster.coordinator));
         local->phase = LOCAL_DRAINING;
         coordinator_shutdown(local->cluster.coordinator, true);
     }
@@ -516,8 +516,8 @@ static void say_state(const json_t *sweep, const char *state)
     const char *name = json_string_value(json_object_get(sweep, "name"));
     if (strcmp(state, "paused") == 0) {
         say_failure(sweep, name);
-        output_say("sweep %s paused: %s; look at winnow trials and winnow logs, go on "
-                   "with winnow resume %s",
+        output_say("sweep %s paused: %s; check winnow trials and winnow logs, then "
+                   "continue with winnow resume %s",
                    name, cause != NULL ? cause : "no cause given", name);
     } else if (strcmp(state, "finished") != 0 && strcmp(state, "running") != 0) {
         output_say("sweep %s %s%s%s", name, state, cause != NULL ? ": " : "",
@@ -595,9 +595,8 @@ static int local_open(struct local *local, const char *home)
         on_coordinator_closed(local);
         int status = output_fail(&err);
         if (code == ERR_LOCKED) {
-            output_say(
-                "steer what runs there with winnow pause, resume or stop, or add "
-                "this sweep to it with winnow submit");
+            output_say("control the running sweeps with winnow pause, resume or stop, "
+                       "or add this sweep with winnow submit");
         }
         return status;
     }

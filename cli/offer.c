@@ -20,7 +20,7 @@ read_memory(const struct opts *opts, uint64_t *bytes_out, struct err *err)
     }
     if (num_parse_size_bytes(str_from(text), bytes_out) != ERR_OK || *bytes_out == 0) {
         return err_set(err, ERR_USAGE,
-                       "--memory is '%s', expected a size with its unit, as 16GiB",
+                       "--memory is '%s', expected a size with a unit, such as 16GiB",
                        text);
     }
     return ERR_OK;
@@ -41,7 +41,8 @@ read_sample(const struct opts *opts, int64_t *ms_out, struct err *err)
         && (num_parse_duration_ms(str_from(text), ms_out) != ERR_OK
             || *ms_out < SAMPLE_MS_MIN)) {
         return err_set(err, ERR_USAGE,
-                       "--sample is '%s', expected a time from %dms on, as 10s, or off",
+                       "--sample is '%s', expected a duration of at least %dms, such "
+                       "as 10s, or off",
                        text, SAMPLE_MS_MIN);
     }
     return ERR_OK;
@@ -83,10 +84,9 @@ void offer_say_shortage(const struct offer *offer,
     }
     AUTO_STRBUF struct strbuf cpus = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     resources_print_cpus(status->resources, &cpus);
-    output_say(
-        "%zu trial%s at once, not %zu: each takes %u cpu%s, and there %s %s; with "
-        "--cpus %zu they share them",
-        can, can == 1 ? " runs" : "s run", wanted, each->cpus,
-        each->cpus == 1 ? "" : "s", status->resources->cpus == 1 ? "is" : "are",
-        strbuf_cstr(&cpus), wanted * each->cpus);
+    output_say("only %zu trial%s at a time instead of %zu: each needs %u cpu%s, and "
+               "there %s %s; pass --cpus %zu to oversubscribe",
+               can, can == 1 ? " runs" : "s run", wanted, each->cpus,
+               each->cpus == 1 ? "" : "s", status->resources->cpus == 1 ? "is" : "are",
+               strbuf_cstr(&cpus), wanted * each->cpus);
 }

@@ -103,8 +103,8 @@ fill_answers(const struct link_frame *frame, uint32_t *columns, Winnow__Scoring 
 
 static enum err_code too_big(size_t bytes, struct err *err)
 {
-    return err_set(err, ERR_TOOBIG, "a message of %zu bytes, limit %zu", bytes,
-                   MESSAGE_BYTES_MAX);
+    return err_set(err, ERR_TOOBIG, "the message has %zu bytes; the limit is %zu",
+                   bytes, MESSAGE_BYTES_MAX);
 }
 
 static enum err_code pack(const Winnow__Scoring *message,
@@ -165,23 +165,22 @@ enum err_code link_pack(const struct link_frame *frame,
 
 static enum err_code corrupt(struct err *err, const char *problem)
 {
-    return err_set(err, ERR_CORRUPT, "malformed message of a worker's link: %s",
-                   problem);
+    return err_set(err, ERR_CORRUPT, "malformed worker message: %s", problem);
 }
 
 static enum err_code check(const Winnow__Scoring *message, struct err *err)
 {
     if (!message->has_version || message->version != LINK_VERSION) {
         return err_set(err, ERR_VERSION,
-                       "the other side is of another release of winnow (it speaks "
-                       "version %u of the link, this one %u)",
+                       "the peer runs another release of winnow (worker protocol "
+                       "version %u, expected %u)",
                        message->version, LINK_VERSION);
     }
     if (message->kind == 0 || message->kind > LINK_KIND_NR) {
-        return corrupt(err, "its kind is not known");
+        return corrupt(err, "unknown kind");
     }
     if (message->n_outcomes != message->n_lengths) {
-        return corrupt(err, "answers without length");
+        return corrupt(err, "responses without a length");
     }
     return ERR_OK;
 }
@@ -199,7 +198,7 @@ static enum err_code read_answers(struct link_read *hold, struct err *err)
     for (size_t i = 0; i < message->n_lengths; i++) {
         size_t len = message->lengths[i];
         if (len > left) {
-            return corrupt(err, "answers longer than their text");
+            return corrupt(err, "response lengths exceed the data");
         }
         hold->answers[i] = (struct link_answer){
             .code = code_of(message->outcomes[i]),

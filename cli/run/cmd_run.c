@@ -50,8 +50,8 @@ static enum err_code read_pool(const struct opts *opts, char **out, struct err *
     }
     if (opt_given(opts, OPT_SET)) {
         return err_set(err, ERR_USAGE,
-                       "run: --set gives a key of the pool and needs --pool; to change "
-                       "the sweep, edit its file or use winnow edit");
+                       "run: --set sets a pool option and needs --pool; to change the "
+                       "sweep, edit its file or use winnow edit");
     }
     return opts->args_len == 1
                ? ERR_OK
@@ -66,9 +66,8 @@ static void doubt_model(const struct sweep_spec *spec, const struct offer *offer
     bool alone = spec->run.parallel == 1 || offer->slots == 1;
     if (spec->model.path != NULL && !alone && !project_copies(&spec->project, false)) {
         output_say(
-            "trials that run at the same time work in one folder, so '%s' may be "
-            "another trial's: add project: {copy: true}, unless it is logged by "
-            "MLflow",
+            "concurrent trials share one directory and may overwrite each other's "
+            "'%s': add project: {copy: true}, unless the model is logged with MLflow",
             spec->model.path);
     }
 }

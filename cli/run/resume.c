@@ -157,8 +157,8 @@ int resume_to_cancel_jobs(const char *home, const char *sweep_id)
     }
     for (size_t i = 0; i < json_array_size(sweeps); i++) {
         if (is_in_pool(home, sweeps, json_array_get(sweeps, i))) {
-            output_say("the jobs are left for sweep %s; trials of the stopped sweep "
-                       "end when a coordinator runs again",
+            output_say("the pool's jobs keep running for sweep %s; the stopped sweep's "
+                       "trials are terminated when a coordinator next runs",
                        json_text(json_array_get(sweeps, i), "name"));
             return 0;
         }

@@ -139,13 +139,12 @@ run_check(struct check *check, const struct opts *opts, struct err *err)
     struct cluster cluster = { .slots = SLOTS, .http = opts->values[OPT_HTTP] };
     if (check->config.data == NULL) {
         return err_set(err, ERR_USAGE,
-                       "models check: expected --data FILE, rows whose right answers "
-                       "are known");
+                       "models check: expected --data FILE with labelled rows");
     }
     if (check->config.alias != NULL && !opt_given(opts, OPT_REQUIRE)) {
         return err_set(err, ERR_USAGE,
-                       "models check: --alias needs --require, which says when it may "
-                       "move");
+                       "models check: --alias needs --require, the condition for "
+                       "moving the alias");
     }
     enum err_code code = check_prepare(check, err);
     code =

@@ -109,10 +109,10 @@ read_options(struct score *score, struct scorer_config *out, struct err *err)
 static void print_start(const char *why, unsigned long long rows)
 {
     if (why != NULL && rows == 0) {
-        output_say("%s: all rows are scored anew", why);
+        output_say("%s; scoring all rows again", why);
     } else if (rows > 0) {
-        output_say("%s%sgoing on behind row %llu, which is scored",
-                   why != NULL ? why : "", why != NULL ? ": " : "", rows);
+        output_say("%s%sresuming after row %llu", why != NULL ? why : "",
+                   why != NULL ? ": " : "", rows);
     }
 }
 
@@ -121,17 +121,17 @@ static int print_result(const struct score *score)
     const char *path = score->opts->values[OPT_OUTPUT];
     struct flow_figures figures = scorer_status(score->scorer).done;
     bool resumes = path != NULL && strcmp(path, "-") != 0 && figures.rows > 0;
-    const char *next = resumes ? "; the same command goes on behind them" : "";
+    const char *next = resumes ? "; run the same command to resume" : "";
     unsigned long long rows = figures.rows;
     if (score->err.code != ERR_OK) {
         int status = score->interrupted ? EXIT_INTERRUPTED : output_fail(&score->err);
         if (rows > 0) {
-            output_say("%llu rows are scored%s", rows, next);
+            output_say("%llu rows were scored%s", rows, next);
         }
         return status;
     }
     if (figures.refused > 0) {
-        output_say("%llu of %llu rows have no prediction, but an error",
+        output_say("%llu of %llu rows failed; see the error column",
                    (unsigned long long)figures.refused, rows);
     }
     if (!opt_given(score->opts, OPT_QUIET)) {

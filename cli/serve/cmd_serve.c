@@ -66,7 +66,7 @@ static void announce(const struct serve *serve, const struct kept *kept, size_t 
     if (page != NULL && !opt_given(serve->opts, OPT_QUIET)) {
         output_say("watch it at http://%s/#/models", page);
     }
-    strbuf_addf(&out, "%s answers at http://%s with %zu worker%s\n", kept->label,
+    strbuf_addf(&out, "serving %s at http://%s with %zu worker%s\n", kept->label,
                 model_server_address(serve->server), workers, workers == 1 ? "" : "s");
     add_curl(serve, kept, &out);
     IGNORE_ERR(output_flush(&out) != 0, "it serves all the same");
@@ -79,7 +79,7 @@ static void on_used(void *ctx, const struct kept *kept, size_t workers)
         serve->announced = true;
         announce(serve, kept, workers);
     } else if (!opt_given(serve->opts, OPT_QUIET)) {
-        output_say("%s answers from now on", kept->label);
+        output_say("now serving %s", kept->label);
     }
 }
 
@@ -103,8 +103,8 @@ static void on_signal(void *ctx, enum end_level level)
     struct serve *serve = ctx;
     UNUSED(level);
     if (!serve->ending && !opt_given(serve->opts, OPT_QUIET)) {
-        output_say(
-            "open requests are answered, then it ends; Ctrl-C again ends it now");
+        output_say("finishing open requests before exiting; press Ctrl-C again to exit "
+                   "immediately");
     }
     serve_end(serve, serve->status);
 }
@@ -137,7 +137,7 @@ read_options(struct serve *serve, struct model_server_config *out, struct err *e
     opt_u32(&r, OPT_REPLICAS, 1, &out->versions.replicas);
     opt_duration_ms(&r, OPT_TIMEOUT, &out->time_limit_ms);
     if (r.code == ERR_OK && out->versions.replicas > REPLICAS_MAX) {
-        return err_set(err, ERR_USAGE, "--replicas: at most %u", REPLICAS_MAX);
+        return err_set(err, ERR_USAGE, "--replicas must be at most %u", REPLICAS_MAX);
     }
     enum err_code code =
         r.code == ERR_OK ? http_token_read(opts, &serve->token, err) : r.code;

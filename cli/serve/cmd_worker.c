@@ -36,7 +36,7 @@ int cmd_worker(const struct opts *opts)
                                     .counted = print_counts };
     enum err_code code = num_parse_u64(str_from(opts->args[1]), &number);
     if (code != ERR_OK || u32_from_u64(number, &config.model) != ERR_OK) {
-        err_set(&err, ERR_USAGE, "'%s' is no number of a model", opts->args[1]);
+        err_set(&err, ERR_USAGE, "invalid model number '%s'", opts->args[1]);
         return output_fail(&err);
     }
     code = worker_run(&config, &err);

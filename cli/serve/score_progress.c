@@ -60,7 +60,7 @@ void course_line(const struct course *course,
         strbuf_addf(out, ", %u%%", percent < 100 ? percent : 100);
     }
     if (done.refused > 0) {
-        strbuf_addf(out, ", %llu refused", (unsigned long long)done.refused);
+        strbuf_addf(out, ", %llu rejected", (unsigned long long)done.refused);
     }
     add_rate(course, done, now, out);
 }

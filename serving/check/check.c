@@ -70,9 +70,11 @@ static enum err_code find_other(struct check *check, struct look *look, struct e
     bool is_itself = code == ERR_OK
                      && check->other.ref.version == check->own.ref.version
                      && strcmp(check->other.ref.name, check->own.ref.name) == 0;
-    return is_itself ? err_set(err, ERR_STATE, "'%s' is %s/%lld itself", name,
-                               check->own.ref.name, (long long)check->own.ref.version)
-                     : code;
+    return is_itself
+               ? err_set(err, ERR_STATE,
+                         "cannot compare a version with itself: '%s' is %s/%lld", name,
+                         check->own.ref.name, (long long)check->own.ref.version)
+               : code;
 }
 
 static enum err_code require(struct check *check, const char *text, struct err *err)
@@ -319,12 +321,13 @@ static enum err_code check_unmoved(const struct check *check, struct err *err)
     if (code == ERR_OK) {
         code = model_find_version(look, name, &now, err);
     }
-    return code == ERR_OK && now.version != check->other.ref.version ? err_set(
-               err, ERR_STATE,
-               "'%s' means version %lld since the check began, which compared "
-               "with %lld: check again",
-               name, (long long)now.version, (long long)check->other.ref.version)
-                                                                     : code;
+    return code == ERR_OK && now.version != check->other.ref.version
+               ? err_set(err, ERR_STATE,
+                         "'%s' moved to version %lld during the check, which compared "
+                         "with version %lld: run the check again",
+                         name, (long long)now.version,
+                         (long long)check->other.ref.version)
+               : code;
 }
 
 static enum err_code move_alias(struct check *check, struct err *err)

@@ -56,7 +56,9 @@ copy_data(const struct check_data *data, const char *project, struct err *err)
         code = blob_copy_fd(fd, copy, &hash, &size, err);
     }
     return code == ERR_OK && !blob_hash_eq(&hash, &data->hash)
-               ? err_set(err, ERR_AGAIN, "'%s' has changed meanwhile", data->path)
+               ? err_set(err, ERR_AGAIN,
+                         "'%s' changed during the check: run the check again",
+                         data->path)
                : code;
 }
 

@@ -76,13 +76,13 @@ static enum err_code find_other(struct held_out *file, struct err *err)
     }
     return found == 0
                ? err_set(err, ERR_USAGE,
-                         "the model reads every column of '%s': say with --label which "
-                         "one has the right answers",
+                         "every column of '%s' is a model input: name the label column "
+                         "with --label",
                          file->path)
-               : err_set(err, ERR_USAGE,
-                         "which column of '%s' has the right answers? Say --label with "
-                         "one of %s",
-                         file->path, strbuf_cstr(&names));
+               : err_set(
+                   err, ERR_USAGE,
+                   "the label column of '%s' is ambiguous: pass --label with one of %s",
+                   file->path, strbuf_cstr(&names));
 }
 
 /* ---- opening ---- */
@@ -179,8 +179,7 @@ static enum err_code take_row(const struct held_out *file,
         }
     }
     if (code == ERR_OK && !is_label(label)) {
-        code = err_set(err, ERR_INVALID, "it has no '%s', which is the right answer",
-                       file->label);
+        code = err_set(err, ERR_INVALID, "the label '%s' is missing", file->label);
     }
     if (code == ERR_OK) {
         json_push(rows->labels, json_incref(label));

@@ -151,8 +151,9 @@ find_source(struct look *look, const char *text, struct source *out, struct err 
         source.uri = next;
         is_first = false;
     }
-    return err_set(err, ERR_INVALID, "'%.100s' leads from one version to the next",
-                   text);
+    return err_set(
+        err, ERR_INVALID,
+        "cannot resolve '%.100s': too many model versions refer to one another", text);
 }
 
 /* ---- files from the home or coordinator ---- */
@@ -213,20 +214,24 @@ static enum err_code fetch_all(struct look *look,
     json_put_str(args, "path", place->path);
     enum err_code code = look_query(look, "artifacts", args, &files, err);
     if (code == ERR_OK && json_array_size(files) == 0) {
-        code = err_set(err, ERR_NOTFOUND, "its files are gone: '%.60s' has no '%.100s'",
-                       run, place->path);
+        code = err_set(
+            err, ERR_NOTFOUND,
+            "the model's files are missing: run '%.60s' has no artifact '%.100s'", run,
+            place->path);
     }
     for (size_t i = 0; i < json_array_size(files) && code == ERR_OK; i++) {
         const json_t *file = json_array_get(files, i);
         const char *path = json_text(file, "path");
         if (!str_is_inner_path(str_from(path))) {
-            return err_set(err, ERR_INVALID, "the name '%.100s' leads elsewhere", path);
+            return err_set(
+                err, ERR_INVALID,
+                "artifact path '%.100s' points outside the model's directory", path);
         }
         AUTO_FREE char *name = fsx_path_join(to, path_below(path, place->path));
         struct err cause = { 0 };
         code = fetch_file(look, file, name, &cause);
         if (code != ERR_OK) {
-            err_set(err, code, "its file '%.100s': %s", path, cause.msg);
+            err_set(err, code, "cannot fetch '%.100s': %s", path, cause.msg);
         }
     }
     return code;
@@ -274,8 +279,9 @@ complete(const char *named, warn_fn *warn, struct model_folder *folder, struct e
     }
     enum err_code code = model_files_find(folder->path, warn, &files, err);
     if (code == ERR_NOTFOUND || code == ERR_USAGE) {
-        return err_set(err, code, "'%.150s' has no file " MLMODEL_FILE "%s", named,
-                       code == ERR_USAGE ? ", and several that may be the model" : "");
+        return err_set(
+            err, code, "'%.150s' has no file " MLMODEL_FILE "%s", named,
+            code == ERR_USAGE ? ", and several possible model files: specify one" : "");
     }
     if (code == ERR_OK && folder->scratch == NULL) {
         code = own_copy(folder, err);
@@ -345,8 +351,8 @@ static enum err_code open_source(struct look *look,
     return artifact_place_of_uri(source->uri, &place, NULL) == ERR_OK
                ? open_place(look, &place, folder, err)
                : err_set(err, ERR_UNSUPPORTED,
-                         "its files are at '%.120s', which winnow does not read: fetch "
-                         "them and give the folder",
+                         "cannot read model files from '%.120s': download them and "
+                         "pass the directory",
                          source->uri);
 }
 

@@ -49,7 +49,7 @@ static void on_example(struct serving *serving,
 {
     if (got->code != ERR_OK) {
         worker_set(serving, worker, WORKER_REFUSED);
-        worker_trouble(serving, worker, "the model does not answer its own example",
+        worker_trouble(serving, worker, "the model failed on its own input example",
                        got->text);
         return;
     }
@@ -115,8 +115,9 @@ static void on_answer(struct serving *serving,
         piece_answered(serving, worker->version, piece, got->text);
     } else if (got->code == ERR_TOOBIG) {
         if (worker->version->together == TOGETHER_NO || !piece_halve(serving, piece)) {
-            question_fail(serving, piece->question, worker->version, FIGURES_TOOBIG,
-                          STR_LIT("the model's answer is larger than a message"));
+            question_fail(
+                serving, piece->question, worker->version, FIGURES_TOOBIG,
+                STR_LIT("the model's response exceeds the maximum message size"));
         }
     } else if (batch->len > 1) {
         piece->single = true;
@@ -156,7 +157,8 @@ void on_done(struct serving *serving,
         return; /* it was given to another meanwhile */
     }
     if (event->answers_len > batch->len - batch->answered) {
-        worker_restart(serving, worker, 0, "it answered what nobody had asked");
+        worker_restart(serving, worker, 0,
+                       "the worker sent more responses than there were requests");
         return;
     }
     bool knew = worker->version->example != NULL;
@@ -196,7 +198,7 @@ static void piece_lost(struct serving *serving,
         return;
     }
     char *text = mem_printf(
-        "the model's program ended each time that it got these rows: %s", why);
+        "the model process exited on every attempt with these rows: %s", why);
     effect_keep(serving, text);
     question_fail(serving, piece->question, version, FIGURES_FATAL, str_from(text));
 }

@@ -142,8 +142,8 @@ enum err_code question_create(const struct serving_config *config,
         question_unref(question);
         return err_set(
             err, ERR_TOOBIG,
-            "a question of %zu bytes that cannot be cut into rows, limit %zu", bytes,
-            config->piece_bytes_max);
+            "the request has %zu bytes and cannot be split into rows; the limit is %zu",
+            bytes, config->piece_bytes_max);
     }
     *out = question;
     return ERR_OK;
@@ -268,7 +268,8 @@ void piece_answered(struct serving *serving,
         question_answer(serving, question, version, str_from_n(all, len));
         return;
     }
-    question_fail(serving, question, version, FIGURES_TOOBIG,
-                  STR_LIT("the model does not answer row by row, and no message holds "
-                          "the question or its answer"));
+    question_fail(
+        serving, question, version, FIGURES_TOOBIG,
+        STR_LIT("the request or its response exceeds the maximum message size, and the "
+                "model does not return one prediction per row: send fewer rows"));
 }

@@ -109,12 +109,12 @@ has_room(const struct serving *serving, size_t bytes, struct err *err)
 {
     size_t open = map_u64_len(&serving->by_id);
     if (open >= serving->config.open_max) {
-        return err_set(err, ERR_AGAIN, "%zu questions wait already: try again later",
-                       open);
+        return err_set(err, ERR_AGAIN,
+                       "the queue is full (%zu requests): try again later", open);
     }
     if (open > 0 && serving->open_bytes + bytes > serving->config.open_bytes_max) {
         return err_set(err, ERR_AGAIN,
-                       "questions of %" PRIu64 " bytes wait already: try again later",
+                       "the queue is full (%" PRIu64 " bytes): try again later",
                        serving->open_bytes);
     }
     return ERR_OK;
@@ -199,8 +199,9 @@ static void expire(struct serving *serving)
     char seconds[NUM_TEXT_SIZE];
     times_format_span(serving->config.time_limit_ms, seconds);
     bool nobody = serving->current == NULL || serving->current->ready == 0;
-    char *why = mem_printf("no answer within %s, waiting included%s", seconds,
-                           nobody ? ": no worker of the model is ready" : "");
+    char *why =
+        mem_printf("the request timed out after %s, including time in the queue%s",
+                   seconds, nobody ? ": no worker of the model is ready" : "");
     effect_keep(serving, why);
     while (question != NULL && !mono_before(serving->now, end_of(serving, question))) {
         question_fail(serving, question, serving->current, FIGURES_TIMEOUT,

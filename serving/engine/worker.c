@@ -108,7 +108,7 @@ static void on_failed(struct serving *serving,
 {
     const char *why = event->text != NULL ? event->text : "";
     bool at_work = worker->out_len > 0 && worker->out[0]->id == event->batch;
-    worker_trouble(serving, worker, "the model's program ended", str_from(why));
+    worker_trouble(serving, worker, "the model process exited", str_from(why));
     batches_lost(serving, worker, at_work ? STRIKE_PROGRAM : 0, why);
     if (worker->state != WORKER_LEAVING) {
         worker_set(serving, worker, WORKER_LOADING);
@@ -136,7 +136,7 @@ void on_worker(struct serving *serving, const struct serving_event *event)
         on_failed(serving, worker, event);
         break;
     case SERVING_EV_GONE:
-        batches_lost(serving, worker, STRIKE_GONE, "its worker vanished");
+        batches_lost(serving, worker, STRIKE_GONE, "the worker disconnected");
         worker_destroy(serving, worker);
         break;
     case SERVING_EV_HELLO: /* a duplicate */
@@ -157,15 +157,15 @@ static void look(struct serving *serving, struct worker *worker)
         return;
     }
     if (silent_ms >= SERVING_SILENT_MS) {
-        worker_restart(serving, worker, STRIKE_GONE, "its worker says nothing");
+        worker_restart(serving, worker, STRIKE_GONE, "the worker stopped responding");
         return;
     }
     if (first != NULL) {
         int64_t patience_ms = batch_patience_ms(serving, worker);
         if (mono_diff_ms(serving->now, first->begun) >= patience_ms) {
             AUTO_FREE char *why =
-                mem_printf("no answer in %" PRId64
-                           " ms; a program has to answer each line at once",
+                mem_printf("no response in %" PRId64
+                           " ms; a model command must print and flush one line per row",
                            patience_ms);
             worker_restart(serving, worker, STRIKE_PROGRAM, why);
         }
@@ -173,7 +173,8 @@ static void look(struct serving *serving, struct worker *worker)
     }
     if (worker->state == WORKER_REFUSED
         && mono_diff_ms(serving->now, worker->since) >= REFUSED_MS) {
-        worker_restart(serving, worker, 0, "begins anew after it refused its example");
+        worker_restart(serving, worker, 0,
+                       "restarting the worker, which failed on the input example");
     }
 }
 

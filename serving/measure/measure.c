@@ -154,10 +154,10 @@ enum err_code measure_add(struct measure *measure,
     if (!add_answer(measure, unpack(answer))) {
         AUTO_FREE char *text = json_dump_line(answer);
         measure->rejected++;
-        return err_set(err, ERR_INVALID,
-                       "the answer is neither a class nor a number, nor a probability "
-                       "for each class: %.80s",
-                       text);
+        return err_set(
+            err, ERR_INVALID,
+            "the prediction is not a class, a number or class probabilities: %.80s",
+            text);
     }
     vec_push(&measure->labels, seen);
     return ERR_OK;
@@ -249,8 +249,8 @@ static enum err_code find_classes(struct measure *measure,
                     && labels->list.ptr[len - 1].number < (double)measure->columns;
     if (measure->names.len == 0 && !numbered && len != measure->columns) {
         return err_set(err, ERR_INVALID,
-                       "the model gives %zu probabilities a row, and the labels are of "
-                       "%zu classes: nobody can tell which belong together",
+                       "cannot match probabilities to classes: the model returns %zu "
+                       "probabilities per row, but the labels have %zu classes",
                        measure->columns, len);
     }
     for (size_t i = 0; i < measure->columns; i++) {
@@ -322,7 +322,7 @@ enum err_code measure_end(struct measure *measure, struct metrics *out, struct e
     if (measure->labels.len > 0) {
         return judge(measure, out, err);
     }
-    return err_set(
-        err, ERR_INVALID,
-        rows > 0 ? "the model answered none of %zu rows" : "there are no rows", rows);
+    return err_set(err, ERR_INVALID,
+                   rows > 0 ? "the model rejected all %zu rows" : "there are no rows",
+                   rows);
 }

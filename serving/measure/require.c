@@ -80,10 +80,11 @@ find_same(struct requirement *requirement, const char *other, struct err *err)
     }
     return named == 1 || !has_name(requirement, SAME)
                ? ERR_OK
-               : err_set(err, ERR_INVALID,
-                         "'%s' alone is the same metric of that version, and this "
-                         "names %s: write %s.accuracy or the like",
-                         other, named == 0 ? "none" : "several", other);
+               : err_set(
+                   err, ERR_INVALID,
+                   "a bare '%s' needs exactly one metric to compare with, but the "
+                   "requirement names %s: write the metric, as in %s.accuracy",
+                   other, named == 0 ? "none" : "several", other);
 }
 
 enum err_code requirement_parse(const char *text,
@@ -140,7 +141,7 @@ enum err_code requirement_holds(const struct requirement *requirement,
     }
     int32_t missing = expr_first_outside(requirement->expr, known);
     if (missing >= 0) {
-        return err_set(err, ERR_INVALID, "'%s': there is no %s",
+        return err_set(err, ERR_INVALID, "cannot evaluate '%s': %s was not measured",
                        requirement_text(requirement),
                        requirement->space->params[missing].name);
     }

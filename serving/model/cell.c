@@ -31,7 +31,7 @@ static const char *kind_text(struct str value)
     case JSON_VIEW_ARRAY:
         return "a list";
     case JSON_VIEW_STRING:
-        return "a text";
+        return "a string";
     case JSON_VIEW_NUMBER:
     case JSON_VIEW_INFINITY:
         return "a number";
@@ -52,15 +52,15 @@ static const char *wanted_text(const struct field *field)
     case FIELD_BOOLEAN:
         return "true or false";
     case FIELD_WHOLE:
-        return "a whole number";
+        return "an integer";
     case FIELD_REAL:
         return "a number";
     case FIELD_STRING:
-        return "a text";
+        return "a string";
     case FIELD_BINARY:
         return "base64";
     case FIELD_DATETIME:
-        return "a time as 2026-01-02T03:04:05";
+        return "a datetime such as 2026-01-02T03:04:05";
     case FIELD_ARRAY:
         return "a list";
     case FIELD_OBJECT:
@@ -139,7 +139,7 @@ static enum err_code add_real_text(const struct field *field,
         return too_large(field, err);
     }
     if (code != ERR_OK) {
-        return misfit(field, "a text", err);
+        return misfit(field, "a string", err);
     }
     add_real(value, out);
     return ERR_OK;
@@ -174,7 +174,7 @@ static enum err_code add_whole_text(const struct field *field,
         double real = 0; /* 5.0 and 1e3 are whole too */
         code = num_parse_f64(text, &real);
         if (code == ERR_INVALID) {
-            return misfit(field, "a text", err);
+            return misfit(field, "a string", err);
         }
         code = code == ERR_OK ? i64_from_f64(real, &value) : code;
         if (code == ERR_INVALID) {
@@ -205,7 +205,7 @@ static enum err_code add_boolean_text(const struct field *field,
             return ERR_OK;
         }
     }
-    return misfit(field, "something else", err);
+    return misfit(field, "an invalid value", err);
 }
 
 static enum err_code add_moment_text(const struct field *field,
@@ -218,7 +218,7 @@ static enum err_code add_moment_text(const struct field *field,
     if (num_parse_i64(text, &ns) == ERR_OK) {
         moment_add_ns(ns, out);
     } else if (!moment_add_text(text, out)) {
-        return misfit(field, "something else", err);
+        return misfit(field, "an invalid value", err);
     }
     strbuf_addc(out, '"');
     return ERR_OK;
@@ -260,7 +260,7 @@ static enum err_code add_base64_text(const struct field *field,
         }
         if (c == '\0'
             || (c != '=' && (padding > 0 || strchr(base64_digits, c) == NULL))) {
-            return misfit(field, "something else", err);
+            return misfit(field, "an invalid value", err);
         }
         padding += c == '=' ? 1u : 0u;
         digits++;
@@ -268,7 +268,7 @@ static enum err_code add_base64_text(const struct field *field,
     }
     strbuf_addc(out, '"');
     return digits % 4 == 0 && padding <= 2 ? ERR_OK
-                                           : misfit(field, "something else", err);
+                                           : misfit(field, "an invalid value", err);
 }
 
 /* The text of a scalar for a column that holds no text. */
@@ -291,7 +291,7 @@ static enum err_code add_scalar_text(const struct field *field,
     case FIELD_ARRAY:
     case FIELD_OBJECT:
     case FIELD_MAP:
-        return misfit(field, "a text", err);
+        return misfit(field, "a string", err);
     case FIELD_ANY:
     case FIELD_STRING:
     case FIELD_TYPE_NR:
@@ -337,7 +337,7 @@ static enum err_code add_string(struct cells *cells,
     }
     if ((cells->rules & CELL_STRICT) != 0 && field->type != FIELD_DATETIME
         && field->type != FIELD_BINARY) {
-        return misfit(field, "a text", err);
+        return misfit(field, "a string", err);
     }
     return add_scalar_text(field, text, out, err);
 }
@@ -446,8 +446,7 @@ static enum err_code add_object(struct cells *cells,
         size_t at = find_part(field, json_view_string(key, &cells->room));
         if (at == field->parts_len) {
             return err_set(err, ERR_USAGE,
-                           "an object with a member that the signature "
-                           "does not have");
+                           "an object with a field that is not in the signature");
         }
         strbuf_adds(out, comma);
         strbuf_add_str(out, key);

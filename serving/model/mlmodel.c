@@ -65,7 +65,7 @@ static enum err_code opt_text(const struct source *source,
         return ERR_OK;
     }
     if (node->kind != YAML_SCALAR) {
-        return yaml_err(source->err, source->name, node, "'%s' must be a text", key);
+        return yaml_err(source->err, source->name, node, "'%s' must be a string", key);
     }
     *out = mem_strdup(node->text);
     return ERR_OK;
@@ -80,7 +80,7 @@ static enum err_code opt_path(const struct source *source,
     enum err_code code = opt_text(source, map, key, out);
     if (code == ERR_OK && *out != NULL && !str_is_inner_path(str_from(*out))) {
         return yaml_err(source->err, source->name, yaml_get(map, key),
-                        "'%s' must be a path within the model's folder", key);
+                        "'%s' must be a path inside the model's directory", key);
     }
     return code;
 }
@@ -141,7 +141,7 @@ static enum err_code read_part(const struct source *source,
     if (node->kind == YAML_SCALAR && yaml_scalar_kind(node) == YAML_STR) {
         if (json_parse(node->text, node->text_len, &value, &why) != ERR_OK) {
             return yaml_err(source->err, source->name, node,
-                            "signature: '%s' is no JSON: %s", key, why.msg);
+                            "signature: '%s' is not valid JSON: %s", key, why.msg);
         }
     } else {
         value = node_json(node);
@@ -196,13 +196,14 @@ static enum err_code read_command(const struct source *source,
         return code;
     }
     if (out->run == NULL || str_trim(str_from(out->run)).len == 0) {
-        return yaml_err(source->err, source->name, flavour,
-                        "flavour 'command': 'run' must say which command answers");
+        return yaml_err(
+            source->err, source->name, flavour,
+            "flavor 'command': 'run' must specify the command that runs the model");
     }
     out->csv = rows != NULL && strcmp(rows, "csv") == 0;
     if (rows != NULL && !out->csv && strcmp(rows, "json") != 0) {
         return yaml_err(source->err, source->name, yaml_get(flavour, "rows"),
-                        "flavour 'command': 'rows' is json or csv");
+                        "flavor 'command': 'rows' must be json or csv");
     }
     return ERR_OK;
 }
@@ -278,9 +279,9 @@ static enum err_code read_flavours(const struct source *source,
     }
     return err_set(source->err, map == NULL ? ERR_INVALID : ERR_UNSUPPORTED,
                    map == NULL || map->len == 0
-                       ? "%s: 'flavors' is missing: it says who can answer"
-                       : "%s: none of its flavours can be served; python_function, "
-                         "command, xgboost, lightgbm and catboost can",
+                       ? "%s: 'flavors' is missing; it specifies how to run the model"
+                       : "%s: no supported flavor; expected python_function, command, "
+                         "xgboost, lightgbm or catboost",
                    source->name);
 }
 
@@ -292,8 +293,8 @@ static enum err_code check_csv(const struct source *source, const struct mlmodel
                    && (signature == NULL || signature->columns_len == 0
                        || signature->columns[0].name == NULL)
                ? err_set(source->err, ERR_INVALID,
-                         "%s: 'rows: csv' needs a signature with the names of the "
-                         "columns, which are the header",
+                         "%s: 'rows: csv' needs a signature with column names for the "
+                         "CSV header",
                          source->name)
                : ERR_OK;
 }
@@ -327,7 +328,7 @@ enum err_code mlmodel_parse(struct str text,
     enum err_code code = plain_text(&plain);
     if (code != ERR_OK) {
         return err_set(err, code, "%s: %s", source_name,
-                       code == ERR_TOOBIG ? "too big" : "broken UTF-16");
+                       code == ERR_TOOBIG ? "too big" : "invalid UTF-16");
     }
     AUTO_YAML struct yaml_node *root = NULL;
     code = yaml_parse_aliases(strbuf_cstr(&plain), plain.len, source_name, &root, err);

@@ -34,10 +34,10 @@ size_t names_find(const struct names *names, struct str name, size_t likely)
 enum err_code names_add(struct names *names, struct str name, struct err *err)
 {
     if (name.len > 0 && memchr(name.ptr, '\0', name.len) != NULL) {
-        return err_set(err, ERR_USAGE, "a column's name holds a NUL");
+        return err_set(err, ERR_USAGE, "a column name contains a NUL character");
     }
     if (names_find(names, name, names->len) < names->len) {
-        return err_set(err, ERR_USAGE, "column '%.*s' is there twice",
+        return err_set(err, ERR_USAGE, "column '%.*s' appears twice",
                        STR_ARG(str_head(name, 60)));
     }
     if (names->list.len == COLUMNS_MAX) {

@@ -56,7 +56,7 @@ static enum err_code check_parameters(struct str rest, struct err *err)
         if (is_type(str_sub(part, 0, equals), "charset")) {
             struct str charset = str_sub(part, equals + 1, part.len);
             if (!is_type(charset, "utf-8") && !is_type(charset, "\"utf-8\"")) {
-                return err_set(err, ERR_UNSUPPORTED, "only UTF-8 is read");
+                return err_set(err, ERR_UNSUPPORTED, "the charset must be UTF-8");
             }
         } else if (part.len > 0) {
             return err_set(err, ERR_UNSUPPORTED,
@@ -88,8 +88,7 @@ static enum err_code read_type(const char *type, enum body_type *out, struct err
         }
     }
     return err_set(err, ERR_UNSUPPORTED, "%s: send application/json or text/csv",
-                   name.len == 0 ? "no content type"
-                                 : "a content type that is not read here");
+                   name.len == 0 ? "no content type" : "unsupported content type");
 }
 
 /* ---- parameters ---- */
@@ -206,7 +205,7 @@ static enum err_code read_rows(struct asking *asking,
         struct str list = values[KEY_INPUTS];
         return list.len > 0 && list.ptr[0] == '['
                    ? rows_values(asking, signature->columns, list, out, err)
-                   : err_set(err, ERR_INVALID, "the model wants a list in 'inputs'");
+                   : err_set(err, ERR_INVALID, "the model expects a list in 'inputs'");
     }
     size_t found = KEY_ROWS_NR;
     size_t count = 0;
@@ -216,8 +215,8 @@ static enum err_code read_rows(struct asking *asking,
     }
     if (count != 1) {
         return err_set(err, ERR_USAGE,
-                       "the body must have one of 'dataframe_split', "
-                       "'dataframe_records', 'instances' and 'inputs', not %s",
+                       "the body must have exactly one of 'dataframe_split', "
+                       "'dataframe_records', 'instances' and 'inputs', but has %s",
                        count == 0 ? "none" : "several");
     }
     asking->table = found == KEY_SPLIT || found == KEY_RECORDS;
@@ -236,11 +235,12 @@ read_json(struct asking *asking, struct str text, struct work *out, struct err *
     struct str values[KEY_NR] = { { .len = 0 } };
     struct err why = { 0 };
     if (json_view_check(text, &body, &why) != ERR_OK) {
-        return err_set(err, ERR_USAGE, "the body is no JSON: %s", why.msg);
+        return err_set(err, ERR_USAGE, "the body is not valid JSON: %s", why.msg);
     }
     if (body.ptr[0] != '{') {
-        return err_set(err, ERR_USAGE,
-                       "the body must be an object, as {\"dataframe_records\": […]}");
+        return err_set(
+            err, ERR_USAGE,
+            "the body must be an object, such as {\"dataframe_records\": […]}");
     }
     find_keys(body, values);
     bool chat =

@@ -123,9 +123,9 @@ enum err_code rows_split(const struct asking *asking,
     }
     if (data.len == 0 || !is_list(data)
         || (columns.len > 0 && !is_list(columns) && !str_eq_c(columns, "null"))) {
-        return err_set(err, ERR_USAGE,
-                       "'dataframe_split' must be an object with "
-                       "'columns' and 'data', two lists");
+        return err_set(
+            err, ERR_USAGE,
+            "'dataframe_split' must be an object with the lists 'columns' and 'data'");
     }
     if (columns.len > 0 && is_list(columns)) {
         enum err_code code = read_names(columns, &room, &names, err);
@@ -149,8 +149,8 @@ find_names(struct str records, struct names *names, struct err *err)
     struct str row = { .len = 0 };
     for (size_t count = 1; json_items_next(&rows, NULL, &row); count++) {
         if (!is_object(row)) {
-            return err_set(err, ERR_USAGE, "row %zu is not an object, as others are",
-                           count);
+            return err_set(err, ERR_USAGE,
+                           "row %zu is not an object, unlike other rows", count);
         }
         struct json_items items = json_items(row);
         struct str key = { .len = 0 };
@@ -273,7 +273,7 @@ add_columns(struct sheet *sheet, struct source *sources, size_t len, struct err 
         found = next_cells(sources, len, cells);
     }
     return code == ERR_OK && found > 0
-               ? err_set(err, ERR_INVALID, "the columns are not of the same length")
+               ? err_set(err, ERR_INVALID, "the columns have different lengths")
                : code;
 }
 

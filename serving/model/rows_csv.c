@@ -63,7 +63,7 @@ quoted_cell(struct csv *csv, struct strbuf *room, struct str *out, struct err *e
         csv->at++;
         begin = csv->at + 1;
     }
-    return err_set(err, ERR_USAGE, "CSV: line %zu: a quote without its end", line);
+    return err_set(err, ERR_USAGE, "CSV: line %zu: unterminated quote", line);
 }
 
 /* One cell and the comma after it. */
@@ -77,7 +77,7 @@ next_cell(struct csv *csv, struct strbuf *room, struct str *out, struct err *err
             return code;
         }
         if (!at_end(csv) && csv->text.ptr[csv->at] != ',') {
-            return err_set(err, ERR_USAGE, "CSV: line %zu: text behind a quoted cell",
+            return err_set(err, ERR_USAGE, "CSV: line %zu: text after a closing quote",
                            csv->line);
         }
         return ERR_OK;
@@ -209,7 +209,7 @@ enum err_code rows_csv(const struct asking *asking,
         code = sheet_open(&sheet, asking, &names, false, err);
         if (code != ERR_OK && names.len == 1
             && strpbrk(names.list.ptr[0], ";\t|") != NULL) {
-            return err_set(err, ERR_USAGE, "CSV: cells must have commas between them");
+            return err_set(err, ERR_USAGE, "CSV: cells must be separated by commas");
         }
     }
     if (code == ERR_OK) {

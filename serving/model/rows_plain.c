@@ -28,7 +28,7 @@ static enum err_code check_reader(const struct asking *asking, struct err *err)
     bool reads = asking->kind == MODEL_PYTHON
                  || (asking->kind == MODEL_COMMAND && !asking->model->csv);
     return reads ? ERR_OK
-                 : err_set(err, ERR_USAGE, "the model reads rows with columns only");
+                 : err_set(err, ERR_USAGE, "the model accepts only tabular input");
 }
 
 enum err_code rows_values(const struct asking *asking,
@@ -95,8 +95,8 @@ check_members(const struct signature *signature, struct str object, struct err *
         if (column->required && column->name != NULL
             && names_find(&names, str_from(column->name), i) == names.len) {
             code = err_set(err, ERR_INVALID,
-                           "Model is missing inputs ['%s']: this is a chat, and the "
-                           "model reads a table",
+                           "Model is missing inputs ['%s']: the request is a chat, but "
+                           "the model expects a table",
                            column->name);
         }
     }
@@ -145,7 +145,7 @@ enum err_code rows_parquet(const struct asking *asking,
     if (asking->kind != MODEL_PYTHON) {
         return err_set(
             err, ERR_UNSUPPORTED,
-            "this model reads no Parquet: send application/json or text/csv");
+            "this model does not accept Parquet: send application/json or text/csv");
     }
     AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(SIZE_MAX / 2);
     strbuf_add_str(&bytes, file);

@@ -44,8 +44,8 @@ add_csv_cell(struct sheet *sheet, struct str value, struct strbuf *out, struct e
     }
     if (str_chr(text, '\n') < text.len || str_chr(text, '\r') < text.len) {
         return err_set(err, ERR_USAGE,
-                       "a text with more than one line, which the model's command "
-                       "cannot read: it reads a row a line");
+                       "a string with a line break, which the model's command cannot "
+                       "read because it takes one CSV row per line");
     }
     csv_cell_add(text, ',', out);
     return ERR_OK;
@@ -97,7 +97,7 @@ static void add_unread(const struct signature *signature,
             at++;
         }
         if (at == inputs) {
-            strbuf_addf(out, "%s'%.*s'", unread++ > 0 ? ", " : "; nobody reads ",
+            strbuf_addf(out, "%s'%.*s'", unread++ > 0 ? ", " : "; unused columns: ",
                         STR_ARG(str_head(name, 20)));
         }
     }
@@ -146,7 +146,8 @@ static enum err_code choose_named(struct sheet *sheet,
     }
     return sheet->columns_len > 0
                ? ERR_OK
-               : err_set(err, ERR_INVALID, "none of the model's inputs is there");
+               : err_set(err, ERR_INVALID,
+                         "the request has none of the model's inputs");
 }
 
 /* Matches columns by position and keeps the request's names. */
@@ -164,7 +165,7 @@ static enum err_code choose_placed(struct sheet *sheet,
     }
     if (len > names->len) {
         return err_set(err, ERR_INVALID,
-                       "Model is missing inputs: it has %zu, and %zu came", len,
+                       "Model is missing inputs: expected %zu, got %zu", len,
                        names->len);
     }
     sheet->columns = mem_alloc_array(len, sizeof *sheet->columns);
@@ -349,7 +350,7 @@ enum err_code sheet_add(struct sheet *sheet, const struct str *cells, struct err
     strbuf_addc(&sheet->lines, '\n');
     if (sheet->lines.toobig || sheet->count == UINT32_MAX) {
         return err_set(err, ERR_TOOBIG,
-                       "too many rows with too many columns: ask in "
+                       "too many rows for this number of columns: split them into "
                        "several requests");
     }
     sheet->count++;

@@ -152,7 +152,7 @@ read_field(const json_t *node, const char *path, struct field *out, struct err *
     }
     out->name = mem_strdup(name);
     if (!take_type(column_types, ARRAY_LEN(column_types), type, out)) {
-        return err_set(err, ERR_INVALID, "%s.type: there is no type '%s'", path, type);
+        return err_set(err, ERR_INVALID, "%s.type: unknown type '%s'", path, type);
     }
     switch (out->type) {
     case FIELD_ARRAY:

@@ -96,12 +96,13 @@ answer_split(struct str answer, size_t rows, struct answer_rows *out, struct err
         good = true;
     }
     if (!good && first == '[') {
-        return err_set(err, ERR_CORRUPT, "the model gave %zu answers to %zu rows",
+        return err_set(err, ERR_CORRUPT,
+                       "the model returned %zu predictions for %zu rows",
                        out->values.len, rows);
     }
     return good ? ERR_OK
                 : err_set(err, ERR_CORRUPT,
-                          "the model gave one answer to %zu rows: %.*s%s", rows,
-                          json.len < 60 ? (int)json.len : 60, json.ptr,
+                          "the model returned one prediction for %zu rows: %.*s%s",
+                          rows, json.len < 60 ? (int)json.len : 60, json.ptr,
                           json.len < 60 ? "" : "…");
 }

@@ -66,7 +66,8 @@ enum err_code journal_open(const char *path, struct journal *out, struct err *er
     }
     /* File systems without locks are left to the user's care. */
     if (flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
-        return err_set(err, ERR_LOCKED, "another process writes this output, see '%s'",
+        return err_set(err, ERR_LOCKED,
+                       "another process is writing this output and has locked '%s'",
                        path);
     }
     enum err_code code = fsx_read_fd(fd, path, &text, err);

@@ -33,7 +33,7 @@ take_object(struct object_reader *reader, json_t **out, struct err *err)
         json_view_collection_len(str_sub(reader->text, reader->at, reader->text.len));
     size_t end = reader->at + len;
     if (len == 0) {
-        return err_set(err, ERR_AGAIN, "a JSON object without its end");
+        return err_set(err, ERR_AGAIN, "unterminated JSON object");
     }
     struct str text = str_sub(reader->text, reader->at, end - reader->at);
     enum err_code code = json_parse_within(text, &limits, out, err);
@@ -95,8 +95,8 @@ static enum err_code show_cells(const struct row_columns *columns,
         if (found < json_object_size(object)
             && !row_columns_have(columns, str_from(name))) {
             return err_set(err, ERR_INVALID,
-                           "'%s' is no column: the first rows do not have it (JSON "
-                           "lines as output take it)",
+                           "field '%s' has no output column, because the first rows "
+                           "lack it: use --format jsonl",
                            name);
         }
     }

@@ -154,7 +154,7 @@ static char *misfit_of(const struct predictions *predictions, json_t *value)
     const char *member = NULL;
     json_t *unused = NULL;
     if (!json_is_object(value)) {
-        return mem_strdup("the model's answer is no object, as the first one was");
+        return mem_strdup("the prediction is not an object, unlike the first one");
     }
     json_object_foreach(value, member, unused)
     {
@@ -163,8 +163,8 @@ static char *misfit_of(const struct predictions *predictions, json_t *value)
             known = str_eq_c(str_from(member), predictions->columns.list.ptr[i].asked);
         }
         if (!known) {
-            return mem_printf("the model answers '%s', which the first answer had not",
-                              member);
+            return mem_printf(
+                "the prediction has a field '%s' that the first one lacks", member);
         }
     }
     return NULL;

@@ -85,12 +85,12 @@ static enum err_code read_more(struct reader *reader, struct err *err)
     struct str chunk = { bytes, n > 0 ? (size_t)n : 0 };
     struct str text = plain_text_piece(&reader->plain, chunk, &buf);
     if (text.len > 0 && memchr(text.ptr, '\0', text.len) != NULL) {
-        return err_set(err, ERR_INVALID, "'%s' has zero bytes: it is no text",
-                       reader->path);
+        return err_set(err, ERR_INVALID,
+                       "'%s' is not a text file: it contains NUL bytes", reader->path);
     }
     strbuf_add_str(&reader->text, text);
     return reader->text.toobig
-               ? err_set(err, ERR_TOOBIG, "'%s' has too long rows", reader->path)
+               ? err_set(err, ERR_TOOBIG, "the rows of '%s' are too long", reader->path)
                : ERR_OK;
 }
 
@@ -136,7 +136,7 @@ static enum err_code begin_json(struct reader *reader, struct err *err)
     return reader->table.columns.list.len > 0
                ? ERR_OK
                : err_set(err, ERR_INVALID,
-                         "line 1: expected objects of JSON with members");
+                         "line 1: expected JSON objects with at least one field");
 }
 
 static enum err_code
@@ -308,7 +308,7 @@ more_of_row(struct reader *reader, enum err_code code, struct err *err)
         settle(reader);
         return read_more(reader, err);
     }
-    return code != ERR_OK ? code : err_set(err, ERR_TOOBIG, "it is too long");
+    return code != ERR_OK ? code : err_set(err, ERR_TOOBIG, "the row is too long");
 }
 
 static void end_row(struct piece *piece, size_t line)

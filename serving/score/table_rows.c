@@ -99,8 +99,8 @@ static enum err_code plain_cell(const struct table_rows *table,
     enum cell_kind is = cell_parse(*text, &decimal, &value);
     if (is == CELL_AMBIGUOUS) {
         return err_set(err, ERR_INVALID,
-                       "'%.*s' may be more than a thousand or less: write it without "
-                       "the comma, or with a point",
+                       "'%.*s' is ambiguous: remove the comma if it separates "
+                       "thousands, or use a decimal point",
                        STR_ARG(*text));
     }
     if (is == CELL_NUMBER) {
@@ -156,7 +156,7 @@ enum err_code table_rows_begin(struct table_rows *table,
         titles_skip(csv);
     }
     if (csv->at >= csv->text.len) {
-        return err_set(err, ERR_INVALID, "there is no line with names");
+        return err_set(err, ERR_INVALID, "no header line found");
     }
     size_t at = csv->at;
     size_t line = csv->line;

@@ -95,9 +95,9 @@ static char *difference(const json_t *then, const json_t *now)
 {
     const char *model = json_string_value(json_object_get(then, "model"));
     if (model != NULL && strcmp(model, json_text(now, "model")) != 0) {
-        return mem_printf("what is there was made by %s", model);
+        return mem_printf("the partial output was written by %s", model);
     }
-    return mem_strdup("what is there has other columns");
+    return mem_strdup("the partial output has different columns");
 }
 
 /* Brings the reader after what is done already. size: bytes of the output so far. */
@@ -125,7 +125,7 @@ static enum err_code pass_done(struct writer *writer,
         writer->begun = true;
     }
     if (!same) {
-        *why_out = mem_printf("the input has changed behind row %llu",
+        *why_out = mem_printf("the input has changed after row %llu",
                               (unsigned long long)writer->done.place.rows);
     }
     return passed == journal->marks.len ? ERR_OK : journal_cut(journal, passed, err);
@@ -287,7 +287,7 @@ add_row(struct writer *writer, const struct piece *piece, size_t row, struct err
 static enum err_code write_text(struct writer *writer, struct err *err)
 {
     if (writer->text.toobig) {
-        return err_set(err, ERR_TOOBIG, "the answers to some rows are too long");
+        return err_set(err, ERR_TOOBIG, "the predictions for some rows are too long");
     }
     enum err_code code =
         fsx_write_all(writer->fd, writer->text.ptr, writer->text.len, err);

@@ -159,8 +159,7 @@ static bool is_news(char **said, const char *text)
 static void say_goes_on(const struct keeper *keeper, const char *what, const char *why)
 {
     if (keeper->used != NULL) {
-        keeper->config.warn("%s: %s; %s goes on answering", what, why,
-                            keeper->used->label);
+        keeper->config.warn("%s: %s; still serving %s", what, why, keeper->used->label);
     } else {
         keeper->config.warn("%s: %s", what, why);
     }
@@ -363,9 +362,8 @@ static void say_waits(struct keeper *keeper, struct kept *kept)
         || figures.workers > 0 || kept->trouble != NULL) {
         return;
     }
-    kept->trouble =
-        mem_printf("none of its workers has begun, see winnow explain %.8s%s",
-                   kept->sweep, keeper->config.where_options);
+    kept->trouble = mem_printf("no worker has started, see winnow explain %.8s%s",
+                               kept->sweep, keeper->config.where_options);
     say_goes_on(keeper, kept->label, kept->trouble);
 }
 
@@ -380,7 +378,7 @@ static void checked(struct keeper *keeper, const struct job *job)
         return; /* the coordinator may be restarting */
     }
     if (kept == keeper->used) {
-        keeper->config.warn("the workers of %s have ended (%s) and are started again",
+        keeper->config.warn("the workers of %s have exited (%s); restarting them",
                             kept->label, job->err.msg);
         kept->begin_due = true;
     } else if (is_coming(kept)) {
@@ -571,7 +569,7 @@ void keeper_ready(struct keeper *keeper, uint32_t model, size_t workers)
 static void say_trouble(const struct keeper *keeper, const struct kept *kept)
 {
     if (is_coming(kept)) {
-        AUTO_FREE char *what = mem_printf("%s does not start yet", kept->label);
+        AUTO_FREE char *what = mem_printf("%s has not started yet", kept->label);
         say_goes_on(keeper, what, kept->trouble);
     } else {
         keeper->config.warn("a worker of %s: %s", kept->label, kept->trouble);
@@ -589,7 +587,7 @@ void keeper_trouble(struct keeper *keeper, uint32_t model, const char *why)
     if (keeper->used == NULL) {
         if (++keeper->troubles >= TROUBLES_MAX) {
             AUTO_FREE char *text =
-                mem_printf("%s does not start: %s", kept->label, why);
+                mem_printf("%s failed to start: %s", kept->label, why);
             fail_first(keeper, ERR_STATE, text);
         }
     } else if (is_new && kept->quiet_until <= keeper->ticks) {

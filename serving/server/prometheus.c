@@ -135,17 +135,15 @@ static const struct {
     const char *help;
     lines_fn add;
 } metrics[] = {
-    { "in_use", "gauge", "1 for the version that answers", add_used },
-    { "trouble", "gauge", "1 if it cannot start, or a worker had to start again",
+    { "in_use", "gauge", "1 for the version that is serving requests", add_used },
+    { "trouble", "gauge", "1 if the version cannot start or a worker had to restart",
       add_trouble },
-    { "workers", "gauge", "workers that are there", add_workers },
-    { "requests_total", "counter", "questions, with those that failed", add_requests },
-    { "errors_total", "counter", "questions without an answer of the model",
-      add_errors },
-    { "rows_total", "counter", "rows answered", add_rows },
-    { "batches_total", "counter", "what workers got, some questions each",
-      add_batches },
-    { "latency_seconds", "histogram", "from question to answer", add_latency },
+    { "workers", "gauge", "connected workers", add_workers },
+    { "requests_total", "counter", "requests, including failed ones", add_requests },
+    { "errors_total", "counter", "failed requests", add_errors },
+    { "rows_total", "counter", "rows predicted", add_rows },
+    { "batches_total", "counter", "batches of requests sent to workers", add_batches },
+    { "latency_seconds", "histogram", "latency of successful requests", add_latency },
 };
 
 void prometheus_add(const struct keeper *keeper,

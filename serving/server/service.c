@@ -272,12 +272,12 @@ static const struct route *find_route(struct str path)
 /* ---- authentication -------------------------------------------------------------- */
 
 static const char *const refusals[ACCESS_NR] = {
-    [ACCESS_OTHER_USER] = "only the user who started it may use this server without a "
-                          "token: start it with --http-token-file FILE",
-    [ACCESS_FOREIGN_NAME] = "without a token this server answers only as localhost or "
-                            "127.0.0.1: start it with --http-token-file FILE",
-    [ACCESS_FOREIGN_PAGE] = "without a token this server takes nothing from pages of "
-                            "other sites: start it with --http-token-file FILE",
+    [ACCESS_OTHER_USER] = "without a token, only the user who started this server may "
+                          "use it: start it with --http-token-file FILE",
+    [ACCESS_FOREIGN_NAME] = "without a token, the Host header must be localhost or "
+                            "127.0.0.1: start the server with --http-token-file FILE",
+    [ACCESS_FOREIGN_PAGE] = "without a token, cross-site requests are refused: start "
+                            "the server with --http-token-file FILE",
 };
 
 static bool admit_owner(struct service *service, struct http_request *request)
@@ -317,7 +317,9 @@ admit(struct service *service, struct http_request *request, const struct route 
         return true;
     }
     answer_error(service, http_request_id(request), 401, "UNAUTHENTICATED",
-                 STR_LIT("a token is needed"), &bearer);
+                 STR_LIT("the server requires authentication: send its token as "
+                         "'Authorization: Bearer TOKEN'"),
+                 &bearer);
     return false;
 }
 
@@ -371,7 +373,7 @@ on_begin(void *ctx, struct http_request *request, struct http_body_plan *plan)
         http_answer(service->server, id, &answer);
     } else if (route->needs_model && !has_model(service)) {
         answer_failed(service, id, ERR_AGAIN,
-                      service->draining ? STR_LIT("this server is ending")
+                      service->draining ? STR_LIT("the server is shutting down")
                                         : STR_LIT("the model is not ready yet"));
     }
     plan->bytes_max = BODY_BYTES_MAX;
@@ -385,7 +387,7 @@ static void on_handle(void *ctx, struct http_request *request)
     ASSERT(route != NULL);
     if (service->keeper == NULL || (route->needs_model && !has_model(service))) {
         answer_failed(service, http_request_id(request), ERR_AGAIN,
-                      STR_LIT("this server is beginning or ending"));
+                      STR_LIT("the server is starting or shutting down"));
         return;
     }
     route->fn(service, request);
@@ -418,9 +420,10 @@ enum err_code service_create(struct uv_loop_s *loop,
     service->timer.data = service;
     if (token == NULL && !http_server_is_local(service->server)) {
         service_close(service, NULL, NULL);
-        return err_set(err, ERR_DENIED,
-                       "will not serve on '%s' without a token: give --http-token-file",
-                       listen);
+        return err_set(
+            err, ERR_DENIED,
+            "cannot serve on '%s' without authentication: pass --http-token-file FILE",
+            listen);
     }
     *out = service;
     return ERR_OK;

@@ -87,7 +87,7 @@ static void on_stdout(void *ctx, struct str bytes)
     }
     strbuf_add_str(&child->text, bytes);
     if (child->text.toobig) {
-        child_end(child, "it wrote a line without an end");
+        child_end(child, "an output line is too long");
     } else {
         take_lines(child);
     }

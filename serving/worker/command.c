@@ -72,10 +72,10 @@ static void on_line(void *ctx, struct str line)
     const struct program_config *config = &command->program.config;
     AUTO_FREE char *why = NULL;
     if (!is_asked(command)) {
-        why = mem_printf("it wrote a line that answers no row: '%.*s'",
+        why = mem_printf("it printed more lines than it received rows: '%.*s'",
                          STR_ARG(str_head(line, 80)));
     } else if (!str_is_utf8(line)) {
-        why = mem_strdup("it answered with what is neither JSON nor text in UTF-8");
+        why = mem_strdup("its output is neither JSON nor UTF-8 text");
     }
     if (why != NULL) {
         child_end(command->child, why);
@@ -133,7 +133,7 @@ static void command_ask(struct program *program, const struct batch *batch)
         && strcmp(command->header, command->read) != 0) {
         command->later = mem_strndup(batch->rows.ptr, batch->rows.len);
         command->later_len = batch->rows.len;
-        child_end(command->child, "the model is asked with other columns");
+        child_end(command->child, "restarting it for a request with different columns");
     } else {
         send_rows(command, batch->rows);
     }
@@ -197,7 +197,7 @@ static void command_end(struct program *program)
 {
     struct command *command = command_of(program);
     command->over = true;
-    child_end(command->child, "it was ended");
+    child_end(command->child, "it was stopped");
 }
 
 static const struct program_ops command_ops = { .ask = command_ask,

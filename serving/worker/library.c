@@ -172,7 +172,7 @@ static enum err_code read_columns(struct library *library, struct err *err)
         library->names[i] = json_string_value(json_object_get(column, "name"));
         if (type != NULL && !is_number_type(type)) {
             return err_set(err, ERR_USAGE,
-                           "this model reads numbers, and column %zu is %s", i + 1,
+                           "the model expects numbers, but column %zu is %s", i + 1,
                            type);
         }
         if (library->names[i] == NULL) {
@@ -209,7 +209,7 @@ static void read_head(struct library *library, const char *head)
     if (form != NULL && strcmp(form, "columns") == 0) {
         IGNORE_ERR(read_columns(library, err), "each answer says it");
     } else if (form == NULL || strcmp(form, "tensor") != 0) {
-        err_set(err, ERR_USAGE, "this model reads rows of numbers");
+        err_set(err, ERR_USAGE, "the model expects rows of numbers");
     }
 }
 
@@ -272,7 +272,7 @@ read_table(const struct library *library, struct table *out, struct err *err)
         out->columns = i == 0 ? cells.len : out->columns;
         if (!good || cells.len - before != out->columns) {
             vec_fini(&cells);
-            return err_set(err, ERR_USAGE, "row %zu is no list of %s", i + 1,
+            return err_set(err, ERR_USAGE, "row %zu is not a list of %s", i + 1,
                            good ? "as many numbers as the first one" : "numbers");
         }
     }
@@ -364,7 +364,7 @@ static void on_worked(uv_work_t *work, int status)
     mem_free(library->rows);
     library->rows = NULL;
     if (library->is_over) {
-        program_is_over(&library->program, "it was ended");
+        program_is_over(&library->program, "it was stopped");
     } else {
         config->cb.answered(config->ctx, answers_list(&library->answers),
                             library->answers.list.len);
@@ -395,7 +395,7 @@ static void library_end(struct program *program)
     bool was_over = library->is_over;
     library->is_over = true;
     if (!library->is_busy && !was_over) {
-        program_is_over(program, "it was ended");
+        program_is_over(program, "it was stopped");
     }
 }
 
@@ -430,7 +430,7 @@ enum err_code library_start(const struct program_config *config,
     enum err_code code =
         found != NULL
             ? library->ops->open(found, file, class_of(model), &library->model, err)
-            : err_set(err, ERR_UNSUPPORTED, "no library for '%s' is here", file);
+            : err_set(err, ERR_UNSUPPORTED, "no library for '%s' is installed", file);
     if (code == ERR_OK) {
         program_is_ready(&library->program);
         *out = &library->program;

@@ -76,7 +76,7 @@ static enum err_code lightgbm_open(void *library,
         && (self->f.load(file, &iterations, &self->booster) != 0
             || self->f.classes(self->booster, &self->classes) != 0
             || self->f.features(self->booster, &self->features) != 0)) {
-        code = err_set(err, ERR_USAGE, "the model cannot be read: %s", self->f.error());
+        code = err_set(err, ERR_USAGE, "cannot load the model: %s", self->f.error());
     }
     if (code != ERR_OK) {
         lightgbm_close(self);
@@ -96,12 +96,12 @@ static enum err_code lightgbm_predict(void *model,
     int rows = 0;
     int64_t len = 0;
     if (table->columns != (size_t)self->features) {
-        return err_set(err, ERR_USAGE, "the model reads %d columns, and was given %zu",
+        return err_set(err, ERR_USAGE, "the model expects %d columns, but got %zu",
                        self->features, table->columns);
     }
     enum err_code code = int_from_size(table->rows, &rows);
     if (code != ERR_OK) {
-        return err_set(err, ERR_TOOBIG, "too many rows at once");
+        return err_set(err, ERR_TOOBIG, "too many rows in one request");
     }
     out->values = mem_alloc_array(table->rows * classes, sizeof(double));
     out->width = classes > 1 ? classes : 0;
@@ -109,7 +109,7 @@ static enum err_code lightgbm_predict(void *model,
                         self->features, ROW_BY_ROW, 0, 0, ALL_ITERATIONS, "", &len,
                         out->values)
         != 0) {
-        return err_set(err, ERR_USAGE, "the model refuses these rows: %s",
+        return err_set(err, ERR_USAGE, "the model rejected these rows: %s",
                        self->f.error());
     }
     return ERR_OK;

@@ -54,7 +54,7 @@ static enum err_code connect_far(struct line *line, struct err *err)
         endpoint = join_token_endpoint(&line->token, 0);
     }
     if (endpoint == NULL) {
-        return err_set(err, ERR_INVALID, "the token names no address");
+        return err_set(err, ERR_INVALID, "the token contains no address");
     }
     join_token_keys(&line->token, &keys);
     const struct transport_zmq_config far = { .hub = line->hub,

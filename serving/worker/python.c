@@ -42,8 +42,7 @@ static void on_first(struct python *python, bool good, struct str rest)
         python->is_ready = true;
         config->cb.ready(config->ctx);
     } else {
-        AUTO_FREE char *why =
-            mem_printf("it cannot load the model: %.*s", STR_ARG(rest));
+        AUTO_FREE char *why = mem_printf("cannot load the model: %.*s", STR_ARG(rest));
         child_end(python->child, why);
     }
 }
@@ -59,7 +58,7 @@ static void on_line(void *ctx, struct str line)
         return;
     }
     if (python->asked == 0) {
-        child_end(python->child, "it answered without a question");
+        child_end(python->child, "it sent a response without a request");
         return;
     }
     strbuf_add_str(&python->answers.text, rest);
@@ -95,7 +94,7 @@ static void python_ask(struct program *program, const struct batch *batch)
 
 static void python_end(struct program *program)
 {
-    child_end(python_of(program)->child, "it was ended");
+    child_end(python_of(program)->child, "it was stopped");
 }
 
 static void python_free(struct program *program)

@@ -436,8 +436,8 @@ static enum err_code run(struct worker *worker, struct err *err)
     rc = uv_loop_close(&worker->loop);
     ASSERT(rc == 0);
     if (code == ERR_OK && !worker->was_connected && worker->trouble.code != ERR_OK) {
-        code = err_set(err, worker->trouble.code, "nobody to work for: %s",
-                       worker->trouble.msg);
+        code = err_set(err, worker->trouble.code,
+                       "cannot connect to the dispatcher: %s", worker->trouble.msg);
     }
     return code;
 }

@@ -159,7 +159,7 @@ read_config(struct xgboost *self, const char *class_name, struct err *err)
     const char *text = NULL;
     AUTO_JSON json_t *config = NULL;
     if (self->f.config(self->booster, &len, &text) != 0) {
-        return fail(self, "its settings cannot be read", err);
+        return fail(self, "cannot read the model's configuration", err);
     }
     enum err_code code = json_parse(text, len, &config, err);
     const json_t *learner = json_object_get(config, "learner");
@@ -200,7 +200,7 @@ static enum err_code xgboost_open(void *library,
     if (code == ERR_OK
         && (self->f.create(NULL, 0, &self->booster) != 0
             || self->f.load(self->booster, file) != 0)) {
-        code = fail(self, "the model cannot be read", err);
+        code = fail(self, "cannot load the model", err);
     }
     if (code == ERR_OK) {
         code = read_config(self, class_name, err);
@@ -227,13 +227,13 @@ check_names(const struct xgboost *self, const struct table *table, struct err *e
         return ERR_OK;
     }
     if (len != table->columns) {
-        return err_set(err, ERR_USAGE, "the model reads %zu columns, and was given %zu",
+        return err_set(err, ERR_USAGE, "the model expects %zu columns, but got %zu",
                        (size_t)len, table->columns);
     }
     for (size_t i = 0; i < table->columns; i++) {
         if (strcmp(names[i], table->names[i]) != 0) {
             return err_set(err, ERR_USAGE,
-                           "the model's column %zu is '%s', and was given as '%s'",
+                           "the model expects column %zu to be '%s', but got '%s'",
                            i + 1, names[i], table->names[i]);
         }
     }
@@ -292,11 +292,12 @@ static enum err_code ask_matrix(const struct xgboost *self,
         cells[i] = (float)table->cells[i];
     }
     if (self->f.matrix(cells, table->rows, table->columns, NAN, &matrix) != 0) {
-        return fail(self, "these rows cannot be read", err);
+        return fail(self, "cannot read these rows", err);
     }
     int rc = self->f.predict(self->booster, matrix, self->predict, &out->shape,
                              &out->dimensions, &out->values);
-    enum err_code code = rc == 0 ? ERR_OK : fail(self, "these rows are refused", err);
+    enum err_code code =
+        rc == 0 ? ERR_OK : fail(self, "the model rejected these rows", err);
     self->f.matrix_free(matrix);
     return code;
 }
@@ -310,7 +311,7 @@ static enum err_code ask_cells(const struct xgboost *self,
         mem_printf(CELLS_TEXT, (uintptr_t)table->cells, table->rows, table->columns);
     int rc = self->f.predict_cells(self->booster, cells, self->predict, NULL,
                                    &out->shape, &out->dimensions, &out->values);
-    return rc == 0 ? ERR_OK : fail(self, "these rows are refused", err);
+    return rc == 0 ? ERR_OK : fail(self, "the model rejected these rows", err);
 }
 
 static enum err_code xgboost_predict(void *model,
