@@ -24,13 +24,13 @@ enum way {
 
 /* Callback context of one transport. */
 struct entry {
-    struct door *door;
+    struct listener *listener;
     struct transport *transport; /* NULL: closed */
     enum way way;
 };
 
-struct door {
-    struct door_config config;
+struct listener {
+    struct listener_config config;
     struct zmq_hub *hub;
     struct entry entries[WAY_NR];
     char *token;
@@ -50,7 +50,7 @@ static void
 on_recv(void *ctx, uint64_t peer, const uint8_t *data, size_t len, const char *user_id)
 {
     const struct entry *entry = ctx;
-    const struct door_config *config = &entry->door->config;
+    const struct listener_config *config = &entry->listener->config;
     UNUSED(user_id);
     config->recv(config->ctx, worker_of(entry, peer), data, len);
 }
@@ -64,7 +64,7 @@ static void on_peer_up(void *ctx, uint64_t peer)
 static void on_peer_down(void *ctx, uint64_t peer)
 {
     const struct entry *entry = ctx;
-    const struct door_config *config = &entry->door->config;
+    const struct listener_config *config = &entry->listener->config;
     config->gone(config->ctx, worker_of(entry, peer));
 }
 
@@ -72,9 +72,12 @@ static const struct transport_callbacks callbacks = { .recv = on_recv,
                                                       .peer_up = on_peer_up,
                                                       .peer_down = on_peer_down };
 
-void door_send(struct door *door, uint64_t worker, uint8_t *data, size_t len)
+void listener_send(struct listener *listener,
+                   uint64_t worker,
+                   uint8_t *data,
+                   size_t len)
 {
-    struct transport *transport = door->entries[worker % WAY_NR].transport;
+    struct transport *transport = listener->entries[worker % WAY_NR].transport;
     if (transport == NULL) {
         mem_free(data);
         return;
@@ -87,43 +90,43 @@ void door_send(struct door *door, uint64_t worker, uint8_t *data, size_t len)
 
 static void part_closed(void *ctx)
 {
-    struct door *door = ctx;
-    door->open--;
-    if (door->open > 0) {
+    struct listener *listener = ctx;
+    listener->open--;
+    if (listener->open > 0) {
         return;
     }
-    void (*closed)(void *) = door->closed;
-    void *closed_ctx = door->closed_ctx;
-    zmq_hub_unref(door->hub);
-    mem_free(door->token);
-    mem_free(door);
+    void (*closed)(void *) = listener->closed;
+    void *closed_ctx = listener->closed_ctx;
+    zmq_hub_unref(listener->hub);
+    mem_free(listener->token);
+    mem_free(listener);
     if (closed != NULL) {
         closed(closed_ctx);
     }
 }
 
-void door_close(struct door *door, void (*closed)(void *), void *ctx)
+void listener_close(struct listener *listener, void (*closed)(void *), void *ctx)
 {
-    door->closed = closed;
-    door->closed_ctx = ctx;
-    door->open = 1;
+    listener->closed = closed;
+    listener->closed_ctx = ctx;
+    listener->open = 1;
     for (size_t way = 0; way < WAY_NR; way++) {
-        struct transport *transport = door->entries[way].transport;
+        struct transport *transport = listener->entries[way].transport;
         if (transport != NULL) {
-            door->open++;
-            door->entries[way].transport = NULL;
-            transport_close(transport, part_closed, door);
+            listener->open++;
+            listener->entries[way].transport = NULL;
+            transport_close(transport, part_closed, listener);
         }
     }
-    part_closed(door);
+    part_closed(listener);
 }
 
 /* ---- the beginning ---- */
 
-static char *find_places(const struct door *door, struct err *err)
+static char *find_places(const struct listener *listener, struct err *err)
 {
-    const char *endpoint = transport_endpoint(door->entries[WAY_FAR].transport);
-    const char *address = door->config.address;
+    const char *endpoint = transport_endpoint(listener->entries[WAY_FAR].transport);
+    const char *address = listener->config.address;
     char *places = NULL;
     if (address == NULL && transport_endpoint_is_local(endpoint)) {
         return mem_strdup(endpoint + strlen("tcp://"));
@@ -132,12 +135,13 @@ static char *find_places(const struct door *door, struct err *err)
 }
 
 /* The token's key is the only one that may connect. */
-static enum err_code
-make_token(struct door *door, const struct keys_coordinator *own, struct err *err)
+static enum err_code make_token(struct listener *listener,
+                                const struct keys_coordinator *own,
+                                struct err *err)
 {
     struct join_token token;
     struct keys_agent keys;
-    AUTO_FREE char *places = find_places(door, err);
+    AUTO_FREE char *places = find_places(listener, err);
     if (places == NULL) {
         return ERR_INVALID;
     }
@@ -146,81 +150,85 @@ make_token(struct door *door, const struct keys_coordinator *own, struct err *er
         return code;
     }
     join_token_keys(&token, &keys);
-    code = keys_admit(door->config.dir, WORKER_NAME, keys.public_key, err);
+    code = keys_admit(listener->config.dir, WORKER_NAME, keys.public_key, err);
     keys_wipe_agent(&keys);
-    door->token = join_token_print(&token);
+    listener->token = join_token_print(&token);
     return code;
 }
 
-static enum err_code
-listen_far(struct door *door, const struct keys_coordinator *keys, struct err *err)
+static enum err_code listen_far(struct listener *listener,
+                                const struct keys_coordinator *keys,
+                                struct err *err)
 {
     const struct transport_zmq_config far = {
-        .hub = door->hub,
-        .endpoint = door->config.listen,
+        .hub = listener->hub,
+        .endpoint = listener->config.listen,
         .cb = callbacks,
-        .ctx = &door->entries[WAY_FAR],
+        .ctx = &listener->entries[WAY_FAR],
         .server_keys = keys,
-        .keys_dir = door->config.dir,
+        .keys_dir = listener->config.dir,
         .backlog_bytes_max = BACKLOG_BYTES,
     };
-    return transport_zmq_listen(&far, &door->entries[WAY_FAR].transport, err);
+    return transport_zmq_listen(&far, &listener->entries[WAY_FAR].transport, err);
 }
 
-static void listen_near(struct door *door, const struct keys_coordinator *keys)
+static void listen_near(struct listener *listener, const struct keys_coordinator *keys)
 {
     struct err err = { 0 };
     const struct transport_unix_config near = {
-        .loop = door->config.loop,
+        .loop = listener->config.loop,
         .name = keys->public_key,
         .cb = callbacks,
-        .ctx = &door->entries[WAY_NEAR],
+        .ctx = &listener->entries[WAY_NEAR],
         .backlog_bytes_max = BACKLOG_BYTES,
     };
-    IGNORE_ERR(transport_unix_listen(&near, &door->entries[WAY_NEAR].transport, &err),
-               "then all come over the network");
+    IGNORE_ERR(
+        transport_unix_listen(&near, &listener->entries[WAY_NEAR].transport, &err),
+        "then all come over the network");
 }
 
-static enum err_code listen_all(struct door *door, struct err *err)
+static enum err_code listen_all(struct listener *listener, struct err *err)
 {
     struct keys_coordinator keys;
-    enum err_code code = zmq_hub_create(door->config.loop, &door->hub, err);
+    enum err_code code = zmq_hub_create(listener->config.loop, &listener->hub, err);
     if (code == ERR_OK) {
-        code = keys_generate(door->config.dir, NULL, err);
+        code = keys_generate(listener->config.dir, NULL, err);
     }
     if (code == ERR_OK) {
-        code = keys_load_coordinator(door->config.dir, &keys, err);
+        code = keys_load_coordinator(listener->config.dir, &keys, err);
     }
     if (code != ERR_OK) {
         return code;
     }
-    code = listen_far(door, &keys, err);
+    code = listen_far(listener, &keys, err);
     if (code == ERR_OK) {
-        listen_near(door, &keys);
-        code = make_token(door, &keys, err);
+        listen_near(listener, &keys);
+        code = make_token(listener, &keys, err);
     }
     keys_wipe_coordinator(&keys);
     return code;
 }
 
-enum err_code
-door_open(const struct door_config *config, struct door **out, struct err *err)
+enum err_code listener_open(const struct listener_config *config,
+                            struct listener **out,
+                            struct err *err)
 {
-    struct door *door = mem_alloc(sizeof *door);
-    door->config = *config;
+    struct listener *listener = mem_alloc(sizeof *listener);
+    listener->config = *config;
     for (size_t way = 0; way < WAY_NR; way++) {
-        door->entries[way] = (struct entry){ .door = door, .way = (enum way)way };
+        listener->entries[way] =
+            (struct entry){ .listener = listener, .way = (enum way)way };
     }
-    enum err_code code = listen_all(door, err);
+    enum err_code code = listen_all(listener, err);
     if (code == ERR_OK) {
-        *out = door;
+        *out = listener;
     } else {
-        door_close(door, NULL, NULL);
+        listener_close(listener, NULL, NULL);
     }
     return code;
 }
 
-const char *door_token(const struct door *door)
+const char *listener_token(const struct listener *listener)
 {
-    return door->token;
+    return listener->token;
 }

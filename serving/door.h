@@ -11,12 +11,12 @@
 #include "base/compiler.h"
 #include "base/err.h"
 
-struct door;
+struct listener;
 struct uv_loop_s;
 
-struct door_config {
+struct listener_config {
     struct uv_loop_s *loop;
-    const char *listen;  /* as in struct front_config */
+    const char *listen;  /* as in struct dispatcher_config */
     const char *address; /* the same */
     const char *dir;     /* the same */
     /* One frame of a worker, borrowed for the call. A worker is a number above 0 that
@@ -27,17 +27,20 @@ struct door_config {
     void *ctx;
 };
 
-enum err_code door_open(const struct door_config *config,
-                        struct door **out,
-                        struct err *err) MUST_USE;
+enum err_code listener_open(const struct listener_config *config,
+                            struct listener **out,
+                            struct err *err) MUST_USE;
 
 /* The token that workers connect with; borrowed. */
-const char *door_token(const struct door *door);
+const char *listener_token(const struct listener *listener);
 
 /* Takes data. It is dropped if the worker is disconnected or not reading. */
-void door_send(struct door *door, uint64_t worker, uint8_t *data, size_t len);
+void listener_send(struct listener *listener,
+                   uint64_t worker,
+                   uint8_t *data,
+                   size_t len);
 
 /* Stops receiving. `closed` is called from the loop after the listener is freed. */
-void door_close(struct door *door, void (*closed)(void *), void *ctx);
+void listener_close(struct listener *listener, void (*closed)(void *), void *ctx);
 
 #endif

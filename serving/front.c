@@ -26,9 +26,9 @@
 /* Time allowed for BYE to reach the workers at shutdown. */
 #define CLOSE_MS 1000
 
-struct front {
+struct dispatcher {
     struct serving *serving;
-    struct door *door;
+    struct listener *listener;
     uv_prepare_t prepare;
     uv_timer_t timer;
     struct mono timer_at; /* INT64_MAX: it does not run */
@@ -39,104 +39,109 @@ struct front {
     unsigned open; /* handles and the listener */
     void (*closed)(void *);
     void *closed_ctx;
-    struct front_callbacks cb;
+    struct dispatcher_callbacks cb;
     void *ctx;
     /* kept between batches */
-    VEC(struct serving_answer) answers;
+    VEC(struct serving_response) responses;
     VEC(uint32_t) counts;
     struct strbuf rows;
 };
 
 /* ---- effects ---- */
 
-static void
-send_frame(struct front *front, uint64_t worker, const struct link_frame *frame)
+static void send_frame(struct dispatcher *dispatcher,
+                       uint64_t worker,
+                       const struct link_frame *frame)
 {
     uint8_t *data = NULL;
     size_t len = 0;
     enum err_code code = link_pack(frame, &data, &len, NULL);
     ASSERT(code == ERR_OK); /* the engine keeps to its limits */
-    door_send(front->door, worker, data, len);
+    listener_send(dispatcher->listener, worker, data, len);
 }
 
-static void send_word(struct front *front, uint64_t worker, enum link_kind kind)
+static void
+send_word(struct dispatcher *dispatcher, uint64_t worker, enum link_kind kind)
 {
-    send_frame(front, worker, &(struct link_frame){ .kind = kind });
+    send_frame(dispatcher, worker, &(struct link_frame){ .kind = kind });
 }
 
-static void send_work(struct front *front, uint64_t worker, const struct batch *batch)
+static void
+send_work(struct dispatcher *dispatcher, uint64_t worker, const struct batch *batch)
 {
     size_t len = batch_len(batch);
     struct str rows = { .ptr = NULL };
-    vec_reset(&front->counts);
-    strbuf_reset(&front->rows);
+    vec_reset(&dispatcher->counts);
+    strbuf_reset(&dispatcher->rows);
     for (size_t i = 0; i < len; i++) {
         uint32_t count = 0;
         rows = batch_rows(batch, i, &count);
-        vec_push(&front->counts, count);
+        vec_push(&dispatcher->counts, count);
         if (len > 1) {
-            strbuf_add_str(&front->rows, rows);
+            strbuf_add_str(&dispatcher->rows, rows);
         }
     }
-    send_frame(front, worker,
+    send_frame(dispatcher, worker,
                &(struct link_frame){
                    .kind = LINK_WORK,
                    .batch = batch_id(batch),
                    .head = batch_head(batch),
-                   .rows = len > 1 ? strbuf_str(&front->rows) : rows,
-                   .counts = front->counts.ptr,
+                   .rows = len > 1 ? strbuf_str(&dispatcher->rows) : rows,
+                   .counts = dispatcher->counts.ptr,
                    .counts_len = len,
                });
 }
 
-static void act(struct front *front, const struct serving_effect *effect)
+static void act(struct dispatcher *dispatcher, const struct serving_effect *effect)
 {
     switch (effect->kind) {
     case SERVING_FX_WORK:
-        send_work(front, effect->worker, effect->batch);
+        send_work(dispatcher, effect->worker, effect->batch);
         return;
     case SERVING_FX_RESTART:
-        send_word(front, effect->worker, LINK_RESTART);
+        send_word(dispatcher, effect->worker, LINK_RESTART);
         return;
     case SERVING_FX_BYE:
-        send_word(front, effect->worker, LINK_BYE);
+        send_word(dispatcher, effect->worker, LINK_BYE);
         return;
-    case SERVING_FX_ANSWER:
+    case SERVING_FX_RESPONSE:
     case SERVING_FX_READY:
-    case SERVING_FX_TROUBLE:
+    case SERVING_FX_ERROR:
     case SERVING_FX_IDLE:
     case SERVING_FX_NR:
         break;
     }
-    if (front->closing) {
+    if (dispatcher->closing) {
         return;
     }
-    if (effect->kind == SERVING_FX_ANSWER) {
-        front->cb.answered(front->ctx, effect->question, effect->code, effect->text);
+    if (effect->kind == SERVING_FX_RESPONSE) {
+        dispatcher->cb.completed(dispatcher->ctx, effect->request, effect->code,
+                                 effect->text);
     } else if (effect->kind == SERVING_FX_READY) {
-        front->cb.model_ready(front->ctx, effect->model, effect->workers);
-    } else if (effect->kind == SERVING_FX_TROUBLE) {
+        dispatcher->cb.model_ready(dispatcher->ctx, effect->model, effect->workers);
+    } else if (effect->kind == SERVING_FX_ERROR) {
         AUTO_FREE char *why = mem_strndup(effect->text.ptr, effect->text.len);
-        front->cb.model_trouble(front->ctx, effect->model, why);
+        dispatcher->cb.model_error(dispatcher->ctx, effect->model, why);
     } else {
-        front->cb.model_idle(front->ctx, effect->model);
+        dispatcher->cb.model_idle(dispatcher->ctx, effect->model);
     }
 }
 
-static void step(struct front *front, struct serving_event *event)
+static void step(struct dispatcher *dispatcher, struct serving_event *event)
 {
     struct serving_effect effect;
     event->now = clock_mono();
-    front->due = event->kind != SERVING_EV_TIME;
-    serving_step(front->serving, event);
-    while (serving_next(front->serving, &effect)) {
-        act(front, &effect);
+    dispatcher->due = event->kind != SERVING_EV_TIME;
+    serving_step(dispatcher->serving, event);
+    while (serving_next(dispatcher->serving, &effect)) {
+        act(dispatcher, &effect);
     }
 }
 
 /* ---- workers ---- */
 
-static void on_frame(struct front *front, uint64_t peer, const struct link_frame *frame)
+static void
+on_frame(struct dispatcher *dispatcher, uint64_t peer, const struct link_frame *frame)
 {
     struct serving_event event = {
         .worker = peer,
@@ -153,14 +158,14 @@ static void on_frame(struct front *front, uint64_t peer, const struct link_frame
         break;
     case LINK_DONE:
         event.kind = SERVING_EV_DONE;
-        vec_reset(&front->answers);
-        for (size_t i = 0; i < frame->answers_len; i++) {
-            vec_push(&front->answers,
-                     ((struct serving_answer){ .code = frame->answers[i].code,
-                                               .text = frame->answers[i].text }));
+        vec_reset(&dispatcher->responses);
+        for (size_t i = 0; i < frame->responses_len; i++) {
+            vec_push(&dispatcher->responses,
+                     ((struct serving_response){ .code = frame->responses[i].code,
+                                                 .text = frame->responses[i].text }));
         }
-        event.answers = front->answers.ptr;
-        event.answers_len = front->answers.len;
+        event.responses = dispatcher->responses.ptr;
+        event.responses_len = dispatcher->responses.len;
         break;
     case LINK_FAILED:
         event.kind = SERVING_EV_FAILED;
@@ -173,23 +178,23 @@ static void on_frame(struct front *front, uint64_t peer, const struct link_frame
         event.kind = SERVING_EV_BEAT;
         break;
     }
-    step(front, &event);
+    step(dispatcher, &event);
 }
 
 static void on_recv(void *ctx, uint64_t worker, const uint8_t *data, size_t len)
 {
-    struct front *front = ctx;
+    struct dispatcher *dispatcher = ctx;
     struct link_read *hold = NULL;
     struct link_frame frame;
     struct err err = { 0 };
     if (link_read(data, len, &frame, &hold, &err) != ERR_OK) {
-        if (!front->closing) {
-            front->cb.model_trouble(front->ctx, 0, err.msg);
+        if (!dispatcher->closing) {
+            dispatcher->cb.model_error(dispatcher->ctx, 0, err.msg);
         }
-        send_word(front, worker, LINK_BYE);
+        send_word(dispatcher, worker, LINK_BYE);
         return;
     }
-    on_frame(front, worker, &frame);
+    on_frame(dispatcher, worker, &frame);
     link_release(hold);
 }
 
@@ -201,19 +206,19 @@ static void on_gone(void *ctx, uint64_t worker)
 
 /* ---- the end ---- */
 
-static void part_closed(struct front *front)
+static void part_closed(struct dispatcher *dispatcher)
 {
-    front->open--;
-    if (front->open > 0) {
+    dispatcher->open--;
+    if (dispatcher->open > 0) {
         return;
     }
-    void (*closed)(void *) = front->closed;
-    void *closed_ctx = front->closed_ctx;
-    serving_destroy(front->serving);
-    vec_fini(&front->answers);
-    vec_fini(&front->counts);
-    strbuf_fini(&front->rows);
-    mem_free(front);
+    void (*closed)(void *) = dispatcher->closed;
+    void *closed_ctx = dispatcher->closed_ctx;
+    serving_destroy(dispatcher->serving);
+    vec_fini(&dispatcher->responses);
+    vec_fini(&dispatcher->counts);
+    strbuf_fini(&dispatcher->rows);
+    mem_free(dispatcher);
     if (closed != NULL) {
         closed(closed_ctx);
     }
@@ -224,83 +229,83 @@ static void on_handle_closed(uv_handle_t *handle)
     part_closed(handle->data);
 }
 
-static void on_door_closed(void *ctx)
+static void on_listener_closed(void *ctx)
 {
     part_closed(ctx);
 }
 
-static void front_end(struct front *front)
+static void dispatcher_end(struct dispatcher *dispatcher)
 {
-    front->ending = true;
-    uv_close((uv_handle_t *)&front->prepare, on_handle_closed);
-    uv_close((uv_handle_t *)&front->timer, on_handle_closed);
-    if (front->door != NULL) {
-        front->open++;
-        door_close(front->door, on_door_closed, front);
+    dispatcher->ending = true;
+    uv_close((uv_handle_t *)&dispatcher->prepare, on_handle_closed);
+    uv_close((uv_handle_t *)&dispatcher->timer, on_handle_closed);
+    if (dispatcher->listener != NULL) {
+        dispatcher->open++;
+        listener_close(dispatcher->listener, on_listener_closed, dispatcher);
     }
 }
 
-void front_close(struct front *front, void (*closed)(void *), void *ctx)
+void dispatcher_close(struct dispatcher *dispatcher, void (*closed)(void *), void *ctx)
 {
-    ASSERT(!front->closing);
-    front->closing = true;
-    front->closed = closed;
-    front->closed_ctx = ctx;
-    front->close_at = mono_add_ms(clock_mono(), CLOSE_MS);
-    front->due = true;
-    serving_end(front->serving);
+    ASSERT(!dispatcher->closing);
+    dispatcher->closing = true;
+    dispatcher->closed = closed;
+    dispatcher->closed_ctx = ctx;
+    dispatcher->close_at = mono_add_ms(clock_mono(), CLOSE_MS);
+    dispatcher->due = true;
+    serving_end(dispatcher->serving);
 }
 
 /* ---- time ---- */
 
 static void on_timer(uv_timer_t *timer)
 {
-    struct front *front = timer->data;
-    front->timer_at.ns = INT64_MAX;
-    front->due = true;
+    struct dispatcher *dispatcher = timer->data;
+    dispatcher->timer_at.ns = INT64_MAX;
+    dispatcher->due = true;
 }
 
 /* The timer is only ever moved earlier: most requests complete before their deadline.
  */
-static void set_timer(struct front *front)
+static void set_timer(struct dispatcher *dispatcher)
 {
-    struct mono at = serving_deadline(front->serving);
-    if (front->closing && mono_before(front->close_at, at)) {
-        at = front->close_at;
+    struct mono at = serving_deadline(dispatcher->serving);
+    if (dispatcher->closing && mono_before(dispatcher->close_at, at)) {
+        at = dispatcher->close_at;
     }
-    if (front->due) { /* a callback submitted more */
+    if (dispatcher->due) { /* a callback submitted more */
         at.ns = 0;
     }
-    if (!mono_before(at, front->timer_at)) {
+    if (!mono_before(at, dispatcher->timer_at)) {
         return;
     }
-    front->timer_at = at;
-    uv_update_time(front->timer.loop);
-    int rc = uv_timer_start(&front->timer, on_timer,
+    dispatcher->timer_at = at;
+    uv_update_time(dispatcher->timer.loop);
+    int rc = uv_timer_start(&dispatcher->timer, on_timer,
                             (uint64_t)mono_until_ms(at, clock_mono()), 0);
     ASSERT(rc == 0);
 }
 
 static void on_prepare(uv_prepare_t *prepare)
 {
-    struct front *front = prepare->data;
-    if (!front->due) {
+    struct dispatcher *dispatcher = prepare->data;
+    if (!dispatcher->due) {
         return;
     }
     struct serving_event event = { .kind = SERVING_EV_TIME };
-    step(front, &event);
-    if (front->closing
-        && (serving_is_empty(front->serving)
-            || !mono_before(clock_mono(), front->close_at))) {
-        front_end(front);
+    step(dispatcher, &event);
+    if (dispatcher->closing
+        && (serving_is_empty(dispatcher->serving)
+            || !mono_before(clock_mono(), dispatcher->close_at))) {
+        dispatcher_end(dispatcher);
         return;
     }
-    set_timer(front);
+    set_timer(dispatcher);
 }
 
 /* ---- the beginning ---- */
 
-static struct serving *make_engine(const struct front_config *config)
+static struct serving *make_engine(const struct dispatcher_config *config)
 {
     const struct serving_config limits = {
         .open_max = config->waiting_max > 0 ? config->waiting_max : OPEN_MAX,
@@ -308,59 +313,60 @@ static struct serving *make_engine(const struct front_config *config)
             config->waiting_bytes_max > 0 ? config->waiting_bytes_max : OPEN_BYTES_MAX,
         .time_limit_ms =
             config->time_limit_ms > 0 ? config->time_limit_ms : TIME_LIMIT_MS,
-        .piece_bytes_max = LINK_BYTES_MAX,
+        .chunk_bytes_max = LINK_BYTES_MAX,
         .head_bytes_max = LINK_HEAD_BYTES_MAX,
-        .pieces_max = LINK_PARTS_MAX,
+        .chunks_max = LINK_PARTS_MAX,
     };
     return serving_create(&limits);
 }
 
-enum err_code
-front_create(const struct front_config *config, struct front **out, struct err *err)
+enum err_code dispatcher_create(const struct dispatcher_config *config,
+                                struct dispatcher **out,
+                                struct err *err)
 {
-    struct front *front = mem_alloc(sizeof *front);
-    front->cb = config->cb;
-    front->ctx = config->ctx;
-    front->serving = make_engine(config);
-    front->timer_at.ns = INT64_MAX;
-    strbuf_init(&front->rows, LINK_BYTES_MAX);
-    front->prepare.data = front;
-    front->timer.data = front;
-    front->open = 2;
-    int rc = uv_prepare_init(config->loop, &front->prepare);
-    rc |= uv_timer_init(config->loop, &front->timer);
+    struct dispatcher *dispatcher = mem_alloc(sizeof *dispatcher);
+    dispatcher->cb = config->cb;
+    dispatcher->ctx = config->ctx;
+    dispatcher->serving = make_engine(config);
+    dispatcher->timer_at.ns = INT64_MAX;
+    strbuf_init(&dispatcher->rows, LINK_BYTES_MAX);
+    dispatcher->prepare.data = dispatcher;
+    dispatcher->timer.data = dispatcher;
+    dispatcher->open = 2;
+    int rc = uv_prepare_init(config->loop, &dispatcher->prepare);
+    rc |= uv_timer_init(config->loop, &dispatcher->timer);
     ASSERT(rc == 0);
-    const struct door_config door = { .loop = config->loop,
-                                      .listen = config->listen,
-                                      .address = config->address,
-                                      .dir = config->dir,
-                                      .recv = on_recv,
-                                      .gone = on_gone,
-                                      .ctx = front };
-    enum err_code code = door_open(&door, &front->door, err);
+    const struct listener_config listener = { .loop = config->loop,
+                                              .listen = config->listen,
+                                              .address = config->address,
+                                              .dir = config->dir,
+                                              .recv = on_recv,
+                                              .gone = on_gone,
+                                              .ctx = dispatcher };
+    enum err_code code = listener_open(&listener, &dispatcher->listener, err);
     if (code != ERR_OK) {
-        front->closing = true;
-        front_end(front);
+        dispatcher->closing = true;
+        dispatcher_end(dispatcher);
         return code;
     }
     /* After the listener: libuv runs the prepare handle that was started last first, so
      * this one sends before the listener polls its socket. */
-    rc = uv_prepare_start(&front->prepare, on_prepare);
+    rc = uv_prepare_start(&dispatcher->prepare, on_prepare);
     ASSERT(rc == 0);
-    *out = front;
+    *out = dispatcher;
     return ERR_OK;
 }
 
-const char *front_token(const struct front *front)
+const char *dispatcher_token(const struct dispatcher *dispatcher)
 {
-    return door_token(front->door);
+    return listener_token(dispatcher->listener);
 }
 
 /* ---- commands ---- */
 
-static struct serving_question question_from(struct work *work)
+static struct serving_request request_from(struct work *work)
 {
-    struct serving_question question = {
+    struct serving_request request = {
         .head = mem_take(&work->head),
         .rows = mem_take(&work->rows),
         .rows_len = work->rows_len,
@@ -368,49 +374,53 @@ static struct serving_question question_from(struct work *work)
         .alone = work->alone,
     };
     work_fini(work);
-    return question;
+    return request;
 }
 
-void front_add(struct front *front, uint32_t model, struct work *example)
+void dispatcher_add(struct dispatcher *dispatcher, uint32_t model, struct work *example)
 {
-    struct serving_question question = question_from(example);
-    serving_add(front->serving, model, question.rows != NULL ? &question : NULL);
-    mem_free(question.head);
-    front->due = true;
+    struct serving_request request = request_from(example);
+    serving_add(dispatcher->serving, model, request.rows != NULL ? &request : NULL);
+    mem_free(request.head);
+    dispatcher->due = true;
 }
 
-void front_use(struct front *front, uint32_t model)
+void dispatcher_activate(struct dispatcher *dispatcher, uint32_t model)
 {
-    serving_use(front->serving, model);
-    front->due = true;
+    serving_use(dispatcher->serving, model);
+    dispatcher->due = true;
 }
 
-void front_leave(struct front *front, uint32_t model)
+void dispatcher_retire(struct dispatcher *dispatcher, uint32_t model)
 {
-    serving_leave(front->serving, model);
-    front->due = true;
+    serving_leave(dispatcher->serving, model);
+    dispatcher->due = true;
 }
 
-enum err_code
-front_put(struct front *front, uint64_t question, struct work *work, struct err *err)
+enum err_code dispatcher_submit(struct dispatcher *dispatcher,
+                                uint64_t request,
+                                struct work *work,
+                                struct err *err)
 {
-    struct serving_question asked = question_from(work);
-    asked.id = question;
-    front->due = true;
-    return serving_ask(front->serving, clock_mono(), &asked, err);
+    struct serving_request sent = request_from(work);
+    sent.id = request;
+    dispatcher->due = true;
+    return serving_submit(dispatcher->serving, clock_mono(), &sent, err);
 }
 
-void front_forget(struct front *front, uint64_t question)
+void dispatcher_cancel(struct dispatcher *dispatcher, uint64_t request)
 {
-    serving_forget(front->serving, question);
+    serving_forget(dispatcher->serving, request);
 }
 
-void front_rejected(struct front *front, struct str why)
+void dispatcher_rejected(struct dispatcher *dispatcher, struct str why)
 {
-    serving_rejected(front->serving, clock_mono(), why);
+    serving_rejected(dispatcher->serving, clock_mono(), why);
 }
 
-bool front_figures(const struct front *front, uint32_t model, struct front_figures *out)
+bool dispatcher_stats(const struct dispatcher *dispatcher,
+                      uint32_t model,
+                      struct model_stats *out)
 {
-    return serving_figures(front->serving, model, out);
+    return serving_stats(dispatcher->serving, model, out);
 }

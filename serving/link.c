@@ -25,7 +25,7 @@ enum outcome {
 
 struct link_read {
     Winnow__Scoring *message;
-    struct link_answer *answers;
+    struct link_response *responses;
 };
 
 /* ---- writing ---- */
@@ -68,21 +68,21 @@ static ProtobufCBinaryData lend_bytes(struct str bytes)
     return lent;
 }
 
-static size_t answers_bytes(const struct link_frame *frame)
+static size_t responses_bytes(const struct link_frame *frame)
 {
     size_t bytes = 0;
-    for (size_t i = 0; i < frame->answers_len; i++) {
-        bytes += frame->answers[i].text.len;
+    for (size_t i = 0; i < frame->responses_len; i++) {
+        bytes += frame->responses[i].text.len;
     }
     return bytes;
 }
 
 /* columns: room for two numbers per response. */
 static void
-fill_answers(const struct link_frame *frame, uint32_t *columns, Winnow__Scoring *out)
+fill_responses(const struct link_frame *frame, uint32_t *columns, Winnow__Scoring *out)
 {
-    size_t len = frame->answers_len;
-    uint8_t *to = out->answers.data;
+    size_t len = frame->responses_len;
+    uint8_t *to = out->responses.data;
     if (len == 0) {
         return;
     }
@@ -91,8 +91,8 @@ fill_answers(const struct link_frame *frame, uint32_t *columns, Winnow__Scoring 
     out->n_outcomes = len;
     out->n_lengths = len;
     for (size_t i = 0; i < len; i++) {
-        struct str text = frame->answers[i].text;
-        out->outcomes[i] = outcome_of(frame->answers[i].code);
+        struct str text = frame->responses[i].text;
+        out->outcomes[i] = outcome_of(frame->responses[i].code);
         out->lengths[i] = (uint32_t)text.len;
         if (to != NULL && text.len > 0) {
             memcpy(to, text.ptr, text.len);
@@ -132,13 +132,13 @@ enum err_code link_pack(const struct link_frame *frame,
 {
     ASSERT(frame->kind < LINK_KIND_NR);
     Winnow__Scoring message = WINNOW__SCORING__INIT;
-    size_t bytes = answers_bytes(frame);
+    size_t bytes = responses_bytes(frame);
     if (bytes > MESSAGE_BYTES_MAX) {
         return too_big(bytes, err);
     }
     AUTO_FREE uint32_t *columns =
-        frame->answers_len > 0
-            ? mem_alloc_array(2 * frame->answers_len, sizeof *columns)
+        frame->responses_len > 0
+            ? mem_alloc_array(2 * frame->responses_len, sizeof *columns)
             : NULL;
     AUTO_FREE uint8_t *texts = bytes > 0 ? mem_alloc(bytes) : NULL;
     message.has_version = 1;
@@ -155,9 +155,9 @@ enum err_code link_pack(const struct link_frame *frame,
     message.rows = lend_bytes(frame->rows);
     message.counts = lend_counts(frame->counts);
     message.n_counts = frame->counts_len;
-    message.has_answers = bytes > 0;
-    message.answers = (ProtobufCBinaryData){ .len = bytes, .data = texts };
-    fill_answers(frame, columns, &message);
+    message.has_responses = bytes > 0;
+    message.responses = (ProtobufCBinaryData){ .len = bytes, .data = texts };
+    fill_responses(frame, columns, &message);
     return pack(&message, data_out, len_out, err);
 }
 
@@ -186,21 +186,21 @@ static enum err_code check(const Winnow__Scoring *message, struct err *err)
 }
 
 /* Splits the text into the responses. */
-static enum err_code read_answers(struct link_read *hold, struct err *err)
+static enum err_code read_responses(struct link_read *hold, struct err *err)
 {
     const Winnow__Scoring *message = hold->message;
-    const char *next = (const char *)message->answers.data;
-    size_t left = message->answers.len;
+    const char *next = (const char *)message->responses.data;
+    size_t left = message->responses.len;
     if (message->n_lengths == 0) {
         return ERR_OK;
     }
-    hold->answers = mem_alloc_array(message->n_lengths, sizeof *hold->answers);
+    hold->responses = mem_alloc_array(message->n_lengths, sizeof *hold->responses);
     for (size_t i = 0; i < message->n_lengths; i++) {
         size_t len = message->lengths[i];
         if (len > left) {
             return corrupt(err, "response lengths exceed the data");
         }
-        hold->answers[i] = (struct link_answer){
+        hold->responses[i] = (struct link_response){
             .code = code_of(message->outcomes[i]),
             .text = str_from_n(next, len),
         };
@@ -227,8 +227,8 @@ static void show(const struct link_read *hold, struct link_frame *out)
         .rows = str_from_n((const char *)message->rows.data, message->rows.len),
         .counts = message->counts,
         .counts_len = message->n_counts,
-        .answers = hold->answers,
-        .answers_len = message->n_lengths,
+        .responses = hold->responses,
+        .responses_len = message->n_lengths,
     };
 }
 
@@ -250,7 +250,7 @@ enum err_code link_read(const uint8_t *data,
     hold->message = message;
     code = check(message, err);
     if (code == ERR_OK) {
-        code = read_answers(hold, err);
+        code = read_responses(hold, err);
     }
     if (code != ERR_OK) {
         link_release(hold);
@@ -267,6 +267,6 @@ void link_release(struct link_read *hold)
         return;
     }
     winnow__scoring__free_unpacked(hold->message, NULL);
-    mem_free(hold->answers);
+    mem_free(hold->responses);
     mem_free(hold);
 }

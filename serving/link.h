@@ -40,7 +40,7 @@ enum link_kind {
 };
 
 /* To one request: JSON, or a message for people. */
-struct link_answer {
+struct link_response {
     enum err_code code; /* ERR_OK; ERR_USAGE: the model rejected these rows or others in
                            the batch; ERR_TOOBIG: the response exceeds a frame; any
                            other code arrives as ERR_INTERNAL */
@@ -50,16 +50,16 @@ struct link_answer {
 /* All borrowed. */
 struct link_frame {
     enum link_kind kind;
-    uint32_t model;                    /* HELLO */
-    const char *text;                  /* HELLO: where it runs; FAILED: why */
-    uint64_t batch;                    /* WORK, DONE; FAILED: which the program had when
-                                          it ended, 0: none */
-    const char *head;                  /* WORK: as in struct work */
-    struct str rows;                   /* WORK: of all requests, one after the other */
-    const uint32_t *counts;            /* WORK: rows of each request */
-    size_t counts_len;                 /* requests */
-    const struct link_answer *answers; /* DONE */
-    size_t answers_len;
+    uint32_t model;         /* HELLO */
+    const char *text;       /* HELLO: where it runs; FAILED: why */
+    uint64_t batch;         /* WORK, DONE; FAILED: which the program had when
+                               it ended, 0: none */
+    const char *head;       /* WORK: as in struct work */
+    struct str rows;        /* WORK: of all requests, one after the other */
+    const uint32_t *counts; /* WORK: rows of each request */
+    size_t counts_len;      /* requests */
+    const struct link_response *responses; /* DONE */
+    size_t responses_len;
 };
 
 /* Bytes of rows, or of responses, that surely fit into a frame with up to

@@ -61,7 +61,8 @@ static enum err_code read_pool(const struct opts *opts, char **out, struct err *
 }
 
 /* Two programs that write one file would give the best trial another's model. */
-static void doubt_model(const struct sweep_spec *spec, const struct offer *offer)
+static void warn_shared_model_path(const struct sweep_spec *spec,
+                                   const struct offer *offer)
 {
     bool alone = spec->run.parallel == 1 || offer->slots == 1;
     if (spec->model.path != NULL && !alone && !project_copies(&spec->project, false)) {
@@ -112,7 +113,7 @@ int cmd_run(const struct opts *opts)
     config.spec = spec;
     config.origin = sent.origin.package != NULL ? &sent.origin : NULL;
     if (config.origin == NULL) {
-        doubt_model(spec, &config.offer);
+        warn_shared_model_path(spec, &config.offer);
     }
     config.has_pool = pool != NULL || spec->pools_len > 0;
     return resume_or_start(opts, &config);

@@ -65,12 +65,13 @@ static void print_alias(const struct check *check, struct strbuf *out)
 static void print_text(const struct check *check, struct strbuf *out)
 {
     print_metrics(check, out);
-    if (check->demands.len > 0) {
+    if (check->conditions.len > 0) {
         strbuf_addc(out, '\n');
     }
-    for (size_t i = 0; i < check->demands.len; i++) {
-        strbuf_addf(out, "%s  %s\n", check->demands.ptr[i].holds ? "passed" : "failed",
-                    requirement_text(check->demands.ptr[i].requirement));
+    for (size_t i = 0; i < check->conditions.len; i++) {
+        strbuf_addf(out, "%s  %s\n",
+                    check->conditions.ptr[i].holds ? "passed" : "failed",
+                    requirement_text(check->conditions.ptr[i].requirement));
     }
     print_alias(check, out);
 }
@@ -103,14 +104,15 @@ print_object(const struct check *check, enum output_format format, struct strbuf
     if (check->other_name != NULL) {
         json_put(object, "against", side_object(&check->other));
     }
-    for (size_t i = 0; i < check->demands.len; i++) {
+    for (size_t i = 0; i < check->conditions.len; i++) {
         json_t *row = json_object();
-        json_put_str(row, "text", requirement_text(check->demands.ptr[i].requirement));
-        json_put_bool(row, "holds", check->demands.ptr[i].holds);
+        json_put_str(row, "text",
+                     requirement_text(check->conditions.ptr[i].requirement));
+        json_put_bool(row, "holds", check->conditions.ptr[i].holds);
         json_push(required, row);
     }
     json_put(object, "required", required);
-    if (check->demands.len > 0) {
+    if (check->conditions.len > 0) {
         json_put_bool(object, "passed", check->passed);
     }
     if (check->alias != NULL) {
@@ -186,7 +188,7 @@ int cmd_check(const struct opts *opts)
         print_object(&check, format, &out);
     }
     int status = code == ERR_OK ? output_flush_as(&out, format) : output_fail(&err);
-    bool failed = check.demands.len > 0 && !check.passed;
+    bool failed = check.conditions.len > 0 && !check.passed;
     check_fini(&check);
     return status == 0 && failed ? 1 : status;
 }

@@ -21,23 +21,23 @@ struct score {
     struct where where;
     uv_loop_t loop;
     struct end_signals signals;
-    struct course course;
+    struct score_progress progress;
     struct cluster cluster;
     struct scorer *scorer;
     bool interrupted;
     struct err err;
 };
 
-static void on_progress(void *ctx, struct flow_figures done)
+static void on_progress(void *ctx, struct pipeline_stats done)
 {
     struct score *score = ctx;
-    course_show(&score->course, done);
+    score_progress_show(&score->progress, done);
 }
 
 static void on_worker_error(void *ctx, const char *why)
 {
     struct score *score = ctx;
-    progress_clear(&score->course.line);
+    progress_clear(&score->progress.line);
     output_say("%s: %s", scorer_status(score->scorer).model, why);
 }
 
@@ -45,7 +45,7 @@ static void on_finished(void *ctx, const struct err *err)
 {
     struct score *score = ctx;
     score->err = *err;
-    progress_clear(&score->course.line);
+    progress_clear(&score->progress.line);
     end_signals_close(&score->signals);
 }
 
@@ -119,10 +119,10 @@ static void print_start(const char *why, unsigned long long rows)
 static int print_result(const struct score *score)
 {
     const char *path = score->opts->values[OPT_OUTPUT];
-    struct flow_figures figures = scorer_status(score->scorer).done;
-    bool resumes = path != NULL && strcmp(path, "-") != 0 && figures.rows > 0;
+    struct pipeline_stats stats = scorer_status(score->scorer).done;
+    bool resumes = path != NULL && strcmp(path, "-") != 0 && stats.rows > 0;
     const char *next = resumes ? "; run the same command to resume" : "";
-    unsigned long long rows = figures.rows;
+    unsigned long long rows = stats.rows;
     if (score->err.code != ERR_OK) {
         int status = score->interrupted ? EXIT_INTERRUPTED : output_fail(&score->err);
         if (rows > 0) {
@@ -130,9 +130,9 @@ static int print_result(const struct score *score)
         }
         return status;
     }
-    if (figures.refused > 0) {
+    if (stats.refused > 0) {
         output_say("%llu of %llu rows failed; see the error column",
-                   (unsigned long long)figures.refused, rows);
+                   (unsigned long long)stats.refused, rows);
     }
     if (!opt_given(score->opts, OPT_QUIET)) {
         output_say("%s scored %llu rows", scorer_status(score->scorer).model, rows);
@@ -155,8 +155,8 @@ static int score_run(struct score *score, const char *input)
         return output_fail(&err);
     }
     end_signals_init(&score->signals, &score->loop, false, on_signal, score);
-    course_init(&score->course, strcmp(input, "-") == 0 ? "rows" : input,
-                status.input_bytes, quiet, status.done);
+    score_progress_init(&score->progress, strcmp(input, "-") == 0 ? "rows" : input,
+                        status.input_bytes, quiet, status.done);
     enum err_code code = scorer_start(score->scorer, score->cluster.is_remote, &err);
     if (code != ERR_OK) {
         end_signals_close(&score->signals);

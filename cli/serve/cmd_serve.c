@@ -36,8 +36,9 @@ struct serve {
 };
 
 /* A line that can be pasted, with the model's own example. */
-static void
-add_curl(const struct serve *serve, const struct kept *kept, struct strbuf *out)
+static void add_curl(const struct serve *serve,
+                     const struct served_version *served,
+                     struct strbuf *out)
 {
     strbuf_addf(out, "  curl http://%s/invocations ",
                 model_server_address(serve->server));
@@ -47,18 +48,19 @@ add_curl(const struct serve *serve, const struct kept *kept, struct strbuf *out)
         strbuf_adds(out, ")\" ");
     }
     strbuf_adds(out, "-H 'Content-Type: application/json' -d ");
-    AUTO_FREE char *body = kept->example != NULL
-                               ? mem_strdup(kept->example)
-                               : example_make(kept->folder.model.signature);
-    if (kept->example != NULL && strlen(body) > EXAMPLE_SHOWN_MAX) {
+    AUTO_FREE char *body = served->example != NULL
+                               ? mem_strdup(served->example)
+                               : example_make(served->folder.model.signature);
+    if (served->example != NULL && strlen(body) > EXAMPLE_SHOWN_MAX) {
         mem_free(body);
-        body = mem_printf("@%s/%s", kept->folder.path, kept->folder.model.example);
+        body = mem_printf("@%s/%s", served->folder.path, served->folder.model.example);
     }
     shell_word_add(body, " ", out);
     strbuf_addc(out, '\n');
 }
 
-static void announce(const struct serve *serve, const struct kept *kept, size_t workers)
+static void
+announce(const struct serve *serve, const struct served_version *served, size_t workers)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     const struct cluster_thread *thread = serve->cluster.thread;
@@ -66,20 +68,20 @@ static void announce(const struct serve *serve, const struct kept *kept, size_t 
     if (page != NULL && !opt_given(serve->opts, OPT_QUIET)) {
         output_say("watch it at http://%s/#/models", page);
     }
-    strbuf_addf(&out, "serving %s at http://%s with %zu worker%s\n", kept->label,
+    strbuf_addf(&out, "serving %s at http://%s with %zu worker%s\n", served->label,
                 model_server_address(serve->server), workers, workers == 1 ? "" : "s");
-    add_curl(serve, kept, &out);
+    add_curl(serve, served, &out);
     IGNORE_ERR(output_flush(&out) != 0, "it serves all the same");
 }
 
-static void on_used(void *ctx, const struct kept *kept, size_t workers)
+static void on_used(void *ctx, const struct served_version *served, size_t workers)
 {
     struct serve *serve = ctx;
     if (!serve->announced) {
         serve->announced = true;
-        announce(serve, kept, workers);
+        announce(serve, served, workers);
     } else if (!opt_given(serve->opts, OPT_QUIET)) {
-        output_say("now serving %s", kept->label);
+        output_say("now serving %s", served->label);
     }
 }
 

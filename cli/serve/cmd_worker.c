@@ -11,10 +11,10 @@
 #include "cli/io/output.h"
 #include "serving/worker/worker.h"
 
-static void print_counts(uint64_t answered, uint64_t rows, uint64_t errors)
+static void print_counts(uint64_t completed, uint64_t rows, uint64_t errors)
 {
-    printf("answered=%" PRIu64 " rows=%" PRIu64 " errors=%" PRIu64 "\n", answered, rows,
-           errors);
+    printf("answered=%" PRIu64 " rows=%" PRIu64 " errors=%" PRIu64 "\n", completed,
+           rows, errors);
     IGNORE_ERR(fflush(stdout), "nobody reads it any more");
 }
 

@@ -7,26 +7,26 @@
 #include "cli/term/progress.h"
 #include "serving/score/flow.h"
 
-struct course {
+struct score_progress {
     struct progress line;
     const char *name; /* of the input */
     uint64_t size;    /* its bytes; 0: not known */
     struct mono start;
-    struct flow_figures first; /* done before */
-    uint64_t said;             /* the last step that was printed without a terminal */
+    struct pipeline_stats first; /* done before */
+    uint64_t said;               /* the last step that was printed without a terminal */
 };
 
 /* The name is borrowed. */
-void course_init(struct course *course,
-                 const char *name,
-                 uint64_t size,
-                 bool quiet,
-                 struct flow_figures first);
-void course_show(struct course *course, struct flow_figures done);
+void score_progress_init(struct score_progress *progress,
+                         const char *name,
+                         uint64_t size,
+                         bool quiet,
+                         struct pipeline_stats first);
+void score_progress_show(struct score_progress *progress, struct pipeline_stats done);
 /* One line without newline: "rows.csv: 512000 rows, 51%, 210000/s, 3s left". */
-void course_line(const struct course *course,
-                 struct flow_figures done,
-                 struct mono now,
-                 struct strbuf *out);
+void score_progress_line(const struct score_progress *progress,
+                         struct pipeline_stats done,
+                         struct mono now,
+                         struct strbuf *out);
 
 #endif

@@ -48,10 +48,10 @@ static void add_file(struct model_files *files, const char *path, const char *fr
 /* The MLmodel for a bare model file (owned); NULL if its format is unknown. */
 static char *mlmodel_for(const struct model_file *file)
 {
-    char head[LONE_FILE_HEAD_BYTES];
+    char head[NATIVE_FILE_HEAD_BYTES];
     AUTO_FD int fd = open(file->from, O_RDONLY | O_CLOEXEC);
     ssize_t n = fd >= 0 ? read(fd, head, sizeof head) : -1;
-    return n > 0 ? lone_file_mlmodel(file->path, str_from_n(head, (size_t)n)) : NULL;
+    return n > 0 ? native_file_mlmodel(file->path, str_from_n(head, (size_t)n)) : NULL;
 }
 
 /* An executable at the top of the directory, for the example; else "PROGRAM". */

@@ -25,10 +25,10 @@ static void side_fini(struct side *side)
 
 void check_fini(struct check *check)
 {
-    for (size_t i = 0; i < check->demands.len; i++) {
-        requirement_destroy(check->demands.ptr[i].requirement);
+    for (size_t i = 0; i < check->conditions.len; i++) {
+        requirement_destroy(check->conditions.ptr[i].requirement);
     }
-    vec_fini(&check->demands);
+    vec_fini(&check->conditions);
     side_fini(&check->own);
     side_fini(&check->other);
     mem_free(check->label);
@@ -39,13 +39,13 @@ void check_fini(struct check *check)
 static enum err_code
 find_side(struct look *look, const char *text, struct side *side, struct err *err)
 {
-    AUTO_JSON json_t *answer = NULL;
+    AUTO_JSON json_t *response = NULL;
     enum err_code code = model_find_version(look, text, &side->ref, err);
     if (code == ERR_OK) {
         AUTO_JSON json_t *request = model_ref_args(&side->ref);
-        code = look_track(look, EP_VERSION_GET, request, &answer, err);
+        code = look_track(look, EP_VERSION_GET, request, &response, err);
     }
-    side->version = json_incref(json_object_get(answer, "model_version"));
+    side->version = json_incref(json_object_get(response, "model_version"));
     return code;
 }
 
@@ -79,11 +79,11 @@ static enum err_code find_other(struct check *check, struct look *look, struct e
 
 static enum err_code require(struct check *check, const char *text, struct err *err)
 {
-    struct demand demand = { .holds = false };
+    struct condition condition = { .holds = false };
     enum err_code code =
-        requirement_parse(text, check->other_name, &demand.requirement, err);
+        requirement_parse(text, check->other_name, &condition.requirement, err);
     if (code == ERR_OK) {
-        vec_push(&check->demands, demand);
+        vec_push(&check->conditions, condition);
     }
     return code;
 }
@@ -97,10 +97,10 @@ static enum err_code read_requirements(struct check *check, struct err *err)
     for (size_t i = 0; i < config->requirements_len && code == ERR_OK; i++) {
         code = require(check, config->requirements[i], err);
     }
-    for (size_t i = 0; i < check->demands.len; i++) {
+    for (size_t i = 0; i < check->conditions.len; i++) {
         named =
             named
-            || requirement_names(check->demands.ptr[i].requirement, METRIC_REJECTED);
+            || requirement_names(check->conditions.ptr[i].requirement, METRIC_REJECTED);
     }
     if (code != ERR_OK || named) {
         return code;
@@ -164,11 +164,11 @@ enum err_code check_prepare(struct check *check, struct err *err)
 static enum err_code
 begin(struct check *check, bool is_remote, struct side *side, struct err *err)
 {
-    const struct check_wish wish = { .folder = &side->folder,
-                                     .data = &check->data,
-                                     .env = check->config.env,
-                                     .is_remote = is_remote };
-    return check_trial_begin(check->config.where, &wish, &side->trial, err);
+    const struct check_trial_config config = { .folder = &side->folder,
+                                               .data = &check->data,
+                                               .env = check->config.env,
+                                               .is_remote = is_remote };
+    return check_trial_begin(check->config.where, &config, &side->trial, err);
 }
 
 static enum err_code begin_other(struct check *check, bool is_remote, struct err *err)
@@ -178,7 +178,7 @@ static enum err_code begin_other(struct check *check, bool is_remote, struct err
     if (other->ref.model == NULL) {
         return ERR_OK;
     }
-    if (check_trial_kept(check->config.where, run, &check->data, &other->metrics)) {
+    if (check_trial_cached(check->config.where, run, &check->data, &other->metrics)) {
         other->run = mem_strdup(run);
         return ERR_OK;
     }
@@ -230,10 +230,11 @@ static enum err_code set_tag(const struct check *check,
                              struct err *err)
 {
     AUTO_JSON json_t *request = model_ref_args(&side->ref);
-    AUTO_JSON json_t *answer = NULL;
+    AUTO_JSON json_t *response = NULL;
     json_put_str(request, "key", key);
     json_put_str(request, "value", value);
-    return where_track(check->config.where, EP_VERSION_SET_TAG, request, &answer, err);
+    return where_track(check->config.where, EP_VERSION_SET_TAG, request, &response,
+                       err);
 }
 
 /* Short numbers: the run has them whole. */
@@ -273,10 +274,10 @@ static char *check_result(const struct check *check)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_BYTES_MAX);
     const char *before = check->passed ? "passed: " : "failed: ";
-    for (size_t i = 0; i < check->demands.len; i++) {
-        if (check->demands.ptr[i].holds == check->passed) {
+    for (size_t i = 0; i < check->conditions.len; i++) {
+        if (check->conditions.ptr[i].holds == check->passed) {
             strbuf_addf(&text, "%s%s", before,
-                        requirement_text(check->demands.ptr[i].requirement));
+                        requirement_text(check->conditions.ptr[i].requirement));
             before = "; ";
         }
     }
@@ -291,18 +292,18 @@ static enum err_code judge(struct check *check, struct err *err)
 {
     const struct metrics *other =
         check->other_name != NULL ? &check->other.metrics : NULL;
-    check->passed = check->demands.len > 0;
-    for (size_t i = 0; i < check->demands.len; i++) {
-        struct demand *demand = &check->demands.ptr[i];
-        enum err_code code = requirement_holds(demand->requirement, &check->own.metrics,
-                                               other, &demand->holds, err);
+    check->passed = check->conditions.len > 0;
+    for (size_t i = 0; i < check->conditions.len; i++) {
+        struct condition *condition = &check->conditions.ptr[i];
+        enum err_code code = requirement_holds(
+            condition->requirement, &check->own.metrics, other, &condition->holds, err);
         if (code != ERR_OK) {
             return code;
         }
-        check->passed = check->passed && demand->holds;
+        check->passed = check->passed && condition->holds;
     }
     AUTO_FREE char *result = check_result(check);
-    return check->demands.len > 0
+    return check->conditions.len > 0
                ? set_tag(check, &check->own, CHECK_TAG_RESULT, result, err)
                : ERR_OK;
 }
@@ -332,7 +333,7 @@ static enum err_code check_unmoved(const struct check *check, struct err *err)
 
 static enum err_code move_alias(struct check *check, struct err *err)
 {
-    AUTO_JSON json_t *answer = NULL;
+    AUTO_JSON json_t *response = NULL;
     if (!check->passed || check->alias == NULL) {
         return ERR_OK;
     }
@@ -340,7 +341,7 @@ static enum err_code move_alias(struct check *check, struct err *err)
     if (code == ERR_OK) {
         AUTO_JSON json_t *request = model_ref_args(&check->own.ref);
         json_put_str(request, "alias", check->alias);
-        code = where_track(check->config.where, EP_ALIAS_SET, request, &answer, err);
+        code = where_track(check->config.where, EP_ALIAS_SET, request, &response, err);
     }
     check->moved = code == ERR_OK;
     return code;

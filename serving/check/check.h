@@ -26,7 +26,7 @@ struct side {
 };
 
 /* A requirement and its result. */
-struct demand {
+struct condition {
     struct requirement *requirement; /* owned */
     bool holds;
 };
@@ -56,7 +56,7 @@ struct check {
     const char *alias;      /* to be given when all holds; NULL: none */
     struct check_data data;
     char *label; /* for it; owned */
-    VEC(struct demand) demands;
+    VEC(struct condition) conditions;
     bool passed; /* all of them hold, and there are some */
     bool moved;  /* the alias is given now */
 };

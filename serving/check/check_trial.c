@@ -62,12 +62,14 @@ copy_data(const struct check_data *data, const char *project, struct err *err)
                : code;
 }
 
-static enum err_code
-make_project(const struct check_wish *wish, char *scratch, char **out, struct err *err)
+static enum err_code make_project(const struct check_trial_config *config,
+                                  char *scratch,
+                                  char **out,
+                                  struct err *err)
 {
     *out = fsx_path_join(scratch, "model");
-    enum err_code code = fsx_copy_tree(wish->folder->path, *out, NULL, 0, err);
-    return code == ERR_OK ? copy_data(wish->data, *out, err) : code;
+    enum err_code code = fsx_copy_tree(config->folder->path, *out, NULL, 0, err);
+    return code == ERR_OK ? copy_data(config->data, *out, err) : code;
 }
 
 /* ---- the sweep ---- */
@@ -79,9 +81,9 @@ static void add_param(struct strbuf *out, const char *name, const char *value)
     strbuf_adds(out, "]}\n");
 }
 
-static void write_file(const struct check_wish *wish, struct strbuf *out)
+static void write_file(const struct check_trial_config *config, struct strbuf *out)
 {
-    const struct model_folder *folder = wish->folder;
+    const struct model_folder *folder = config->folder;
     AUTO_FREE char *model =
         mem_printf("%s/%lld", folder->name, (long long)folder->version);
     strbuf_addf(out,
@@ -93,33 +95,33 @@ static void write_file(const struct check_wish *wish, struct strbuf *out)
                 "objective: {metric: rows, goal: max}\n"
                 "search: {sampler: grid}\n"
                 "space:\n",
-                wish->is_remote ? "true" : "false",
-                wish->env != NULL ? wish->env : "auto");
+                config->is_remote ? "true" : "false",
+                config->env != NULL ? config->env : "auto");
     add_param(out, "model", model);
-    add_param(out, "data", base_name(wish->data->path));
-    add_param(out, "label", wish->data->label);
-    add_param(out, "sha256", wish->data->hash.hex);
+    add_param(out, "data", base_name(config->data->path));
+    add_param(out, "label", config->data->label);
+    add_param(out, "sha256", config->data->hash.hex);
 }
 
 enum err_code check_trial_begin(const struct where *where,
-                                const struct check_wish *wish,
+                                const struct check_trial_config *config,
                                 struct check_trial *out,
                                 struct err *err)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(FILE_BYTES_MAX);
     AUTO_SPEC_FILE struct spec_file file = { .text = NULL };
     AUTO_FREE char *project = NULL;
-    AUTO_JSON json_t *answer = NULL;
-    write_file(wish, &text);
+    AUTO_JSON json_t *response = NULL;
+    write_file(config, &text);
     if (project_make_scratch(&out->scratch, err) != ERR_OK
-        || make_project(wish, out->scratch, &project, err) != ERR_OK
+        || make_project(config, out->scratch, &project, err) != ERR_OK
         || spec_file_from_text(strbuf_cstr(&text), "the evaluation", project, &file,
                                err)
                != ERR_OK
-        || project_submit(where, &file, &answer, err) != ERR_OK) {
+        || project_submit(where, &file, &response, err) != ERR_OK) {
         return err->code;
     }
-    out->sweep = mem_strdup(json_text(answer, "id"));
+    out->sweep = mem_strdup(json_text(response, "id"));
     return ERR_OK;
 }
 
@@ -136,7 +138,7 @@ static void read_metrics(const json_t *found, struct metrics *out)
 }
 
 /* Why its only trial has failed. */
-static enum err_code tell_failure(struct look *look, const char *sweep, struct err *err)
+static enum err_code read_failure(struct look *look, const char *sweep, struct err *err)
 {
     AUTO_JSON json_t *failures = NULL;
     enum err_code code = look_ask(look, "failures", "sweep", sweep, &failures, err);
@@ -161,17 +163,17 @@ enum err_code check_trial_end(const struct where *where,
         return err->code;
     }
     if (strcmp(json_text(found, "state"), "finished") != 0) {
-        return tell_failure(look, trial->sweep, err);
+        return read_failure(look, trial->sweep, err);
     }
     trial->run = mem_strdup(json_text(found, "run_id"));
     read_metrics(json_object_get(found, "metrics"), out);
     return ERR_OK;
 }
 
-bool check_trial_kept(const struct where *where,
-                      const char *run,
-                      const struct check_data *data,
-                      struct metrics *out)
+bool check_trial_cached(const struct where *where,
+                        const char *run,
+                        const struct check_data *data,
+                        struct metrics *out)
 {
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *found = NULL;

@@ -30,7 +30,7 @@ struct check_trial {
 void check_trial_fini(struct check_trial *trial);
 #define AUTO_CHECK_TRIAL CLEANUP(check_trial_fini)
 
-struct check_wish {
+struct check_trial_config {
     const struct model_folder *folder;
     const struct check_data *data;
     const char *env; /* `project.env` of its sweep; NULL: the model's own */
@@ -39,7 +39,7 @@ struct check_wish {
 
 /* Submits the sweep. A coordinator must be running. */
 enum err_code check_trial_begin(const struct where *where,
-                                const struct check_wish *wish,
+                                const struct check_trial_config *config,
                                 struct check_trial *out,
                                 struct err *err) MUST_USE;
 /* Reads the metrics once the sweep has stopped. ERR_STATE with the last error line if
@@ -51,9 +51,9 @@ enum err_code check_trial_end(const struct where *where,
 
 /* Reads the metrics of an earlier evaluation. False if it is gone or used other data.
  */
-bool check_trial_kept(const struct where *where,
-                      const char *run,
-                      const struct check_data *data,
-                      struct metrics *out);
+bool check_trial_cached(const struct where *where,
+                        const char *run,
+                        const struct check_data *data,
+                        struct metrics *out);
 
 #endif

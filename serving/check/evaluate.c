@@ -13,8 +13,8 @@
 #include "serving/score/answer.h"
 #include "serving/worker/program.h"
 
-#define QUESTION_BYTES_MAX ((size_t)1024 * 1024 * 1024)
-#define REJECTED_TOLD_MAX  10
+#define REQUEST_BYTES_MAX     ((size_t)1024 * 1024 * 1024)
+#define REJECTED_REPORTED_MAX 10
 /* The evaluation fails after this many crashes of the model process. */
 #define ENDS_MAX 50
 
@@ -35,7 +35,7 @@ struct evaluation {
     size_t ends; /* crashes of the model process */
     struct held_rows rows;
     VEC(struct range) left; /* ranges still to be submitted, as a stack */
-    struct range asked;
+    struct range sent;
     struct work work; /* the request in flight */
     bool over;
     uint64_t rejected;
@@ -53,9 +53,9 @@ static void end(struct evaluation *e, enum err_code code)
 
 /* ---- responses ---- */
 
-static void tell_rejected(struct evaluation *e, size_t row, const char *why)
+static void report_rejected(struct evaluation *e, size_t row, const char *why)
 {
-    if (e->rejected++ < REJECTED_TOLD_MAX) {
+    if (e->rejected++ < REJECTED_REPORTED_MAX) {
         e->report(e->rows.at.ptr[row], why);
     }
     if (e->first == NULL) {
@@ -68,7 +68,7 @@ static void refuse(struct evaluation *e, struct range range, const char *why)
     size_t middle = range.from + (range.to - range.from) / 2;
     if (middle == range.from) {
         measure_reject(e->measure);
-        tell_rejected(e, range.from, why);
+        report_rejected(e, range.from, why);
         return;
     }
     struct range halves[] = { { middle, range.to }, { range.from, middle } };
@@ -76,11 +76,11 @@ static void refuse(struct evaluation *e, struct range range, const char *why)
     vec_push(&e->left, halves[1]);
 }
 
-static void judge_row(struct evaluation *e, size_t row, struct str answer)
+static void measure_row(struct evaluation *e, size_t row, struct str response)
 {
     AUTO_JSON json_t *value = NULL;
     struct err err = { 0 };
-    enum err_code code = json_parse(answer.ptr, answer.len, &value, &err);
+    enum err_code code = json_parse(response.ptr, response.len, &value, &err);
     if (code != ERR_OK) {
         measure_reject(e->measure);
     } else {
@@ -88,34 +88,34 @@ static void judge_row(struct evaluation *e, size_t row, struct str answer)
             measure_add(e->measure, json_array_get(e->rows.labels, row), value, &err);
     }
     if (code != ERR_OK) {
-        tell_rejected(e, row, err.msg);
+        report_rejected(e, row, err.msg);
     }
 }
 
-static void go_on(struct evaluation *e);
+static void submit_next(struct evaluation *e);
 
-static void on_answered(void *ctx, const struct link_answer *answers, size_t len)
+static void on_completed(void *ctx, const struct link_response *responses, size_t len)
 {
     struct evaluation *e = ctx;
-    struct range asked = e->asked;
-    struct answer_rows rows = { .text = NULL };
+    struct range sent = e->sent;
+    struct response_rows rows = { .text = NULL };
     ASSERT(len == 1);
     work_fini(&e->work);
-    if (answers[0].code != ERR_OK) {
-        AUTO_FREE char *why = mem_strndup(answers[0].text.ptr, answers[0].text.len);
-        refuse(e, asked, why);
-        go_on(e);
+    if (responses[0].code != ERR_OK) {
+        AUTO_FREE char *why = mem_strndup(responses[0].text.ptr, responses[0].text.len);
+        refuse(e, sent, why);
+        submit_next(e);
         return;
     }
     enum err_code code =
-        answer_split(answers[0].text, asked.to - asked.from, &rows, e->err);
+        response_split(responses[0].text, sent.to - sent.from, &rows, e->err);
     for (size_t i = 0; code == ERR_OK && i < rows.values.len; i++) {
-        judge_row(e, asked.from + i, rows.values.ptr[i]);
+        measure_row(e, sent.from + i, rows.values.ptr[i]);
     }
     vec_fini(&rows.values);
     mem_free(rows.text);
     if (code == ERR_OK) {
-        go_on(e);
+        submit_next(e);
     } else {
         end(e, code);
     }
@@ -124,17 +124,17 @@ static void on_answered(void *ctx, const struct link_answer *answers, size_t len
 /* ---- requests ---- */
 
 static enum err_code
-read_question(struct evaluation *e, struct range range, struct err *err)
+read_request(struct evaluation *e, struct range range, struct err *err)
 {
-    AUTO_STRBUF struct strbuf body = STRBUF_INIT(QUESTION_BYTES_MAX);
+    AUTO_STRBUF struct strbuf body = STRBUF_INIT(REQUEST_BYTES_MAX);
     strbuf_adds(&body, "{\"dataframe_records\":[");
     for (size_t i = range.from; i < range.to; i++) {
         strbuf_adds(&body, i > range.from ? "," : "");
-        strbuf_add_str(&body, lines_between(&e->rows.asked, i, i + 1));
+        strbuf_add_str(&body, lines_between(&e->rows.sent, i, i + 1));
     }
     strbuf_adds(&body, "]}");
-    return question_read(&e->folder->model, e->kind, "application/json",
-                         strbuf_str(&body), &e->work, err);
+    return request_read(&e->folder->model, e->kind, "application/json",
+                        strbuf_str(&body), &e->work, err);
 }
 
 static enum err_code next_rows(struct evaluation *e)
@@ -148,7 +148,7 @@ static enum err_code next_rows(struct evaluation *e)
 }
 
 /* Submits the next request, or finishes. */
-static void go_on(struct evaluation *e)
+static void submit_next(struct evaluation *e)
 {
     for (;;) {
         enum err_code code = e->left.len == 0 ? next_rows(e) : ERR_OK;
@@ -157,13 +157,13 @@ static void go_on(struct evaluation *e)
             return;
         }
         struct err err = { 0 };
-        e->asked = vec_pop(&e->left);
-        if (read_question(e, e->asked, &err) == ERR_OK) {
+        e->sent = vec_pop(&e->left);
+        if (read_request(e, e->sent, &err) == ERR_OK) {
             struct str rows = { e->work.rows, e->work.rows_len };
-            program_ask(e->program, e->work.head, rows, &e->work.count, 1);
+            program_predict(e->program, e->work.head, rows, &e->work.count, 1);
             return;
         }
-        refuse(e, e->asked, err.msg);
+        refuse(e, e->sent, err.msg);
     }
 }
 
@@ -173,7 +173,7 @@ static void on_ready(void *ctx)
 {
     struct evaluation *e = ctx;
     e->is_ready = true;
-    go_on(e);
+    submit_next(e);
 }
 
 static void on_ended(void *ctx, const char *why);
@@ -185,7 +185,7 @@ static enum err_code start_program(struct evaluation *e)
         .model = &e->folder->model,
         .kind = e->kind,
         .folder = e->folder->path,
-        .cb = { .ready = on_ready, .answered = on_answered, .ended = on_ended },
+        .cb = { .ready = on_ready, .completed = on_completed, .ended = on_ended },
         .ctx = e
     };
     e->is_ready = false;
@@ -200,7 +200,7 @@ static void on_ended(void *ctx, const char *why)
     }
     if (e->is_ready && ++e->ends < ENDS_MAX) {
         work_fini(&e->work);
-        refuse(e, e->asked, why);
+        refuse(e, e->sent, why);
         e->code = start_program(e);
     } else {
         e->code = err_set(e->err, ERR_STATE, "%s", why);

@@ -26,7 +26,7 @@ struct held_out {
 /* As the model knows it. */
 static const char *name_of(const struct column *column)
 {
-    return column->asked != NULL ? column->asked : column->name;
+    return column->sent != NULL ? column->sent : column->name;
 }
 
 /* ---- which column ---- */
@@ -139,7 +139,7 @@ static void forget_rows(struct held_rows *rows)
     json_decref(rows->labels);
     rows->labels = NULL;
     vec_reset(&rows->at);
-    lines_fini(&rows->asked);
+    lines_fini(&rows->sent);
 }
 
 void held_rows_fini(struct held_rows *rows)
@@ -164,7 +164,7 @@ static enum err_code take_row(const struct held_out *file,
     const struct json_limits limits = { ROW_BYTES_MAX, JSON_DEPTH_MAX };
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(ROW_BYTES_MAX);
     AUTO_JSON json_t *row = NULL;
-    AUTO_JSON json_t *asked = json_object();
+    AUTO_JSON json_t *sent = json_object();
     json_t *label = NULL;
     strbuf_add_str(&text, shown);
     strbuf_addc(&text, '}');
@@ -175,7 +175,7 @@ static enum err_code take_row(const struct held_out *file,
         if (strcmp(name_of(column), file->label) == 0) {
             label = value;
         } else if (value != NULL) {
-            json_put(asked, name_of(column), json_incref(value));
+            json_put(sent, name_of(column), json_incref(value));
         }
     }
     if (code == ERR_OK && !is_label(label)) {
@@ -183,8 +183,8 @@ static enum err_code take_row(const struct held_out *file,
     }
     if (code == ERR_OK) {
         json_push(rows->labels, json_incref(label));
-        json_emit(asked, &rows->asked.text, false);
-        lines_end(&rows->asked);
+        json_emit(sent, &rows->sent.text, false);
+        lines_end(&rows->sent);
     }
     return code;
 }
@@ -192,20 +192,20 @@ static enum err_code take_row(const struct held_out *file,
 enum err_code
 held_out_next(struct held_out *file, struct held_rows *rows, struct err *err)
 {
-    struct piece *piece = NULL;
+    struct chunk *chunk = NULL;
     forget_rows(rows);
     rows->labels = json_array();
-    lines_init(&rows->asked);
-    enum err_code code = reader_next(file->reader, ROWS_MAX, &piece, err);
-    for (size_t i = 0; piece != NULL && i < piece_rows(piece) && code == ERR_OK; i++) {
+    lines_init(&rows->sent);
+    enum err_code code = reader_next(file->reader, ROWS_MAX, &chunk, err);
+    for (size_t i = 0; chunk != NULL && i < chunk_rows(chunk) && code == ERR_OK; i++) {
         struct err cause = { 0 };
-        code = take_row(file, lines_between(&piece->shown, i, i + 1), rows, &cause);
-        vec_push(&rows->at, piece->at.ptr[i]);
+        code = take_row(file, lines_between(&chunk->shown, i, i + 1), rows, &cause);
+        vec_push(&rows->at, chunk->at.ptr[i]);
         if (code != ERR_OK) {
-            err_set(err, code, "%s: line %zu: %s", file->path, piece->at.ptr[i],
+            err_set(err, code, "%s: line %zu: %s", file->path, chunk->at.ptr[i],
                     cause.msg);
         }
     }
-    piece_destroy(piece);
+    chunk_destroy(chunk);
     return code;
 }

@@ -28,9 +28,9 @@ const char *held_out_label(const struct held_out *file);
 
 /* Zeroed: no rows. */
 struct held_rows {
-    struct lines asked; /* an object of JSON each, without its label */
-    json_t *labels;     /* a list of texts, numbers and booleans; owned */
-    VEC(size_t) at;     /* the line of the file in which each begins */
+    struct lines sent; /* an object of JSON each, without its label */
+    json_t *labels;    /* a list of texts, numbers and booleans; owned */
+    VEC(size_t) at;    /* the line of the file in which each begins */
 };
 void held_rows_fini(struct held_rows *rows);
 

@@ -45,19 +45,19 @@ static void source_fini(struct source *source)
 /* ---- which files are meant ---- */
 
 /* Requests an `artifact_uri`, found under `path` in the response. Takes the request. */
-static enum err_code ask_uri(struct look *look,
-                             enum endpoint_id endpoint,
-                             json_t *request_taken,
-                             const char *const path[2],
-                             char **out,
-                             struct err *err)
+static enum err_code request_uri(struct look *look,
+                                 enum endpoint_id endpoint,
+                                 json_t *request_taken,
+                                 const char *const path[2],
+                                 char **out,
+                                 struct err *err)
 {
     AUTO_JSON json_t *request = request_taken;
-    AUTO_JSON json_t *answer = NULL;
-    enum err_code code = look_track(look, endpoint, request, &answer, err);
+    AUTO_JSON json_t *response = NULL;
+    enum err_code code = look_track(look, endpoint, request, &response, err);
     if (code == ERR_OK) {
         const json_t *object =
-            path[0] != NULL ? json_object_get(answer, path[0]) : answer;
+            path[0] != NULL ? json_object_get(response, path[0]) : response;
         object = path[1] != NULL ? json_object_get(object, path[1]) : object;
         *out = mem_strdup(json_text(object, "artifact_uri"));
     }
@@ -76,7 +76,7 @@ run_uri(struct look *look, const char *text, char **out, struct err *err)
         json_t *request = json_object();
         AUTO_FREE char *run = mem_strndup(files.run.ptr, files.run.len);
         json_put_str(request, "run_id", run);
-        code = ask_uri(look, EP_RUN_GET, request, place, &root, err);
+        code = request_uri(look, EP_RUN_GET, request, place, &root, err);
     }
     if (code == ERR_OK) {
         *out = mem_printf("%s/%s", root, files.path);
@@ -90,7 +90,7 @@ logged_uri(struct look *look, const char *id, char **out, struct err *err)
     static const char *const place[] = { "model", "info" };
     json_t *request = json_object();
     json_put_str(request, "model_id", id);
-    return ask_uri(look, EP_LOGGED_MODEL_GET, request, place, out, err);
+    return request_uri(look, EP_LOGGED_MODEL_GET, request, place, out, err);
 }
 
 /* The download URI of a version. The first version of a chain names the model. */
@@ -107,8 +107,8 @@ static enum err_code version_uri(struct look *look,
         source->name = mem_strdup(ref.name);
         source->version = ref.version;
     }
-    return code == ERR_OK ? ask_uri(look, EP_VERSION_DOWNLOAD, model_ref_args(&ref),
-                                    place, out, err)
+    return code == ERR_OK ? request_uri(look, EP_VERSION_DOWNLOAD, model_ref_args(&ref),
+                                        place, out, err)
                           : code;
 }
 
@@ -240,7 +240,7 @@ static enum err_code fetch_all(struct look *look,
 /* ---- a directory with an MLmodel ---- */
 
 /* A file of this machine, copied into the directory. */
-static enum err_code take_lone(const char *path, const char *folder, struct err *err)
+static enum err_code take_native(const char *path, const char *folder, struct err *err)
 {
     struct blob_hash hash;
     uint64_t size = 0;
@@ -318,7 +318,7 @@ open_path(const char *path, struct model_folder *folder, struct err *err)
     enum err_code code = project_make_scratch(&folder->scratch, err);
     if (code == ERR_OK) {
         folder->path = mem_strdup(folder->scratch);
-        code = take_lone(path, folder->path, err);
+        code = take_native(path, folder->path, err);
     }
     return code;
 }

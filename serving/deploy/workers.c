@@ -21,7 +21,7 @@
 #include "project/spec_file.h"
 
 #define NAME_PREFIX "serve-"
-#define TAG_ASKER   "winnow.serve.asker"
+#define TAG_OWNER   "winnow.serve.asker"
 /* Finished worker sweeps that are kept for troubleshooting. */
 #define OVER_MAX 8u
 /* Lost machines are retried practically forever. A worker that exits cannot work, so it
@@ -30,22 +30,22 @@
 #define RETRIES_FAILED 2
 #define FILE_BYTES_MAX ((size_t)64 * 1024)
 
-enum err_code workers_listen(struct front_config *config,
+enum err_code workers_listen(struct dispatcher_config *config,
                              bool is_remote,
                              char **scratch_out,
-                             struct front **out,
+                             struct dispatcher **out,
                              struct err *err)
 {
     enum err_code code = project_make_scratch(scratch_out, err);
     config->listen = is_remote ? "tcp://*:*" : "tcp://127.0.0.1:*";
     config->dir = *scratch_out;
-    return code == ERR_OK ? front_create(config, out, err) : code;
+    return code == ERR_OK ? dispatcher_create(config, out, err) : code;
 }
 
 /* ---- the owning process ---------------------------------------------------------- */
 
 /* "MACHINE PID TICKS" of this process. */
-static char *asker_name(void)
+static char *owner_name(void)
 {
     struct utsname machine = { .nodename = "" };
     uint64_t ticks = 0;
@@ -55,23 +55,23 @@ static char *asker_name(void)
 }
 
 /* Known to be gone: it was a process of this machine. */
-static bool asker_is_gone(const char *name)
+static bool owner_is_gone(const char *name)
 {
     struct utsname machine = { .nodename = "" };
     struct str rest = str_from(name);
     struct str host = { 0 };
     struct str number = { 0 };
     uint64_t pid = 0;
-    uint64_t noted = 0;
+    uint64_t reported = 0;
     uint64_t ticks = 0;
     IGNORE_ERR(uname(&machine), "cannot fail with room for it");
     if (!str_split_next(&rest, ' ', &host) || !str_split_next(&rest, ' ', &number)
         || !str_eq(host, str_from(machine.nodename))
         || num_parse_u64(number, &pid) != ERR_OK || pid == 0 || pid > INT32_MAX
-        || num_parse_u64(rest, &noted) != ERR_OK) {
+        || num_parse_u64(rest, &reported) != ERR_OK) {
         return false;
     }
-    return !process_start_time((pid_t)pid, &ticks) || ticks != noted;
+    return !process_start_time((pid_t)pid, &ticks) || ticks != reported;
 }
 
 /* ---- the file -------------------------------------------------------------------- */
@@ -101,11 +101,11 @@ static void add_text(struct strbuf *out, const char *before, const char *text)
 
 /* The token is a parameter because other users can read command lines but not the
  * environment. */
-static void write_file(const struct workers_wish *wish, struct strbuf *out)
+static void write_file(const struct workers_config *config, struct strbuf *out)
 {
-    const struct model_folder *folder = wish->folder;
+    const struct model_folder *folder = config->folder;
     AUTO_FREE char *name = sweep_name(folder);
-    AUTO_FREE char *asker = asker_name();
+    AUTO_FREE char *owner = owner_name();
     AUTO_FREE char *served =
         folder->name != NULL
             ? mem_printf("%s/%lld", folder->name, (long long)folder->version)
@@ -117,10 +117,10 @@ static void write_file(const struct workers_wish *wish, struct strbuf *out)
                 "\ncommand: [winnow, worker, \"-\", \"%" PRIu32 "\"]\n"
                 "project: {package: %s, copy: false, env: %s}\n"
                 "objective: {metric: answered, goal: max}\n",
-                wish->model, wish->is_remote ? "true" : "false",
-                wish->env != NULL ? wish->env : "auto");
-    strbuf_addf(out, "space:\n  replica: {int: [1, %" PRIu32 "]}\n", wish->replicas);
-    add_text(out, "  token: {choice: [", wish->token);
+                config->model, config->is_remote ? "true" : "false",
+                config->env != NULL ? config->env : "auto");
+    strbuf_addf(out, "space:\n  replica: {int: [1, %" PRIu32 "]}\n", config->replicas);
+    add_text(out, "  token: {choice: [", config->token);
     strbuf_addf(out,
                 "]}\n"
                 "search: {sampler: grid}\n"
@@ -130,25 +130,25 @@ static void write_file(const struct workers_wish *wish, struct strbuf *out)
                 "  retry: {failed: %d, lost: %d, preempted: %d, oom: %d}\n",
                 RETRIES_FAILED, RETRIES_LOST, RETRIES_LOST, RETRIES_FAILED);
     add_text(out, "tags: {" WORKERS_TAG_MODEL ": ", served);
-    add_text(out, ", " TAG_ASKER ": ", asker);
+    add_text(out, ", " TAG_OWNER ": ", owner);
     strbuf_adds(out, "}\n");
 }
 
 enum err_code workers_begin(const struct where *where,
-                            const struct workers_wish *wish,
+                            const struct workers_config *config,
                             char **sweep_out,
                             struct err *err)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(FILE_BYTES_MAX);
     AUTO_SPEC_FILE struct spec_file file = { .text = NULL };
-    AUTO_JSON json_t *answer = NULL;
+    AUTO_JSON json_t *response = NULL;
     const char *id = NULL;
-    write_file(wish, &text);
+    write_file(config, &text);
     if (spec_file_from_text(strbuf_cstr(&text), "workers of the model",
-                            wish->folder->path, &file, err)
+                            config->folder->path, &file, err)
             != ERR_OK
-        || project_submit(where, &file, &answer, err) != ERR_OK
-        || json_get_str(answer, "id", "", &id, err) != ERR_OK) {
+        || project_submit(where, &file, &response, err) != ERR_OK
+        || json_get_str(response, "id", "", &id, err) != ERR_OK) {
         return err->code;
     }
     *sweep_out = mem_strdup(id);
@@ -180,7 +180,7 @@ workers_check(const struct where *where, const char *sweep, struct err *err)
 }
 
 enum err_code
-workers_mend(const struct where *where, const char *sweep, struct err *err)
+workers_recover(const struct where *where, const char *sweep, struct err *err)
 {
     AUTO_JSON json_t *found = NULL;
     AUTO_JSON json_t *args = json_object();
@@ -228,11 +228,11 @@ void workers_clear(const struct where *where)
             || show(where, id, &found, NULL) != ERR_OK) {
             continue;
         }
-        const char *asker = json_text(json_object_get(found, "tags"), TAG_ASKER);
+        const char *owner = json_text(json_object_get(found, "tags"), TAG_OWNER);
         bool is_over = json_object_get(sweep, "end_time") != NULL;
-        if (asker[0] != '\0' && !is_over && asker_is_gone(asker)) {
+        if (owner[0] != '\0' && !is_over && owner_is_gone(owner)) {
             workers_end(where, id);
-        } else if (asker[0] != '\0' && is_over && ++over > OVER_MAX) {
+        } else if (owner[0] != '\0' && is_over && ++over > OVER_MAX) {
             remove_sweep(where, id);
         }
     }

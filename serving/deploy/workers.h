@@ -20,15 +20,15 @@
 /* Creates the dispatcher that workers connect to. Sets `listen` and `dir` of the
  * config. *scratch_out is that directory; remove it with fsx_remove_tree and free it,
  * also after an error. */
-enum err_code workers_listen(struct front_config *config,
+enum err_code workers_listen(struct dispatcher_config *config,
                              bool is_remote,
                              char **scratch_out,
-                             struct front **out,
+                             struct dispatcher **out,
                              struct err *err) MUST_USE;
 
-struct workers_wish {
+struct workers_config {
     const struct model_folder *folder;
-    const char *token; /* front_token */
+    const char *token; /* dispatcher_token */
     uint32_t model;    /* its number there */
     uint32_t replicas;
     const char *env; /* `project.env` of the sweep file; NULL: the model's own */
@@ -38,7 +38,7 @@ struct workers_wish {
 /* Submits the sweep; its id is owned. A coordinator must be running. Until
  * this process ends it is watched by its number: see workers_clear. */
 enum err_code workers_begin(const struct where *where,
-                            const struct workers_wish *wish,
+                            const struct workers_config *config,
                             char **sweep_out,
                             struct err *err) MUST_USE;
 /* ERR_STATE with the reason if the sweep has stopped because workers cannot start or
@@ -47,7 +47,7 @@ enum err_code
 workers_check(const struct where *where, const char *sweep, struct err *err) MUST_USE;
 /* As workers_check, but first retries failed workers and resumes a paused sweep. */
 enum err_code
-workers_mend(const struct where *where, const char *sweep, struct err *err) MUST_USE;
+workers_recover(const struct where *where, const char *sweep, struct err *err) MUST_USE;
 /* Ends what still runs. */
 void workers_end(const struct where *where, const char *sweep);
 /* Stops workers whose owning process on this machine has died, and removes all but the

@@ -41,7 +41,7 @@ static bool numbers_agree(struct str a, struct str b)
     return magnitude(x - y) <= RELATIVE * larger + ABSOLUTE;
 }
 
-bool answers_agree(struct str a, struct str b)
+bool responses_agree(struct str a, struct str b)
 {
     while (a.len > 0 && b.len > 0) {
         struct str x = number_at(a);

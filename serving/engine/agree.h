@@ -9,6 +9,6 @@
 
 /* Texts of JSON. Numbers may differ in their last digits: sums of many products do,
  * when a library computes them for more rows at once. */
-bool answers_agree(struct str a, struct str b);
+bool responses_agree(struct str a, struct str b);
 
 #endif

@@ -14,17 +14,17 @@
 
 /* ---- the example ---- */
 
-static void answer_keep(struct worker *worker, struct str text)
+static void response_keep(struct worker *worker, struct str text)
 {
-    mem_free(worker->answer);
-    worker->answer = mem_strndup(text.ptr, text.len);
-    worker->answer_len = text.len;
+    mem_free(worker->response);
+    worker->response = mem_strndup(text.ptr, text.len);
+    worker->response_len = text.len;
 }
 
 static void try_twice(struct serving *serving, struct worker *worker)
 {
     const struct version *version = worker->version;
-    struct question *beside =
+    struct request *beside =
         version->beside != NULL ? version->beside : version->example;
     struct batch *batch = batch_create(serving, BATCH_TWICE, 2);
     batch_add(batch, &version->example->first);
@@ -34,26 +34,26 @@ static void try_twice(struct serving *serving, struct worker *worker)
 
 /* The example has the response that it had alone; what is beside it has one. */
 static bool is_as_alone(const struct worker *worker,
-                        const struct piece *piece,
-                        const struct serving_answer *got)
+                        const struct chunk *chunk,
+                        const struct serving_response *got)
 {
     return got->code == ERR_OK
-           && (piece->question != worker->version->example
-               || answers_agree(got->text,
-                                str_from_n(worker->answer, worker->answer_len)));
+           && (chunk->request != worker->version->example
+               || responses_agree(got->text,
+                                  str_from_n(worker->response, worker->response_len)));
 }
 
 static void on_example(struct serving *serving,
                        struct worker *worker,
-                       const struct serving_answer *got)
+                       const struct serving_response *got)
 {
     if (got->code != ERR_OK) {
         worker_set(serving, worker, WORKER_REFUSED);
-        worker_trouble(serving, worker, "the model failed on its own input example",
-                       got->text);
+        worker_error(serving, worker, "the model failed on its own input example",
+                     got->text);
         return;
     }
-    answer_keep(worker, got->text);
+    response_keep(worker, got->text);
 }
 
 /* The batch with the example is done. */
@@ -76,16 +76,16 @@ example_done(struct serving *serving, struct worker *worker, enum batch_kind kin
 }
 
 /* For a model without an input example, the first successful request becomes one. */
-static void learn(struct worker *worker, const struct piece *piece, struct str text)
+static void learn(struct worker *worker, const struct chunk *chunk, struct str text)
 {
     struct version *version = worker->version;
-    struct question *question = piece->question;
+    struct request *request = chunk->request;
     if (version->together == TOGETHER_UNKNOWN && version->example == NULL
-        && !question->alone && question->first.next == NULL
-        && question->rows_len <= LEARN_BYTES_MAX) {
-        version_set_example(version, question);
+        && !request->alone && request->first.next == NULL
+        && request->rows_len <= LEARN_BYTES_MAX) {
+        version_set_example(version, request);
         version->learned = true;
-        answer_keep(worker, text);
+        response_keep(worker, text);
     }
 }
 
@@ -93,55 +93,55 @@ static void learn(struct worker *worker, const struct piece *piece, struct str t
 
 static void refuse(struct serving *serving,
                    struct worker *worker,
-                   struct piece *piece,
-                   const struct serving_answer *got)
+                   struct chunk *chunk,
+                   const struct serving_response *got)
 {
     bool rows = got->code == ERR_USAGE;
-    question_fail(serving, piece->question, worker->version,
-                  rows ? FIGURES_REJECTED : FIGURES_BROKEN, got->text);
+    request_fail(serving, chunk->request, worker->version,
+                 rows ? STATS_REJECTED : STATS_BROKEN, got->text);
 }
 
-static void on_answer(struct serving *serving,
-                      struct worker *worker,
-                      const struct batch *batch,
-                      struct piece *piece,
-                      const struct serving_answer *got)
+static void on_response(struct serving *serving,
+                        struct worker *worker,
+                        const struct batch *batch,
+                        struct chunk *chunk,
+                        const struct serving_response *got)
 {
-    if (!question_is_open(piece->question)) {
+    if (!request_is_open(chunk->request)) {
         return;
     }
     if (got->code == ERR_OK) {
-        learn(worker, piece, got->text);
-        piece_answered(serving, worker->version, piece, got->text);
+        learn(worker, chunk, got->text);
+        chunk_completed(serving, worker->version, chunk, got->text);
     } else if (got->code == ERR_TOOBIG) {
-        if (worker->version->together == TOGETHER_NO || !piece_halve(serving, piece)) {
-            question_fail(
-                serving, piece->question, worker->version, FIGURES_TOOBIG,
+        if (worker->version->together == TOGETHER_NO || !chunk_halve(serving, chunk)) {
+            request_fail(
+                serving, chunk->request, worker->version, STATS_TOOBIG,
                 STR_LIT("the model's response exceeds the maximum message size"));
         }
     } else if (batch->len > 1) {
-        piece->single = true;
-        piece_wait_again(serving, piece);
+        chunk->single = true;
+        chunk_wait_again(serving, chunk);
     } else {
-        refuse(serving, worker, piece, got);
+        refuse(serving, worker, chunk, got);
     }
 }
 
 static void on_one(struct serving *serving,
                    struct worker *worker,
                    struct batch *batch,
-                   const struct serving_answer *got)
+                   const struct serving_response *got)
 {
-    struct piece *piece = batch->pieces[batch->answered++];
+    struct chunk *chunk = batch->chunks[batch->completed++];
     switch (batch->kind) {
-    case BATCH_ASKED:
-        on_answer(serving, worker, batch, piece, got);
+    case BATCH_REQUESTS:
+        on_response(serving, worker, batch, chunk, got);
         break;
     case BATCH_EXAMPLE:
         on_example(serving, worker, got);
         break;
     case BATCH_TWICE:
-        if (!is_as_alone(worker, piece, got)) {
+        if (!is_as_alone(worker, chunk, got)) {
             worker->version->together = TOGETHER_NO;
         }
         break;
@@ -156,24 +156,24 @@ void on_done(struct serving *serving,
     if (batch == NULL || batch->id != event->batch) {
         return; /* it was given to another meanwhile */
     }
-    if (event->answers_len > batch->len - batch->answered) {
+    if (event->responses_len > batch->len - batch->completed) {
         worker_restart(serving, worker, 0,
                        "the worker sent more responses than there were requests");
         return;
     }
     bool knew = worker->version->example != NULL;
     serving->crowd = map_u64_len(&serving->by_id);
-    for (size_t i = 0; i < event->answers_len; i++) {
-        on_one(serving, worker, batch, &event->answers[i]);
+    for (size_t i = 0; i < event->responses_len; i++) {
+        on_one(serving, worker, batch, &event->responses[i]);
     }
     bool learned = !knew && worker->version->example != NULL;
-    if (batch->answered < batch->len) {
+    if (batch->completed < batch->len) {
         return;
     }
     enum batch_kind kind = batch->kind;
     batch_learn(serving, worker->version, batch);
     batch_end(serving, worker);
-    if (kind != BATCH_ASKED) {
+    if (kind != BATCH_REQUESTS) {
         example_done(serving, worker, kind);
     } else if (learned) {
         try_twice(serving, worker);
@@ -182,25 +182,25 @@ void on_done(struct serving *serving,
 
 /* ---- lost batches ---- */
 
-static void piece_lost(struct serving *serving,
+static void chunk_lost(struct serving *serving,
                        struct version *version,
-                       struct piece *piece,
+                       struct chunk *chunk,
                        unsigned strikes,
                        const char *why)
 {
-    if (!question_is_open(piece->question)) {
+    if (!request_is_open(chunk->request)) {
         return;
     }
-    piece->strikes += strikes;
-    piece->single = piece->single || strikes > 0;
-    if (piece->strikes < STRIKES_MAX) {
-        piece_wait_again(serving, piece);
+    chunk->strikes += strikes;
+    chunk->single = chunk->single || strikes > 0;
+    if (chunk->strikes < STRIKES_MAX) {
+        chunk_wait_again(serving, chunk);
         return;
     }
     char *text = mem_printf(
         "the model process exited on every attempt with these rows: %s", why);
     effect_keep(serving, text);
-    question_fail(serving, piece->question, version, FIGURES_FATAL, str_from(text));
+    request_fail(serving, chunk->request, version, STATS_FATAL, str_from(text));
 }
 
 static void example_lost(struct version *version, unsigned strikes)
@@ -226,9 +226,9 @@ void batches_lost(struct serving *serving,
     for (size_t i = worker->out_len; i > 0; i--) {
         struct batch *batch = worker->out[i - 1];
         unsigned own = i == 1 ? strikes : 0;
-        for (size_t k = batch->len; batch->kind == BATCH_ASKED && k > batch->answered;
-             k--) {
-            piece_lost(serving, worker->version, batch->pieces[k - 1], own, why);
+        for (size_t k = batch->len;
+             batch->kind == BATCH_REQUESTS && k > batch->completed; k--) {
+            chunk_lost(serving, worker->version, batch->chunks[k - 1], own, why);
         }
         if (batch->kind == BATCH_TWICE) {
             example_lost(worker->version, own);

@@ -40,7 +40,7 @@ uint64_t batch_id(const struct batch *batch)
 
 const char *batch_head(const struct batch *batch)
 {
-    const char *head = batch->pieces[0]->question->head;
+    const char *head = batch->chunks[0]->request->head;
     return head != NULL ? head : "";
 }
 
@@ -52,8 +52,8 @@ size_t batch_len(const struct batch *batch)
 struct str batch_rows(const struct batch *batch, size_t i, uint32_t *count_out)
 {
     ASSERT(i < batch->len);
-    *count_out = batch->pieces[i]->count;
-    return batch->pieces[i]->rows;
+    *count_out = batch->chunks[i]->count;
+    return batch->chunks[i]->rows;
 }
 
 /* ---- sending ---- */
@@ -66,12 +66,12 @@ struct batch *batch_create(struct serving *serving, enum batch_kind kind, size_t
     return batch;
 }
 
-void batch_add(struct batch *batch, struct piece *piece)
+void batch_add(struct batch *batch, struct chunk *chunk)
 {
-    batch->pieces[batch->len++] = piece;
-    batch->rows += piece->count;
-    batch->bytes += piece->rows.len;
-    piece->question->refs++;
+    batch->chunks[batch->len++] = chunk;
+    batch->rows += chunk->count;
+    batch->bytes += chunk->rows.len;
+    chunk->request->refs++;
 }
 
 void batch_send(struct serving *serving, struct worker *worker, struct batch *batch)
@@ -90,7 +90,7 @@ void batch_end(struct serving *serving, struct worker *worker)
     ASSERT(worker->out_len > 0);
     struct batch *batch = worker->out[0];
     for (size_t i = 0; i < batch->len; i++) {
-        question_unref(batch->pieces[i]->question);
+        request_unref(batch->chunks[i]->request);
     }
     mem_free(batch);
     worker->free_since = serving->now;
@@ -118,7 +118,7 @@ static bool has_room(const struct worker *worker)
     return worker->state == WORKER_READY
            && (worker->out_len == 0
                || (worker->out_len < BATCHES_OUT_MAX
-                   && worker->out[0]->pieces[0]->strikes == 0));
+                   && worker->out[0]->chunks[0]->strikes == 0));
 }
 
 /* The least loaded worker, and the number of idle ones. NULL: all are full. */
@@ -142,12 +142,12 @@ static struct worker *least_loaded(const struct version *version, size_t *idle_o
     return best;
 }
 
-static bool goes_alone(const struct version *version, const struct piece *piece)
+static bool goes_alone(const struct version *version, const struct chunk *chunk)
 {
-    return version->together != TOGETHER_YES || piece->single || piece->question->alone;
+    return version->together != TOGETHER_YES || chunk->single || chunk->request->alone;
 }
 
-static bool heads_equal(const struct question *a, const struct question *b)
+static bool heads_equal(const struct request *a, const struct request *b)
 {
     return a->head_len == b->head_len
            && (a->head_len == 0 || memcmp(a->head, b->head, a->head_len) == 0);
@@ -157,31 +157,31 @@ static bool heads_equal(const struct question *a, const struct question *b)
  */
 static void pick(struct serving *serving,
                  const struct version *version,
-                 size_t pieces_max,
+                 size_t chunks_max,
                  struct list *picked)
 {
     struct list *waiting = &serving->waiting;
     struct list_node *next = waiting->head.next;
-    const struct piece *first = container_of(next, struct piece, waiting);
+    const struct chunk *first = container_of(next, struct chunk, waiting);
     size_t rows = 0;
     size_t bytes = 0;
     size_t passed = 0;
-    pieces_max = goes_alone(version, first) ? 1 : pieces_max;
-    while (next != &waiting->head && picked->len < pieces_max && passed < PASSED_MAX) {
-        struct piece *piece = container_of(next, struct piece, waiting);
+    chunks_max = goes_alone(version, first) ? 1 : chunks_max;
+    while (next != &waiting->head && picked->len < chunks_max && passed < PASSED_MAX) {
+        struct chunk *chunk = container_of(next, struct chunk, waiting);
         next = next->next;
-        if (piece != first
-            && (goes_alone(version, piece)
-                || rows + piece->count > version->rows_at_once
-                || bytes + piece->rows.len > serving->config.piece_bytes_max
-                || !heads_equal(piece->question, first->question))) {
+        if (chunk != first
+            && (goes_alone(version, chunk)
+                || rows + chunk->count > version->rows_at_once
+                || bytes + chunk->rows.len > serving->config.chunk_bytes_max
+                || !heads_equal(chunk->request, first->request))) {
             passed++;
             continue;
         }
-        list_remove(waiting, &piece->waiting);
-        list_add_tail(picked, &piece->waiting);
-        rows += piece->count;
-        bytes += piece->rows.len;
+        list_remove(waiting, &chunk->waiting);
+        list_add_tail(picked, &chunk->waiting);
+        rows += chunk->count;
+        bytes += chunk->rows.len;
     }
 }
 
@@ -191,8 +191,8 @@ static bool is_held(struct serving *serving,
                     const struct worker *worker)
 {
     const struct list *waiting = &serving->waiting;
-    const struct piece *first =
-        container_of_const(waiting->head.next, struct piece, waiting);
+    const struct chunk *first =
+        container_of_const(waiting->head.next, struct chunk, waiting);
     if (version->quickest_ns < CALL_NS || goes_alone(version, first)
         || first->count > HELD_ROWS_MAX || waiting->len >= version->rows_at_once) {
         return false;
@@ -200,7 +200,7 @@ static bool is_held(struct serving *serving,
     if (worker->out_len > 0) {
         return true; /* until it has nothing */
     }
-    struct mono from = first->question->asked;
+    struct mono from = first->request->sent;
     from = mono_before(from, worker->free_since) ? worker->free_since : from;
     int64_t held_ns = version->latest_ns / HELD_SHARE;
     struct mono until = { from.ns + (held_ns < HELD_NS_MAX ? held_ns : HELD_NS_MAX) };
@@ -226,13 +226,13 @@ void batches_send(struct serving *serving)
         /* Each of those that have nothing gets its share. */
         size_t share =
             idle < 2 ? serving->waiting.len : (serving->waiting.len - 1) / idle + 1;
-        size_t most = serving->config.pieces_max;
+        size_t most = serving->config.chunks_max;
         list_init(&picked);
         pick(serving, version, share < most ? share : most, &picked);
-        struct batch *batch = batch_create(serving, BATCH_ASKED, picked.len);
+        struct batch *batch = batch_create(serving, BATCH_REQUESTS, picked.len);
         LIST_FOREACH_SAFE (node, next, &picked) {
             list_remove(&picked, node);
-            batch_add(batch, container_of(node, struct piece, waiting));
+            batch_add(batch, container_of(node, struct chunk, waiting));
         }
         batch_send(serving, worker, batch);
     }
@@ -246,7 +246,7 @@ void batch_learn(const struct serving *serving,
 {
     int64_t took = serving->now.ns - batch->begun.ns;
     took = took > 0 ? took : 1;
-    version->figures.batches++;
+    version->stats.batches++;
     version->latest_ns = took;
     version->slowest_ns -= version->slowest_ns / SLOWEST_FADES;
     if (took > version->slowest_ns) {

@@ -9,48 +9,48 @@
 
 #define NS_PER_US 1000
 
-const char *figures_error_name(enum figures_error error)
+const char *stats_error_name(enum stats_error error)
 {
     static const char *const names[] = {
-        [FIGURES_REJECTED] = "rejected", [FIGURES_TIMEOUT] = "timeout",
-        [FIGURES_FULL] = "full",         [FIGURES_TOOBIG] = "too_big",
-        [FIGURES_FATAL] = "fatal",       [FIGURES_BROKEN] = "broken",
+        [STATS_REJECTED] = "rejected", [STATS_TIMEOUT] = "timeout",
+        [STATS_FULL] = "full",         [STATS_TOOBIG] = "too_big",
+        [STATS_FATAL] = "fatal",       [STATS_BROKEN] = "broken",
     };
-    static_assert(ARRAY_LEN(names) == FIGURES_ERROR_NR, "a name each");
-    ASSERT(error < FIGURES_ERROR_NR);
+    static_assert(ARRAY_LEN(names) == STATS_ERROR_NR, "a name each");
+    ASSERT(error < STATS_ERROR_NR);
     return names[error];
 }
 
 static size_t bucket_of(int64_t ns)
 {
-    static const int64_t bounds_ms[] = FIGURES_BUCKETS;
-    static_assert(ARRAY_LEN(bounds_ms) == FIGURES_BUCKETS_LEN, "their number");
+    static const int64_t bounds_ms[] = STATS_BUCKETS;
+    static_assert(ARRAY_LEN(bounds_ms) == STATS_BUCKETS_LEN, "their number");
     size_t i = 0;
-    while (i < FIGURES_BUCKETS_LEN && ns > bounds_ms[i] * NS_PER_MS) {
+    while (i < STATS_BUCKETS_LEN && ns > bounds_ms[i] * NS_PER_MS) {
         i++;
     }
     return i;
 }
 
-void figures_answered(struct front_figures *figures, uint32_t rows, int64_t ns)
+void stats_completed(struct model_stats *stats, uint32_t rows, int64_t ns)
 {
-    figures->answered++;
-    figures->rows += rows;
-    figures->latency[bucket_of(ns)]++;
-    figures->latency_us += ns / NS_PER_US;
+    stats->completed++;
+    stats->rows += rows;
+    stats->latency[bucket_of(ns)]++;
+    stats->latency_us += ns / NS_PER_US;
 }
 
-void figures_failed(struct front_figures *figures,
-                    enum figures_error error,
-                    struct mono now,
-                    struct str why)
+void stats_failed(struct model_stats *stats,
+                  enum stats_error error,
+                  struct mono now,
+                  struct str why)
 {
-    figures->errors[error]++;
-    if (error != FIGURES_REJECTED && error != FIGURES_FATAL) {
+    stats->errors[error]++;
+    if (error != STATS_REJECTED && error != STATS_FATAL) {
         return;
     }
-    struct front_reason *reason =
-        &figures->reasons[figures->reasons_len++ % FIGURES_REASONS_MAX];
+    struct stats_rejection *reason =
+        &stats->reasons[stats->reasons_len++ % STATS_REASONS_MAX];
     /* Whole characters only. */
     size_t len = 0;
     while (len < why.len) {
@@ -66,18 +66,18 @@ void figures_failed(struct front_figures *figures,
     reason->at = now;
 }
 
-uint64_t figures_errors(const struct front_figures *figures)
+uint64_t stats_errors(const struct model_stats *stats)
 {
     uint64_t sum = 0;
-    for (size_t i = 0; i < FIGURES_ERROR_NR; i++) {
-        sum += figures->errors[i];
+    for (size_t i = 0; i < STATS_ERROR_NR; i++) {
+        sum += stats->errors[i];
     }
     return sum;
 }
 
-double figures_mean_ms(const struct front_figures *figures)
+double stats_mean_ms(const struct model_stats *stats)
 {
-    return figures->answered > 0
-               ? (double)figures->latency_us / 1e3 / (double)figures->answered
+    return stats->completed > 0
+               ? (double)stats->latency_us / 1e3 / (double)stats->completed
                : 0;
 }

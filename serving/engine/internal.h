@@ -18,24 +18,24 @@
 #define STRIKE_GONE    1u
 #define STRIKE_PROGRAM 2u
 
-struct question;
+struct request;
 
-struct piece {
-    struct list_node waiting;  /* in serving->waiting */
-    struct question *question; /* its memory holds the chunk */
-    struct piece *next;        /* of the same request, in the order of rows */
+struct chunk {
+    struct list_node waiting; /* in serving->waiting */
+    struct request *request;  /* its memory holds the chunk */
+    struct chunk *next;       /* of the same request, in the order of rows */
     struct str rows;
     uint32_t count;
     unsigned strikes;
-    bool single;   /* it failed in a batch, so it is retried alone */
-    bool answered; /* `response` is kept until all chunks have one */
-    char *answer;
-    size_t answer_len;
+    bool single;    /* it failed in a batch, so it is retried alone */
+    bool completed; /* `response` is kept until all chunks have one */
+    char *response;
+    size_t response_len;
 };
 
-struct question {
+struct request {
     uint64_t id;
-    struct mono asked;
+    struct mono sent;
     struct list_node open; /* in serving->open, oldest first; unlinked: it is over */
     unsigned refs;         /* being open, and each place in a batch */
     char *head;
@@ -45,11 +45,11 @@ struct question {
     uint32_t count;
     bool alone;
     uint32_t left;      /* chunks without a response */
-    struct piece first; /* others are allocated */
+    struct chunk first; /* others are allocated */
 };
 
 enum batch_kind {
-    BATCH_ASKED,
+    BATCH_REQUESTS,
     BATCH_EXAMPLE, /* the version's example, alone */
     BATCH_TWICE,   /* the example with another request, to test whether batching changes
                       predictions */
@@ -60,9 +60,9 @@ struct batch {
     enum batch_kind kind;
     struct mono begun; /* when the worker could begin it */
     size_t rows, bytes;
-    size_t answered; /* number of leading chunks that have a response */
+    size_t completed; /* number of leading chunks that have a response */
     size_t len;
-    struct piece *pieces[];
+    struct chunk *chunks[];
 };
 
 enum worker_state {
@@ -83,8 +83,8 @@ struct worker {
     struct mono free_since; /* of its last completed batch */
     struct mono heard;
     struct mono since; /* it is in its state */
-    char *answer;      /* its own to the example; NULL: none yet */
-    size_t answer_len;
+    char *response;    /* its own to the example; NULL: none yet */
+    size_t response_len;
     char *where;
 };
 
@@ -99,8 +99,8 @@ struct version {
     struct list_node node; /* in serving->versions */
     struct list workers;
     size_t ready; /* of them */
-    struct question *example;
-    struct question *beside; /* its first row, if there are more; else NULL */
+    struct request *example;
+    struct request *beside; /* its first row, if there are more; else NULL */
     bool learned; /* the example was a client's request, used only to determine
                      `together` */
     enum together together;
@@ -108,10 +108,10 @@ struct version {
     int64_t quickest_ns, slowest_ns; /* batch, the latter lately; 0: none */
     int64_t latest_ns;
     struct mono first_ready;
-    bool told_ready;
+    bool ready_reported;
     bool left;
-    bool told_idle;
-    struct front_figures figures;
+    bool idle_reported;
+    struct model_stats stats;
 };
 
 struct serving {
@@ -138,37 +138,37 @@ void effect_add(struct serving *serving, const struct serving_effect *effect);
 /* Takes a text that effects point to, until the next step. */
 void effect_keep(struct serving *serving, char *text);
 
-/* ---- question.c ---- */
+/* ---- request.c ---- */
 
 /* Takes the texts. may_cut: if a message cannot hold it. ERR_TOOBIG: it would have to
  * be cut. */
-enum err_code question_create(const struct serving_config *config,
-                              struct serving_question *from,
-                              bool may_cut,
-                              struct question **out,
-                              struct err *err) MUST_USE;
-void question_unref(struct question *question);
-static inline bool question_is_open(const struct question *question)
+enum err_code request_create(const struct serving_config *config,
+                             struct serving_request *from,
+                             bool may_cut,
+                             struct request **out,
+                             struct err *err) MUST_USE;
+void request_unref(struct request *request);
+static inline bool request_is_open(const struct request *request)
 {
-    return list_node_is_linked(&question->open);
+    return list_node_is_linked(&request->open);
 }
 /* Fails the request. version: whose statistics count it; may be NULL. */
-void question_fail(struct serving *serving,
-                   struct question *question,
-                   struct version *version,
-                   enum figures_error error,
-                   struct str why);
+void request_fail(struct serving *serving,
+                  struct request *request,
+                  struct version *version,
+                  enum stats_error error,
+                  struct str why);
 /* Ends the request without a response, because the client is gone. */
-void question_drop(struct serving *serving, struct question *question);
+void request_drop(struct serving *serving, struct request *request);
 /* The model's response to a chunk; the last one completes the request. */
-void piece_answered(struct serving *serving,
-                    struct version *version,
-                    struct piece *piece,
-                    struct str text);
+void chunk_completed(struct serving *serving,
+                     struct version *version,
+                     struct chunk *chunk,
+                     struct str text);
 /* The chunk becomes two, which wait. False: it cannot be cut. */
-bool piece_halve(struct serving *serving, struct piece *piece);
+bool chunk_halve(struct serving *serving, struct chunk *chunk);
 /* Before all others, because it has waited already. */
-void piece_wait_again(struct serving *serving, struct piece *piece);
+void chunk_wait_again(struct serving *serving, struct chunk *chunk);
 
 /* ---- batch.c ---- */
 
@@ -177,7 +177,7 @@ void batches_send(struct serving *serving);
 /* With capacity for this many chunks. */
 struct batch *
 batch_create(struct serving *serving, enum batch_kind kind, size_t len) MUST_USE;
-void batch_add(struct batch *batch, struct piece *piece);
+void batch_add(struct batch *batch, struct chunk *chunk);
 /* The worker must have capacity for it, and takes ownership. */
 void batch_send(struct serving *serving, struct worker *worker, struct batch *batch);
 /* Takes the worker's first batch from it, and frees it. */
@@ -208,27 +208,27 @@ void worker_set(struct serving *serving,
                 struct worker *worker,
                 enum worker_state state);
 /* Reports a worker's error to the user. */
-void worker_trouble(struct serving *serving,
-                    const struct worker *worker,
-                    const char *what,
-                    struct str why);
+void worker_error(struct serving *serving,
+                  const struct worker *worker,
+                  const char *what,
+                  struct str why);
 /* Withdraws its batches and sends RESTART. */
 void worker_restart(struct serving *serving,
                     struct worker *worker,
                     unsigned strikes,
                     const char *why);
 /* Finds silent ones, and those that take too long. */
-void workers_look(struct serving *serving);
+void workers_poll(struct serving *serving);
 void worker_destroy(struct serving *serving, struct worker *worker);
 
 /* ---- version.c ---- */
 
 struct version *version_find(const struct serving *serving, uint32_t model);
 /* Takes a reference. */
-void version_set_example(struct version *version, struct question *example);
+void version_set_example(struct version *version, struct request *example);
 void version_drop_example(struct version *version);
 /* Detects versions that are ready to take over, and retired ones that are idle. */
-void versions_look(struct serving *serving);
+void versions_check(struct serving *serving);
 void version_destroy(struct version *version);
 
 #endif

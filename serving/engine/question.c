@@ -35,23 +35,23 @@ static size_t lines_within(struct str rows, size_t bytes_max)
     return len;
 }
 
-static struct piece *piece_add_behind(struct piece *piece, struct str rows)
+static struct chunk *chunk_add_behind(struct chunk *chunk, struct str rows)
 {
-    struct piece *next = mem_alloc(sizeof *next);
-    next->question = piece->question;
+    struct chunk *next = mem_alloc(sizeof *next);
+    next->request = chunk->request;
     next->rows = rows;
     next->count = count_lines(rows);
-    next->next = piece->next;
-    piece->next = next;
-    piece->question->left++;
+    next->next = chunk->next;
+    chunk->next = next;
+    chunk->request->left++;
     return next;
 }
 
 /* False: a line is too long, or rows are not lines. */
-static bool question_cut(struct question *question, size_t bytes_max)
+static bool request_cut(struct request *request, size_t bytes_max)
 {
-    struct str rest = question->first.rows;
-    struct piece *last = &question->first;
+    struct str rest = request->first.rows;
+    struct chunk *last = &request->first;
     last->rows.len = lines_within(rest, bytes_max);
     last->count = count_lines(last->rows);
     uint64_t count = last->count;
@@ -59,156 +59,156 @@ static bool question_cut(struct question *question, size_t bytes_max)
     while (len > 0 && len < rest.len) {
         rest = str_sub(rest, len, rest.len);
         len = lines_within(rest, bytes_max);
-        last = piece_add_behind(last, str_sub(rest, 0, len));
+        last = chunk_add_behind(last, str_sub(rest, 0, len));
         count += last->count;
     }
-    return len > 0 && count == question->count;
+    return len > 0 && count == request->count;
 }
 
-bool piece_halve(struct serving *serving, struct piece *piece)
+bool chunk_halve(struct serving *serving, struct chunk *chunk)
 {
-    struct str rows = piece->rows;
-    if (piece->question->alone || piece->count < 2
-        || count_lines(rows) != piece->count) {
+    struct str rows = chunk->rows;
+    if (chunk->request->alone || chunk->count < 2
+        || count_lines(rows) != chunk->count) {
         return false;
     }
     size_t len = lines_within(rows, rows.len / 2);
     len = len > 0 ? len : str_chr(rows, '\n') + 1;
-    struct piece *second = piece_add_behind(piece, str_sub(rows, len, rows.len));
-    piece->rows.len = len;
-    piece->count -= second->count;
-    piece_wait_again(serving, second);
-    piece_wait_again(serving, piece);
+    struct chunk *second = chunk_add_behind(chunk, str_sub(rows, len, rows.len));
+    chunk->rows.len = len;
+    chunk->count -= second->count;
+    chunk_wait_again(serving, second);
+    chunk_wait_again(serving, chunk);
     return true;
 }
 
-void piece_wait_again(struct serving *serving, struct piece *piece)
+void chunk_wait_again(struct serving *serving, struct chunk *chunk)
 {
-    list_add_head(&serving->waiting, &piece->waiting);
+    list_add_head(&serving->waiting, &chunk->waiting);
 }
 
 /* ---- life ---- */
 
-static void question_destroy(struct question *question)
+static void request_destroy(struct request *request)
 {
-    struct piece *piece = question->first.next;
-    while (piece != NULL) {
-        struct piece *next = piece->next;
-        mem_free(piece->answer);
-        mem_free(piece);
-        piece = next;
+    struct chunk *chunk = request->first.next;
+    while (chunk != NULL) {
+        struct chunk *next = chunk->next;
+        mem_free(chunk->response);
+        mem_free(chunk);
+        chunk = next;
     }
-    mem_free(question->first.answer);
-    mem_free(question->head);
-    mem_free(question->rows);
-    mem_free(question);
+    mem_free(request->first.response);
+    mem_free(request->head);
+    mem_free(request->rows);
+    mem_free(request);
 }
 
-void question_unref(struct question *question)
+void request_unref(struct request *request)
 {
-    ASSERT(question->refs > 0);
-    question->refs--;
-    if (question->refs == 0) {
-        question_destroy(question);
+    ASSERT(request->refs > 0);
+    request->refs--;
+    if (request->refs == 0) {
+        request_destroy(request);
     }
 }
 
-enum err_code question_create(const struct serving_config *config,
-                              struct serving_question *from,
-                              bool may_cut,
-                              struct question **out,
-                              struct err *err)
+enum err_code request_create(const struct serving_config *config,
+                             struct serving_request *from,
+                             bool may_cut,
+                             struct request **out,
+                             struct err *err)
 {
-    struct question *question = mem_alloc(sizeof *question);
-    question->id = from->id;
-    question->refs = 1;
-    question->head = mem_take(&from->head);
-    question->head_len = question->head != NULL ? strlen(question->head) : 0;
-    question->rows = mem_take(&from->rows);
-    question->rows_len = from->rows_len;
-    question->count = from->count;
-    question->alone = from->alone;
-    question->left = 1;
-    question->first.question = question;
-    question->first.rows = str_from_n(question->rows, question->rows_len);
-    question->first.count = question->count;
-    bool fits = question->rows_len <= config->piece_bytes_max
-                && question->head_len <= config->head_bytes_max;
-    bool cut = !fits && may_cut && !question->alone
-               && question->head_len <= config->head_bytes_max
-               && question_cut(question, config->piece_bytes_max);
+    struct request *request = mem_alloc(sizeof *request);
+    request->id = from->id;
+    request->refs = 1;
+    request->head = mem_take(&from->head);
+    request->head_len = request->head != NULL ? strlen(request->head) : 0;
+    request->rows = mem_take(&from->rows);
+    request->rows_len = from->rows_len;
+    request->count = from->count;
+    request->alone = from->alone;
+    request->left = 1;
+    request->first.request = request;
+    request->first.rows = str_from_n(request->rows, request->rows_len);
+    request->first.count = request->count;
+    bool fits = request->rows_len <= config->chunk_bytes_max
+                && request->head_len <= config->head_bytes_max;
+    bool cut = !fits && may_cut && !request->alone
+               && request->head_len <= config->head_bytes_max
+               && request_cut(request, config->chunk_bytes_max);
     if (!fits && !cut) {
-        size_t bytes = question->rows_len + question->head_len;
-        question_unref(question);
+        size_t bytes = request->rows_len + request->head_len;
+        request_unref(request);
         return err_set(
             err, ERR_TOOBIG,
             "the request has %zu bytes and cannot be split into rows; the limit is %zu",
-            bytes, config->piece_bytes_max);
+            bytes, config->chunk_bytes_max);
     }
-    *out = question;
+    *out = request;
     return ERR_OK;
 }
 
 /* ---- ends ---- */
 
 /* It is open no more. */
-static void question_close(struct serving *serving, struct question *question)
+static void request_close(struct serving *serving, struct request *request)
 {
-    ASSERT(question_is_open(question));
-    map_u64_del(&serving->by_id, question->id);
-    list_remove(&serving->open, &question->open);
-    serving->open_bytes -= question->rows_len;
-    for (struct piece *piece = &question->first; piece != NULL; piece = piece->next) {
-        if (list_node_is_linked(&piece->waiting)) {
-            list_remove(&serving->waiting, &piece->waiting);
+    ASSERT(request_is_open(request));
+    map_u64_del(&serving->by_id, request->id);
+    list_remove(&serving->open, &request->open);
+    serving->open_bytes -= request->rows_len;
+    for (struct chunk *chunk = &request->first; chunk != NULL; chunk = chunk->next) {
+        if (list_node_is_linked(&chunk->waiting)) {
+            list_remove(&serving->waiting, &chunk->waiting);
         }
     }
-    question_unref(question);
+    request_unref(request);
 }
 
-void question_drop(struct serving *serving, struct question *question)
+void request_drop(struct serving *serving, struct request *request)
 {
-    question_close(serving, question);
+    request_close(serving, request);
 }
 
-void question_fail(struct serving *serving,
-                   struct question *question,
-                   struct version *version,
-                   enum figures_error error,
-                   struct str why)
+void request_fail(struct serving *serving,
+                  struct request *request,
+                  struct version *version,
+                  enum stats_error error,
+                  struct str why)
 {
     static const enum err_code codes[] = {
-        [FIGURES_REJECTED] = ERR_USAGE, [FIGURES_TIMEOUT] = ERR_TIMEOUT,
-        [FIGURES_FULL] = ERR_AGAIN,     [FIGURES_TOOBIG] = ERR_TOOBIG,
-        [FIGURES_FATAL] = ERR_USAGE,    [FIGURES_BROKEN] = ERR_INTERNAL,
+        [STATS_REJECTED] = ERR_USAGE, [STATS_TIMEOUT] = ERR_TIMEOUT,
+        [STATS_FULL] = ERR_AGAIN,     [STATS_TOOBIG] = ERR_TOOBIG,
+        [STATS_FATAL] = ERR_USAGE,    [STATS_BROKEN] = ERR_INTERNAL,
     };
     if (version != NULL) {
-        figures_failed(&version->figures, error, serving->now, why);
+        stats_failed(&version->stats, error, serving->now, why);
     }
-    effect_add(serving, &(struct serving_effect){ .kind = SERVING_FX_ANSWER,
-                                                  .question = question->id,
+    effect_add(serving, &(struct serving_effect){ .kind = SERVING_FX_RESPONSE,
+                                                  .request = request->id,
                                                   .code = codes[error],
                                                   .text = why });
-    question_close(serving, question);
+    request_close(serving, request);
 }
 
-static void question_answer(struct serving *serving,
-                            struct question *question,
-                            struct version *version,
-                            struct str text)
+static void request_complete(struct serving *serving,
+                             struct request *request,
+                             struct version *version,
+                             struct str text)
 {
-    figures_answered(&version->figures, question->count,
-                     serving->now.ns - question->asked.ns);
-    effect_add(serving, &(struct serving_effect){ .kind = SERVING_FX_ANSWER,
-                                                  .question = question->id,
+    stats_completed(&version->stats, request->count,
+                    serving->now.ns - request->sent.ns);
+    effect_add(serving, &(struct serving_effect){ .kind = SERVING_FX_RESPONSE,
+                                                  .request = request->id,
                                                   .text = text });
-    question_close(serving, question);
+    request_close(serving, request);
 }
 
 /* The text between the brackets of a list; false if it is not a list. */
-static bool list_inside(const struct piece *piece, struct str *out)
+static bool list_inside(const struct chunk *chunk, struct str *out)
 {
-    struct str text = str_trim(str_from_n(piece->answer, piece->answer_len));
+    struct str text = str_trim(str_from_n(chunk->response, chunk->response_len));
     if (text.len < 2 || text.ptr[0] != '[' || text.ptr[text.len - 1] != ']') {
         return false;
     }
@@ -217,17 +217,17 @@ static bool list_inside(const struct piece *piece, struct str *out)
 }
 
 /* One list of all chunks' lists; owned. NULL: one of them is none. */
-static char *join(const struct question *question, size_t *len_out)
+static char *join(const struct request *request, size_t *len_out)
 {
     size_t bytes = 2;
     struct str inside;
-    for (const struct piece *one = &question->first; one != NULL; one = one->next) {
-        bytes += one->answer_len;
+    for (const struct chunk *one = &request->first; one != NULL; one = one->next) {
+        bytes += one->response_len;
     }
     AUTO_FREE char *text = mem_alloc(bytes);
     size_t len = 0;
     text[len++] = '[';
-    for (const struct piece *one = &question->first; one != NULL; one = one->next) {
+    for (const struct chunk *one = &request->first; one != NULL; one = one->next) {
         if (!list_inside(one, &inside)) {
             return NULL;
         }
@@ -243,33 +243,33 @@ static char *join(const struct question *question, size_t *len_out)
     return mem_take(&text);
 }
 
-void piece_answered(struct serving *serving,
-                    struct version *version,
-                    struct piece *piece,
-                    struct str text)
+void chunk_completed(struct serving *serving,
+                     struct version *version,
+                     struct chunk *chunk,
+                     struct str text)
 {
-    struct question *question = piece->question;
-    ASSERT(!piece->answered);
-    piece->answered = true;
-    question->left--;
-    if (question->first.next == NULL) {
-        question_answer(serving, question, version, text);
+    struct request *request = chunk->request;
+    ASSERT(!chunk->completed);
+    chunk->completed = true;
+    request->left--;
+    if (request->first.next == NULL) {
+        request_complete(serving, request, version, text);
         return;
     }
-    piece->answer = mem_strndup(text.ptr, text.len);
-    piece->answer_len = text.len;
-    if (question->left > 0) {
+    chunk->response = mem_strndup(text.ptr, text.len);
+    chunk->response_len = text.len;
+    if (request->left > 0) {
         return;
     }
     size_t len = 0;
-    char *all = join(question, &len);
+    char *all = join(request, &len);
     if (all != NULL) {
         effect_keep(serving, all);
-        question_answer(serving, question, version, str_from_n(all, len));
+        request_complete(serving, request, version, str_from_n(all, len));
         return;
     }
-    question_fail(
-        serving, question, version, FIGURES_TOOBIG,
+    request_fail(
+        serving, request, version, STATS_TOOBIG,
         STR_LIT("the request or its response exceeds the maximum message size, and the "
                 "model does not return one prediction per row: send fewer rows"));
 }

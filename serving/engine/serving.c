@@ -8,7 +8,7 @@
 #include "serving/engine/internal.h"
 
 /* Interval between health checks of workers. */
-#define LOOK_MS ((int64_t)1000)
+#define POLL_MS ((int64_t)1000)
 /* A gap this long between steps means that this process was stalled, and messages from
  * workers are still unread. */
 #define AWAY_MS ((int64_t)3000)
@@ -61,7 +61,7 @@ static void forget_all(struct serving *serving)
 {
     while (!list_is_empty(&serving->open)) {
         struct list_node *node = list_first(&serving->open);
-        question_drop(serving, container_of(node, struct question, open));
+        request_drop(serving, container_of(node, struct request, open));
     }
 }
 
@@ -120,49 +120,48 @@ has_room(const struct serving *serving, size_t bytes, struct err *err)
     return ERR_OK;
 }
 
-enum err_code serving_ask(struct serving *serving,
-                          struct mono now,
-                          struct serving_question *asked,
-                          struct err *err)
+enum err_code serving_submit(struct serving *serving,
+                             struct mono now,
+                             struct serving_request *sent,
+                             struct err *err)
 {
     struct version *version = serving->current;
     bool may_cut = version == NULL || version->together != TOGETHER_NO;
-    struct question *question = NULL;
-    enum err_code code = has_room(serving, asked->rows_len, err);
+    struct request *request = NULL;
+    enum err_code code = has_room(serving, sent->rows_len, err);
     if (code == ERR_OK) {
-        code = question_create(&serving->config, asked, may_cut, &question, err);
+        code = request_create(&serving->config, sent, may_cut, &request, err);
     }
     if (code != ERR_OK) {
-        mem_free(mem_take(&asked->head));
-        mem_free(mem_take(&asked->rows));
+        mem_free(mem_take(&sent->head));
+        mem_free(mem_take(&sent->rows));
         if (version != NULL) {
-            figures_failed(&version->figures,
-                           code == ERR_AGAIN ? FIGURES_FULL : FIGURES_TOOBIG, now,
-                           str_from(""));
+            stats_failed(&version->stats, code == ERR_AGAIN ? STATS_FULL : STATS_TOOBIG,
+                         now, str_from(""));
         }
         return code;
     }
-    question->asked = now;
-    void *before = map_u64_set(&serving->by_id, question->id, question);
+    request->sent = now;
+    void *before = map_u64_set(&serving->by_id, request->id, request);
     ASSERT(before == NULL);
-    list_add_tail(&serving->open, &question->open);
-    serving->open_bytes += question->rows_len;
-    for (struct piece *piece = &question->first; piece != NULL; piece = piece->next) {
-        list_add_tail(&serving->waiting, &piece->waiting);
+    list_add_tail(&serving->open, &request->open);
+    serving->open_bytes += request->rows_len;
+    for (struct chunk *chunk = &request->first; chunk != NULL; chunk = chunk->next) {
+        list_add_tail(&serving->waiting, &chunk->waiting);
     }
     return ERR_OK;
 }
 
 void serving_forget(struct serving *serving, uint64_t id)
 {
-    struct question *question = map_u64_get(&serving->by_id, id);
-    if (question != NULL) {
-        question_drop(serving, question);
+    struct request *request = map_u64_get(&serving->by_id, id);
+    if (request != NULL) {
+        request_drop(serving, request);
         return;
     }
     for (size_t i = serving->effects_taken; i < serving->effects.len; i++) {
         const struct serving_effect *effect = &serving->effects.ptr[i];
-        if (effect->kind == SERVING_FX_ANSWER && effect->question == id) {
+        if (effect->kind == SERVING_FX_RESPONSE && effect->request == id) {
             vec_remove_at(&serving->effects, i);
             return;
         }
@@ -172,28 +171,27 @@ void serving_forget(struct serving *serving, uint64_t id)
 void serving_rejected(struct serving *serving, struct mono now, struct str why)
 {
     if (serving->current != NULL) {
-        figures_failed(&serving->current->figures, FIGURES_REJECTED, now, why);
+        stats_failed(&serving->current->stats, STATS_REJECTED, now, why);
     }
 }
 
 /* ---- steps ---- */
 
-static struct question *oldest(const struct serving *serving)
+static struct request *oldest(const struct serving *serving)
 {
     struct list_node *node = list_first(&serving->open);
-    return node != NULL ? container_of(node, struct question, open) : NULL;
+    return node != NULL ? container_of(node, struct request, open) : NULL;
 }
 
-static struct mono end_of(const struct serving *serving,
-                          const struct question *question)
+static struct mono end_of(const struct serving *serving, const struct request *request)
 {
-    return mono_add_ms(question->asked, serving->config.time_limit_ms);
+    return mono_add_ms(request->sent, serving->config.time_limit_ms);
 }
 
 static void expire(struct serving *serving)
 {
-    struct question *question = oldest(serving);
-    if (question == NULL || mono_before(serving->now, end_of(serving, question))) {
+    struct request *request = oldest(serving);
+    if (request == NULL || mono_before(serving->now, end_of(serving, request))) {
         return;
     }
     char seconds[NUM_TEXT_SIZE];
@@ -203,10 +201,9 @@ static void expire(struct serving *serving)
         mem_printf("the request timed out after %s, including time in the queue%s",
                    seconds, nobody ? ": no worker of the model is ready" : "");
     effect_keep(serving, why);
-    while (question != NULL && !mono_before(serving->now, end_of(serving, question))) {
-        question_fail(serving, question, serving->current, FIGURES_TIMEOUT,
-                      str_from(why));
-        question = oldest(serving);
+    while (request != NULL && !mono_before(serving->now, end_of(serving, request))) {
+        request_fail(serving, request, serving->current, STATS_TIMEOUT, str_from(why));
+        request = oldest(serving);
     }
 }
 
@@ -235,21 +232,21 @@ void serving_step(struct serving *serving, const struct serving_event *event)
         return;
     }
     expire(serving);
-    workers_look(serving);
-    versions_look(serving);
+    workers_poll(serving);
+    versions_check(serving);
     batches_send(serving);
 }
 
 struct mono serving_deadline(const struct serving *serving)
 {
     struct mono at = { INT64_MAX };
-    const struct question *question = oldest(serving);
-    if (question != NULL) {
-        at = end_of(serving, question);
+    const struct request *request = oldest(serving);
+    if (request != NULL) {
+        at = end_of(serving, request);
     }
     if (!list_is_empty(&serving->waiting) && mono_before(serving->held_until, at)) {
         at = serving->held_until;
     }
-    struct mono look = mono_add_ms(serving->now, LOOK_MS);
+    struct mono look = mono_add_ms(serving->now, POLL_MS);
     return map_u64_len(&serving->workers) > 0 && mono_before(look, at) ? look : at;
 }

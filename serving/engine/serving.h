@@ -37,13 +37,13 @@ struct serving_config {
     size_t open_max; /* requests without a response; one more is ERR_AGAIN */
     uint64_t open_bytes_max;
     int64_t time_limit_ms;  /* from submission to the response */
-    size_t piece_bytes_max; /* of rows in one message */
+    size_t chunk_bytes_max; /* of rows in one message */
     size_t head_bytes_max;
-    size_t pieces_max; /* in one message */
+    size_t chunks_max; /* in one message */
 };
 
 /* A request; head and rows are owned. */
-struct serving_question {
+struct serving_request {
     uint64_t id;     /* that no open one has */
     char *head;      /* requests with equal heads can be batched; NULL: "" */
     char *rows;      /* a line each */
@@ -63,7 +63,7 @@ void serving_destroy(struct serving *serving);
  * test whether batching is safe. */
 void serving_add(struct serving *serving,
                  uint32_t model,
-                 struct serving_question *example);
+                 struct serving_request *example);
 /* Requests go to its workers from now on. */
 void serving_use(struct serving *serving, uint32_t model);
 /* Retires the version: its workers exit after their current batches. */
@@ -75,19 +75,19 @@ void serving_end(struct serving *serving);
 bool serving_is_empty(const struct serving *serving);
 
 /* Takes the texts in any case. ERR_AGAIN, ERR_TOOBIG: it is not open. */
-enum err_code serving_ask(struct serving *serving,
-                          struct mono now,
-                          struct serving_question *asked,
-                          struct err *err) MUST_USE;
+enum err_code serving_submit(struct serving *serving,
+                             struct mono now,
+                             struct serving_request *sent,
+                             struct err *err) MUST_USE;
 /* Cancels the request, including a response among the pending effects. */
 void serving_forget(struct serving *serving, uint64_t id);
 /* Counts a request that was rejected before it was submitted. */
 void serving_rejected(struct serving *serving, struct mono now, struct str why);
 
 /* False: there is no such version. */
-bool serving_figures(const struct serving *serving,
-                     uint32_t model,
-                     struct front_figures *out);
+bool serving_stats(const struct serving *serving,
+                   uint32_t model,
+                   struct model_stats *out);
 
 /* ---- events ---- */
 
@@ -102,7 +102,7 @@ enum serving_event_kind {
     SERVING_EV_NR
 };
 
-struct serving_answer {
+struct serving_response {
     enum err_code code;
     struct str text;
 };
@@ -111,12 +111,13 @@ struct serving_answer {
 struct serving_event {
     enum serving_event_kind kind;
     struct mono now;
-    uint64_t worker;                      /* its connection */
-    uint32_t model;                       /* HELLO */
-    const char *text;                     /* HELLO: where it runs; FAILED: why */
-    uint64_t batch;                       /* DONE, FAILED */
-    const struct serving_answer *answers; /* DONE: to the next chunks of the batch */
-    size_t answers_len;
+    uint64_t worker;  /* its connection */
+    uint32_t model;   /* HELLO */
+    const char *text; /* HELLO: where it runs; FAILED: why */
+    uint64_t batch;   /* DONE, FAILED */
+    const struct serving_response
+        *responses; /* DONE: to the next chunks of the batch */
+    size_t responses_len;
 };
 
 void serving_step(struct serving *serving, const struct serving_event *event);
@@ -129,10 +130,10 @@ enum serving_effect_kind {
     SERVING_FX_WORK,    /* send a batch to `worker` */
     SERVING_FX_RESTART, /* frames of serving/link.h to `worker` */
     SERVING_FX_BYE,
-    SERVING_FX_ANSWER,  /* the one response to `request` */
-    SERVING_FX_READY,   /* `model` can take over with `workers` */
-    SERVING_FX_TROUBLE, /* `text`: what is wrong with a worker of `model` */
-    SERVING_FX_IDLE,    /* `model` was left, and no worker of it has anything to do */
+    SERVING_FX_RESPONSE, /* the one response to `request` */
+    SERVING_FX_READY,    /* `model` can take over with `workers` */
+    SERVING_FX_ERROR,    /* `text`: what is wrong with a worker of `model` */
+    SERVING_FX_IDLE,     /* `model` was left, and no worker of it has anything to do */
     SERVING_FX_NR
 };
 
@@ -142,7 +143,7 @@ struct serving_effect {
     enum serving_effect_kind kind;
     uint64_t worker;
     const struct batch *batch; /* WORK */
-    uint64_t question;
+    uint64_t request;
     enum err_code code; /* RESPONSE */
     struct str text;    /* RESPONSE, ERROR */
     uint32_t model;

@@ -20,28 +20,28 @@ struct version *version_find(const struct serving *serving, uint32_t model)
 /* A request made of the example's first row. A model that depends on all rows of a
  * call, for example to scale them, changes its predictions when this is added; it might
  * not if the whole example were repeated. */
-static struct question *first_row(const struct question *example)
+static struct request *first_row(const struct request *example)
 {
     struct str rows = example->first.rows;
     size_t len = str_chr(rows, '\n');
     if (example->count < 2 || len == rows.len) {
         return NULL;
     }
-    struct question *first = NULL;
-    struct serving_question question = {
+    struct request *first = NULL;
+    struct serving_request request = {
         .head = mem_strdup(example->head),
         .rows = mem_strndup(rows.ptr, len + 1),
         .rows_len = len + 1,
         .count = 1,
     };
-    const struct serving_config any = { .piece_bytes_max = SIZE_MAX,
+    const struct serving_config any = { .chunk_bytes_max = SIZE_MAX,
                                         .head_bytes_max = SIZE_MAX };
-    enum err_code code = question_create(&any, &question, false, &first, NULL);
+    enum err_code code = request_create(&any, &request, false, &first, NULL);
     ASSERT(code == ERR_OK);
     return first;
 }
 
-void version_set_example(struct version *version, struct question *example)
+void version_set_example(struct version *version, struct request *example)
 {
     ASSERT(version->example == NULL);
     example->refs++;
@@ -52,16 +52,16 @@ void version_set_example(struct version *version, struct question *example)
 void version_drop_example(struct version *version)
 {
     if (version->example != NULL) {
-        question_unref(mem_take(&version->example));
+        request_unref(mem_take(&version->example));
     }
     if (version->beside != NULL) {
-        question_unref(mem_take(&version->beside));
+        request_unref(mem_take(&version->beside));
     }
 }
 
 void serving_add(struct serving *serving,
                  uint32_t model,
-                 struct serving_question *example)
+                 struct serving_request *example)
 {
     ASSERT(version_find(serving, model) == NULL);
     struct version *version = mem_alloc(sizeof *version);
@@ -70,12 +70,11 @@ void serving_add(struct serving *serving,
     list_init(&version->workers);
     list_add_tail(&serving->versions, &version->node);
     /* One that is too large is none. */
-    struct question *question = NULL;
+    struct request *request = NULL;
     if (example != NULL
-        && question_create(&serving->config, example, false, &question, NULL)
-               == ERR_OK) {
-        version_set_example(version, question);
-        question_unref(question);
+        && request_create(&serving->config, example, false, &request, NULL) == ERR_OK) {
+        version_set_example(version, request);
+        request_unref(request);
     }
 }
 
@@ -100,15 +99,15 @@ void serving_leave(struct serving *serving, uint32_t model)
     version->left = true;
 }
 
-bool serving_figures(const struct serving *serving,
-                     uint32_t model,
-                     struct front_figures *out)
+bool serving_stats(const struct serving *serving,
+                   uint32_t model,
+                   struct model_stats *out)
 {
     const struct version *version = version_find(serving, model);
     if (version == NULL) {
         return false;
     }
-    *out = version->figures;
+    *out = version->stats;
     out->workers = version->ready;
     LIST_FOREACH (node, &version->workers) {
         const struct worker *worker = container_of_const(node, struct worker, node);
@@ -128,7 +127,7 @@ static void look_ready(struct serving *serving, struct version *version)
     if (version->ready == 0 || (version->ready < wanted && !waited)) {
         return;
     }
-    version->told_ready = true;
+    version->ready_reported = true;
     effect_add(serving, &(struct serving_effect){ .kind = SERVING_FX_READY,
                                                   .model = version->model,
                                                   .workers = version->ready });
@@ -136,8 +135,8 @@ static void look_ready(struct serving *serving, struct version *version)
 
 static bool batch_is_awaited(const struct batch *batch)
 {
-    for (size_t i = batch->answered; i < batch->len; i++) {
-        if (question_is_open(batch->pieces[i]->question)) {
+    for (size_t i = batch->completed; i < batch->len; i++) {
+        if (request_is_open(batch->chunks[i]->request)) {
             return true;
         }
     }
@@ -173,19 +172,19 @@ static void look_left(struct serving *serving, struct version *version)
                                                       .worker = worker->id });
     }
     if (!busy) {
-        version->told_idle = true;
+        version->idle_reported = true;
         effect_add(serving, &(struct serving_effect){ .kind = SERVING_FX_IDLE,
                                                       .model = version->model });
     }
 }
 
-void versions_look(struct serving *serving)
+void versions_check(struct serving *serving)
 {
     LIST_FOREACH (node, &serving->versions) {
         struct version *version = container_of(node, struct version, node);
-        if (version->left && !version->told_idle) {
+        if (version->left && !version->idle_reported) {
             look_left(serving, version);
-        } else if (!version->left && !version->told_ready) {
+        } else if (!version->left && !version->ready_reported) {
             look_ready(serving, version);
         }
     }

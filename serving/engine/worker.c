@@ -20,7 +20,7 @@ void worker_set(struct serving *serving, struct worker *worker, enum worker_stat
         version->ready--;
     }
     if (state == WORKER_READY) {
-        if (version->ready == 0 && !version->told_ready) {
+        if (version->ready == 0 && !version->ready_reported) {
             version->first_ready = serving->now;
         }
         version->ready++;
@@ -29,15 +29,15 @@ void worker_set(struct serving *serving, struct worker *worker, enum worker_stat
     worker->since = serving->now;
 }
 
-void worker_trouble(struct serving *serving,
-                    const struct worker *worker,
-                    const char *what,
-                    struct str why)
+void worker_error(struct serving *serving,
+                  const struct worker *worker,
+                  const char *what,
+                  struct str why)
 {
     char *text = mem_printf("%s: %s%s%.*s", worker->where, what,
                             why.len > 0 ? ": " : "", STR_ARG(why));
     effect_keep(serving, text);
-    effect_add(serving, &(struct serving_effect){ .kind = SERVING_FX_TROUBLE,
+    effect_add(serving, &(struct serving_effect){ .kind = SERVING_FX_ERROR,
                                                   .model = worker->version->model,
                                                   .text = str_from(text) });
 }
@@ -47,7 +47,7 @@ void worker_restart(struct serving *serving,
                     unsigned strikes,
                     const char *why)
 {
-    worker_trouble(serving, worker, why, str_from(""));
+    worker_error(serving, worker, why, str_from(""));
     batches_lost(serving, worker, strikes, why);
     worker_set(serving, worker, WORKER_LOADING);
     effect_add(serving, &(struct serving_effect){ .kind = SERVING_FX_RESTART,
@@ -60,7 +60,7 @@ void worker_destroy(struct serving *serving, struct worker *worker)
     worker_set(serving, worker, WORKER_LEAVING);
     list_remove(&worker->version->workers, &worker->node);
     map_u64_del(&serving->workers, worker->id);
-    mem_free(worker->answer);
+    mem_free(worker->response);
     mem_free(worker->where);
     mem_free(worker);
 }
@@ -108,7 +108,7 @@ static void on_failed(struct serving *serving,
 {
     const char *why = event->text != NULL ? event->text : "";
     bool at_work = worker->out_len > 0 && worker->out[0]->id == event->batch;
-    worker_trouble(serving, worker, "the model process exited", str_from(why));
+    worker_error(serving, worker, "the model process exited", str_from(why));
     batches_lost(serving, worker, at_work ? STRIKE_PROGRAM : 0, why);
     if (worker->state != WORKER_LEAVING) {
         worker_set(serving, worker, WORKER_LOADING);
@@ -178,7 +178,7 @@ static void look(struct serving *serving, struct worker *worker)
     }
 }
 
-void workers_look(struct serving *serving)
+void workers_poll(struct serving *serving)
 {
     size_t pos = 0;
     void *value = NULL;

@@ -10,36 +10,36 @@
 
 /* Rows of one class. */
 struct class_count {
-    size_t labelled, answered, right;
+    size_t labelled, completed, right;
 };
 
-static struct class_count *count_classes(const struct seen_set *classes,
-                                         const struct seen *labels,
-                                         const struct seen *answers,
+static struct class_count *count_classes(const struct label_value_set *classes,
+                                         const struct label_value *labels,
+                                         const struct label_value *predictions,
                                          size_t len)
 {
     struct class_count *counts = mem_alloc_array(classes->list.len, sizeof *counts);
     for (size_t i = 0; i < len; i++) {
-        size_t label = seen_set_find(classes, labels[i]);
-        size_t answer = seen_set_find(classes, answers[i]);
+        size_t label = label_value_set_find(classes, labels[i]);
+        size_t prediction = label_value_set_find(classes, predictions[i]);
         counts[label].labelled++;
-        counts[answer].answered++;
-        counts[label].right += label == answer ? 1 : 0;
+        counts[prediction].completed++;
+        counts[label].right += label == prediction ? 1 : 0;
     }
     return counts;
 }
 
-void judge_classes(const struct seen *labels,
-                   const struct seen *answers,
-                   size_t len,
-                   struct metrics *out)
+void metrics_classification(const struct label_value *labels,
+                            const struct label_value *predictions,
+                            size_t len,
+                            struct metrics *out)
 {
-    AUTO_SEEN_SET struct seen_set classes = { .list = { 0 } };
-    seen_set_add(&classes, labels, len);
-    seen_set_add(&classes, answers, len);
-    seen_set_sort(&classes);
+    AUTO_LABEL_VALUE_SET struct label_value_set classes = { .list = { 0 } };
+    label_value_set_add(&classes, labels, len);
+    label_value_set_add(&classes, predictions, len);
+    label_value_set_sort(&classes);
     AUTO_FREE struct class_count *counts =
-        count_classes(&classes, labels, answers, len);
+        count_classes(&classes, labels, predictions, len);
     size_t right = 0;
     size_t labelled = 0; /* classes that some row has */
     double found = 0.0;
@@ -47,7 +47,7 @@ void judge_classes(const struct seen *labels,
     for (size_t i = 0; i < classes.list.len; i++) {
         const struct class_count *count = &counts[i];
         right += count->right;
-        f1 += 2.0 * (double)count->right / (double)(count->labelled + count->answered);
+        f1 += 2.0 * (double)count->right / (double)(count->labelled + count->completed);
         if (count->labelled > 0) {
             labelled++;
             found += (double)count->right / (double)count->labelled;
@@ -58,17 +58,17 @@ void judge_classes(const struct seen *labels,
     out->values[METRIC_F1] = f1 / (double)classes.list.len;
 }
 
-void judge_numbers(const struct seen *labels,
-                   const struct seen *answers,
-                   size_t len,
-                   struct metrics *out)
+void metrics_regression(const struct label_value *labels,
+                        const struct label_value *predictions,
+                        size_t len,
+                        struct metrics *out)
 {
     double mean = 0.0;
     double squares = 0.0;
     double sum = 0.0;
     double around = 0.0; /* squares of the distances to the mean */
     for (size_t i = 0; i < len; i++) {
-        double off = answers[i].number - labels[i].number;
+        double off = predictions[i].number - labels[i].number;
         mean += labels[i].number / (double)len;
         squares += off * off;
         sum += fabs(off);
@@ -84,7 +84,7 @@ void judge_numbers(const struct seen *labels,
     }
 }
 
-void judge_shares(const double *shares, size_t len, struct metrics *out)
+void metrics_log_loss(const double *shares, size_t len, struct metrics *out)
 {
     double sum = 0.0;
     for (size_t i = 0; i < len; i++) {

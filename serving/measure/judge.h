@@ -9,16 +9,16 @@
 #include "serving/measure/seen.h"
 
 /* accuracy, balanced_accuracy and f1 of at least one row. */
-void judge_classes(const struct seen *labels,
-                   const struct seen *answers,
-                   size_t len,
-                   struct metrics *out);
+void metrics_classification(const struct label_value *labels,
+                            const struct label_value *predictions,
+                            size_t len,
+                            struct metrics *out);
 /* rmse, mae and r2 of at least one row, all numbers. */
-void judge_numbers(const struct seen *labels,
-                   const struct seen *answers,
-                   size_t len,
-                   struct metrics *out);
+void metrics_regression(const struct label_value *labels,
+                        const struct label_value *predictions,
+                        size_t len,
+                        struct metrics *out);
 /* log_loss of the probabilities that the right classes had. */
-void judge_shares(const double *shares, size_t len, struct metrics *out);
+void metrics_log_loss(const double *shares, size_t len, struct metrics *out);
 
 #endif

@@ -23,11 +23,11 @@
 #define SHARES_OFF_MAX 0.01
 
 struct measure {
-    struct seen_texts texts;
-    VEC(struct seen) labels;
-    VEC(struct seen) answers; /* one a label, unless there are shares */
-    VEC(double) shares;       /* `columns` a label */
-    size_t columns;           /* 0: no probabilities */
+    struct label_value_texts texts;
+    VEC(struct label_value) labels;
+    VEC(struct label_value) predictions; /* one a label, unless there are shares */
+    VEC(double) shares;                  /* `columns` a label */
+    size_t columns;                      /* 0: no probabilities */
     VEC(char *) names; /* of the columns, owned; empty: the columns are unnamed */
     bool reals;        /* some number is not written as an integer */
     size_t rejected;
@@ -66,33 +66,33 @@ void measure_destroy(struct measure *measure)
     forget_columns(measure);
     vec_fini(&measure->names);
     vec_fini(&measure->labels);
-    vec_fini(&measure->answers);
+    vec_fini(&measure->predictions);
     vec_fini(&measure->shares);
-    seen_texts_fini(&measure->texts);
+    label_value_texts_fini(&measure->texts);
     mem_free(measure);
 }
 
 /* ---- rows ---- */
 
 /* Unwraps a list or object with one value, as single-column tables produce. */
-static json_t *unpack(json_t *answer)
+static json_t *unpack(json_t *prediction)
 {
-    if (json_array_size(answer) == 1) {
-        return json_array_get(answer, 0);
+    if (json_array_size(prediction) == 1) {
+        return json_array_get(prediction, 0);
     }
-    return json_object_size(answer) == 1
-               ? json_object_iter_value(json_object_iter(answer))
-               : answer;
+    return json_object_size(prediction) == 1
+               ? json_object_iter_value(json_object_iter(prediction))
+               : prediction;
 }
 
 /* The first response decides what all have. */
-static void set_columns(struct measure *measure, json_t *answer)
+static void set_columns(struct measure *measure, json_t *prediction)
 {
     const char *name = NULL;
     json_t *value = NULL;
-    measure->columns =
-        json_is_array(answer) ? json_array_size(answer) : json_object_size(answer);
-    json_object_foreach(answer, name, value)
+    measure->columns = json_is_array(prediction) ? json_array_size(prediction)
+                                                 : json_object_size(prediction);
+    json_object_foreach(prediction, name, value)
     {
         char *copy = mem_strdup(name);
         vec_push(&measure->names, copy);
@@ -100,16 +100,16 @@ static void set_columns(struct measure *measure, json_t *answer)
 }
 
 /* Appends the probabilities of a row; false: the response is something else. */
-static bool add_shares(struct measure *measure, const json_t *answer)
+static bool add_shares(struct measure *measure, const json_t *prediction)
 {
     size_t before = measure->shares.len;
-    size_t size = json_array_size(answer) + json_object_size(answer);
+    size_t size = json_array_size(prediction) + json_object_size(prediction);
     double sum = 0.0;
     bool good = size == measure->columns;
     for (size_t i = 0; i < measure->columns && good; i++) {
         const json_t *value = measure->names.len > 0
-                                  ? json_object_get(answer, measure->names.ptr[i])
-                                  : json_array_get(answer, i);
+                                  ? json_object_get(prediction, measure->names.ptr[i])
+                                  : json_array_get(prediction, i);
         double share = json_number_value(value);
         good = json_is_number(value) && share >= 0.0 && share <= 1.0;
         sum += share;
@@ -121,38 +121,38 @@ static bool add_shares(struct measure *measure, const json_t *answer)
 }
 
 /* The first response that can be used decides how all are read. */
-static bool add_answer(struct measure *measure, json_t *answer)
+static bool add_response(struct measure *measure, json_t *prediction)
 {
-    struct seen seen;
+    struct label_value seen;
     bool is_first = measure->labels.len == 0;
-    if (json_is_array(answer) || json_is_object(answer)) {
+    if (json_is_array(prediction) || json_is_object(prediction)) {
         if (is_first) {
-            set_columns(measure, answer);
+            set_columns(measure, prediction);
         }
-        bool good = measure->columns > 0 && add_shares(measure, answer);
+        bool good = measure->columns > 0 && add_shares(measure, prediction);
         if (is_first && !good) {
             forget_columns(measure);
         }
         return good;
     }
-    if (measure->columns > 0 || !seen_read(&measure->texts, answer, &seen)) {
+    if (measure->columns > 0 || !label_value_read(&measure->texts, prediction, &seen)) {
         return false;
     }
-    measure->reals = measure->reals || json_is_real(answer);
-    vec_push(&measure->answers, seen);
+    measure->reals = measure->reals || json_is_real(prediction);
+    vec_push(&measure->predictions, seen);
     return true;
 }
 
 enum err_code measure_add(struct measure *measure,
                           const json_t *label,
-                          json_t *answer,
+                          json_t *prediction,
                           struct err *err)
 {
-    struct seen seen;
-    bool labelled = seen_read(&measure->texts, label, &seen);
+    struct label_value seen;
+    bool labelled = label_value_read(&measure->texts, label, &seen);
     ASSERT(labelled);
-    if (!add_answer(measure, unpack(answer))) {
-        AUTO_FREE char *text = json_dump_line(answer);
+    if (!add_response(measure, unpack(prediction))) {
+        AUTO_FREE char *text = json_dump_line(prediction);
         measure->rejected++;
         return err_set(
             err, ERR_INVALID,
@@ -170,12 +170,12 @@ void measure_reject(struct measure *measure)
 
 /* ---- classification or regression ---- */
 
-static bool is_whole(struct seen seen)
+static bool is_whole(struct label_value seen)
 {
     return seen.text == NULL && seen.number == nearbyint(seen.number);
 }
 
-static bool all_whole(const struct seen *list, size_t len)
+static bool all_integers(const struct label_value *list, size_t len)
 {
     size_t i = 0;
     while (i < len && is_whole(list[i])) {
@@ -184,7 +184,7 @@ static bool all_whole(const struct seen *list, size_t len)
     return i == len;
 }
 
-static bool has_text(const struct seen *list, size_t len)
+static bool has_text(const struct label_value *list, size_t len)
 {
     size_t i = 0;
     while (i < len && list[i].text == NULL) {
@@ -193,7 +193,7 @@ static bool has_text(const struct seen *list, size_t len)
     return i < len;
 }
 
-static bool all_between_0_and_1(const struct seen *list, size_t len)
+static bool all_between_0_and_1(const struct label_value *list, size_t len)
 {
     size_t i = 0;
     while (i < len && list[i].text == NULL && list[i].number >= 0.0
@@ -204,23 +204,24 @@ static bool all_between_0_and_1(const struct seen *list, size_t len)
 }
 
 /* Each prediction is the probability of class 1. */
-static bool answers_are_shares(const struct measure *measure)
+static bool predictions_are_probabilities(const struct measure *measure)
 {
     size_t len = measure->labels.len;
-    return all_whole(measure->labels.ptr, len)
+    return all_integers(measure->labels.ptr, len)
            && all_between_0_and_1(measure->labels.ptr, len)
-           && all_between_0_and_1(measure->answers.ptr, len)
-           && !all_whole(measure->answers.ptr, len);
+           && all_between_0_and_1(measure->predictions.ptr, len)
+           && !all_integers(measure->predictions.ptr, len);
 }
 
-static bool answers_are_classes(const struct measure *measure,
-                                const struct seen_set *labels)
+static bool predictions_are_classes(const struct measure *measure,
+                                    const struct label_value_set *labels)
 {
     size_t len = measure->labels.len;
-    if (has_text(measure->labels.ptr, len) || has_text(measure->answers.ptr, len)) {
+    if (has_text(measure->labels.ptr, len) || has_text(measure->predictions.ptr, len)) {
         return true;
     }
-    return all_whole(measure->labels.ptr, len) && all_whole(measure->answers.ptr, len)
+    return all_integers(measure->labels.ptr, len)
+           && all_integers(measure->predictions.ptr, len)
            && (!measure->reals || labels->list.len <= CLASSES_IN_REALS_MAX);
 }
 
@@ -230,21 +231,21 @@ static bool answers_are_classes(const struct measure *measure,
 static void spread_shares(struct measure *measure)
 {
     measure->columns = 2;
-    for (size_t i = 0; i < measure->answers.len; i++) {
-        vec_push(&measure->shares, 1.0 - measure->answers.ptr[i].number);
-        vec_push(&measure->shares, measure->answers.ptr[i].number);
+    for (size_t i = 0; i < measure->predictions.len; i++) {
+        vec_push(&measure->shares, 1.0 - measure->predictions.ptr[i].number);
+        vec_push(&measure->shares, measure->predictions.ptr[i].number);
     }
-    vec_reset(&measure->answers);
+    vec_reset(&measure->predictions);
 }
 
 /* Which class each column is about. */
 static enum err_code find_classes(struct measure *measure,
-                                  const struct seen_set *labels,
-                                  struct seen *classes,
+                                  const struct label_value_set *labels,
+                                  struct label_value *classes,
                                   struct err *err)
 {
     size_t len = labels->list.len;
-    bool numbered = all_whole(labels->list.ptr, len)
+    bool numbered = all_integers(labels->list.ptr, len)
                     && labels->list.ptr[0].number >= 0.0
                     && labels->list.ptr[len - 1].number < (double)measure->columns;
     if (measure->names.len == 0 && !numbered && len != measure->columns) {
@@ -255,8 +256,8 @@ static enum err_code find_classes(struct measure *measure,
     }
     for (size_t i = 0; i < measure->columns; i++) {
         classes[i] = measure->names.len > 0
-                         ? seen_text(&measure->texts, measure->names.ptr[i])
-                     : numbered ? (struct seen){ .number = (double)i }
+                         ? label_value_text(&measure->texts, measure->names.ptr[i])
+                     : numbered ? (struct label_value){ .number = (double)i }
                                 : labels->list.ptr[i];
     }
     return ERR_OK;
@@ -264,12 +265,12 @@ static enum err_code find_classes(struct measure *measure,
 
 /* The likeliest class of each row becomes its response. */
 static enum err_code settle_shares(struct measure *measure,
-                                   const struct seen_set *labels,
+                                   const struct label_value_set *labels,
                                    struct metrics *out,
                                    struct err *err)
 {
     size_t columns = measure->columns;
-    AUTO_FREE struct seen *classes = mem_alloc_array(columns, sizeof *classes);
+    AUTO_FREE struct label_value *classes = mem_alloc_array(columns, sizeof *classes);
     AUTO_VEC VEC(double) right = { 0 };
     enum err_code code = find_classes(measure, labels, classes, err);
     if (code != ERR_OK) {
@@ -281,13 +282,13 @@ static enum err_code settle_shares(struct measure *measure,
         double of_label = 0.0;
         for (size_t i = 0; i < columns; i++) {
             best = shares[i] > shares[best] ? i : best;
-            of_label =
-                seen_eq(classes[i], measure->labels.ptr[row]) ? shares[i] : of_label;
+            of_label = label_value_eq(classes[i], measure->labels.ptr[row]) ? shares[i]
+                                                                            : of_label;
         }
-        vec_push(&measure->answers, classes[best]);
+        vec_push(&measure->predictions, classes[best]);
         vec_push(&right, of_label);
     }
-    judge_shares(right.ptr, right.len, out);
+    metrics_log_loss(right.ptr, right.len, out);
     return ERR_OK;
 }
 
@@ -296,18 +297,18 @@ static enum err_code settle_shares(struct measure *measure,
 static enum err_code
 judge(struct measure *measure, struct metrics *out, struct err *err)
 {
-    AUTO_SEEN_SET struct seen_set labels = { .list = { 0 } };
-    seen_set_add(&labels, measure->labels.ptr, measure->labels.len);
-    seen_set_sort(&labels);
-    if (measure->columns == 0 && answers_are_shares(measure)) {
+    AUTO_LABEL_VALUE_SET struct label_value_set labels = { .list = { 0 } };
+    label_value_set_add(&labels, measure->labels.ptr, measure->labels.len);
+    label_value_set_sort(&labels);
+    if (measure->columns == 0 && predictions_are_probabilities(measure)) {
         spread_shares(measure);
     }
-    bool classes = measure->columns > 0 || answers_are_classes(measure, &labels);
+    bool classes = measure->columns > 0 || predictions_are_classes(measure, &labels);
     if (measure->columns > 0 && settle_shares(measure, &labels, out, err) != ERR_OK) {
         return ERR_INVALID;
     }
-    (classes ? judge_classes : judge_numbers)(measure->labels.ptr, measure->answers.ptr,
-                                              measure->labels.len, out);
+    (classes ? metrics_classification : metrics_regression)(
+        measure->labels.ptr, measure->predictions.ptr, measure->labels.len, out);
     return ERR_OK;
 }
 

@@ -48,7 +48,7 @@ void measure_destroy(struct measure *measure);
  * ERR_INVALID: it is none of these, and the row counts as rejected. */
 enum err_code measure_add(struct measure *measure,
                           const json_t *label,
-                          json_t *answer,
+                          json_t *prediction,
                           struct err *err) MUST_USE;
 /* A row that the model refused. */
 void measure_reject(struct measure *measure);

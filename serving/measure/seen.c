@@ -9,7 +9,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 
-void seen_texts_fini(struct seen_texts *texts)
+void label_value_texts_fini(struct label_value_texts *texts)
 {
     size_t at = 0;
     void *text = NULL;
@@ -19,9 +19,9 @@ void seen_texts_fini(struct seen_texts *texts)
     map_str_fini(&texts->map);
 }
 
-struct seen seen_text(struct seen_texts *texts, const char *text)
+struct label_value label_value_text(struct label_value_texts *texts, const char *text)
 {
-    struct seen seen = { .text = NULL };
+    struct label_value seen = { .text = NULL };
     if (num_parse_f64(str_from(text), &seen.number) == ERR_OK) {
         return seen;
     }
@@ -38,24 +38,26 @@ struct seen seen_text(struct seen_texts *texts, const char *text)
     return seen;
 }
 
-bool seen_read(struct seen_texts *texts, const json_t *value, struct seen *out)
+bool label_value_read(struct label_value_texts *texts,
+                      const json_t *value,
+                      struct label_value *out)
 {
     if (json_is_string(value)) {
-        *out = seen_text(texts, json_string_value(value));
+        *out = label_value_text(texts, json_string_value(value));
         return true;
     }
     if (json_is_boolean(value)) {
-        *out = (struct seen){ .number = json_is_true(value) ? 1.0 : 0.0 };
+        *out = (struct label_value){ .number = json_is_true(value) ? 1.0 : 0.0 };
         return true;
     }
-    *out = (struct seen){ .number = json_number_value(value) };
+    *out = (struct label_value){ .number = json_number_value(value) };
     return json_is_number(value);
 }
 
 static int compare(const void *left, const void *right)
 {
-    const struct seen *a = left;
-    const struct seen *b = right;
+    const struct label_value *a = left;
+    const struct label_value *b = right;
     if (a->text != NULL && b->text != NULL) {
         return strcmp(a->text, b->text);
     }
@@ -65,12 +67,14 @@ static int compare(const void *left, const void *right)
     return (a->number > b->number) - (a->number < b->number);
 }
 
-bool seen_eq(struct seen a, struct seen b)
+bool label_value_eq(struct label_value a, struct label_value b)
 {
     return a.text == b.text && (a.text != NULL || a.number == b.number);
 }
 
-void seen_set_add(struct seen_set *set, const struct seen *list, size_t len)
+void label_value_set_add(struct label_value_set *set,
+                         const struct label_value *list,
+                         size_t len)
 {
     vec_reserve(&set->list, set->list.len + len);
     for (size_t i = 0; i < len; i++) {
@@ -78,30 +82,31 @@ void seen_set_add(struct seen_set *set, const struct seen *list, size_t len)
     }
 }
 
-void seen_set_sort(struct seen_set *set)
+void label_value_set_sort(struct label_value_set *set)
 {
-    size_t kept = 0;
+    size_t served = 0;
     if (set->list.len > 0) {
         qsort(set->list.ptr, set->list.len, sizeof *set->list.ptr, compare);
     }
     for (size_t i = 0; i < set->list.len; i++) {
-        if (kept == 0 || !seen_eq(set->list.ptr[i], set->list.ptr[kept - 1])) {
-            set->list.ptr[kept++] = set->list.ptr[i];
+        if (served == 0
+            || !label_value_eq(set->list.ptr[i], set->list.ptr[served - 1])) {
+            set->list.ptr[served++] = set->list.ptr[i];
         }
     }
-    set->list.len = kept;
+    set->list.len = served;
 }
 
-size_t seen_set_find(const struct seen_set *set, struct seen value)
+size_t label_value_set_find(const struct label_value_set *set, struct label_value value)
 {
-    const struct seen *found = set->list.len == 0
-                                   ? NULL
-                                   : bsearch(&value, set->list.ptr, set->list.len,
-                                             sizeof *set->list.ptr, compare);
+    const struct label_value *found =
+        set->list.len == 0 ? NULL
+                           : bsearch(&value, set->list.ptr, set->list.len,
+                                     sizeof *set->list.ptr, compare);
     return found != NULL ? (size_t)(found - set->list.ptr) : set->list.len;
 }
 
-void seen_set_fini(struct seen_set *set)
+void label_value_set_fini(struct label_value_set *set)
 {
     vec_fini(&set->list);
 }

@@ -11,33 +11,38 @@
 #include "base/map.h"
 #include "base/vec.h"
 
-struct seen {
+struct label_value {
     const char *text; /* NULL: it is a number. Equal texts are one copy, of `texts` */
     double number;
 };
 
 /* Keeps one copy of each text. Zeroed: none. */
-struct seen_texts {
+struct label_value_texts {
     struct map_str map;
 };
-void seen_texts_fini(struct seen_texts *texts);
+void label_value_texts_fini(struct label_value_texts *texts);
 
 /* False: the value is no text, number or boolean. */
-bool seen_read(struct seen_texts *texts, const json_t *value, struct seen *out);
-struct seen seen_text(struct seen_texts *texts, const char *text);
+bool label_value_read(struct label_value_texts *texts,
+                      const json_t *value,
+                      struct label_value *out);
+struct label_value label_value_text(struct label_value_texts *texts, const char *text);
 
-bool seen_eq(struct seen a, struct seen b);
+bool label_value_eq(struct label_value a, struct label_value b);
 
 /* Different ones, numbers before texts, each in order. */
-struct seen_set {
-    VEC(struct seen) list;
+struct label_value_set {
+    VEC(struct label_value) list;
 };
-/* Adds all of them; the set is in order only after seen_set_sort. */
-void seen_set_add(struct seen_set *set, const struct seen *list, size_t len);
-void seen_set_sort(struct seen_set *set);
+/* Adds all of them; the set is in order only after label_value_set_sort. */
+void label_value_set_add(struct label_value_set *set,
+                         const struct label_value *list,
+                         size_t len);
+void label_value_set_sort(struct label_value_set *set);
 /* The place in the sorted set; its length: not in it. */
-size_t seen_set_find(const struct seen_set *set, struct seen value);
-void seen_set_fini(struct seen_set *set);
-#define AUTO_SEEN_SET CLEANUP(seen_set_fini)
+size_t label_value_set_find(const struct label_value_set *set,
+                            struct label_value value);
+void label_value_set_fini(struct label_value_set *set);
+#define AUTO_LABEL_VALUE_SET CLEANUP(label_value_set_fini)
 
 #endif

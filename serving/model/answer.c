@@ -5,14 +5,14 @@
 #include "base/json_view.h"
 #include "serving/model/question.h"
 
-void answer_print(bool bare, struct str answer, struct strbuf *out)
+void response_print(bool bare, struct str response, struct strbuf *out)
 {
     strbuf_adds(out, bare ? "" : "{\"predictions\": ");
-    json_view_copy(answer, STR_LIT("null"), out);
+    json_view_copy(response, STR_LIT("null"), out);
     strbuf_adds(out, bare ? "" : "}");
 }
 
-void answer_add_line(struct str line, struct strbuf *out)
+void response_add_line(struct str line, struct strbuf *out)
 {
     struct str value = { .len = 0 };
     if (json_view_check(line, &value, NULL) == ERR_OK) {

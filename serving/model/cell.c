@@ -51,7 +51,7 @@ static const char *wanted_text(const struct field *field)
     switch (field->type) {
     case FIELD_BOOLEAN:
         return "true or false";
-    case FIELD_WHOLE:
+    case FIELD_INTEGER:
         return "an integer";
     case FIELD_REAL:
         return "a number";
@@ -145,7 +145,7 @@ static enum err_code add_real_text(const struct field *field,
     return ERR_OK;
 }
 
-static bool whole_fits(const struct field *field, int64_t value)
+static bool integer_fits(const struct field *field, int64_t value)
 {
     if (field->is_unsigned) {
         return value >= 0 && (field->bits == 64 || value >> field->bits == 0);
@@ -155,10 +155,10 @@ static bool whole_fits(const struct field *field, int64_t value)
     return value <= half && value >= -half - 1;
 }
 
-static enum err_code add_whole_text(const struct field *field,
-                                    struct str text,
-                                    struct strbuf *out,
-                                    struct err *err)
+static enum err_code add_integer_text(const struct field *field,
+                                      struct str text,
+                                      struct strbuf *out,
+                                      struct err *err)
 {
     char digits[NUM_TEXT_SIZE];
     int64_t value = 0;
@@ -181,7 +181,7 @@ static enum err_code add_whole_text(const struct field *field,
             return misfit(field, "a number with a fraction", err);
         }
     }
-    if (code != ERR_OK || !whole_fits(field, value)) {
+    if (code != ERR_OK || !integer_fits(field, value)) {
         return too_large(field, err);
     }
     strbuf_add(out, digits, num_format_i64(value, digits));
@@ -208,16 +208,16 @@ static enum err_code add_boolean_text(const struct field *field,
     return misfit(field, "an invalid value", err);
 }
 
-static enum err_code add_moment_text(const struct field *field,
-                                     struct str text,
-                                     struct strbuf *out,
-                                     struct err *err)
+static enum err_code add_datetime_text(const struct field *field,
+                                       struct str text,
+                                       struct strbuf *out,
+                                       struct err *err)
 {
     int64_t ns = 0;
     strbuf_addc(out, '"');
     if (num_parse_i64(text, &ns) == ERR_OK) {
-        moment_add_ns(ns, out);
-    } else if (!moment_add_text(text, out)) {
+        datetime_add_ns(ns, out);
+    } else if (!datetime_add_text(text, out)) {
         return misfit(field, "an invalid value", err);
     }
     strbuf_addc(out, '"');
@@ -280,14 +280,14 @@ static enum err_code add_scalar_text(const struct field *field,
     switch (field->type) {
     case FIELD_BOOLEAN:
         return add_boolean_text(field, text, out, err);
-    case FIELD_WHOLE:
-        return add_whole_text(field, text, out, err);
+    case FIELD_INTEGER:
+        return add_integer_text(field, text, out, err);
     case FIELD_REAL:
         return add_real_text(field, text, out, err);
     case FIELD_BINARY:
         return add_base64_text(field, text, out, err);
     case FIELD_DATETIME:
-        return add_moment_text(field, text, out, err);
+        return add_datetime_text(field, text, out, err);
     case FIELD_ARRAY:
     case FIELD_OBJECT:
     case FIELD_MAP:

@@ -33,7 +33,7 @@ static bool is_of(const struct library *library, struct str head)
                || str_find(head, str_from(library->contains)) < head.len);
 }
 
-char *lone_file_mlmodel(const char *name, struct str head)
+char *native_file_mlmodel(const char *name, struct str head)
 {
     const struct library *library = libraries;
     const struct library *end = libraries + ARRAY_LEN(libraries);

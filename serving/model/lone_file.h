@@ -8,10 +8,10 @@
 #include "base/str.h"
 
 /* Bytes at the start of a file that identify its library. */
-#define LONE_FILE_HEAD_BYTES ((size_t)4096)
+#define NATIVE_FILE_HEAD_BYTES ((size_t)4096)
 
 /* Returns an MLmodel (mem_free) for the file `name`, which starts with `head`. NULL:
  * the format is unknown. */
-char *lone_file_mlmodel(const char *name, struct str head) MUST_USE;
+char *native_file_mlmodel(const char *name, struct str head) MUST_USE;
 
 #endif

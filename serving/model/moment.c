@@ -119,7 +119,7 @@ static void add(int64_t seconds, int64_t ns, struct strbuf *out)
     strbuf_add(out, digits, len);
 }
 
-bool moment_add_text(struct str text, struct strbuf *out)
+bool datetime_add_text(struct str text, struct strbuf *out)
 {
     int64_t year = 0;
     int64_t month = 0;
@@ -143,7 +143,7 @@ bool moment_add_text(struct str text, struct strbuf *out)
     return true;
 }
 
-void moment_add_ns(int64_t ns, struct strbuf *out)
+void datetime_add_ns(int64_t ns, struct strbuf *out)
 {
     int64_t of_second = ns % NS_PER_S;
     int64_t below = of_second < 0 ? 1 : 0;

@@ -12,8 +12,8 @@
 
 /* Appends the time of ISO 8601: a date, or date and time with 'T' or a blank between,
  * maybe with a fraction and a zone. False, and nothing, when it is none. */
-bool moment_add_text(struct str text, struct strbuf *out);
+bool datetime_add_text(struct str text, struct strbuf *out);
 /* The same from nanoseconds since 1970. */
-void moment_add_ns(int64_t ns, struct strbuf *out);
+void datetime_add_ns(int64_t ns, struct strbuf *out);
 
 #endif

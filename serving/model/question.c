@@ -195,16 +195,16 @@ static void find_keys(struct str body, struct str *values)
     }
 }
 
-static enum err_code read_rows(struct asking *asking,
+static enum err_code read_rows(struct request_context *context,
                                const struct str *values,
                                struct work *out,
                                struct err *err)
 {
-    const struct signature *signature = asking->model->signature;
+    const struct signature *signature = context->model->signature;
     if (signature != NULL && signature->hinted && signature->columns_len == 1) {
         struct str list = values[KEY_INPUTS];
         return list.len > 0 && list.ptr[0] == '['
-                   ? rows_values(asking, signature->columns, list, out, err)
+                   ? rows_values(context, signature->columns, list, out, err)
                    : err_set(err, ERR_INVALID, "the model expects a list in 'inputs'");
     }
     size_t found = KEY_ROWS_NR;
@@ -219,17 +219,19 @@ static enum err_code read_rows(struct asking *asking,
                        "'dataframe_records', 'instances' and 'inputs', but has %s",
                        count == 0 ? "none" : "several");
     }
-    asking->table = found == KEY_SPLIT || found == KEY_RECORDS;
-    asking->list = found == KEY_INPUTS;
+    context->table = found == KEY_SPLIT || found == KEY_RECORDS;
+    context->list = found == KEY_INPUTS;
     if (found == KEY_SPLIT) {
-        return rows_split(asking, values[found], out, err);
+        return rows_split(context, values[found], out, err);
     }
-    return found == KEY_RECORDS ? rows_records(asking, values[found], out, err)
-                                : rows_inputs(asking, values[found], out, err);
+    return found == KEY_RECORDS ? rows_records(context, values[found], out, err)
+                                : rows_inputs(context, values[found], out, err);
 }
 
-static enum err_code
-read_json(struct asking *asking, struct str text, struct work *out, struct err *err)
+static enum err_code read_json(struct request_context *context,
+                               struct str text,
+                               struct work *out,
+                               struct err *err)
 {
     struct str body = { .len = 0 };
     struct str values[KEY_NR] = { { .len = 0 } };
@@ -246,22 +248,22 @@ read_json(struct asking *asking, struct str text, struct work *out, struct err *
     bool chat =
         values[KEY_MESSAGES].len + values[KEY_PROMPT].len + values[KEY_INPUT].len > 0;
     CLEANUP(params_fini) struct params params = { .len = 0 };
-    enum err_code code = read_params(asking->model->signature,
+    enum err_code code = read_params(context->model->signature,
                                      chat ? body : values[KEY_PARAMS], &params, err);
     if (code != ERR_OK) {
         return code;
     }
-    asking->params = (const char *const *)params.values;
+    context->params = (const char *const *)params.values;
     if (!chat) {
-        return read_rows(asking, values, out, err);
+        return read_rows(context, values, out, err);
     }
-    code = rows_whole(asking, body, out, err);
+    code = rows_whole(context, body, out, err);
     out->bare = code == ERR_OK;
     return code;
 }
 
 /* A table that is not JSON, and so has no parameters. */
-static enum err_code read_table(struct asking *asking,
+static enum err_code read_table(struct request_context *context,
                                 enum body_type type,
                                 struct str body,
                                 struct work *out,
@@ -269,23 +271,23 @@ static enum err_code read_table(struct asking *asking,
 {
     CLEANUP(params_fini) struct params params = { .len = 0 };
     enum err_code code =
-        read_params(asking->model->signature, (struct str){ .len = 0 }, &params, err);
+        read_params(context->model->signature, (struct str){ .len = 0 }, &params, err);
     if (code != ERR_OK) {
         return code;
     }
-    asking->params = (const char *const *)params.values;
-    asking->table = true;
-    asking->text = true;
-    return type == BODY_CSV ? rows_csv(asking, body, out, err)
-                            : rows_parquet(asking, body, out, err);
+    context->params = (const char *const *)params.values;
+    context->table = true;
+    context->text = true;
+    return type == BODY_CSV ? rows_csv(context, body, out, err)
+                            : rows_parquet(context, body, out, err);
 }
 
-enum err_code question_read(const struct mlmodel *model,
-                            enum model_kind kind,
-                            const char *type,
-                            struct str body,
-                            struct work *out,
-                            struct err *err)
+enum err_code request_read(const struct mlmodel *model,
+                           enum model_kind kind,
+                           const char *type,
+                           struct str body,
+                           struct work *out,
+                           struct err *err)
 {
     static const struct str mark = { "\xEF\xBB\xBF", 3 };
     enum body_type body_type = BODY_JSON;
@@ -293,8 +295,10 @@ enum err_code question_read(const struct mlmodel *model,
     if (code != ERR_OK) {
         return code;
     }
-    struct asking asking = { .model = model, .kind = kind, .bytes = body.len };
+    struct request_context context = { .model = model,
+                                       .kind = kind,
+                                       .bytes = body.len };
     struct str text = str_starts(body, mark) ? str_sub(body, mark.len, body.len) : body;
-    return body_type == BODY_JSON ? read_json(&asking, text, out, err)
-                                  : read_table(&asking, body_type, text, out, err);
+    return body_type == BODY_JSON ? read_json(&context, text, out, err)
+                                  : read_table(&context, body_type, text, out, err);
 }

@@ -18,18 +18,18 @@
  * the rows would be far larger than the body (413). ERR_USAGE and ERR_INVALID are
  * MLflow's BAD_REQUEST and INVALID_PARAMETER_VALUE. Messages name columns and rows,
  * never values. */
-enum err_code question_read(const struct mlmodel *model,
-                            enum model_kind kind,
-                            const char *type,
-                            struct str body,
-                            struct work *out,
-                            struct err *err) MUST_USE;
+enum err_code request_read(const struct mlmodel *model,
+                           enum model_kind kind,
+                           const char *type,
+                           struct str body,
+                           struct work *out,
+                           struct err *err) MUST_USE;
 
 /* Builds the response body from the model's output, one JSON value. Python's NaN and
  * infinities become null. bare: as in the request's work. */
-void answer_print(bool bare, struct str answer, struct strbuf *out);
+void response_print(bool bare, struct str response, struct strbuf *out);
 /* Appends a command's output line for one row, given without its newline. Text that is
  * not JSON becomes a JSON string. */
-void answer_add_line(struct str line, struct strbuf *out);
+void response_add_line(struct str line, struct strbuf *out);
 
 #endif

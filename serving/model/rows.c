@@ -53,7 +53,7 @@ static size_t count_items(struct str list)
 
 /* Lists as rows of `len` cells. */
 static enum err_code
-add_lists(struct sheet *sheet, struct str data, size_t len, struct err *err)
+add_lists(struct row_writer *writer, struct str data, size_t len, struct err *err)
 {
     AUTO_FREE struct str *cells = mem_alloc_array(len + 1, sizeof *cells);
     struct json_items rows = json_items(data);
@@ -71,25 +71,25 @@ add_lists(struct sheet *sheet, struct str data, size_t len, struct err *err)
         }
         if (at != len) {
             return err_set(err, ERR_USAGE, "row %u has %s cells than there are columns",
-                           sheet->count + 1, at < len ? "fewer" : "more");
+                           writer->count + 1, at < len ? "fewer" : "more");
         }
-        code = sheet_add(sheet, cells, err);
+        code = row_writer_add(writer, cells, err);
     }
     return code;
 }
 
-static enum err_code ask_lists(const struct asking *asking,
-                               const struct names *names,
-                               struct str data,
-                               struct work *out,
-                               struct err *err)
+static enum err_code submit_lists(const struct request_context *context,
+                                  const struct names *names,
+                                  struct str data,
+                                  struct work *out,
+                                  struct err *err)
 {
-    AUTO_SHEET struct sheet sheet = { .asking = asking };
-    enum err_code code = sheet_open(&sheet, asking, names, false, err);
+    AUTO_ROW_WRITER struct row_writer writer = { .context = context };
+    enum err_code code = row_writer_open(&writer, context, names, false, err);
     if (code == ERR_OK) {
-        code = add_lists(&sheet, data, names->len, err);
+        code = add_lists(&writer, data, names->len, err);
     }
-    return code == ERR_OK ? sheet_close(&sheet, out, err) : code;
+    return code == ERR_OK ? row_writer_close(&writer, out, err) : code;
 }
 
 /* Columns as many as the first row has cells. */
@@ -102,7 +102,7 @@ static size_t width_of(struct str data)
                                                  : 1;
 }
 
-enum err_code rows_split(const struct asking *asking,
+enum err_code rows_split(const struct request_context *context,
                          struct str value,
                          struct work *out,
                          struct err *err)
@@ -135,7 +135,7 @@ enum err_code rows_split(const struct asking *asking,
     } else {
         names.len = width_of(data);
     }
-    return ask_lists(asking, &names, data, out, err);
+    return submit_lists(context, &names, data, out, err);
 }
 
 /* ---- records ---- */
@@ -165,7 +165,7 @@ find_names(struct str records, struct names *names, struct err *err)
     return code;
 }
 
-static enum err_code add_records(struct sheet *sheet,
+static enum err_code add_records(struct row_writer *writer,
                                  const struct names *names,
                                  struct str records,
                                  struct err *err)
@@ -185,18 +185,18 @@ static enum err_code add_records(struct sheet *sheet,
         for (size_t at = 0; json_items_next(&items, &key, &item); at++) {
             cells[names_find(names, json_view_string(key, &room), at)] = item;
         }
-        code = sheet_add(sheet, cells, err);
+        code = row_writer_add(writer, cells, err);
     }
     return code;
 }
 
-enum err_code rows_records(const struct asking *asking,
+enum err_code rows_records(const struct request_context *context,
                            struct str value,
                            struct work *out,
                            struct err *err)
 {
     AUTO_NAMES struct names names = { .len = 0 };
-    AUTO_SHEET struct sheet sheet = { .asking = asking };
+    AUTO_ROW_WRITER struct row_writer writer = { .context = context };
     if (!is_list(value)) {
         return err_set(err, ERR_USAGE, "the rows must be a list of objects");
     }
@@ -205,12 +205,12 @@ enum err_code rows_records(const struct asking *asking,
         code = err_set(err, ERR_INVALID, "there are no rows");
     }
     if (code == ERR_OK) {
-        code = sheet_open(&sheet, asking, &names, false, err);
+        code = row_writer_open(&writer, context, &names, false, err);
     }
     if (code == ERR_OK) {
-        code = add_records(&sheet, &names, value, err);
+        code = add_records(&writer, &names, value, err);
     }
-    return code == ERR_OK ? sheet_close(&sheet, out, err) : code;
+    return code == ERR_OK ? row_writer_close(&writer, out, err) : code;
 }
 
 /* ---- columns ---- */
@@ -254,8 +254,10 @@ static size_t next_cells(struct source *sources, size_t len, struct str *cells)
     return found;
 }
 
-static enum err_code
-add_columns(struct sheet *sheet, struct source *sources, size_t len, struct err *err)
+static enum err_code add_columns(struct row_writer *writer,
+                                 struct source *sources,
+                                 size_t len,
+                                 struct err *err)
 {
     AUTO_FREE struct str *cells = mem_alloc_array(len, sizeof *cells);
     size_t lists = 0;
@@ -264,12 +266,12 @@ add_columns(struct sheet *sheet, struct source *sources, size_t len, struct err 
         lists += sources[i].only.len == 0 ? 1u : 0u;
     }
     if (lists == 0) {
-        return sheet_add(sheet, cells, err);
+        return row_writer_add(writer, cells, err);
     }
     enum err_code code = ERR_OK;
     size_t found = next_cells(sources, len, cells);
     while (code == ERR_OK && found == lists) {
-        code = sheet_add(sheet, cells, err);
+        code = row_writer_add(writer, cells, err);
         found = next_cells(sources, len, cells);
     }
     return code == ERR_OK && found > 0
@@ -277,16 +279,16 @@ add_columns(struct sheet *sheet, struct source *sources, size_t len, struct err 
                : code;
 }
 
-static enum err_code rows_columns(const struct asking *asking,
+static enum err_code rows_columns(const struct request_context *context,
                                   struct str value,
                                   struct work *out,
                                   struct err *err)
 {
     AUTO_STRBUF struct strbuf room = STRBUF_INIT(SIZE_MAX / 2);
     AUTO_NAMES struct names names = { .len = 0 };
-    AUTO_SHEET struct sheet sheet = { .asking = asking };
+    AUTO_ROW_WRITER struct row_writer writer = { .context = context };
     VEC(struct source) sources = { .len = 0 };
-    bool one_row = is_one_row(asking->model->signature, value);
+    bool one_row = is_one_row(context->model->signature, value);
     enum err_code code = ERR_OK;
     struct json_items items = json_items(value);
     struct str key = { .len = 0 };
@@ -306,13 +308,13 @@ static enum err_code rows_columns(const struct asking *asking,
         vec_push(&sources, source);
     }
     if (code == ERR_OK) {
-        code = sheet_open(&sheet, asking, &names, false, err);
+        code = row_writer_open(&writer, context, &names, false, err);
     }
     if (code == ERR_OK) {
-        code = add_columns(&sheet, sources.ptr, sources.len, err);
+        code = add_columns(&writer, sources.ptr, sources.len, err);
     }
     vec_fini(&sources);
-    return code == ERR_OK ? sheet_close(&sheet, out, err) : code;
+    return code == ERR_OK ? row_writer_close(&writer, out, err) : code;
 }
 
 /* ---- items ---- */
@@ -328,12 +330,12 @@ static const struct field *only_field(const struct signature *signature)
 }
 
 /* A list without names: items of the model's only tensor, or cells of its columns. */
-static enum err_code rows_items(const struct asking *asking,
+static enum err_code rows_items(const struct request_context *context,
                                 struct str list,
                                 struct work *out,
                                 struct err *err)
 {
-    const struct signature *signature = asking->model->signature;
+    const struct signature *signature = context->model->signature;
     const struct field *only = only_field(signature);
     bool table = signature != NULL && signature->columns_len > 0;
     AUTO_NAMES struct names names = { .len = 1 };
@@ -342,17 +344,17 @@ static enum err_code rows_items(const struct asking *asking,
     }
     if (table && (only == NULL || only->type != FIELD_ARRAY)) {
         names.len = width_of(list);
-        return ask_lists(asking, &names, list, out, err);
+        return submit_lists(context, &names, list, out, err);
     }
-    AUTO_SHEET struct sheet sheet = { .asking = asking };
+    AUTO_ROW_WRITER struct row_writer writer = { .context = context };
     bool bare = !table && names.list.len == 0;
-    enum err_code code = sheet_open(&sheet, asking, &names, bare, err);
+    enum err_code code = row_writer_open(&writer, context, &names, bare, err);
     struct json_items items = json_items(list);
     struct str item = { .len = 0 };
     while (code == ERR_OK && json_items_next(&items, NULL, &item)) {
-        code = sheet_add(&sheet, &item, err);
+        code = row_writer_add(&writer, &item, err);
     }
-    return code == ERR_OK ? sheet_close(&sheet, out, err) : code;
+    return code == ERR_OK ? row_writer_close(&writer, out, err) : code;
 }
 
 /* Whether all fields are lists of one length, so that they can be cut into rows. */
@@ -372,30 +374,30 @@ static bool is_even(struct str object)
     return len > 0;
 }
 
-enum err_code rows_inputs(const struct asking *asking,
+enum err_code rows_inputs(const struct request_context *context,
                           struct str value,
                           struct work *out,
                           struct err *err)
 {
-    const struct signature *signature = asking->model->signature;
+    const struct signature *signature = context->model->signature;
     /* Only python's models know what to make of anything else than a table. */
     bool free =
-        asking->kind == MODEL_PYTHON
+        context->kind == MODEL_PYTHON
         && (signature == NULL || signature->columns_len + signature->tensors_len == 0);
     if (is_object(value)) {
-        return free && !is_even(value) ? rows_whole(asking, value, out, err)
-                                       : rows_columns(asking, value, out, err);
+        return free && !is_even(value) ? rows_whole(context, value, out, err)
+                                       : rows_columns(context, value, out, err);
     }
     if (!is_list(value)) {
         AUTO_FREE char *list = mem_printf("[%.*s]", STR_ARG(value));
-        return rows_items(asking, str_from(list), out, err);
+        return rows_items(context, str_from(list), out, err);
     }
     struct json_items items = json_items(value);
     struct str first = { .len = 0 };
     bool any = json_items_next(&items, NULL, &first);
     if (!any || !is_object(first)) {
-        return rows_items(asking, value, out, err);
+        return rows_items(context, value, out, err);
     }
-    return free && asking->list ? rows_values(asking, NULL, value, out, err)
-                                : rows_records(asking, value, out, err);
+    return free && context->list ? rows_values(context, NULL, value, out, err)
+                                 : rows_records(context, value, out, err);
 }

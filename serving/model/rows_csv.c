@@ -172,7 +172,7 @@ static enum err_code read_row(struct csv *csv, struct row *row, struct err *err)
 }
 
 static enum err_code
-add_rows(struct sheet *sheet, struct csv *csv, size_t len, struct err *err)
+add_rows(struct row_writer *writer, struct csv *csv, size_t len, struct err *err)
 {
     CLEANUP(row_fini)
     struct row row = { .cells = mem_alloc_array(len, sizeof *row.cells),
@@ -186,34 +186,34 @@ add_rows(struct sheet *sheet, struct csv *csv, size_t len, struct err *err)
     while (code == ERR_OK && csv->at < csv->text.len) {
         code = read_row(csv, &row, err);
         if (code == ERR_OK) {
-            code = sheet_add(sheet, row.cells, err);
+            code = row_writer_add(writer, row.cells, err);
         }
         skip_empty_lines(csv);
     }
     return code;
 }
 
-enum err_code rows_csv(const struct asking *asking,
+enum err_code rows_csv(const struct request_context *context,
                        struct str text,
                        struct work *out,
                        struct err *err)
 {
     struct csv csv = { .text = text, .line = 1 };
     AUTO_NAMES struct names names = { .len = 0 };
-    AUTO_SHEET struct sheet sheet = { .asking = asking };
+    AUTO_ROW_WRITER struct row_writer writer = { .context = context };
     if (!str_is_utf8(text)) {
         return err_set(err, ERR_USAGE, "CSV: not UTF-8");
     }
     enum err_code code = read_header(&csv, &names, err);
     if (code == ERR_OK) {
-        code = sheet_open(&sheet, asking, &names, false, err);
+        code = row_writer_open(&writer, context, &names, false, err);
         if (code != ERR_OK && names.len == 1
             && strpbrk(names.list.ptr[0], ";\t|") != NULL) {
             return err_set(err, ERR_USAGE, "CSV: cells must be separated by commas");
         }
     }
     if (code == ERR_OK) {
-        code = add_rows(&sheet, &csv, names.len, err);
+        code = add_rows(&writer, &csv, names.len, err);
     }
-    return code == ERR_OK ? sheet_close(&sheet, out, err) : code;
+    return code == ERR_OK ? row_writer_close(&writer, out, err) : code;
 }

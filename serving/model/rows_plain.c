@@ -4,15 +4,15 @@
 #include "base/json_view.h"
 #include "serving/model/rows.h"
 
-static struct work make_work(const struct asking *asking,
+static struct work make_work(const struct request_context *context,
                              const char *form,
                              struct strbuf *lines,
                              uint32_t count)
 {
     AUTO_STRBUF struct strbuf head = STRBUF_INIT(SIZE_MAX / 2);
     strbuf_addf(&head, "{\"form\":\"%s\"", form);
-    if (asking->kind != MODEL_COMMAND) {
-        sheet_add_params(asking, &head);
+    if (context->kind != MODEL_COMMAND) {
+        row_writer_add_params(context, &head);
     }
     strbuf_addc(&head, '}');
     size_t len = lines->len;
@@ -23,15 +23,16 @@ static struct work make_work(const struct asking *asking,
 }
 
 /* CSV and the C libraries have columns, and nothing else. */
-static enum err_code check_reader(const struct asking *asking, struct err *err)
+static enum err_code check_reader(const struct request_context *context,
+                                  struct err *err)
 {
-    bool reads = asking->kind == MODEL_PYTHON
-                 || (asking->kind == MODEL_COMMAND && !asking->model->csv);
+    bool reads = context->kind == MODEL_PYTHON
+                 || (context->kind == MODEL_COMMAND && !context->model->csv);
     return reads ? ERR_OK
                  : err_set(err, ERR_USAGE, "the model accepts only tabular input");
 }
 
-enum err_code rows_values(const struct asking *asking,
+enum err_code rows_values(const struct request_context *context,
                           const struct field *field,
                           struct str list,
                           struct work *out,
@@ -41,7 +42,7 @@ enum err_code rows_values(const struct asking *asking,
     AUTO_STRBUF struct strbuf lines = STRBUF_INIT(SIZE_MAX / 2);
     struct json_items items = json_items(list);
     struct str item = { .len = 0 };
-    enum err_code code = check_reader(asking, err);
+    enum err_code code = check_reader(context, err);
     uint32_t count = 0;
     while (code == ERR_OK && json_items_next(&items, NULL, &item)) {
         count++;
@@ -56,7 +57,7 @@ enum err_code rows_values(const struct asking *asking,
         code = err_set(err, ERR_INVALID, "there are no rows");
     }
     if (code == ERR_OK) {
-        *out = make_work(asking, asking->kind == MODEL_COMMAND ? "lines" : "values",
+        *out = make_work(context, context->kind == MODEL_COMMAND ? "lines" : "values",
                          &lines, count);
     }
     return code;
@@ -103,19 +104,19 @@ check_members(const struct signature *signature, struct str object, struct err *
     return code;
 }
 
-enum err_code rows_whole(const struct asking *asking,
+enum err_code rows_whole(const struct request_context *context,
                          struct str object,
                          struct work *out,
                          struct err *err)
 {
-    enum err_code code = check_reader(asking, err);
+    enum err_code code = check_reader(context, err);
     if (code == ERR_OK) {
-        code = check_members(asking->model->signature, object, err);
+        code = check_members(context->model->signature, object, err);
     }
     if (code != ERR_OK) {
         return code;
     }
-    bool apart = asking->kind == MODEL_PYTHON;
+    bool apart = context->kind == MODEL_PYTHON;
     AUTO_STRBUF struct strbuf room = STRBUF_INIT(SIZE_MAX / 2);
     AUTO_STRBUF struct strbuf line = STRBUF_INIT(SIZE_MAX / 2);
     struct json_items items = json_items(object);
@@ -123,7 +124,8 @@ enum err_code rows_whole(const struct asking *asking,
     struct str item = { .len = 0 };
     strbuf_addc(&line, '{');
     while (json_items_next(&items, &key, &item)) {
-        if (apart && is_param(asking->model->signature, json_view_string(key, &room))) {
+        if (apart
+            && is_param(context->model->signature, json_view_string(key, &room))) {
             continue;
         }
         strbuf_adds(&line, line.len > 1 ? "," : "");
@@ -132,24 +134,24 @@ enum err_code rows_whole(const struct asking *asking,
         json_view_copy(item, CELL_INFINITY, &line);
     }
     strbuf_adds(&line, "}\n");
-    *out = make_work(asking, "whole", &line, 1);
+    *out = make_work(context, "whole", &line, 1);
     out->alone = true;
     return ERR_OK;
 }
 
-enum err_code rows_parquet(const struct asking *asking,
+enum err_code rows_parquet(const struct request_context *context,
                            struct str file,
                            struct work *out,
                            struct err *err)
 {
-    if (asking->kind != MODEL_PYTHON) {
+    if (context->kind != MODEL_PYTHON) {
         return err_set(
             err, ERR_UNSUPPORTED,
             "this model does not accept Parquet: send application/json or text/csv");
     }
     AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(SIZE_MAX / 2);
     strbuf_add_str(&bytes, file);
-    *out = make_work(asking, "parquet", &bytes, 1);
+    *out = make_work(context, "parquet", &bytes, 1);
     out->alone = true;
     return ERR_OK;
 }

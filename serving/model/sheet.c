@@ -17,28 +17,30 @@
 #define GROWTH_FREE  ((size_t)1024 * 1024)
 #define UNREAD_SHOWN 3u
 
-void sheet_fini(struct sheet *sheet)
+void row_writer_fini(struct row_writer *writer)
 {
-    for (size_t i = 0; i < sheet->columns_len; i++) {
-        mem_free(sheet->columns[i].key);
+    for (size_t i = 0; i < writer->columns_len; i++) {
+        mem_free(writer->columns[i].key);
     }
-    mem_free(sheet->columns);
-    strbuf_fini(&sheet->cells.room);
-    strbuf_fini(&sheet->tail);
-    strbuf_fini(&sheet->cell);
-    strbuf_fini(&sheet->lines);
+    mem_free(writer->columns);
+    strbuf_fini(&writer->cells.room);
+    strbuf_fini(&writer->tail);
+    strbuf_fini(&writer->cell);
+    strbuf_fini(&writer->lines);
 }
 
 /* ---- CSV ---- */
 
 /* A value of JSON as a cell. Commands read line by line, so a cell has none of its own.
  */
-static enum err_code
-add_csv_cell(struct sheet *sheet, struct str value, struct strbuf *out, struct err *err)
+static enum err_code add_csv_cell(struct row_writer *writer,
+                                  struct str value,
+                                  struct strbuf *out,
+                                  struct err *err)
 {
     struct str text = value;
     if (value.ptr[0] == '"') {
-        text = json_view_string(value, &sheet->cells.room);
+        text = json_view_string(value, &writer->cells.room);
     } else if (str_eq_c(value, "null")) {
         return ERR_OK;
     }
@@ -53,7 +55,7 @@ add_csv_cell(struct sheet *sheet, struct str value, struct strbuf *out, struct e
 
 /* ---- columns ---- */
 
-static void add_column(struct sheet *sheet,
+static void add_column(struct row_writer *writer,
                        const struct field *field,
                        const struct tensor *tensor,
                        const char *name,
@@ -64,7 +66,7 @@ static void add_column(struct sheet *sheet,
         json_emit_str(str_from(name), &key);
         strbuf_addc(&key, ':');
     }
-    sheet->columns[sheet->columns_len++] = (struct sheet_column){
+    writer->columns[writer->columns_len++] = (struct row_writer_column){
         .field = field,
         .tensor = tensor,
         .from = from,
@@ -122,13 +124,13 @@ missing(const struct signature *signature, const struct names *names, struct err
 }
 
 /* The signature's columns or tensors by their names. */
-static enum err_code choose_named(struct sheet *sheet,
+static enum err_code choose_named(struct row_writer *writer,
                                   const struct signature *signature,
                                   const struct names *names,
                                   struct err *err)
 {
     size_t len = signature->columns_len + signature->tensors_len;
-    sheet->columns = mem_alloc_array(len, sizeof *sheet->columns);
+    writer->columns = mem_alloc_array(len, sizeof *writer->columns);
     for (size_t i = 0; i < len; i++) {
         const struct tensor *tensor =
             signature->tensors_len > 0 ? &signature->tensors[i] : NULL;
@@ -137,21 +139,21 @@ static enum err_code choose_named(struct sheet *sheet,
         size_t from = names->list.len > 0 ? names_find(names, str_from(field->name), i)
                                           : names->len;
         if (from < names->len) {
-            add_column(sheet, field, tensor, field->name, from);
+            add_column(writer, field, tensor, field->name, from);
         } else if (field->required) {
             return missing(signature, names, err);
-        } else if (sheet->csv) {
-            add_column(sheet, field, tensor, field->name, SHEET_NOWHERE);
+        } else if (writer->csv) {
+            add_column(writer, field, tensor, field->name, ROW_WRITER_ABSENT);
         }
     }
-    return sheet->columns_len > 0
+    return writer->columns_len > 0
                ? ERR_OK
                : err_set(err, ERR_INVALID,
                          "the request has none of the model's inputs");
 }
 
 /* Matches columns by position and keeps the request's names. */
-static enum err_code choose_placed(struct sheet *sheet,
+static enum err_code choose_placed(struct row_writer *writer,
                                    const struct signature *signature,
                                    const struct names *names,
                                    struct err *err)
@@ -168,7 +170,7 @@ static enum err_code choose_placed(struct sheet *sheet,
                        "Model is missing inputs: expected %zu, got %zu", len,
                        names->len);
     }
-    sheet->columns = mem_alloc_array(len, sizeof *sheet->columns);
+    writer->columns = mem_alloc_array(len, sizeof *writer->columns);
     for (size_t i = 0; i < len; i++) {
         const struct field *field = NULL;
         if (tensor != NULL) {
@@ -176,7 +178,7 @@ static enum err_code choose_placed(struct sheet *sheet,
         } else if (signature != NULL && signature->columns_len > 0) {
             field = &signature->columns[i];
         }
-        add_column(sheet, field, len == 1 ? tensor : NULL, name_at(names, i), i);
+        add_column(writer, field, len == 1 ? tensor : NULL, name_at(names, i), i);
     }
     return ERR_OK;
 }
@@ -192,90 +194,90 @@ static bool has_names(const struct signature *signature)
 /* ---- opening ---- */
 
 /* A command gets no head, so each row carries the parameters. */
-static enum err_code make_tail(struct sheet *sheet, struct err *err)
+static enum err_code make_tail(struct row_writer *writer, struct err *err)
 {
-    const struct signature *signature = sheet->asking->model->signature;
+    const struct signature *signature = writer->context->model->signature;
     enum err_code code = ERR_OK;
     for (size_t i = 0; signature != NULL && i < signature->params_len && code == ERR_OK;
          i++) {
-        struct str value = str_from(sheet->asking->params[i]);
-        strbuf_addc(&sheet->tail, ',');
-        if (sheet->csv) {
-            code = add_csv_cell(sheet, value, &sheet->tail, err);
+        struct str value = str_from(writer->context->params[i]);
+        strbuf_addc(&writer->tail, ',');
+        if (writer->csv) {
+            code = add_csv_cell(writer, value, &writer->tail, err);
             continue;
         }
-        json_emit_str(str_from(signature->params[i].name), &sheet->tail);
-        strbuf_addc(&sheet->tail, ':');
-        strbuf_add_str(&sheet->tail, value);
+        json_emit_str(str_from(signature->params[i].name), &writer->tail);
+        strbuf_addc(&writer->tail, ':');
+        strbuf_add_str(&writer->tail, value);
     }
     return code;
 }
 
-enum err_code sheet_open(struct sheet *sheet,
-                         const struct asking *asking,
-                         const struct names *names,
-                         bool items,
-                         struct err *err)
+enum err_code row_writer_open(struct row_writer *writer,
+                              const struct request_context *context,
+                              const struct names *names,
+                              bool items,
+                              struct err *err)
 {
-    const struct signature *signature = asking->model->signature;
-    bool command = asking->kind == MODEL_COMMAND;
-    sheet->asking = asking;
-    sheet->items = items
-                   || (names->len == 1 && signature != NULL
-                       && signature->tensors_len == 1 && !has_names(signature));
-    sheet->csv = command && asking->model->csv;
-    strbuf_init(&sheet->cells.room, SIZE_MAX / 2);
-    strbuf_init(&sheet->tail, SIZE_MAX / 2);
-    strbuf_init(&sheet->cell, SIZE_MAX / 2);
-    strbuf_init(&sheet->lines, asking->bytes * GROWTH_MAX + GROWTH_FREE);
-    sheet->cells.rules = asking->table ? 0 : CELL_TEXTS;
+    const struct signature *signature = context->model->signature;
+    bool command = context->kind == MODEL_COMMAND;
+    writer->context = context;
+    writer->items = items
+                    || (names->len == 1 && signature != NULL
+                        && signature->tensors_len == 1 && !has_names(signature));
+    writer->csv = command && context->model->csv;
+    strbuf_init(&writer->cells.room, SIZE_MAX / 2);
+    strbuf_init(&writer->tail, SIZE_MAX / 2);
+    strbuf_init(&writer->cell, SIZE_MAX / 2);
+    strbuf_init(&writer->lines, context->bytes * GROWTH_MAX + GROWTH_FREE);
+    writer->cells.rules = context->table ? 0 : CELL_TEXTS;
     enum err_code code = has_names(signature)
-                             ? choose_named(sheet, signature, names, err)
-                             : choose_placed(sheet, signature, names, err);
+                             ? choose_named(writer, signature, names, err)
+                             : choose_placed(writer, signature, names, err);
     if (code != ERR_OK) {
         return code;
     }
-    sheet->objects = command && !sheet->csv && sheet->columns_len > 0
-                     && sheet->columns[0].key != NULL;
-    return sheet->csv || sheet->objects ? make_tail(sheet, err) : ERR_OK;
+    writer->objects = command && !writer->csv && writer->columns_len > 0
+                      && writer->columns[0].key != NULL;
+    return writer->csv || writer->objects ? make_tail(writer, err) : ERR_OK;
 }
 
 /* ---- rows ---- */
 
 /* An empty table cell becomes NaN, as in pandas; None is reserved for an explicit null.
  */
-static bool is_nan_in_python(const struct sheet *sheet,
-                             const struct sheet_column *column)
+static bool is_nan_in_python(const struct row_writer *writer,
+                             const struct row_writer_column *column)
 {
-    return sheet->asking->kind == MODEL_PYTHON
+    return writer->context->kind == MODEL_PYTHON
            && (column->field == NULL || column->field->type == FIELD_STRING);
 }
 
 /* Appends one cell as JSON. */
-static enum err_code add_cell(struct sheet *sheet,
-                              struct sheet_column *column,
+static enum err_code add_cell(struct row_writer *writer,
+                              struct row_writer_column *column,
                               struct str cell,
                               struct strbuf *out,
                               struct err *err)
 {
-    if (column->from == SHEET_NOWHERE) {
+    if (column->from == ROW_WRITER_ABSENT) {
         strbuf_adds(out, "null");
         return ERR_OK;
     }
-    if (sheet->asking->text) {
+    if (writer->context->text) {
         size_t begin = out->len;
         enum err_code code = cell_add_text(column->field, cell, out, err);
         if (column->field == NULL && !out->toobig) {
             tensor_see(&column->shape, str_sub(strbuf_str(out), begin, out->len));
         }
-        if (is_nan_in_python(sheet, column)
+        if (is_nan_in_python(writer, column)
             && str_eq_c(str_sub(strbuf_str(out), begin, out->len), "null")) {
             strbuf_truncate(out, begin);
             strbuf_adds(out, "NaN");
         }
         return code;
     }
-    if (cell.ptr == NULL && column->field != NULL && is_nan_in_python(sheet, column)) {
+    if (cell.ptr == NULL && column->field != NULL && is_nan_in_python(writer, column)) {
         strbuf_adds(out, "NaN");
         return ERR_OK;
     }
@@ -283,9 +285,9 @@ static enum err_code add_cell(struct sheet *sheet,
         cell = STR_LIT("null");
     }
     if (column->tensor == NULL && column->field != NULL) {
-        return cell_add_json(&sheet->cells, column->field, cell, out, err);
+        return cell_add_json(&writer->cells, column->field, cell, out, err);
     }
-    const struct tensor_writer writer = { .cells = &sheet->cells,
+    const struct tensor_writer writer = { .cells = &writer->cells,
                                           .field = column->field,
                                           .shape = &column->shape,
                                           .out = out,
@@ -293,8 +295,8 @@ static enum err_code add_cell(struct sheet *sheet,
     return tensor_add_item(&writer, cell);
 }
 
-static enum err_code place(const struct sheet *sheet,
-                           const struct sheet_column *column,
+static enum err_code place(const struct row_writer *writer,
+                           const struct row_writer_column *column,
                            enum err_code code,
                            struct err *err)
 {
@@ -303,56 +305,57 @@ static enum err_code place(const struct sheet *sheet,
     }
     if (column->key != NULL) {
         return err_wrap(err, "column %.*s, row %u", (int)strlen(column->key) - 1,
-                        column->key, sheet->count + 1);
+                        column->key, writer->count + 1);
     }
-    return err_wrap(err, "row %u", sheet->count + 1);
+    return err_wrap(err, "row %u", writer->count + 1);
 }
 
 static enum err_code
-add_row_cell(struct sheet *sheet, size_t at, struct str cell, struct err *err)
+add_row_cell(struct row_writer *writer, size_t at, struct str cell, struct err *err)
 {
-    struct sheet_column *column = &sheet->columns[at];
+    struct row_writer_column *column = &writer->columns[at];
     enum err_code code = ERR_OK;
-    if (sheet->csv) {
-        strbuf_reset(&sheet->cell);
-        code = add_cell(sheet, column, cell, &sheet->cell, err);
+    if (writer->csv) {
+        strbuf_reset(&writer->cell);
+        code = add_cell(writer, column, cell, &writer->cell, err);
         if (code == ERR_OK) {
-            code = add_csv_cell(sheet, strbuf_str(&sheet->cell), &sheet->lines, err);
+            code = add_csv_cell(writer, strbuf_str(&writer->cell), &writer->lines, err);
         }
     } else {
-        strbuf_adds(&sheet->lines, sheet->objects ? column->key : "");
-        code = add_cell(sheet, column, cell, &sheet->lines, err);
+        strbuf_adds(&writer->lines, writer->objects ? column->key : "");
+        code = add_cell(writer, column, cell, &writer->lines, err);
     }
-    return code == ERR_OK ? code : place(sheet, column, code, err);
+    return code == ERR_OK ? code : place(writer, column, code, err);
 }
 
-enum err_code sheet_add(struct sheet *sheet, const struct str *cells, struct err *err)
+enum err_code
+row_writer_add(struct row_writer *writer, const struct str *cells, struct err *err)
 {
-    const char *begin = sheet->items || sheet->csv ? "" : sheet->objects ? "{" : "[";
-    const char *end = sheet->items || sheet->csv ? "" : sheet->objects ? "}" : "]";
-    strbuf_adds(&sheet->lines, begin);
-    for (size_t i = 0; i < sheet->columns_len; i++) {
+    const char *begin = writer->items || writer->csv ? "" : writer->objects ? "{" : "[";
+    const char *end = writer->items || writer->csv ? "" : writer->objects ? "}" : "]";
+    strbuf_adds(&writer->lines, begin);
+    for (size_t i = 0; i < writer->columns_len; i++) {
         if (i > 0) {
-            strbuf_addc(&sheet->lines, ',');
+            strbuf_addc(&writer->lines, ',');
         }
-        size_t from = sheet->columns[i].from;
+        size_t from = writer->columns[i].from;
         struct str cell = { .len = 0 };
-        if (from != SHEET_NOWHERE) {
+        if (from != ROW_WRITER_ABSENT) {
             cell = cells[from];
         }
-        enum err_code code = add_row_cell(sheet, i, cell, err);
+        enum err_code code = add_row_cell(writer, i, cell, err);
         if (code != ERR_OK) {
             return code;
         }
     }
-    strbuf_add_str(&sheet->lines, strbuf_str(&sheet->tail));
-    strbuf_adds(&sheet->lines, end);
-    strbuf_addc(&sheet->lines, '\n');
-    if (sheet->lines.toobig || sheet->count == UINT32_MAX) {
+    strbuf_add_str(&writer->lines, strbuf_str(&writer->tail));
+    strbuf_adds(&writer->lines, end);
+    strbuf_addc(&writer->lines, '\n');
+    if (writer->lines.toobig || writer->count == UINT32_MAX) {
         return err_set(err, ERR_TOOBIG,
                        "too many rows for this number of columns: split them into "
                        "several requests");
     }
-    sheet->count++;
+    writer->count++;
     return ERR_OK;
 }

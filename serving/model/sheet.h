@@ -18,7 +18,7 @@
 #include "serving/model/work.h"
 
 /* The format of a request and the model that it is for. All borrowed. */
-struct asking {
+struct request_context {
     const struct mlmodel *model;
     enum model_kind kind;
     const char *const *params; /* a value of JSON for each of the signature's */
@@ -29,9 +29,9 @@ struct asking {
 };
 
 /* An optional column that was left out; CSV has a place for it all the same. */
-#define SHEET_NOWHERE SIZE_MAX
+#define ROW_WRITER_ABSENT SIZE_MAX
 
-struct sheet_column {
+struct row_writer_column {
     const struct field *field;   /* NULL: anything */
     const struct tensor *tensor; /* NULL: none */
     size_t from;                 /* its index in the request's rows */
@@ -39,10 +39,10 @@ struct sheet_column {
     struct item_shape shape;     /* of its values */
 };
 
-struct sheet {
-    const struct asking *asking;
+struct row_writer {
+    const struct request_context *context;
     struct cells cells;
-    struct sheet_column *columns;
+    struct row_writer_column *columns;
     size_t columns_len;
     bool objects; /* a line is an object, for commands */
     bool csv;
@@ -55,21 +55,22 @@ struct sheet {
 
 /* Chooses the columns. ERR_INVALID names those that are missing. items: a row is one
  * cell, which is the model's only tensor or column. */
-enum err_code sheet_open(struct sheet *sheet,
-                         const struct asking *asking,
-                         const struct names *names,
-                         bool items,
-                         struct err *err) MUST_USE;
+enum err_code row_writer_open(struct row_writer *writer,
+                              const struct request_context *context,
+                              const struct names *names,
+                              bool items,
+                              struct err *err) MUST_USE;
 /* A cell for each of the names; without ptr: it was left out. */
-enum err_code
-sheet_add(struct sheet *sheet, const struct str *cells, struct err *err) MUST_USE;
+enum err_code row_writer_add(struct row_writer *writer,
+                             const struct str *cells,
+                             struct err *err) MUST_USE;
 /* Gives the request. ERR_INVALID: no rows, or tensors of another shape. */
 enum err_code
-sheet_close(struct sheet *sheet, struct work *out, struct err *err) MUST_USE;
-void sheet_fini(struct sheet *sheet);
-#define AUTO_SHEET CLEANUP(sheet_fini)
+row_writer_close(struct row_writer *writer, struct work *out, struct err *err) MUST_USE;
+void row_writer_fini(struct row_writer *writer);
+#define AUTO_ROW_WRITER CLEANUP(row_writer_fini)
 
 /* `,"params":{…}` of a head; nothing without parameters. */
-void sheet_add_params(const struct asking *asking, struct strbuf *out);
+void row_writer_add_params(const struct request_context *context, struct strbuf *out);
 
 #endif

@@ -8,21 +8,21 @@
 
 /* ---- shapes ---- */
 
-static enum err_code check_shapes(const struct sheet *sheet, struct err *err)
+static enum err_code check_shapes(const struct row_writer *writer, struct err *err)
 {
-    for (size_t i = 0; i < sheet->columns_len; i++) {
-        const struct sheet_column *column = &sheet->columns[i];
+    for (size_t i = 0; i < writer->columns_len; i++) {
+        const struct row_writer_column *column = &writer->columns[i];
         const struct tensor *tensor = column->tensor;
         if (tensor == NULL) {
             continue;
         }
-        if (tensor->shape[0] >= 0 && (uint64_t)tensor->shape[0] != sheet->count) {
+        if (tensor->shape[0] >= 0 && (uint64_t)tensor->shape[0] != writer->count) {
             return err_set(err, ERR_INVALID,
                            "wrong shape: %u rows where the model expects %lld",
-                           sheet->count, (long long)tensor->shape[0]);
+                           writer->count, (long long)tensor->shape[0]);
         }
         enum err_code code =
-            tensor_check_shape(tensor, &column->shape, sheet->asking->table, err);
+            tensor_check_shape(tensor, &column->shape, writer->context->table, err);
         if (code != ERR_OK) {
             return code;
         }
@@ -32,11 +32,11 @@ static enum err_code check_shapes(const struct sheet *sheet, struct err *err)
 
 /* Rows of different shapes, or a tensor whose length is fixed, are no part of others.
  */
-static bool is_alone(const struct sheet *sheet)
+static bool is_alone(const struct row_writer *writer)
 {
     bool alone = false;
-    for (size_t i = 0; i < sheet->columns_len; i++) {
-        const struct sheet_column *column = &sheet->columns[i];
+    for (size_t i = 0; i < writer->columns_len; i++) {
+        const struct row_writer_column *column = &writer->columns[i];
         alone = alone || column->shape.ragged
                 || (column->tensor != NULL && column->tensor->shape[0] >= 0);
     }
@@ -45,9 +45,9 @@ static bool is_alone(const struct sheet *sheet)
 
 /* ---- heads ---- */
 
-void sheet_add_params(const struct asking *asking, struct strbuf *out)
+void row_writer_add_params(const struct request_context *context, struct strbuf *out)
 {
-    const struct signature *signature = asking->model->signature;
+    const struct signature *signature = context->model->signature;
     if (signature == NULL || signature->params_len == 0) {
         return;
     }
@@ -56,18 +56,18 @@ void sheet_add_params(const struct asking *asking, struct strbuf *out)
         strbuf_adds(out, i > 0 ? "," : "");
         json_emit_str(str_from(signature->params[i].name), out);
         strbuf_addc(out, ':');
-        strbuf_adds(out, asking->params[i]);
+        strbuf_adds(out, context->params[i]);
     }
     strbuf_addc(out, '}');
 }
 
 /* The fields of one column or tensor. */
-static void add_column(const struct sheet *sheet, size_t at, struct strbuf *out)
+static void add_column(const struct row_writer *writer, size_t at, struct strbuf *out)
 {
-    const struct sheet_column *column = &sheet->columns[at];
+    const struct row_writer_column *column = &writer->columns[at];
     const struct field *field = column->field;
     const char *between = "";
-    if (column->key != NULL && !sheet->items
+    if (column->key != NULL && !writer->items
         && (field == NULL || field->name == NULL)) {
         strbuf_addf(out, "\"name\":%s", column->key);
         strbuf_truncate(out, out->len - 1); /* the colon after the name */
@@ -78,44 +78,44 @@ static void add_column(const struct sheet *sheet, size_t at, struct strbuf *out)
     } else {
         strbuf_addf(out, "%s\"seen\":%u", between, column->shape.kinds);
     }
-    if (column->tensor != NULL || (field == NULL && !sheet->asking->table)) {
-        tensor_add_shape(column->tensor, &column->shape, sheet->asking->table, out);
+    if (column->tensor != NULL || (field == NULL && !writer->context->table)) {
+        tensor_add_shape(column->tensor, &column->shape, writer->context->table, out);
     }
 }
 
 /* A table with a column for each value of an item. */
-static bool is_spread(const struct sheet *sheet)
+static bool is_spread(const struct row_writer *writer)
 {
-    const struct signature *signature = sheet->asking->model->signature;
+    const struct signature *signature = writer->context->model->signature;
     return signature != NULL && signature->tensors_len > 0
-           && sheet->columns[0].tensor == NULL;
+           && writer->columns[0].tensor == NULL;
 }
 
-static void add_table(const struct sheet *sheet, struct strbuf *out)
+static void add_table(const struct row_writer *writer, struct strbuf *out)
 {
-    bool tensors = sheet->columns[0].tensor != NULL
-                   || (sheet->columns[0].field == NULL && !sheet->asking->table
-                       && sheet->asking->kind == MODEL_PYTHON);
+    bool tensors = writer->columns[0].tensor != NULL
+                   || (writer->columns[0].field == NULL && !writer->context->table
+                       && writer->context->kind == MODEL_PYTHON);
     const char *between = "";
     strbuf_adds(out, tensors ? "{\"form\":\"tensors\",\"tensors\":["
                              : "{\"form\":\"columns\",\"columns\":[");
-    for (size_t i = 0; i < sheet->columns_len; i++) {
+    for (size_t i = 0; i < writer->columns_len; i++) {
         strbuf_addf(out, "%s{", between);
-        add_column(sheet, i, out);
+        add_column(writer, i, out);
         strbuf_addc(out, '}');
         between = ",";
     }
     strbuf_addc(out, ']');
-    sheet_add_params(sheet->asking, out);
+    row_writer_add_params(writer->context, out);
 }
 
 /* A command's head holds only the CSV header, which includes the parameters. */
-static void add_command(const struct sheet *sheet, struct strbuf *out)
+static void add_command(const struct row_writer *writer, struct strbuf *out)
 {
-    const struct signature *signature = sheet->asking->model->signature;
+    const struct signature *signature = writer->context->model->signature;
     AUTO_STRBUF struct strbuf header = STRBUF_INIT(SIZE_MAX / 2);
     strbuf_adds(out, "{\"form\":\"lines\"");
-    if (!sheet->csv) {
+    if (!writer->csv) {
         return;
     }
     for (size_t i = 0; i < signature->columns_len + signature->params_len; i++) {
@@ -129,57 +129,58 @@ static void add_command(const struct sheet *sheet, struct strbuf *out)
     json_emit_str(strbuf_str(&header), out);
 }
 
-static char *make_head(const struct sheet *sheet)
+static char *make_head(const struct row_writer *writer)
 {
     AUTO_STRBUF struct strbuf head = STRBUF_INIT(SIZE_MAX / 2);
-    if (sheet->asking->kind == MODEL_COMMAND) {
-        add_command(sheet, &head);
-    } else if (sheet->items || is_spread(sheet)) {
+    if (writer->context->kind == MODEL_COMMAND) {
+        add_command(writer, &head);
+    } else if (writer->items || is_spread(writer)) {
         strbuf_adds(&head, "{\"form\":\"tensor\",");
-        if (sheet->items) {
-            add_column(sheet, 0, &head);
+        if (writer->items) {
+            add_column(writer, 0, &head);
         } else {
-            strbuf_addf(&head, "%s,\"shape\":[%zu]", sheet->columns[0].field->head,
-                        sheet->columns_len);
+            strbuf_addf(&head, "%s,\"shape\":[%zu]", writer->columns[0].field->head,
+                        writer->columns_len);
         }
-        sheet_add_params(sheet->asking, &head);
+        row_writer_add_params(writer->context, &head);
     } else {
-        add_table(sheet, &head);
+        add_table(writer, &head);
     }
     strbuf_addc(&head, '}');
     return strbuf_take(&head);
 }
 
 /* A table with several columns for one tensor has a value in each. */
-static enum err_code check_spread(const struct sheet *sheet, struct err *err)
+static enum err_code check_spread(const struct row_writer *writer, struct err *err)
 {
-    const struct tensor *tensor = sheet->asking->model->signature->tensors;
+    const struct tensor *tensor = writer->context->model->signature->tensors;
     bool fits =
         tensor->rank == 2
-        && (tensor->shape[1] < 0 || (uint64_t)tensor->shape[1] == sheet->columns_len);
+        && (tensor->shape[1] < 0 || (uint64_t)tensor->shape[1] == writer->columns_len);
     return fits ? ERR_OK
                 : err_set(err, ERR_INVALID,
                           "wrong shape: %zu columns for a tensor of another shape",
-                          sheet->columns_len);
+                          writer->columns_len);
 }
 
-enum err_code sheet_close(struct sheet *sheet, struct work *out, struct err *err)
+enum err_code
+row_writer_close(struct row_writer *writer, struct work *out, struct err *err)
 {
-    if (sheet->count == 0) {
+    if (writer->count == 0) {
         return err_set(err, ERR_INVALID, "there are no rows");
     }
-    enum err_code code = check_shapes(sheet, err);
-    if (code == ERR_OK && is_spread(sheet)) {
-        code = check_spread(sheet, err);
+    enum err_code code = check_shapes(writer, err);
+    if (code == ERR_OK && is_spread(writer)) {
+        code = check_spread(writer, err);
     }
     if (code != ERR_OK) {
         return code;
     }
-    size_t len = sheet->lines.len;
-    *out = (struct work){ .head = make_head(sheet),
-                          .rows = strbuf_take(&sheet->lines),
+    size_t len = writer->lines.len;
+    *out = (struct work){ .head = make_head(writer),
+                          .rows = strbuf_take(&writer->lines),
                           .rows_len = len,
-                          .count = sheet->count,
-                          .alone = is_alone(sheet) };
+                          .count = writer->count,
+                          .alone = is_alone(writer) };
     return ERR_OK;
 }

@@ -16,7 +16,7 @@ struct type_name {
 
 static const struct type_name column_types[] = {
     { "any", FIELD_ANY, 0, false },           { "boolean", FIELD_BOOLEAN, 0, false },
-    { "integer", FIELD_WHOLE, 32, false },    { "long", FIELD_WHOLE, 64, false },
+    { "integer", FIELD_INTEGER, 32, false },  { "long", FIELD_INTEGER, 64, false },
     { "float", FIELD_REAL, 32, false },       { "double", FIELD_REAL, 64, false },
     { "string", FIELD_STRING, 0, false },     { "binary", FIELD_BINARY, 0, false },
     { "datetime", FIELD_DATETIME, 0, false }, { "array", FIELD_ARRAY, 0, false },
@@ -25,12 +25,12 @@ static const struct type_name column_types[] = {
 
 /* Other dtypes accept anything: strings, bytes, objects. */
 static const struct type_name tensor_types[] = {
-    { "bool", FIELD_BOOLEAN, 0, false },  { "int8", FIELD_WHOLE, 8, false },
-    { "int16", FIELD_WHOLE, 16, false },  { "int32", FIELD_WHOLE, 32, false },
-    { "int64", FIELD_WHOLE, 64, false },  { "uint8", FIELD_WHOLE, 8, true },
-    { "uint16", FIELD_WHOLE, 16, true },  { "uint32", FIELD_WHOLE, 32, true },
-    { "uint64", FIELD_WHOLE, 64, true },  { "float16", FIELD_REAL, 16, false },
-    { "float32", FIELD_REAL, 32, false }, { "float64", FIELD_REAL, 64, false },
+    { "bool", FIELD_BOOLEAN, 0, false },   { "int8", FIELD_INTEGER, 8, false },
+    { "int16", FIELD_INTEGER, 16, false }, { "int32", FIELD_INTEGER, 32, false },
+    { "int64", FIELD_INTEGER, 64, false }, { "uint8", FIELD_INTEGER, 8, true },
+    { "uint16", FIELD_INTEGER, 16, true }, { "uint32", FIELD_INTEGER, 32, true },
+    { "uint64", FIELD_INTEGER, 64, true }, { "float16", FIELD_REAL, 16, false },
+    { "float32", FIELD_REAL, 32, false },  { "float64", FIELD_REAL, 64, false },
 };
 
 static bool take_type(const struct type_name *types,
@@ -163,7 +163,7 @@ read_field(const json_t *node, const char *path, struct field *out, struct err *
         return read_properties(node, path, out, err);
     case FIELD_ANY:
     case FIELD_BOOLEAN:
-    case FIELD_WHOLE:
+    case FIELD_INTEGER:
     case FIELD_REAL:
     case FIELD_STRING:
     case FIELD_BINARY:

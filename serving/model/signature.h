@@ -16,8 +16,8 @@
 enum field_type {
     FIELD_ANY,
     FIELD_BOOLEAN,
-    FIELD_WHOLE, /* integer, long, and the integers of tensors */
-    FIELD_REAL,  /* float, double */
+    FIELD_INTEGER, /* integer, long, and the integers of tensors */
+    FIELD_REAL,    /* float, double */
     FIELD_STRING,
     FIELD_BINARY,
     FIELD_DATETIME,

@@ -10,12 +10,12 @@
 #include "base/mem.h"
 #include "base/strbuf.h"
 
-#define ANSWER_BYTES_MAX ((size_t)256 * 1024 * 1024)
+#define RESPONSE_BYTES_MAX ((size_t)256 * 1024 * 1024)
 
-static const struct json_limits limits = { ANSWER_BYTES_MAX, JSON_DEPTH_MAX };
+static const struct json_limits limits = { RESPONSE_BYTES_MAX, JSON_DEPTH_MAX };
 
 /* Appends the items of a list; false if its brackets do not match. */
-static bool split_list(struct str json, struct answer_rows *out)
+static bool split_list(struct str json, struct response_rows *out)
 {
     if (json_view_collection_len(json) != json.len) {
         return false;
@@ -62,10 +62,10 @@ static void add_row(json_t *columns, size_t row, struct strbuf *out)
 }
 
 /* False: it is no object of columns. */
-static bool split_columns(struct str json, size_t rows, struct answer_rows *out)
+static bool split_columns(struct str json, size_t rows, struct response_rows *out)
 {
     AUTO_JSON json_t *columns = NULL;
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(ANSWER_BYTES_MAX);
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(RESPONSE_BYTES_MAX);
     AUTO_VEC VEC(size_t) ends = { 0 };
     if (json_parse_within(json, &limits, &columns, NULL) != ERR_OK
         || !has_columns(columns, rows)) {
@@ -83,10 +83,12 @@ static bool split_columns(struct str json, size_t rows, struct answer_rows *out)
     return true;
 }
 
-enum err_code
-answer_split(struct str answer, size_t rows, struct answer_rows *out, struct err *err)
+enum err_code response_split(struct str response,
+                             size_t rows,
+                             struct response_rows *out,
+                             struct err *err)
 {
-    struct str json = str_trim(answer);
+    struct str json = str_trim(response);
     char first = (char)(json.len > 0 ? json.ptr[0] : '\0');
     bool good = first == '[' ? split_list(json, out) && out->values.len == rows
                              : first == '{' && split_columns(json, rows, out);

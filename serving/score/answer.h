@@ -10,7 +10,7 @@
 #include "base/str.h"
 #include "base/vec.h"
 
-struct answer_rows {
+struct response_rows {
     VEC(struct str)
     values;     /* JSON, one per row; points into the response or into `text` */
     char *text; /* owned; may be NULL */
@@ -18,9 +18,9 @@ struct answer_rows {
 
 /* The response is a list with a value per row, an object of such lists or, for a single
  * row, any value. Otherwise ERR_CORRUPT. */
-enum err_code answer_split(struct str answer,
-                           size_t rows,
-                           struct answer_rows *out,
-                           struct err *err) MUST_USE;
+enum err_code response_split(struct str response,
+                             size_t rows,
+                             struct response_rows *out,
+                             struct err *err) MUST_USE;
 
 #endif

@@ -22,85 +22,85 @@
 #define BODY_BYTES_MAX ((size_t)256 * 1024 * 1024)
 
 /* Rows [from, to) of a chunk. */
-struct question {
-    struct piece *piece;
+struct request {
+    struct chunk *chunk;
     size_t from;
     size_t to;
-    struct mono asked_at;
+    struct mono sent_at;
 };
 
 /* A job on the thread pool, and its result. */
-struct errand {
+struct job {
     uv_work_t work;
     bool busy;
-    struct piece *piece;
+    struct chunk *chunk;
     size_t rows;           /* reader: maximum number of rows */
-    struct work question;  /* reader: the request for the whole chunk */
+    struct work request;   /* reader: the request for the whole chunk */
     enum err_code refused; /* reader: why that request could not be built */
     enum err_code code;
     struct err err;
 };
 
-struct flow {
-    struct flow_config config;
-    struct front *front;
+struct pipeline {
+    struct pipeline_config config;
+    struct dispatcher *dispatcher;
     struct pace pace;
-    VEC(struct piece *) pieces; /* in order */
-    struct map_u64 questions;   /* by their number; owned */
-    uint64_t last_question;
-    VEC(struct question) again; /* halves of rejected requests, to be submitted */
-    size_t rows;                /* in all chunks */
-    size_t bytes;               /* their memory */
-    struct errand reading;
-    struct errand writing;
+    VEC(struct chunk *) chunks; /* in order */
+    struct map_u64 requests;    /* by their number; owned */
+    uint64_t last_request;
+    VEC(struct request) again; /* halves of rejected requests, to be submitted */
+    size_t rows;               /* in all chunks */
+    size_t bytes;              /* their memory */
+    struct job reading;
+    struct job writing;
     bool read_all;
     enum err_code code; /* not ERR_OK: it ends */
     struct err err;
     bool ended;
-    struct flow_figures figures;
+    struct pipeline_stats stats;
 };
 
-static void pump(struct flow *flow);
+static void pump(struct pipeline *pipeline);
 
 /* ---- the end --------------------------------------------------------------------- */
 
-static void end_if_idle(struct flow *flow)
+static void end_if_idle(struct pipeline *pipeline)
 {
-    if (!flow->ended && !flow->reading.busy && !flow->writing.busy) {
-        flow->ended = true;
-        flow->config.ended(flow->config.ctx, flow->code, flow->err.msg);
+    if (!pipeline->ended && !pipeline->reading.busy && !pipeline->writing.busy) {
+        pipeline->ended = true;
+        pipeline->config.ended(pipeline->config.ctx, pipeline->code, pipeline->err.msg);
     }
 }
 
-static void fail(struct flow *flow, const struct err *err)
+static void fail(struct pipeline *pipeline, const struct err *err)
 {
-    atomic_store(flow->config.stop, true);
-    if (flow->code == ERR_OK) {
-        flow->code = err_set(&flow->err, err->code, "%s", err->msg);
+    atomic_store(pipeline->config.stop, true);
+    if (pipeline->code == ERR_OK) {
+        pipeline->code = err_set(&pipeline->err, err->code, "%s", err->msg);
     }
 }
 
-void flow_fail(struct flow *flow, enum err_code code, const char *why)
+void pipeline_fail(struct pipeline *pipeline, enum err_code code, const char *why)
 {
     struct err err = { 0 };
     (void)err_set(&err, code, "%s", why);
-    fail(flow, &err);
-    end_if_idle(flow);
+    fail(pipeline, &err);
+    end_if_idle(pipeline);
 }
 
 /* ---- requests -------------------------------------------------------------------- */
 
-static enum err_code make_question(const struct flow *flow,
-                                   const struct piece *piece,
-                                   size_t from,
-                                   size_t to,
-                                   struct work *out,
-                                   struct err *err)
+static enum err_code make_request(const struct pipeline *pipeline,
+                                  const struct chunk *chunk,
+                                  size_t from,
+                                  size_t to,
+                                  struct work *out,
+                                  struct err *err)
 {
     AUTO_STRBUF struct strbuf body = STRBUF_INIT(BODY_BYTES_MAX);
-    const char *type = reader_question(flow->config.reader, piece, from, to, &body);
-    return question_read(flow->config.model, flow->config.kind, type, strbuf_str(&body),
-                         out, err);
+    const char *type = reader_request(pipeline->config.reader, chunk, from, to, &body);
+    return request_read(pipeline->config.model, pipeline->config.kind, type,
+                        strbuf_str(&body), out, err);
 }
 
 /* Whether the error is about the rows, so that fewer of them may have a response. */
@@ -111,252 +111,254 @@ static bool is_about_rows(enum err_code code)
 }
 
 /* There is no response to all of these rows together. */
-static void refused(struct flow *flow,
-                    const struct question *question,
+static void refused(struct pipeline *pipeline,
+                    const struct request *request,
                     enum err_code code,
                     struct str why)
 {
-    size_t half = question->from + (question->to - question->from) / 2;
-    if (half == question->from) {
-        piece_refuse(question->piece, question->from, code, why);
-        flow->figures.refused++;
+    size_t half = request->from + (request->to - request->from) / 2;
+    if (half == request->from) {
+        chunk_reject(request->chunk, request->from, code, why);
+        pipeline->stats.refused++;
         /* Rows after a rejected one are not written. */
-        flow->read_all = flow->read_all || !flow->config.errors;
+        pipeline->read_all = pipeline->read_all || !pipeline->config.errors;
         return;
     }
-    struct question first = { question->piece, question->from, half, { 0 } };
-    struct question second = { question->piece, half, question->to, { 0 } };
-    vec_push(&flow->again, second);
-    vec_push(&flow->again, first);
+    struct request first = { request->chunk, request->from, half, { 0 } };
+    struct request second = { request->chunk, half, request->to, { 0 } };
+    vec_push(&pipeline->again, second);
+    vec_push(&pipeline->again, first);
 }
 
 /* Takes work. */
-static void ask(struct flow *flow, const struct question *question, struct work *work)
+static void
+submit(struct pipeline *pipeline, const struct request *request, struct work *work)
 {
     struct err err = { 0 };
-    struct question *open = mem_dup(question, sizeof *question);
-    uint64_t number = ++flow->last_question;
-    open->asked_at = clock_mono();
-    (void)map_u64_set(&flow->questions, number, open);
-    enum err_code code = front_put(flow->front, number, work, &err);
+    struct request *open = mem_dup(request, sizeof *request);
+    uint64_t number = ++pipeline->last_request;
+    open->sent_at = clock_mono();
+    (void)map_u64_set(&pipeline->requests, number, open);
+    enum err_code code = dispatcher_submit(pipeline->dispatcher, number, work, &err);
     if (code == ERR_OK) {
         return;
     }
-    mem_free(map_u64_del(&flow->questions, number));
+    mem_free(map_u64_del(&pipeline->requests, number));
     if (is_about_rows(code)) {
-        refused(flow, question, code, str_from(err.msg));
+        refused(pipeline, request, code, str_from(err.msg));
     } else {
-        fail(flow, &err);
+        fail(pipeline, &err);
     }
 }
 
-static void ask_again(struct flow *flow)
+static void submit_retries(struct pipeline *pipeline)
 {
-    while (flow->again.len > 0 && flow->code == ERR_OK) {
-        struct question question = vec_pop(&flow->again);
+    while (pipeline->again.len > 0 && pipeline->code == ERR_OK) {
+        struct request request = vec_pop(&pipeline->again);
         struct work work = { 0 };
         struct err err = { 0 };
-        enum err_code code = make_question(flow, question.piece, question.from,
-                                           question.to, &work, &err);
+        enum err_code code = make_request(pipeline, request.chunk, request.from,
+                                          request.to, &work, &err);
         if (code == ERR_OK) {
-            ask(flow, &question, &work);
+            submit(pipeline, &request, &work);
         } else {
-            refused(flow, &question, code, str_from(err.msg));
+            refused(pipeline, &request, code, str_from(err.msg));
         }
     }
 }
 
-void flow_answered(struct flow *flow,
-                   uint64_t number,
-                   enum err_code code,
-                   struct str text)
+void pipeline_completed(struct pipeline *pipeline,
+                        uint64_t number,
+                        enum err_code code,
+                        struct str text)
 {
-    AUTO_FREE struct question *question = map_u64_del(&flow->questions, number);
+    AUTO_FREE struct request *request = map_u64_del(&pipeline->requests, number);
     struct err err = { 0 };
-    if (question == NULL || flow->code != ERR_OK) {
+    if (request == NULL || pipeline->code != ERR_OK) {
         return;
     }
-    size_t rows = question->to - question->from;
-    pace_answered(&flow->pace, rows, mono_diff_ms(clock_mono(), question->asked_at));
+    size_t rows = request->to - request->from;
+    pace_completed(&pipeline->pace, rows, mono_diff_ms(clock_mono(), request->sent_at));
     if (code == ERR_OK) {
-        code = piece_answer(question->piece, question->from, question->to, text, &err);
+        code =
+            chunk_set_response(request->chunk, request->from, request->to, text, &err);
     } else if (is_about_rows(code)) {
-        refused(flow, question, code, text);
+        refused(pipeline, request, code, text);
         code = ERR_OK;
     } else {
         (void)err_set(&err, code, "%.*s", STR_ARG(text));
     }
     if (code != ERR_OK) {
-        fail(flow, &err);
+        fail(pipeline, &err);
     }
-    pump(flow);
+    pump(pipeline);
 }
 
 /* ---- reading --------------------------------------------------------------------- */
 
-static void read_piece(uv_work_t *work)
+static void read_chunk(uv_work_t *work)
 {
-    struct flow *flow = work->data;
-    struct errand *errand = &flow->reading;
-    errand->code =
-        reader_next(flow->config.reader, errand->rows, &errand->piece, &errand->err);
-    if (errand->code == ERR_OK && errand->piece != NULL) {
-        errand->refused =
-            make_question(flow, errand->piece, 0, piece_rows(errand->piece),
-                          &errand->question, &errand->err);
+    struct pipeline *pipeline = work->data;
+    struct job *job = &pipeline->reading;
+    job->code = reader_next(pipeline->config.reader, job->rows, &job->chunk, &job->err);
+    if (job->code == ERR_OK && job->chunk != NULL) {
+        job->refused = make_request(pipeline, job->chunk, 0, chunk_rows(job->chunk),
+                                    &job->request, &job->err);
     }
 }
 
 static void on_read(uv_work_t *work, int status)
 {
-    struct flow *flow = work->data;
-    struct errand *errand = &flow->reading;
-    struct piece *piece = mem_take(&errand->piece);
+    struct pipeline *pipeline = work->data;
+    struct job *job = &pipeline->reading;
+    struct chunk *chunk = mem_take(&job->chunk);
     UNUSED(status);
-    errand->busy = false;
-    flow->read_all = flow->read_all || piece == NULL;
-    if (piece != NULL && flow->code != ERR_OK) {
-        work_fini(&errand->question);
-        piece_destroy(piece);
-    } else if (piece != NULL) {
-        struct question all = { piece, 0, piece_rows(piece), { 0 } };
+    job->busy = false;
+    pipeline->read_all = pipeline->read_all || chunk == NULL;
+    if (chunk != NULL && pipeline->code != ERR_OK) {
+        work_fini(&job->request);
+        chunk_destroy(chunk);
+    } else if (chunk != NULL) {
+        struct request all = { chunk, 0, chunk_rows(chunk), { 0 } };
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
-        vec_push(&flow->pieces, piece);
-        flow->rows += piece_rows(piece);
-        flow->bytes += piece_bytes(piece);
-        if (errand->refused == ERR_OK) {
-            ask(flow, &all, &errand->question);
+        vec_push(&pipeline->chunks, chunk);
+        pipeline->rows += chunk_rows(chunk);
+        pipeline->bytes += chunk_bytes(chunk);
+        if (job->refused == ERR_OK) {
+            submit(pipeline, &all, &job->request);
         } else {
-            refused(flow, &all, errand->refused, str_from(errand->err.msg));
+            refused(pipeline, &all, job->refused, str_from(job->err.msg));
         }
-        errand->question = (struct work){ 0 };
+        job->request = (struct work){ 0 };
     }
-    pump(flow);
+    pump(pipeline);
 }
 
 static void
-run(struct flow *flow, struct errand *errand, uv_work_cb work, uv_after_work_cb after)
+run(struct pipeline *pipeline, struct job *job, uv_work_cb work, uv_after_work_cb after)
 {
-    errand->busy = true;
-    errand->work.data = flow;
-    errand->err = (struct err){ 0 };
-    int rc = uv_queue_work(flow->config.loop, &errand->work, work, after);
+    job->busy = true;
+    job->work.data = pipeline;
+    job->err = (struct err){ 0 };
+    int rc = uv_queue_work(pipeline->config.loop, &job->work, work, after);
     ASSERT(rc == 0);
 }
 
-static void read_if_due(struct flow *flow)
+static void read_if_due(struct pipeline *pipeline)
 {
-    size_t rows = pace_piece(&flow->pace, flow->rows);
-    if (!flow->read_all && !flow->reading.busy && rows > 0
-        && flow->bytes < OPEN_BYTES_MAX) {
-        flow->reading.rows = rows;
-        run(flow, &flow->reading, read_piece, on_read);
+    size_t rows = pace_chunk(&pipeline->pace, pipeline->rows);
+    if (!pipeline->read_all && !pipeline->reading.busy && rows > 0
+        && pipeline->bytes < OPEN_BYTES_MAX) {
+        pipeline->reading.rows = rows;
+        run(pipeline, &pipeline->reading, read_chunk, on_read);
     }
 }
 
 /* ---- writing --------------------------------------------------------------------- */
 
-static void write_piece(uv_work_t *work)
+static void write_chunk(uv_work_t *work)
 {
-    struct flow *flow = work->data;
-    struct errand *errand = &flow->writing;
-    errand->code = errand->piece != NULL
-                       ? writer_add(flow->config.writer, errand->piece, &errand->err)
-                       : writer_finish(flow->config.writer, &errand->err);
+    struct pipeline *pipeline = work->data;
+    struct job *job = &pipeline->writing;
+    job->code = job->chunk != NULL
+                    ? writer_add(pipeline->config.writer, job->chunk, &job->err)
+                    : writer_finish(pipeline->config.writer, &job->err);
 }
 
 static void on_written(uv_work_t *work, int status)
 {
-    struct flow *flow = work->data;
-    struct errand *errand = &flow->writing;
-    struct piece *piece = mem_take(&errand->piece);
+    struct pipeline *pipeline = work->data;
+    struct job *job = &pipeline->writing;
+    struct chunk *chunk = mem_take(&job->chunk);
     UNUSED(status);
-    errand->busy = false;
-    if (errand->code != ERR_OK) {
-        fail(flow, &errand->err);
-    } else if (piece == NULL) {
-        end_if_idle(flow);
+    job->busy = false;
+    if (job->code != ERR_OK) {
+        fail(pipeline, &job->err);
+    } else if (chunk == NULL) {
+        end_if_idle(pipeline);
         return;
     } else {
-        flow->figures.rows = piece->end.rows;
-        flow->figures.bytes = piece->end.text;
+        pipeline->stats.rows = chunk->end.rows;
+        pipeline->stats.bytes = chunk->end.text;
     }
-    if (piece != NULL) {
-        flow->rows -= piece_rows(piece);
-        flow->bytes -= piece_bytes(piece);
-        piece_destroy(piece);
+    if (chunk != NULL) {
+        pipeline->rows -= chunk_rows(chunk);
+        pipeline->bytes -= chunk_bytes(chunk);
+        chunk_destroy(chunk);
     }
-    pump(flow);
+    pump(pipeline);
 }
 
-static void write_if_due(struct flow *flow)
+static void write_if_due(struct pipeline *pipeline)
 {
-    bool any = flow->pieces.len > 0;
-    bool over = !any && flow->read_all && !flow->reading.busy;
-    if (flow->writing.busy || (any ? !piece_is_whole(flow->pieces.ptr[0]) : !over)) {
+    bool any = pipeline->chunks.len > 0;
+    bool over = !any && pipeline->read_all && !pipeline->reading.busy;
+    if (pipeline->writing.busy
+        || (any ? !chunk_is_complete(pipeline->chunks.ptr[0]) : !over)) {
         return;
     }
     if (any) {
-        flow->writing.piece = flow->pieces.ptr[0];
+        pipeline->writing.chunk = pipeline->chunks.ptr[0];
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
-        vec_remove_at(&flow->pieces, 0);
-    } else if (flow->reading.code != ERR_OK) {
-        fail(flow, &flow->reading.err); /* all rows before the bad one are written */
-        end_if_idle(flow);
+        vec_remove_at(&pipeline->chunks, 0);
+    } else if (pipeline->reading.code != ERR_OK) {
+        fail(pipeline,
+             &pipeline->reading.err); /* all rows before the bad one are written */
+        end_if_idle(pipeline);
         return;
     }
-    run(flow, &flow->writing, write_piece, on_written);
+    run(pipeline, &pipeline->writing, write_chunk, on_written);
 }
 
 /* ---- all ------------------------------------------------------------------------- */
 
 /* Does what is due. */
-static void pump(struct flow *flow)
+static void pump(struct pipeline *pipeline)
 {
-    ask_again(flow);
-    if (flow->code != ERR_OK) {
-        end_if_idle(flow);
+    submit_retries(pipeline);
+    if (pipeline->code != ERR_OK) {
+        end_if_idle(pipeline);
         return;
     }
-    write_if_due(flow);
-    read_if_due(flow);
+    write_if_due(pipeline);
+    read_if_due(pipeline);
 }
 
-struct flow *flow_create(const struct flow_config *config)
+struct pipeline *pipeline_create(const struct pipeline_config *config)
 {
-    struct flow *flow = mem_alloc(sizeof *flow);
-    flow->config = *config;
-    flow->figures.rows = writer_rows(config->writer);
-    pace_init(&flow->pace, config->workers);
-    return flow;
+    struct pipeline *pipeline = mem_alloc(sizeof *pipeline);
+    pipeline->config = *config;
+    pipeline->stats.rows = writer_rows(config->writer);
+    pace_init(&pipeline->pace, config->workers);
+    return pipeline;
 }
 
-void flow_begin(struct flow *flow, struct front *front)
+void pipeline_begin(struct pipeline *pipeline, struct dispatcher *dispatcher)
 {
-    flow->front = front;
-    pump(flow);
+    pipeline->dispatcher = dispatcher;
+    pump(pipeline);
 }
 
-void flow_destroy(struct flow *flow)
+void pipeline_destroy(struct pipeline *pipeline)
 {
-    if (flow == NULL) {
+    if (pipeline == NULL) {
         return;
     }
     size_t pos = 0;
-    void *question = NULL;
-    while (map_u64_next(&flow->questions, &pos, NULL, &question)) {
-        mem_free(question);
+    void *request = NULL;
+    while (map_u64_next(&pipeline->requests, &pos, NULL, &request)) {
+        mem_free(request);
     }
-    map_u64_fini(&flow->questions);
-    for (size_t i = 0; i < flow->pieces.len; i++) {
-        piece_destroy(flow->pieces.ptr[i]);
+    map_u64_fini(&pipeline->requests);
+    for (size_t i = 0; i < pipeline->chunks.len; i++) {
+        chunk_destroy(pipeline->chunks.ptr[i]);
     }
-    vec_fini(&flow->pieces);
-    vec_fini(&flow->again);
-    mem_free(flow);
+    vec_fini(&pipeline->chunks);
+    vec_fini(&pipeline->again);
+    mem_free(pipeline);
 }
 
-struct flow_figures flow_figures(const struct flow *flow)
+struct pipeline_stats pipeline_stats(const struct pipeline *pipeline)
 {
-    return flow->figures;
+    return pipeline->stats;
 }

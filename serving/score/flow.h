@@ -16,39 +16,39 @@
 #include "serving/score/writer.h"
 
 /* Borrowed until it is over. */
-struct flow_config {
+struct pipeline_config {
     struct uv_loop_s *loop;
     struct reader *reader;
     struct writer *writer;
     const struct mlmodel *model;
     enum model_kind kind; /* how the model is run */
     size_t workers;
-    bool errors;       /* a refused row does not end the flow */
+    bool errors;       /* a refused row does not end the pipeline */
     atomic_bool *stop; /* set when it ends: the reader's */
     /* Once: the output is whole, or why it is not. */
     void (*ended)(void *ctx, enum err_code code, const char *why);
     void *ctx;
 };
 
-struct flow;
-struct flow *flow_create(const struct flow_config *config) MUST_USE;
+struct pipeline;
+struct pipeline *pipeline_create(const struct pipeline_config *config) MUST_USE;
 /* NULL allowed; after `ended` only. */
-void flow_destroy(struct flow *flow);
+void pipeline_destroy(struct pipeline *pipeline);
 /* Starts submitting requests. */
-void flow_begin(struct flow *flow, struct front *front);
-/* For front_callbacks; number: of the request. */
-void flow_answered(struct flow *flow,
-                   uint64_t number,
-                   enum err_code code,
-                   struct str text);
+void pipeline_begin(struct pipeline *pipeline, struct dispatcher *dispatcher);
+/* For dispatcher_callbacks; number: of the request. */
+void pipeline_completed(struct pipeline *pipeline,
+                        uint64_t number,
+                        enum err_code code,
+                        struct str text);
 /* Ends it with this error, once nothing reads or writes any more. */
-void flow_fail(struct flow *flow, enum err_code code, const char *why);
+void pipeline_fail(struct pipeline *pipeline, enum err_code code, const char *why);
 
-struct flow_figures {
+struct pipeline_stats {
     uint64_t rows;    /* written, by earlier processes too */
     uint64_t refused; /* by this one */
     uint64_t bytes;   /* of input that these rows took */
 };
-struct flow_figures flow_figures(const struct flow *flow);
+struct pipeline_stats pipeline_stats(const struct pipeline *pipeline);
 
 #endif

@@ -106,7 +106,7 @@ static enum err_code show_cells(const struct row_columns *columns,
 enum err_code object_rows_next(const struct row_columns *columns,
                                struct object_reader *reader,
                                const struct form *form,
-                               struct piece *piece,
+                               struct chunk *chunk,
                                struct err *err)
 {
     AUTO_JSON json_t *object = NULL;
@@ -114,14 +114,14 @@ enum err_code object_rows_next(const struct row_columns *columns,
     if (code != ERR_OK) {
         return code;
     }
-    json_emit(object, &piece->asked.text, false);
+    json_emit(object, &chunk->sent.text, false);
     if (form->json) {
         /* Without the closing brace, because more fields follow. */
-        struct str text = lines_open(&piece->asked);
-        strbuf_add_str(&piece->shown.text, str_sub(text, 0, text.len - 1));
+        struct str text = lines_open(&chunk->sent);
+        strbuf_add_str(&chunk->shown.text, str_sub(text, 0, text.len - 1));
     } else {
-        code = show_cells(columns, object, form, &piece->shown.text, err);
+        code = show_cells(columns, object, form, &chunk->shown.text, err);
     }
-    strbuf_addc(&piece->asked.text, ',');
+    strbuf_addc(&chunk->sent.text, ',');
     return code;
 }

@@ -25,7 +25,7 @@ void object_rows_skip(struct object_reader *reader);
 enum err_code object_rows_next(const struct row_columns *columns,
                                struct object_reader *reader,
                                const struct form *form,
-                               struct piece *piece,
+                               struct chunk *chunk,
                                struct err *err) MUST_USE;
 /* The fields of the objects of a string: what a table has as columns. */
 void object_rows_columns(struct object_reader reader, struct row_columns *out);

@@ -3,9 +3,9 @@
 #include "serving/score/pace.h"
 
 /* Chunks for each worker: one that it works on, and those that wait for it. */
-#define PIECES_EACH 4
+#define CHUNKS_EACH 4
 /* Rows of a chunk: more do not make a model quicker, and are lost with a worker. */
-#define PIECE_ROWS_MAX 4096
+#define CHUNK_ROWS_MAX 4096
 #define ROWS_MAX       ((size_t)256 * 1024)
 #define ROWS_FIRST     16
 /* Faster responses increase the number of rows in flight. */
@@ -15,7 +15,7 @@
 
 static size_t least(const struct pace *pace)
 {
-    return pace->workers * PIECES_EACH;
+    return pace->workers * CHUNKS_EACH;
 }
 
 void pace_init(struct pace *pace, size_t workers)
@@ -24,15 +24,15 @@ void pace_init(struct pace *pace, size_t workers)
     pace->rows = pace->workers * ROWS_FIRST;
 }
 
-size_t pace_piece(const struct pace *pace, size_t open)
+size_t pace_chunk(const struct pace *pace, size_t open)
 {
     size_t rows = pace->rows / least(pace);
     rows = rows < 1 ? 1 : rows;
-    rows = rows > PIECE_ROWS_MAX ? PIECE_ROWS_MAX : rows;
+    rows = rows > CHUNK_ROWS_MAX ? CHUNK_ROWS_MAX : rows;
     return open + rows <= pace->rows || open == 0 ? rows : 0;
 }
 
-void pace_answered(struct pace *pace, size_t rows, int64_t ms)
+void pace_completed(struct pace *pace, size_t rows, int64_t ms)
 {
     size_t most = ROWS_MAX > least(pace) ? ROWS_MAX : least(pace);
     if (ms < SOON_MS) {

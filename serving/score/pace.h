@@ -16,8 +16,8 @@ struct pace {
 
 void pace_init(struct pace *pace, size_t workers);
 /* Rows of the next chunk, while `open` are on their way; 0: none now. */
-size_t pace_piece(const struct pace *pace, size_t open);
+size_t pace_chunk(const struct pace *pace, size_t open);
 /* Records that these rows completed after this time, including queueing. */
-void pace_answered(struct pace *pace, size_t rows, int64_t ms);
+void pace_completed(struct pace *pace, size_t rows, int64_t ms);
 
 #endif

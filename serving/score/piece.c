@@ -47,80 +47,80 @@ struct str lines_between(const struct lines *lines, size_t from, size_t to)
     return str_sub(strbuf_str(&lines->text), begin, begin_of(lines, to) - begin);
 }
 
-struct piece *piece_create(void)
+struct chunk *chunk_create(void)
 {
-    struct piece *piece = mem_alloc(sizeof *piece);
-    lines_init(&piece->asked);
-    lines_init(&piece->shown);
-    return piece;
+    struct chunk *chunk = mem_alloc(sizeof *chunk);
+    lines_init(&chunk->sent);
+    lines_init(&chunk->shown);
+    return chunk;
 }
 
-void piece_destroy(struct piece *piece)
+void chunk_destroy(struct chunk *chunk)
 {
-    if (piece == NULL) {
+    if (chunk == NULL) {
         return;
     }
-    for (size_t i = 0; i < piece->texts.len; i++) {
-        mem_free(piece->texts.ptr[i]);
+    for (size_t i = 0; i < chunk->texts.len; i++) {
+        mem_free(chunk->texts.ptr[i]);
     }
-    vec_fini(&piece->texts);
-    vec_fini(&piece->at);
-    mem_free(piece->replies);
-    lines_fini(&piece->asked);
-    lines_fini(&piece->shown);
-    mem_free(piece);
+    vec_fini(&chunk->texts);
+    vec_fini(&chunk->at);
+    mem_free(chunk->replies);
+    lines_fini(&chunk->sent);
+    lines_fini(&chunk->shown);
+    mem_free(chunk);
 }
 
-size_t piece_rows(const struct piece *piece)
+size_t chunk_rows(const struct chunk *chunk)
 {
-    return piece->shown.ends.len;
+    return chunk->shown.ends.len;
 }
 
-size_t piece_bytes(const struct piece *piece)
+size_t chunk_bytes(const struct chunk *chunk)
 {
-    return piece->asked.text.cap + piece->shown.text.cap;
+    return chunk->sent.text.cap + chunk->shown.text.cap;
 }
 
 /* A copy that lives as long as the chunk. */
-static struct str keep(struct piece *piece, struct str text)
+static struct str keep(struct chunk *chunk, struct str text)
 {
     char *copy = mem_strndup(text.ptr, text.len);
-    vec_push(&piece->texts, copy);
+    vec_push(&chunk->texts, copy);
     return (struct str){ copy, text.len };
 }
 
-static void reply(struct piece *piece, size_t row, struct reply reply)
+static void reply(struct chunk *chunk, size_t row, struct reply reply)
 {
-    if (piece->replies == NULL) {
-        piece->replies = mem_alloc_array(piece_rows(piece), sizeof *piece->replies);
+    if (chunk->replies == NULL) {
+        chunk->replies = mem_alloc_array(chunk_rows(chunk), sizeof *chunk->replies);
     }
-    ASSERT(row < piece_rows(piece));
-    piece->replies[row] = reply;
-    piece->replied++;
+    ASSERT(row < chunk_rows(chunk));
+    chunk->replies[row] = reply;
+    chunk->replied++;
 }
 
-enum err_code piece_answer(
-    struct piece *piece, size_t from, size_t to, struct str answer, struct err *err)
+enum err_code chunk_set_response(
+    struct chunk *chunk, size_t from, size_t to, struct str response, struct err *err)
 {
-    struct answer_rows rows = { 0 };
-    enum err_code code = answer_split(keep(piece, answer), to - from, &rows, err);
+    struct response_rows rows = { 0 };
+    enum err_code code = response_split(keep(chunk, response), to - from, &rows, err);
     for (size_t i = 0; i < rows.values.len && code == ERR_OK; i++) {
-        reply(piece, from + i, (struct reply){ ERR_OK, rows.values.ptr[i] });
+        reply(chunk, from + i, (struct reply){ ERR_OK, rows.values.ptr[i] });
     }
     if (rows.text != NULL) {
-        vec_push(&piece->texts, rows.text);
+        vec_push(&chunk->texts, rows.text);
     }
     vec_fini(&rows.values);
     return code;
 }
 
-void piece_refuse(struct piece *piece, size_t row, enum err_code code, struct str why)
+void chunk_reject(struct chunk *chunk, size_t row, enum err_code code, struct str why)
 {
-    reply(piece, row, (struct reply){ code, keep(piece, why) });
+    reply(chunk, row, (struct reply){ code, keep(chunk, why) });
 }
 
-bool piece_is_whole(const struct piece *piece)
+bool chunk_is_complete(const struct chunk *chunk)
 {
-    ASSERT(piece->replied <= piece_rows(piece));
-    return piece->replied == piece_rows(piece);
+    ASSERT(chunk->replied <= chunk_rows(chunk));
+    return chunk->replied == chunk_rows(chunk);
 }

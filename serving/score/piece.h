@@ -44,8 +44,8 @@ struct reply {
     struct str text; /* JSON, or why there is none */
 };
 
-struct piece {
-    struct lines asked;
+struct chunk {
+    struct lines sent;
     struct lines shown;
     VEC(size_t) at; /* for each row: the line of the input in which it begins */
     struct place begin;
@@ -55,23 +55,23 @@ struct piece {
     VEC(char *) texts; /* storage of the replies; owned */
 };
 
-struct piece *piece_create(void) MUST_USE;
+struct chunk *chunk_create(void) MUST_USE;
 /* NULL allowed. */
-void piece_destroy(struct piece *piece);
-size_t piece_rows(const struct piece *piece);
+void chunk_destroy(struct chunk *chunk);
+size_t chunk_rows(const struct chunk *chunk);
 /* Memory that it holds, about. */
-size_t piece_bytes(const struct piece *piece);
+size_t chunk_bytes(const struct chunk *chunk);
 
 /* Stores the model's response to rows [from, to), one JSON value. ERR_CORRUPT: it does
  * not have a prediction per row. */
-enum err_code piece_answer(struct piece *piece,
-                           size_t from,
-                           size_t to,
-                           struct str answer,
-                           struct err *err) MUST_USE;
+enum err_code chunk_set_response(struct chunk *chunk,
+                                 size_t from,
+                                 size_t to,
+                                 struct str response,
+                                 struct err *err) MUST_USE;
 /* The row is refused. */
-void piece_refuse(struct piece *piece, size_t row, enum err_code code, struct str why);
+void chunk_reject(struct chunk *chunk, size_t row, enum err_code code, struct str why);
 /* Every row has its reply. */
-bool piece_is_whole(const struct piece *piece);
+bool chunk_is_complete(const struct chunk *chunk);
 
 #endif

@@ -41,26 +41,26 @@ static void add_column(struct predictions *out,
                        const char *member)
 {
     struct column column = { .name = free_name(out, input, name),
-                             .asked = mem_strdup(member) };
+                             .sent = mem_strdup(member) };
     vec_push(&out->columns.list, column);
 }
 
-static const struct reply *first_good(const struct piece *piece)
+static const struct reply *first_good(const struct chunk *chunk)
 {
-    for (size_t i = 0; piece != NULL && i < piece_rows(piece); i++) {
-        if (piece->replies[i].code == ERR_OK) {
-            return &piece->replies[i];
+    for (size_t i = 0; chunk != NULL && i < chunk_rows(chunk); i++) {
+        if (chunk->replies[i].code == ERR_OK) {
+            return &chunk->replies[i];
         }
     }
     return NULL;
 }
 
 void predictions_find(struct predictions *out,
-                      const struct piece *piece,
+                      const struct chunk *chunk,
                       const struct row_columns *input,
                       bool errors)
 {
-    const struct reply *reply = first_good(piece);
+    const struct reply *reply = first_good(chunk);
     AUTO_JSON json_t *value = NULL;
     const char *member = NULL;
     json_t *unused = NULL;
@@ -84,8 +84,8 @@ json_t *predictions_save(const struct predictions *predictions)
         const struct column *column = &predictions->columns.list.ptr[i];
         json_t *item = json_object();
         json_put_str(item, "name", column->name);
-        if (column->asked != NULL) {
-            json_put_str(item, "member", column->asked);
+        if (column->sent != NULL) {
+            json_put_str(item, "member", column->sent);
         }
         json_push(columns, item);
     }
@@ -160,7 +160,7 @@ static char *misfit_of(const struct predictions *predictions, json_t *value)
     {
         bool known = false;
         for (size_t i = 0; i < predictions->columns.list.len && !known; i++) {
-            known = str_eq_c(str_from(member), predictions->columns.list.ptr[i].asked);
+            known = str_eq_c(str_from(member), predictions->columns.list.ptr[i].sent);
         }
         if (!known) {
             return mem_printf(
@@ -185,7 +185,7 @@ static char *add_members(const struct predictions *predictions,
     }
     for (size_t i = 0; i < predictions->columns.list.len; i++) {
         const struct column *column = &predictions->columns.list.ptr[i];
-        const json_t *value = json_object_get(object, column->asked);
+        const json_t *value = json_object_get(object, column->sent);
         add_value(form, column, misfit == NULL ? value : NULL, out);
     }
     return misfit;
@@ -199,7 +199,7 @@ enum err_code predictions_add(const struct predictions *predictions,
 {
     const struct column *first = &predictions->columns.list.ptr[0];
     AUTO_FREE char *misfit = NULL;
-    if (first->asked != NULL) {
+    if (first->sent != NULL) {
         misfit = add_members(predictions, form, reply, out);
     } else {
         form_add_next(form, str_from(first->name), out);

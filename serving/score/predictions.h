@@ -22,7 +22,7 @@ void predictions_fini(struct predictions *predictions);
 /* Derives the columns from the chunk's first successful prediction. Names that the
  * input already has get a number. */
 void predictions_find(struct predictions *out,
-                      const struct piece *piece,
+                      const struct chunk *chunk,
                       const struct row_columns *input,
                       bool errors);
 /* For a later process; new reference. */

@@ -30,8 +30,8 @@
 /* More is read ahead only to compare it with an earlier run. */
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024 * 1024)
 /* Maximum size of a chunk, however few rows it has. */
-#define PIECE_BYTES_MAX ((size_t)1024 * 1024)
-#define STOP_LOOK_MS    100
+#define CHUNK_BYTES_MAX ((size_t)1024 * 1024)
+#define STOP_POLL_MS    100
 
 struct reader {
     const char *path; /* for messages */
@@ -59,7 +59,7 @@ static enum err_code wait_for_input(const struct reader *reader, struct err *err
 {
     struct pollfd input = { .fd = reader->fd, .events = POLLIN };
     while (!atomic_load(reader->stop)) {
-        if (poll(&input, 1, STOP_LOOK_MS) != 0) {
+        if (poll(&input, 1, STOP_POLL_MS) != 0) {
             return ERR_OK; /* an error shows when it is read */
         }
     }
@@ -271,7 +271,7 @@ enum err_code reader_pass(struct reader *reader,
 
 /* Reads the row at the place, whose text may be cut; csv.at is where it ends. */
 static enum err_code try_row(struct reader *reader,
-                             struct piece *piece,
+                             struct chunk *chunk,
                              size_t *line_out,
                              bool *any_out,
                              struct err *err)
@@ -285,7 +285,7 @@ static enum err_code try_row(struct reader *reader,
         *line_out = objects.line;
         if (*any_out) {
             code = object_rows_next(&reader->table.columns, &objects, &reader->form,
-                                    piece, err);
+                                    chunk, err);
         }
         reader->csv.at = code == ERR_AGAIN ? text.len : objects.at;
         reader->csv.line = objects.line;
@@ -296,7 +296,7 @@ static enum err_code try_row(struct reader *reader,
     reader->csv.line = reader->line;
     cell_reader_skip_rules(&reader->csv);
     *line_out = reader->csv.line;
-    return table_rows_next(&reader->table, &reader->csv, &reader->form, piece, any_out,
+    return table_rows_next(&reader->table, &reader->csv, &reader->form, chunk, any_out,
                            err);
 }
 
@@ -311,23 +311,23 @@ more_of_row(struct reader *reader, enum err_code code, struct err *err)
     return code != ERR_OK ? code : err_set(err, ERR_TOOBIG, "the row is too long");
 }
 
-static void end_row(struct piece *piece, size_t line)
+static void end_row(struct chunk *chunk, size_t line)
 {
-    vec_push(&piece->at, line);
-    lines_end(&piece->asked);
-    lines_end(&piece->shown);
+    vec_push(&chunk->at, line);
+    lines_end(&chunk->sent);
+    lines_end(&chunk->shown);
 }
 
 /* Adds the next row, if any is left; blank ones are none. */
 static enum err_code
-next_row(struct reader *reader, struct piece *piece, struct err *err)
+next_row(struct reader *reader, struct chunk *chunk, struct err *err)
 {
     enum err_code code = ERR_OK;
     bool any = false;
     while (code == ERR_OK && !any
            && (reader->at < reader->text.len || !reader->ended)) {
         size_t line = reader->line;
-        code = try_row(reader, piece, &line, &any, err);
+        code = try_row(reader, chunk, &line, &any, err);
         if (reader->csv.at >= reader->text.len && !reader->ended) {
             any = false;
             code = more_of_row(reader, code, err);
@@ -336,11 +336,11 @@ next_row(struct reader *reader, struct piece *piece, struct err *err)
             reader->line = reader->csv.line;
         }
         if (code == ERR_OK && any) {
-            end_row(piece, line);
+            end_row(chunk, line);
             reader->rows++;
         } else {
-            lines_undo(&piece->asked);
-            lines_undo(&piece->shown);
+            lines_undo(&chunk->sent);
+            lines_undo(&chunk->shown);
         }
         if (code != ERR_OK && code != ERR_CLOSED) {
             err_wrap(err, "%s: row %llu, line %zu", reader->path,
@@ -360,38 +360,38 @@ static struct place place_of(struct reader *reader)
 }
 
 enum err_code
-reader_next(struct reader *reader, size_t rows, struct piece **out, struct err *err)
+reader_next(struct reader *reader, size_t rows, struct chunk **out, struct err *err)
 {
-    struct piece *piece = piece_create();
+    struct chunk *chunk = chunk_create();
     enum err_code code = ERR_OK;
-    piece->begin = place_of(reader);
+    chunk->begin = place_of(reader);
     for (size_t had = 0;
-         code == ERR_OK && had < rows && piece->asked.text.len < PIECE_BYTES_MAX;) {
-        code = next_row(reader, piece, err);
-        if (piece_rows(piece) == had) {
+         code == ERR_OK && had < rows && chunk->sent.text.len < CHUNK_BYTES_MAX;) {
+        code = next_row(reader, chunk, err);
+        if (chunk_rows(chunk) == had) {
             break;
         }
         had++;
     }
     /* Rows before a bad one go their way; that is met again by the next call. */
-    code = piece_rows(piece) > 0 && code != ERR_CLOSED ? ERR_OK : code;
-    if (code != ERR_OK || piece_rows(piece) == 0) {
-        piece_destroy(piece);
+    code = chunk_rows(chunk) > 0 && code != ERR_CLOSED ? ERR_OK : code;
+    if (code != ERR_OK || chunk_rows(chunk) == 0) {
+        chunk_destroy(chunk);
         *out = NULL;
         return code;
     }
-    piece->end = place_of(reader);
-    *out = piece;
+    chunk->end = place_of(reader);
+    *out = chunk;
     return ERR_OK;
 }
 
-const char *reader_question(const struct reader *reader,
-                            const struct piece *piece,
-                            size_t from,
-                            size_t to,
-                            struct strbuf *body)
+const char *reader_request(const struct reader *reader,
+                           const struct chunk *chunk,
+                           size_t from,
+                           size_t to,
+                           struct strbuf *body)
 {
-    struct str rows = lines_between(&piece->asked, from, to);
+    struct str rows = lines_between(&chunk->sent, from, to);
     if (!reader->is_json) {
         strbuf_add_str(body, strbuf_str(&reader->head));
         strbuf_add_str(body, rows);

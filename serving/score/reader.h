@@ -55,15 +55,15 @@ enum err_code reader_pass(struct reader *reader,
  * name the row and line. */
 enum err_code reader_next(struct reader *reader,
                           size_t rows,
-                          struct piece **out,
+                          struct chunk **out,
                           struct err *err) MUST_USE;
 
 /* Builds the request body for rows [from, to) of the chunk, and returns its content
  * type. */
-const char *reader_question(const struct reader *reader,
-                            const struct piece *piece,
-                            size_t from,
-                            size_t to,
-                            struct strbuf *body);
+const char *reader_request(const struct reader *reader,
+                           const struct chunk *chunk,
+                           size_t from,
+                           size_t to,
+                           struct strbuf *body);
 
 #endif

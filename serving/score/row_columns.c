@@ -24,7 +24,7 @@ void row_columns_fini(struct row_columns *columns)
 {
     for (size_t i = 0; i < columns->list.len; i++) {
         mem_free(columns->list.ptr[i].name);
-        mem_free(columns->list.ptr[i].asked);
+        mem_free(columns->list.ptr[i].sent);
     }
     vec_fini(&columns->list);
 }

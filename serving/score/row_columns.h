@@ -10,7 +10,7 @@
 
 struct column {
     char *name;   /* owned; as the input has it */
-    char *asked;  /* owned; as the model knows it; NULL: it has no name of its own */
+    char *sent;   /* owned; as the model knows it; NULL: it has no name of its own */
     bool is_text; /* the model wants texts: 1,5 is no number there */
 };
 

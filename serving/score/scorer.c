@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* scorer.c – opens the model and the files, starts the workers, and runs the pipeline
- * (flow.h) until all rows are written, a row is rejected, or the caller interrupts. */
+ * (pipeline.h) until all rows are written, a row is rejected, or the caller interrupts.
+ */
 #include "serving/score/scorer.h"
 
 #include <string.h>
@@ -21,7 +22,7 @@
 /* Interval between checks that the workers can start at all. */
 #define CHECK_TICKS 20u
 /* Worker failures after which a model that has never been ready is given up. */
-#define TROUBLES_MAX 3u
+#define FAILURES_MAX 3u
 /* Generous, because it only has to catch a model that hangs. */
 #define TIME_LIMIT_MS ((int64_t)10 * 60 * 1000)
 /* Limits the default number of workers, since each one loads the model. */
@@ -41,14 +42,14 @@ struct scorer {
     char *scratch; /* the dispatcher's directory */
     uv_timer_t timer;
     uint32_t ticks;
-    struct front *front;
-    struct flow *flow;
+    struct dispatcher *dispatcher;
+    struct pipeline *pipeline;
     char *sweep;
     uv_work_t check;
     bool checking;
     struct err check_err;
-    char *trouble; /* the latest worker error */
-    uint32_t troubles;
+    char *error; /* the latest worker error */
+    uint32_t failures;
     bool ready;
     bool ending;
     struct err err;
@@ -56,7 +57,7 @@ struct scorer {
 
 /* ---- shutdown -------------------------------------------------------------------- */
 
-static void on_front_closed(void *ctx)
+static void on_dispatcher_closed(void *ctx)
 {
     struct scorer *score = ctx;
     uv_close((uv_handle_t *)&score->timer, NULL);
@@ -70,13 +71,13 @@ static void on_ended(void *ctx, enum err_code code, const char *why)
     if (code != ERR_OK) {
         IGNORE_ERR(err_set(&score->err, code, "%s", why), "passed to `finished`");
     }
-    front_close(score->front, on_front_closed, score);
+    dispatcher_close(score->dispatcher, on_dispatcher_closed, score);
 }
 
 void scorer_interrupt(struct scorer *score)
 {
     if (!score->ending) {
-        flow_fail(score->flow, ERR_CLOSED, "interrupted");
+        pipeline_fail(score->pipeline, ERR_CLOSED, "interrupted");
     }
 }
 
@@ -92,7 +93,7 @@ void scorer_destroy(struct scorer *score)
     if (score == NULL) {
         return;
     }
-    flow_destroy(score->flow);
+    pipeline_destroy(score->pipeline);
     writer_close(score->writer);
     reader_close(score->reader);
     model_folder_close(&score->folder);
@@ -100,7 +101,7 @@ void scorer_destroy(struct scorer *score)
         IGNORE_ERR(fsx_remove_tree(score->scratch, NULL), "the system removes it");
     }
     mem_free(score->scratch);
-    mem_free(score->trouble);
+    mem_free(score->error);
     mem_free(score->sweep);
     mem_free(score->model);
     mem_free(score->restart_reason);
@@ -110,10 +111,10 @@ void scorer_destroy(struct scorer *score)
 /* ---- dispatcher callbacks -------------------------------------------------------- */
 
 static void
-on_answered(void *ctx, uint64_t question, enum err_code code, struct str text)
+on_completed(void *ctx, uint64_t request, enum err_code code, struct str text)
 {
     struct scorer *score = ctx;
-    flow_answered(score->flow, question, code, text);
+    pipeline_completed(score->pipeline, request, code, text);
 }
 
 static void on_ready(void *ctx, uint32_t model, size_t workers)
@@ -121,24 +122,24 @@ static void on_ready(void *ctx, uint32_t model, size_t workers)
     struct scorer *score = ctx;
     UNUSED(workers);
     score->ready = true;
-    front_use(score->front, model);
-    flow_begin(score->flow, score->front);
+    dispatcher_activate(score->dispatcher, model);
+    pipeline_begin(score->pipeline, score->dispatcher);
 }
 
 /* Workers try again by themselves; before the first response it is the model that is
  * wrong. */
-static void on_trouble(void *ctx, uint32_t model, const char *why)
+static void on_error(void *ctx, uint32_t model, const char *why)
 {
     struct scorer *score = ctx;
     UNUSED(model);
     if (score->ending) {
         return;
     }
-    if (!score->ready && ++score->troubles >= TROUBLES_MAX) {
-        flow_fail(score->flow, ERR_STATE, why);
-    } else if (score->trouble == NULL || strcmp(score->trouble, why) != 0) {
-        mem_free(score->trouble);
-        score->trouble = mem_strdup(why);
+    if (!score->ready && ++score->failures >= FAILURES_MAX) {
+        pipeline_fail(score->pipeline, ERR_STATE, why);
+    } else if (score->error == NULL || strcmp(score->error, why) != 0) {
+        mem_free(score->error);
+        score->error = mem_strdup(why);
         score->config.cb.worker_error(score->config.ctx, why);
     }
 }
@@ -166,7 +167,7 @@ static void on_checked(uv_work_t *work, int status)
     score->checking = false;
     /* Other errors are ignored: the coordinator may be restarting. */
     if (score->check_err.code == ERR_STATE && !score->ending) {
-        flow_fail(score->flow, ERR_STATE, score->check_err.msg);
+        pipeline_fail(score->pipeline, ERR_STATE, score->check_err.msg);
     }
 }
 
@@ -177,7 +178,7 @@ static void on_tick(uv_timer_t *timer)
         return;
     }
     if (score->ready) {
-        score->config.cb.progress(score->config.ctx, flow_figures(score->flow));
+        score->config.cb.progress(score->config.ctx, pipeline_stats(score->pipeline));
     }
     if (++score->ticks % CHECK_TICKS == 0 && !score->checking) {
         score->checking = true;
@@ -271,7 +272,7 @@ scorer_open(const struct scorer_config *config, struct scorer **out, struct err 
     if (config->replicas == 0) {
         score->config.replicas = replicas_for(config->where);
     }
-    const struct flow_config flow = {
+    const struct pipeline_config pipeline = {
         .loop = config->loop,
         .reader = score->reader,
         .writer = score->writer,
@@ -283,7 +284,7 @@ scorer_open(const struct scorer_config *config, struct scorer **out, struct err 
         .ended = on_ended,
         .ctx = score,
     };
-    score->flow = flow_create(&flow);
+    score->pipeline = pipeline_create(&pipeline);
     *out = score;
     return ERR_OK;
 }
@@ -291,36 +292,37 @@ scorer_open(const struct scorer_config *config, struct scorer **out, struct err 
 static enum err_code
 begin_workers(struct scorer *score, bool is_remote, struct err *err)
 {
-    const struct workers_wish wish = { .folder = &score->folder,
-                                       .token = front_token(score->front),
-                                       .model = MODEL,
-                                       .replicas = score->config.replicas,
-                                       .env = score->config.env,
-                                       .is_remote = is_remote };
+    const struct workers_config workers = { .folder = &score->folder,
+                                            .token =
+                                                dispatcher_token(score->dispatcher),
+                                            .model = MODEL,
+                                            .replicas = score->config.replicas,
+                                            .env = score->config.env,
+                                            .is_remote = is_remote };
     struct work nothing = { .count = 0 };
-    front_add(score->front, MODEL, &nothing);
+    dispatcher_add(score->dispatcher, MODEL, &nothing);
     workers_clear(score->config.where);
-    return workers_begin(score->config.where, &wish, &score->sweep, err);
+    return workers_begin(score->config.where, &workers, &score->sweep, err);
 }
 
 enum err_code scorer_start(struct scorer *score, bool is_remote, struct err *err)
 {
     int64_t time_limit_ms = score->config.time_limit_ms;
     struct err cause = { 0 };
-    struct front_config config = {
+    struct dispatcher_config config = {
         .loop = score->config.loop,
         .address = score->config.address,
         .waiting_max = WAITING_MAX,
         .waiting_bytes_max = WAITING_BYTES_MAX,
         .time_limit_ms = time_limit_ms > 0 ? time_limit_ms : TIME_LIMIT_MS,
-        .cb = { .answered = on_answered,
+        .cb = { .completed = on_completed,
                 .model_ready = on_ready,
-                .model_trouble = on_trouble,
+                .model_error = on_error,
                 .model_idle = on_idle },
         .ctx = score,
     };
     enum err_code code =
-        workers_listen(&config, is_remote, &score->scratch, &score->front, err);
+        workers_listen(&config, is_remote, &score->scratch, &score->dispatcher, err);
     if (code != ERR_OK) {
         return code;
     }
@@ -330,7 +332,7 @@ enum err_code scorer_start(struct scorer *score, bool is_remote, struct err *err
     rc = uv_timer_start(&score->timer, on_tick, TICK_MS, TICK_MS);
     ASSERT(rc == 0);
     if (begin_workers(score, is_remote, &cause) != ERR_OK) {
-        flow_fail(score->flow, cause.code, cause.msg);
+        pipeline_fail(score->pipeline, cause.code, cause.msg);
     }
     return ERR_OK;
 }
@@ -341,5 +343,5 @@ struct scorer_status scorer_status(const struct scorer *score)
                                    .replicas = score->config.replicas,
                                    .input_bytes = reader_size(score->reader),
                                    .restart_reason = score->restart_reason,
-                                   .done = flow_figures(score->flow) };
+                                   .done = pipeline_stats(score->pipeline) };
 }

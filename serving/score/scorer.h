@@ -14,7 +14,7 @@
 
 struct scorer_callbacks {
     /* Ten times a second, once a worker is ready. */
-    void (*progress)(void *ctx, struct flow_figures done);
+    void (*progress)(void *ctx, struct pipeline_stats done);
     /* A worker failed and is restarting. */
     void (*worker_error)(void *ctx, const char *why);
     /* Once. err->code is ERR_OK if the output is complete. */
@@ -33,7 +33,7 @@ struct scorer_config {
     uint32_t replicas;     /* 0: one per slot */
     int64_t time_limit_ms; /* per request; 0: the default */
     const char *env;       /* as in workers.h */
-    const char *address;   /* as in front_config */
+    const char *address;   /* as in dispatcher_config */
     struct scorer_callbacks cb;
     void *ctx;
 };
@@ -44,7 +44,7 @@ struct scorer_status {
     uint32_t replicas;
     uint64_t input_bytes;       /* 0: unknown */
     const char *restart_reason; /* why earlier output was discarded; NULL: none was */
-    struct flow_figures done;
+    struct pipeline_stats done;
 };
 
 struct scorer;

@@ -139,7 +139,7 @@ static void name_columns(struct row_columns *columns,
     }
     for (size_t i = 0; i < all.list.len; i++) {
         struct str name = str_from(json_string_value(json_array_get(names, i)));
-        all.list.ptr[i].asked = name.len > 0 ? mem_strdup(name.ptr) : NULL;
+        all.list.ptr[i].sent = name.len > 0 ? mem_strdup(name.ptr) : NULL;
         all.list.ptr[i].is_text = map_str_get(known, name) != NULL;
     }
     row_columns_fini(columns);
@@ -175,12 +175,12 @@ enum err_code table_rows_begin(struct table_rows *table,
 
 void table_rows_head(const struct table_rows *table, struct strbuf *out)
 {
-    size_t asked = 0;
+    size_t sent = 0;
     for (size_t i = 0; i < table->columns.list.len; i++) {
         const struct column *column = &table->columns.list.ptr[i];
-        if (column->asked != NULL) {
-            strbuf_adds(out, asked++ > 0 ? "," : "");
-            csv_cell_add(str_from(column->asked), ',', out);
+        if (column->sent != NULL) {
+            strbuf_adds(out, sent++ > 0 ? "," : "");
+            csv_cell_add(str_from(column->sent), ',', out);
         }
     }
     strbuf_addc(out, '\n');
@@ -208,7 +208,7 @@ static enum err_code add_cell(const struct table_rows *table,
                               size_t at,
                               struct str text,
                               const struct form *form,
-                              struct piece *piece,
+                              struct chunk *chunk,
                               struct err *err)
 {
     const struct column *column = &table->columns.list.ptr[at];
@@ -216,23 +216,23 @@ static enum err_code add_cell(const struct table_rows *table,
     struct str plain = text;
     enum err_code code =
         column->is_text ? ERR_OK : plain_cell(table, &plain, number, err);
-    if (column->asked != NULL || !form->json) {
+    if (column->sent != NULL || !form->json) {
         if (form->json || at > 0) {
-            form_add_next(form, str_from(column->name), &piece->shown.text);
+            form_add_next(form, str_from(column->name), &chunk->shown.text);
         }
-        show(form, column, text, plain, &piece->shown.text);
+        show(form, column, text, plain, &chunk->shown.text);
     }
-    if (column->asked == NULL) {
+    if (column->sent == NULL) {
         return code;
     }
     if (str_is_utf8(plain)) {
-        csv_cell_add(plain, ',', &piece->asked.text);
+        csv_cell_add(plain, ',', &chunk->sent.text);
     } else {
-        AUTO_STRBUF struct strbuf mended = STRBUF_INIT(4 * plain.len + 4);
-        plain_text_add(plain, &mended);
-        csv_cell_add(strbuf_str(&mended), ',', &piece->asked.text);
+        AUTO_STRBUF struct strbuf repaired = STRBUF_INIT(4 * plain.len + 4);
+        plain_text_add(plain, &repaired);
+        csv_cell_add(strbuf_str(&repaired), ',', &chunk->sent.text);
     }
-    strbuf_addc(&piece->asked.text, ',');
+    strbuf_addc(&chunk->sent.text, ',');
     return code;
 }
 
@@ -245,28 +245,28 @@ static enum err_code too_many(const struct cell_reader *csv, struct err *err)
 }
 
 /* Each cell has put a comma after itself. A line must not be blank: that is no row. */
-static void end_question(struct lines *asked)
+static void end_request(struct lines *sent)
 {
-    struct str row = lines_open(asked);
+    struct str row = lines_open(sent);
     if (row.len == 1) {
-        strbuf_truncate(&asked->text, asked->text.len - 1);
-        strbuf_adds(&asked->text, "\"\"\n");
+        strbuf_truncate(&sent->text, sent->text.len - 1);
+        strbuf_adds(&sent->text, "\"\"\n");
     } else if (row.len > 1) {
-        asked->text.ptr[asked->text.len - 1] = '\n';
+        sent->text.ptr[sent->text.len - 1] = '\n';
     }
 }
 
 enum err_code table_rows_next(const struct table_rows *table,
                               struct cell_reader *csv,
                               const struct form *form,
-                              struct piece *piece,
+                              struct chunk *chunk,
                               bool *any_out,
                               struct err *err)
 {
     size_t columns = table->columns.list.len;
     enum err_code code = ERR_OK;
     bool any = false;
-    strbuf_adds(&piece->shown.text, form->json ? "{" : "");
+    strbuf_adds(&chunk->shown.text, form->json ? "{" : "");
     csv->row_ends = false;
     for (size_t at = 0; (at < columns || !csv->row_ends) && code == ERR_OK; at++) {
         strbuf_reset(&csv->cell);
@@ -274,12 +274,12 @@ enum err_code table_rows_next(const struct table_rows *table,
         struct str text = cell_text_unmark(strbuf_str(&csv->cell));
         any = any || str_trim(text).len > 0;
         if (code == ERR_OK && at < columns) {
-            code = add_cell(table, at, text, form, piece, err);
+            code = add_cell(table, at, text, form, chunk, err);
         } else if (code == ERR_OK && text.len > 0) {
             code = too_many(csv, err);
         }
     }
-    end_question(&piece->asked);
+    end_request(&chunk->sent);
     *any_out = any;
     return code;
 }

@@ -29,7 +29,7 @@ void table_rows_head(const struct table_rows *table, struct strbuf *out);
 enum err_code table_rows_next(const struct table_rows *table,
                               struct cell_reader *csv,
                               const struct form *form,
-                              struct piece *piece,
+                              struct chunk *chunk,
                               bool *any_out,
                               struct err *err) MUST_USE;
 

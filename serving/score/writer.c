@@ -249,10 +249,10 @@ uint64_t writer_rows(const struct writer *writer)
 
 /* The first predictions determine the columns. */
 static enum err_code
-begin(struct writer *writer, const struct piece *piece, struct err *err)
+begin(struct writer *writer, const struct chunk *chunk, struct err *err)
 {
     const struct form *form = reader_form(writer->reader);
-    predictions_find(&writer->predictions, piece, reader_columns(writer->reader),
+    predictions_find(&writer->predictions, chunk, reader_columns(writer->reader),
                      writer->errors);
     if (!form->json) {
         add_titles(writer, &writer->text);
@@ -270,14 +270,14 @@ begin(struct writer *writer, const struct piece *piece, struct err *err)
 }
 
 static enum err_code
-add_row(struct writer *writer, const struct piece *piece, size_t row, struct err *err)
+add_row(struct writer *writer, const struct chunk *chunk, size_t row, struct err *err)
 {
     const struct form *form = reader_form(writer->reader);
-    const struct reply *reply = &piece->replies[row];
+    const struct reply *reply = &chunk->replies[row];
     if (reply->code != ERR_OK && !writer->errors) {
         return err_set(err, reply->code, "%.*s", STR_ARG(reply->text));
     }
-    strbuf_add_str(&writer->text, lines_between(&piece->shown, row, row + 1));
+    strbuf_add_str(&writer->text, lines_between(&chunk->shown, row, row + 1));
     enum err_code code =
         predictions_add(&writer->predictions, form, reply, &writer->text, err);
     strbuf_adds(&writer->text, form->json ? "}\n" : "\n");
@@ -298,23 +298,23 @@ static enum err_code write_text(struct writer *writer, struct err *err)
 }
 
 enum err_code
-writer_add(struct writer *writer, const struct piece *piece, struct err *err)
+writer_add(struct writer *writer, const struct chunk *chunk, struct err *err)
 {
     strbuf_reset(&writer->text);
-    enum err_code code = writer->begun ? ERR_OK : begin(writer, piece, err);
-    for (size_t row = 0; row < piece_rows(piece) && code == ERR_OK; row++) {
-        code = add_row(writer, piece, row, err);
+    enum err_code code = writer->begun ? ERR_OK : begin(writer, chunk, err);
+    for (size_t row = 0; row < chunk_rows(chunk) && code == ERR_OK; row++) {
+        code = add_row(writer, chunk, row, err);
         if (code != ERR_OK) {
-            uint64_t before = piece->begin.rows + row;
+            uint64_t before = chunk->begin.rows + row;
             err_wrap(err, "row %llu, line %zu", (unsigned long long)before + 1,
-                     piece->at.ptr[row]);
+                     chunk->at.ptr[row]);
         }
     }
     code = code == ERR_OK ? write_text(writer, err) : code;
     if (code != ERR_OK) {
         return code;
     }
-    writer->done.place = piece->end;
+    writer->done.place = chunk->end;
     writer->done.bytes += writer->text.len;
     return mark_is_due(writer) ? mark(writer, err) : ERR_OK;
 }

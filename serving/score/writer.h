@@ -33,7 +33,7 @@ uint64_t writer_rows(const struct writer *writer);
 /* ERR_USAGE: a row was refused, and there is no column for errors; what is before this
  * chunk is kept. */
 enum err_code
-writer_add(struct writer *writer, const struct piece *piece, struct err *err) MUST_USE;
+writer_add(struct writer *writer, const struct chunk *chunk, struct err *err) MUST_USE;
 /* The output is whole. */
 enum err_code writer_finish(struct writer *writer, struct err *err) MUST_USE;
 /* Unfinished output is kept so that it can be resumed. NULL allowed. */

@@ -44,7 +44,7 @@ static json_t *value_of(const struct field *field)
         json_put(value, "key", value_of(&field->parts[0]));
         return value;
     case FIELD_ANY:
-    case FIELD_WHOLE:
+    case FIELD_INTEGER:
     case FIELD_REAL:
         return json_integer(0);
     case FIELD_TYPE_NR:

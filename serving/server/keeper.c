@@ -26,58 +26,58 @@
 /* Interval between polls of the alias. */
 #define TICK_MS 1000
 /* Ticks between checks of the worker sweeps, and between reports of statistics. */
-#define CHECK_TICKS 5u
-#define NOTE_TICKS  10u
+#define CHECK_TICKS  5u
+#define REPORT_TICKS 10u
 /* Ticks before a version that failed to download or start is retried. */
-#define AGAIN_TICKS 60u
+#define RETRY_TICKS 60u
 /* Minimum ticks between warnings about a version's workers. */
 #define QUIET_TICKS 60u
 /* Versions that are kept for /metrics. */
-#define KEPT_MAX 16u
+#define VERSIONS_MAX 16u
 /* Worker failures after which the first version is given up. */
-#define TROUBLES_MAX      3u
+#define FAILURES_MAX      3u
 #define EXAMPLE_BYTES_MAX ((size_t)1024 * 1024)
 
 enum job_kind {
     JOB_NONE,
-    JOB_LOOK,  /* which version is meant */
-    JOB_OPEN,  /* its files, and the example */
-    JOB_BEGIN, /* its workers */
-    JOB_CHECK, /* whether they can continue */
-    JOB_NOTE,  /* statistics, logged to their sweep */
-    JOB_END    /* of the workers and the files */
+    JOB_POLL,   /* which version is meant */
+    JOB_OPEN,   /* its files, and the example */
+    JOB_BEGIN,  /* its workers */
+    JOB_CHECK,  /* whether they can continue */
+    JOB_REPORT, /* statistics, logged to their sweep */
+    JOB_END     /* of the workers and the files */
 };
 
 /* The job on the thread pool. The loop reads its results when it is done. */
 struct job {
     uv_work_t work;
     enum job_kind kind;
-    struct kept *kept;
-    bool mends; /* CHECK: the version is active, so failed workers are retried */
+    struct served_version *served;
+    bool recovers; /* CHECK: the version is active, so failed workers are retried */
     struct work example;
-    struct note note;
+    struct run_report report;
     char *sweep;
     int64_t version;
     enum err_code code;
     struct err err;
 };
 
-struct keeper {
-    struct keeper_config config;
-    struct front *front;
+struct version_manager {
+    struct version_manager_config config;
+    struct dispatcher *dispatcher;
     uv_timer_t timer;
-    VEC(struct kept *) versions; /* oldest first */
-    struct kept *used;
+    VEC(struct served_version *) versions; /* oldest first */
+    struct served_version *used;
     struct job job;
     uint32_t model_last;
     int64_t version_tried; /* the one that was meant last; -1: none */
     uint32_t ticks;
-    uint32_t again_at; /* at which a version that failed is tried again */
-    uint32_t troubles; /* before any version became active */
-    bool look_due;
+    uint32_t retry_at; /* at which a version that failed is tried again */
+    uint32_t failures; /* before any version became active */
+    bool poll_due;
     bool open_due;
     bool closing;
-    bool front_closing;
+    bool dispatcher_closing;
     char *said; /* the latest registry or coordinator error */
     void (*closed)(void *ctx);
     void *closed_ctx;
@@ -85,68 +85,71 @@ struct keeper {
 
 /* ---- versions -------------------------------------------------------------------- */
 
-static struct kept *newest(const struct keeper *keeper)
+static struct served_version *newest(const struct version_manager *manager)
 {
-    size_t len = keeper->versions.len;
-    return len > 0 ? keeper->versions.ptr[len - 1] : NULL;
+    size_t len = manager->versions.len;
+    return len > 0 ? manager->versions.ptr[len - 1] : NULL;
 }
 
-static struct kept *find(const struct keeper *keeper, uint32_t model)
+static struct served_version *find(const struct version_manager *manager,
+                                   uint32_t model)
 {
-    for (size_t i = 0; i < keeper->versions.len; i++) {
-        if (keeper->versions.ptr[i]->model == model) {
-            return keeper->versions.ptr[i];
+    for (size_t i = 0; i < manager->versions.len; i++) {
+        if (manager->versions.ptr[i]->model == model) {
+            return manager->versions.ptr[i];
         }
     }
     return NULL;
 }
 
 /* Whether it is on its way to becoming the active version. */
-static bool is_coming(const struct kept *kept)
+static bool is_coming(const struct served_version *served)
 {
-    return kept->state == KEPT_OPENED || kept->state == KEPT_STARTING;
+    return served->state == SERVED_OPENED || served->state == SERVED_STARTING;
 }
 
-static bool is_to_end(const struct kept *kept)
+static bool is_to_end(const struct served_version *served)
 {
-    return kept->state == KEPT_OVER && kept->readers == 0 && kept->folder.path != NULL;
+    return served->state == SERVED_OVER && served->readers == 0
+           && served->folder.path != NULL;
 }
 
-static void kept_destroy(struct kept *kept)
+static void served_version_destroy(struct served_version *served)
 {
-    ASSERT(kept->folder.path == NULL);
-    mem_free(kept->label);
-    mem_free(kept->example);
-    mem_free(kept->trouble);
-    mem_free(kept->sweep);
-    mem_free(kept);
+    ASSERT(served->folder.path == NULL);
+    mem_free(served->label);
+    mem_free(served->example);
+    mem_free(served->error);
+    mem_free(served->sweep);
+    mem_free(served);
 }
 
 /* Versions that are over are remembered for a while. */
-static void forget_oldest(struct keeper *keeper)
+static void forget_oldest(struct version_manager *manager)
 {
-    struct kept *oldest = keeper->versions.ptr[0];
-    if (keeper->versions.len > KEPT_MAX && oldest->folder.path == NULL) {
+    struct served_version *oldest = manager->versions.ptr[0];
+    if (manager->versions.len > VERSIONS_MAX && oldest->folder.path == NULL) {
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
-        vec_remove_at(&keeper->versions, 0);
-        kept_destroy(oldest);
+        vec_remove_at(&manager->versions, 0);
+        served_version_destroy(oldest);
     }
 }
 
-struct kept *keeper_used(struct keeper *keeper)
+struct served_version *version_manager_active(struct version_manager *manager)
 {
-    return keeper->used;
+    return manager->used;
 }
 
-const struct kept *keeper_at(const struct keeper *keeper, size_t i)
+const struct served_version *version_manager_at(const struct version_manager *manager,
+                                                size_t i)
 {
-    return i < keeper->versions.len ? keeper->versions.ptr[i] : NULL;
+    return i < manager->versions.len ? manager->versions.ptr[i] : NULL;
 }
 
 /* ---- messages -------------------------------------------------------------------- */
 
 /* A persistent error is reported once. */
-static bool is_news(char **said, const char *text)
+static bool is_new_error(char **said, const char *text)
 {
     if (*said != NULL && strcmp(*said, text) == 0) {
         return false;
@@ -156,136 +159,144 @@ static bool is_news(char **said, const char *text)
     return true;
 }
 
-static void say_goes_on(const struct keeper *keeper, const char *what, const char *why)
+static void warn_still_serving(const struct version_manager *manager,
+                               const char *what,
+                               const char *why)
 {
-    if (keeper->used != NULL) {
-        keeper->config.warn("%s: %s; still serving %s", what, why, keeper->used->label);
+    if (manager->used != NULL) {
+        manager->config.warn("%s: %s; still serving %s", what, why,
+                             manager->used->label);
     } else {
-        keeper->config.warn("%s: %s", what, why);
+        manager->config.warn("%s: %s", what, why);
     }
 }
 
 /* An error is fatal as long as no version is active. */
-static void fail_first(struct keeper *keeper, enum err_code code, const char *text)
+static void
+fail_first(struct version_manager *manager, enum err_code code, const char *text)
 {
     struct err err = { 0 };
-    if (keeper->used == NULL && !keeper->closing) {
+    if (manager->used == NULL && !manager->closing) {
         IGNORE_ERR(err_set(&err, code, "%s", text), "passed on");
-        keeper->config.cb.failed(keeper->config.ctx, &err);
+        manager->config.cb.failed(manager->config.ctx, &err);
     }
 }
 
 /* After a registry or coordinator error the active version keeps serving, and the call
  * is retried. */
-static void cannot_look(struct keeper *keeper, const struct err *err)
+static void poll_failed(struct version_manager *manager, const struct err *err)
 {
-    if (keeper->used == NULL) {
-        fail_first(keeper, err->code, err->msg);
-    } else if (is_news(&keeper->said, err->msg)) {
-        say_goes_on(keeper, keeper->config.text, err->msg);
+    if (manager->used == NULL) {
+        fail_first(manager, err->code, err->msg);
+    } else if (is_new_error(&manager->said, err->msg)) {
+        warn_still_serving(manager, manager->config.text, err->msg);
     }
 }
 
 /* Abandons a version that cannot start. */
-static void give_up(struct keeper *keeper, struct kept *kept, const struct err *err)
+static void give_up(struct version_manager *manager,
+                    struct served_version *served,
+                    const struct err *err)
 {
-    AUTO_FREE char *what = mem_printf("%s cannot start", kept->label);
+    AUTO_FREE char *what = mem_printf("%s cannot start", served->label);
     AUTO_FREE char *text = mem_printf("%s: %s", what, err->msg);
-    if (keeper->closing) {
+    if (manager->closing) {
         return;
     }
-    if (is_news(&kept->trouble, err->msg) && keeper->used != NULL) {
-        say_goes_on(keeper, what, err->msg);
+    if (is_new_error(&served->error, err->msg) && manager->used != NULL) {
+        warn_still_serving(manager, what, err->msg);
     }
-    kept->note_due = true;
-    kept->state = KEPT_OVER;
-    front_leave(keeper->front, kept->model);
-    keeper->again_at = keeper->ticks + AGAIN_TICKS;
-    fail_first(keeper, ERR_STATE, text);
+    served->report_due = true;
+    served->state = SERVED_OVER;
+    dispatcher_retire(manager->dispatcher, served->model);
+    manager->retry_at = manager->ticks + RETRY_TICKS;
+    fail_first(manager, ERR_STATE, text);
 }
 
 /* ---- jobs: on the pool ----------------------------------------------------------- */
 
 /* Loads the model's input example. An invalid example is ignored. */
-static void read_example(struct kept *kept, struct work *out)
+static void read_example(struct served_version *served, struct work *out)
 {
-    const struct mlmodel *model = &kept->folder.model;
+    const struct mlmodel *model = &served->folder.model;
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(EXAMPLE_BYTES_MAX);
     if (model->example == NULL) {
         return;
     }
-    AUTO_FREE char *path = fsx_path_join(kept->folder.path, model->example);
+    AUTO_FREE char *path = fsx_path_join(served->folder.path, model->example);
     if (fsx_read_file(path, &text, NULL) == ERR_OK
-        && question_read(model, kept->kind, "application/json", strbuf_str(&text), out,
-                         NULL)
+        && request_read(model, served->kind, "application/json", strbuf_str(&text), out,
+                        NULL)
                == ERR_OK) {
         struct str body = str_trim(strbuf_str(&text));
-        kept->example = mem_strndup(body.ptr, body.len);
+        served->example = mem_strndup(body.ptr, body.len);
     }
 }
 
-static void do_open(struct keeper *keeper, struct job *job)
+static void do_open(struct version_manager *manager, struct job *job)
 {
-    struct kept *kept = job->kept;
-    job->code = model_folder_open(keeper->config.where, keeper->config.text,
-                                  &kept->folder, &job->err);
+    struct served_version *served = job->served;
+    job->code = model_folder_open(manager->config.where, manager->config.text,
+                                  &served->folder, &job->err);
     if (job->code != ERR_OK) {
         return;
     }
-    const struct model_folder *folder = &kept->folder;
-    kept->label = folder->version > 0
-                      ? mem_printf("%s/%lld", folder->name, (long long)folder->version)
-                      : mem_strdup(keeper->config.text);
-    kept->kind = program_kind(&folder->model);
-    read_example(kept, &job->example);
+    const struct model_folder *folder = &served->folder;
+    served->label = folder->version > 0 ? mem_printf("%s/%lld", folder->name,
+                                                     (long long)folder->version)
+                                        : mem_strdup(manager->config.text);
+    served->kind = program_kind(&folder->model);
+    read_example(served, &job->example);
 }
 
-static void do_begin(struct keeper *keeper, struct job *job)
+static void do_begin(struct version_manager *manager, struct job *job)
 {
-    const struct keeper_config *config = &keeper->config;
-    const struct workers_wish wish = { .folder = &job->kept->folder,
-                                       .token = front_token(keeper->front),
-                                       .model = job->kept->model,
-                                       .replicas = config->replicas,
-                                       .env = config->env,
-                                       .is_remote = config->is_remote };
+    const struct version_manager_config *config = &manager->config;
+    const struct workers_config workers = { .folder = &job->served->folder,
+                                            .token =
+                                                dispatcher_token(manager->dispatcher),
+                                            .model = job->served->model,
+                                            .replicas = config->replicas,
+                                            .env = config->env,
+                                            .is_remote = config->is_remote };
     workers_clear(config->where);
-    job->code = workers_begin(config->where, &wish, &job->sweep, &job->err);
+    job->code = workers_begin(config->where, &workers, &job->sweep, &job->err);
 }
 
-static void do_end(struct keeper *keeper, struct job *job)
+static void do_end(struct version_manager *manager, struct job *job)
 {
-    if (job->kept->sweep != NULL) {
-        workers_end(keeper->config.where, job->kept->sweep);
+    if (job->served->sweep != NULL) {
+        workers_end(manager->config.where, job->served->sweep);
     }
-    model_folder_close(&job->kept->folder);
+    model_folder_close(&job->served->folder);
 }
 
 static void job_run(uv_work_t *work)
 {
     struct job *job = container_of(work, struct job, work);
-    struct keeper *keeper = container_of(job, struct keeper, job);
-    const struct where *where = keeper->config.where;
+    struct version_manager *manager = container_of(job, struct version_manager, job);
+    const struct where *where = manager->config.where;
     switch (job->kind) {
-    case JOB_LOOK:
+    case JOB_POLL:
         job->code =
-            model_folder_version(where, keeper->config.text, &job->version, &job->err);
+            model_folder_version(where, manager->config.text, &job->version, &job->err);
         break;
     case JOB_OPEN:
-        do_open(keeper, job);
+        do_open(manager, job);
         break;
     case JOB_BEGIN:
-        do_begin(keeper, job);
+        do_begin(manager, job);
         break;
     case JOB_CHECK:
-        job->code = job->mends ? workers_mend(where, job->kept->sweep, &job->err)
-                               : workers_check(where, job->kept->sweep, &job->err);
+        job->code = job->recovers
+                        ? workers_recover(where, job->served->sweep, &job->err)
+                        : workers_check(where, job->served->sweep, &job->err);
         break;
-    case JOB_NOTE:
-        note_write(&job->note, where, job->kept->sweep);
+    case JOB_REPORT:
+        run_report_write(&job->report, where, job->served->sweep);
         break;
     case JOB_END:
-        do_end(keeper, job);
+        do_end(manager, job);
         break;
     case JOB_NONE:
         UNREACHABLE();
@@ -295,140 +306,143 @@ static void job_run(uv_work_t *work)
 /* ---- job results ----------------------------------------------------------------- */
 
 /* The alias may have moved back to the active version. */
-static void looked(struct keeper *keeper, const struct job *job)
+static void polled(struct version_manager *manager, const struct job *job)
 {
-    struct kept *coming = newest(keeper);
+    struct served_version *coming = newest(manager);
     if (job->code != ERR_OK) {
-        cannot_look(keeper, &job->err);
+        poll_failed(manager, &job->err);
         return;
     }
-    mem_free(mem_take(&keeper->said));
-    if (job->version == keeper->version_tried) {
+    mem_free(mem_take(&manager->said));
+    if (job->version == manager->version_tried) {
         return;
     }
     if (coming != NULL && is_coming(coming)) {
-        coming->state = KEPT_OVER;
-        front_leave(keeper->front, coming->model);
+        coming->state = SERVED_OVER;
+        dispatcher_retire(manager->dispatcher, coming->model);
     }
-    keeper->version_tried = job->version;
-    keeper->open_due =
-        keeper->used == NULL || keeper->used->folder.version != job->version;
+    manager->version_tried = job->version;
+    manager->open_due =
+        manager->used == NULL || manager->used->folder.version != job->version;
 }
 
-static void opened(struct keeper *keeper, struct job *job)
+static void opened(struct version_manager *manager, struct job *job)
 {
-    struct kept *kept = job->kept;
+    struct served_version *served = job->served;
     if (job->code != ERR_OK) {
-        kept_destroy(kept);
-        keeper->again_at = keeper->ticks + AGAIN_TICKS;
-        cannot_look(keeper, &job->err);
+        served_version_destroy(served);
+        manager->retry_at = manager->ticks + RETRY_TICKS;
+        poll_failed(manager, &job->err);
         return;
     }
-    kept->model = ++keeper->model_last;
+    served->model = ++manager->model_last;
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
-    vec_push(&keeper->versions, kept);
-    forget_oldest(keeper);
-    if (keeper->closing) {
-        kept->state = KEPT_OVER;
+    vec_push(&manager->versions, served);
+    forget_oldest(manager);
+    if (manager->closing) {
+        served->state = SERVED_OVER;
         work_fini(&job->example);
     } else {
-        front_add(keeper->front, kept->model, &job->example);
-        kept->begin_due = true;
+        dispatcher_add(manager->dispatcher, served->model, &job->example);
+        served->begin_due = true;
     }
 }
 
 /* Its workers may be ready already. */
-static void begun(struct keeper *keeper, struct job *job)
+static void begun(struct version_manager *manager, struct job *job)
 {
-    struct kept *kept = job->kept;
+    struct served_version *served = job->served;
     if (job->code != ERR_OK) {
-        give_up(keeper, kept, &job->err);
+        give_up(manager, served, &job->err);
         return;
     }
-    mem_free(kept->sweep);
-    kept->sweep = mem_take(&job->sweep);
-    if (kept->state == KEPT_OPENED) {
-        kept->state = KEPT_STARTING;
+    mem_free(served->sweep);
+    served->sweep = mem_take(&job->sweep);
+    if (served->state == SERVED_OPENED) {
+        served->state = SERVED_STARTING;
     }
 }
 
 /* Slots are taken, there is no agent, or an environment is built: the coordinator
  * knows.
  */
-static void say_waits(struct keeper *keeper, struct kept *kept)
+static void warn_no_worker(struct version_manager *manager,
+                           struct served_version *served)
 {
-    struct front_figures figures;
-    if (!front_figures(keeper->front, kept->model, &figures) || figures.loading > 0
-        || figures.workers > 0 || kept->trouble != NULL) {
+    struct model_stats stats;
+    if (!dispatcher_stats(manager->dispatcher, served->model, &stats)
+        || stats.loading > 0 || stats.workers > 0 || served->error != NULL) {
         return;
     }
-    kept->trouble = mem_printf("no worker has started, see winnow explain %.8s%s",
-                               kept->sweep, keeper->config.where_options);
-    say_goes_on(keeper, kept->label, kept->trouble);
+    served->error = mem_printf("no worker has started, see winnow explain %.8s%s",
+                               served->sweep, manager->config.where_options);
+    warn_still_serving(manager, served->label, served->error);
 }
 
 /* Restarts the active version's workers if all are gone, as after `winnow stop`. */
-static void checked(struct keeper *keeper, const struct job *job)
+static void checked(struct version_manager *manager, const struct job *job)
 {
-    struct kept *kept = job->kept;
-    if (job->code == ERR_OK && is_coming(kept) && !keeper->closing) {
-        say_waits(keeper, kept);
+    struct served_version *served = job->served;
+    if (job->code == ERR_OK && is_coming(served) && !manager->closing) {
+        warn_no_worker(manager, served);
     }
-    if ((job->code != ERR_STATE && job->code != ERR_NOTFOUND) || keeper->closing) {
+    if ((job->code != ERR_STATE && job->code != ERR_NOTFOUND) || manager->closing) {
         return; /* the coordinator may be restarting */
     }
-    if (kept == keeper->used) {
-        keeper->config.warn("the workers of %s have exited (%s); restarting them",
-                            kept->label, job->err.msg);
-        kept->begin_due = true;
-    } else if (is_coming(kept)) {
-        give_up(keeper, kept, &job->err);
+    if (served == manager->used) {
+        manager->config.warn("the workers of %s have exited (%s); restarting them",
+                             served->label, job->err.msg);
+        served->begin_due = true;
+    } else if (is_coming(served)) {
+        give_up(manager, served, &job->err);
     }
 }
 
-static void next(struct keeper *keeper);
+static void next(struct version_manager *manager);
 
 static void job_done(uv_work_t *work, int status)
 {
     struct job *job = container_of(work, struct job, work);
-    struct keeper *keeper = container_of(job, struct keeper, job);
+    struct version_manager *manager = container_of(job, struct version_manager, job);
     enum job_kind kind = job->kind;
     UNUSED(status);
     job->kind = JOB_NONE;
     switch (kind) {
-    case JOB_LOOK:
-        looked(keeper, job);
+    case JOB_POLL:
+        polled(manager, job);
         break;
     case JOB_OPEN:
-        opened(keeper, job);
+        opened(manager, job);
         break;
     case JOB_BEGIN:
-        begun(keeper, job);
+        begun(manager, job);
         break;
     case JOB_CHECK:
-        checked(keeper, job);
+        checked(manager, job);
         break;
-    case JOB_NOTE:
+    case JOB_REPORT:
     case JOB_END:
         break;
     case JOB_NONE:
         UNREACHABLE();
     }
-    next(keeper);
+    next(manager);
 }
 
 /* ---- scheduling ------------------------------------------------------------------ */
 
-static void start(struct keeper *keeper, enum job_kind kind, struct kept *kept)
+static void start(struct version_manager *manager,
+                  enum job_kind kind,
+                  struct served_version *served)
 {
-    struct job *job = &keeper->job;
+    struct job *job = &manager->job;
     *job = (struct job){ .kind = kind,
-                         .kept = kept,
-                         .mends = kept != NULL && kept->state == KEPT_USED };
-    if (kind == JOB_NOTE) {
-        note_take(&job->note, keeper->front, kept);
+                         .served = served,
+                         .recovers = served != NULL && served->state == SERVED_ACTIVE };
+    if (kind == JOB_REPORT) {
+        run_report_take(&job->report, manager->dispatcher, served);
     }
-    int rc = uv_queue_work(keeper->config.loop, &job->work, job_run, job_done);
+    int rc = uv_queue_work(manager->config.loop, &job->work, job_run, job_done);
     ASSERT(rc == 0);
 }
 
@@ -441,197 +455,208 @@ static bool is_due(bool *flag)
 }
 
 /* The next job for one version. */
-static enum job_kind due_for(struct kept *kept)
+static enum job_kind due_for(struct served_version *served)
 {
-    if (kept->sweep != NULL && is_due(&kept->note_due)) {
-        return JOB_NOTE;
+    if (served->sweep != NULL && is_due(&served->report_due)) {
+        return JOB_REPORT;
     }
-    if (is_to_end(kept)) {
+    if (is_to_end(served)) {
         return JOB_END;
     }
-    if (kept->state != KEPT_OVER && is_due(&kept->begin_due)) {
+    if (served->state != SERVED_OVER && is_due(&served->begin_due)) {
         return JOB_BEGIN;
     }
-    return kept->sweep != NULL && is_due(&kept->check_due) ? JOB_CHECK : JOB_NONE;
+    return served->sweep != NULL && is_due(&served->check_due) ? JOB_CHECK : JOB_NONE;
 }
 
 static void on_timer_closed(uv_handle_t *handle)
 {
-    struct keeper *keeper = handle->data;
-    void (*closed)(void *) = keeper->closed;
-    void *ctx = keeper->closed_ctx;
-    for (size_t i = 0; i < keeper->versions.len; i++) {
-        kept_destroy(keeper->versions.ptr[i]);
+    struct version_manager *manager = handle->data;
+    void (*closed)(void *) = manager->closed;
+    void *ctx = manager->closed_ctx;
+    for (size_t i = 0; i < manager->versions.len; i++) {
+        served_version_destroy(manager->versions.ptr[i]);
     }
-    vec_fini(&keeper->versions);
-    mem_free(keeper->said);
-    mem_free(keeper);
+    vec_fini(&manager->versions);
+    mem_free(manager->said);
+    mem_free(manager);
     closed(ctx);
 }
 
-static void on_front_closed(void *ctx)
+static void on_dispatcher_closed(void *ctx)
 {
-    struct keeper *keeper = ctx;
-    keeper->front = NULL;
-    for (size_t i = 0; i < keeper->versions.len; i++) {
-        keeper->versions.ptr[i]->state = KEPT_OVER;
+    struct version_manager *manager = ctx;
+    manager->dispatcher = NULL;
+    for (size_t i = 0; i < manager->versions.len; i++) {
+        manager->versions.ptr[i]->state = SERVED_OVER;
     }
-    next(keeper);
+    next(manager);
 }
 
 /* After the last report: closes the dispatcher, then stops the sweeps and removes the
  * files. */
-static void close_next(struct keeper *keeper)
+static void close_next(struct version_manager *manager)
 {
-    if (keeper->front != NULL && !keeper->front_closing) {
-        keeper->front_closing = true;
-        front_close(keeper->front, on_front_closed, keeper);
-    } else if (keeper->front == NULL && !uv_is_closing((uv_handle_t *)&keeper->timer)) {
-        uv_close((uv_handle_t *)&keeper->timer, on_timer_closed);
+    if (manager->dispatcher != NULL && !manager->dispatcher_closing) {
+        manager->dispatcher_closing = true;
+        dispatcher_close(manager->dispatcher, on_dispatcher_closed, manager);
+    } else if (manager->dispatcher == NULL
+               && !uv_is_closing((uv_handle_t *)&manager->timer)) {
+        uv_close((uv_handle_t *)&manager->timer, on_timer_closed);
     }
 }
 
-static void next(struct keeper *keeper)
+static void next(struct version_manager *manager)
 {
-    if (keeper->job.kind != JOB_NONE) {
+    if (manager->job.kind != JOB_NONE) {
         return;
     }
-    for (size_t i = 0; i < keeper->versions.len; i++) {
-        struct kept *kept = keeper->versions.ptr[i];
-        enum job_kind kind = due_for(kept);
+    for (size_t i = 0; i < manager->versions.len; i++) {
+        struct served_version *served = manager->versions.ptr[i];
+        enum job_kind kind = due_for(served);
         if (kind != JOB_NONE) {
-            start(keeper, kind, kept);
+            start(manager, kind, served);
             return;
         }
     }
-    if (keeper->closing) {
-        close_next(keeper);
-    } else if (is_due(&keeper->open_due)) {
-        start(keeper, JOB_OPEN, mem_alloc(sizeof(struct kept)));
-    } else if (is_due(&keeper->look_due)) {
-        start(keeper, JOB_LOOK, NULL);
+    if (manager->closing) {
+        close_next(manager);
+    } else if (is_due(&manager->open_due)) {
+        start(manager, JOB_OPEN, mem_alloc(sizeof(struct served_version)));
+    } else if (is_due(&manager->poll_due)) {
+        start(manager, JOB_POLL, NULL);
     }
 }
 
-static bool has_new_figures(const struct keeper *keeper, struct kept *kept)
+static bool has_new_stats(const struct version_manager *manager,
+                          struct served_version *served)
 {
-    struct front_figures figures;
-    uint64_t questions = 0;
-    if (front_figures(keeper->front, kept->model, &figures)) {
-        questions = figures.answered + figures_errors(&figures);
+    struct model_stats stats;
+    uint64_t requests = 0;
+    if (dispatcher_stats(manager->dispatcher, served->model, &stats)) {
+        requests = stats.completed + stats_errors(&stats);
     }
-    bool is_new = questions != kept->noted;
-    kept->noted = questions;
+    bool is_new = requests != served->reported;
+    served->reported = requests;
     return is_new;
 }
 
 static void on_tick(uv_timer_t *timer)
 {
-    struct keeper *keeper = timer->data;
-    keeper->ticks++;
-    keeper->look_due = true;
-    if (keeper->again_at == keeper->ticks) {
-        keeper->version_tried = -1;
+    struct version_manager *manager = timer->data;
+    manager->ticks++;
+    manager->poll_due = true;
+    if (manager->retry_at == manager->ticks) {
+        manager->version_tried = -1;
     }
-    for (size_t i = 0; i < keeper->versions.len; i++) {
-        struct kept *kept = keeper->versions.ptr[i];
-        bool works = kept == keeper->used || is_coming(kept);
-        kept->check_due = works && keeper->ticks % CHECK_TICKS == 0;
-        kept->note_due = kept->note_due
-                         || (works && keeper->ticks % NOTE_TICKS == 0
-                             && has_new_figures(keeper, kept));
+    for (size_t i = 0; i < manager->versions.len; i++) {
+        struct served_version *served = manager->versions.ptr[i];
+        bool works = served == manager->used || is_coming(served);
+        served->check_due = works && manager->ticks % CHECK_TICKS == 0;
+        served->report_due = served->report_due
+                             || (works && manager->ticks % REPORT_TICKS == 0
+                                 && has_new_stats(manager, served));
     }
-    next(keeper);
+    next(manager);
 }
 
 /* ---- dispatcher callbacks -------------------------------------------------------- */
 
-void keeper_ready(struct keeper *keeper, uint32_t model, size_t workers)
+void version_manager_ready(struct version_manager *manager,
+                           uint32_t model,
+                           size_t workers)
 {
-    struct kept *kept = find(keeper, model);
-    struct kept *before = keeper->used;
-    if (kept == NULL || !is_coming(kept) || keeper->closing) {
+    struct served_version *served = find(manager, model);
+    struct served_version *before = manager->used;
+    if (served == NULL || !is_coming(served) || manager->closing) {
         return;
     }
-    front_use(keeper->front, model);
-    keeper->used = kept;
-    kept->state = KEPT_USED;
-    kept->note_due = true;
-    mem_free(mem_take(&kept->trouble));
+    dispatcher_activate(manager->dispatcher, model);
+    manager->used = served;
+    served->state = SERVED_ACTIVE;
+    served->report_due = true;
+    mem_free(mem_take(&served->error));
     if (before != NULL) {
-        before->state = KEPT_LEFT;
-        front_leave(keeper->front, before->model);
+        before->state = SERVED_RETIRED;
+        dispatcher_retire(manager->dispatcher, before->model);
     }
-    keeper->config.cb.used(keeper->config.ctx, kept, workers);
+    manager->config.cb.used(manager->config.ctx, served, workers);
 }
 
 /* Each of its workers may have some, and again and again. */
-static void say_trouble(const struct keeper *keeper, const struct kept *kept)
+static void warn_worker_error(const struct version_manager *manager,
+                              const struct served_version *served)
 {
-    if (is_coming(kept)) {
-        AUTO_FREE char *what = mem_printf("%s has not started yet", kept->label);
-        say_goes_on(keeper, what, kept->trouble);
+    if (is_coming(served)) {
+        AUTO_FREE char *what = mem_printf("%s has not started yet", served->label);
+        warn_still_serving(manager, what, served->error);
     } else {
-        keeper->config.warn("a worker of %s: %s", kept->label, kept->trouble);
+        manager->config.warn("a worker of %s: %s", served->label, served->error);
     }
 }
 
-void keeper_trouble(struct keeper *keeper, uint32_t model, const char *why)
+void version_manager_error(struct version_manager *manager,
+                           uint32_t model,
+                           const char *why)
 {
-    struct kept *kept = find(keeper, model);
-    if (kept == NULL || keeper->closing) {
+    struct served_version *served = find(manager, model);
+    if (served == NULL || manager->closing) {
         return;
     }
-    bool is_new = is_news(&kept->trouble, why);
-    kept->note_due = kept->note_due || is_new;
-    if (keeper->used == NULL) {
-        if (++keeper->troubles >= TROUBLES_MAX) {
+    bool is_new = is_new_error(&served->error, why);
+    served->report_due = served->report_due || is_new;
+    if (manager->used == NULL) {
+        if (++manager->failures >= FAILURES_MAX) {
             AUTO_FREE char *text =
-                mem_printf("%s failed to start: %s", kept->label, why);
-            fail_first(keeper, ERR_STATE, text);
+                mem_printf("%s failed to start: %s", served->label, why);
+            fail_first(manager, ERR_STATE, text);
         }
-    } else if (is_new && kept->quiet_until <= keeper->ticks) {
-        kept->quiet_until = keeper->ticks + QUIET_TICKS;
-        say_trouble(keeper, kept);
+    } else if (is_new && served->quiet_until <= manager->ticks) {
+        served->quiet_until = manager->ticks + QUIET_TICKS;
+        warn_worker_error(manager, served);
     }
 }
 
-void keeper_idle(struct keeper *keeper, uint32_t model)
+void version_manager_idle(struct version_manager *manager, uint32_t model)
 {
-    struct kept *kept = find(keeper, model);
-    if (kept != NULL && kept->state == KEPT_LEFT) {
-        kept->state = KEPT_OVER;
-        kept->note_due = true;
-        next(keeper);
+    struct served_version *served = find(manager, model);
+    if (served != NULL && served->state == SERVED_RETIRED) {
+        served->state = SERVED_OVER;
+        served->report_due = true;
+        next(manager);
     }
 }
 
 /* ---- life ------------------------------------------------------------------------ */
 
-struct keeper *keeper_create(const struct keeper_config *config, struct front *front)
+struct version_manager *
+version_manager_create(const struct version_manager_config *config,
+                       struct dispatcher *dispatcher)
 {
-    struct keeper *keeper = mem_alloc(sizeof *keeper);
-    keeper->config = *config;
-    keeper->front = front;
-    keeper->version_tried = -1;
-    int rc = uv_timer_init(config->loop, &keeper->timer);
+    struct version_manager *manager = mem_alloc(sizeof *manager);
+    manager->config = *config;
+    manager->dispatcher = dispatcher;
+    manager->version_tried = -1;
+    int rc = uv_timer_init(config->loop, &manager->timer);
     ASSERT(rc == 0);
-    keeper->timer.data = keeper;
-    uv_timer_start(&keeper->timer, on_tick, 0, TICK_MS);
-    return keeper;
+    manager->timer.data = manager;
+    uv_timer_start(&manager->timer, on_tick, 0, TICK_MS);
+    return manager;
 }
 
-void keeper_close(struct keeper *keeper, void (*closed)(void *ctx), void *ctx)
+void version_manager_close(struct version_manager *manager,
+                           void (*closed)(void *ctx),
+                           void *ctx)
 {
-    keeper->closing = true;
-    keeper->closed = closed;
-    keeper->closed_ctx = ctx;
-    uv_timer_stop(&keeper->timer);
-    for (size_t i = 0; i < keeper->versions.len; i++) {
-        struct kept *kept = keeper->versions.ptr[i];
-        kept->note_due = kept->state != KEPT_OVER;
-        kept->begin_due = false;
-        kept->check_due = false;
+    manager->closing = true;
+    manager->closed = closed;
+    manager->closed_ctx = ctx;
+    uv_timer_stop(&manager->timer);
+    for (size_t i = 0; i < manager->versions.len; i++) {
+        struct served_version *served = manager->versions.ptr[i];
+        served->report_due = served->state != SERVED_OVER;
+        served->begin_due = false;
+        served->check_due = false;
     }
-    next(keeper);
+    next(manager);
 }

@@ -12,37 +12,37 @@
 
 struct model_server {
     struct model_server_config config;
-    char *scratch;           /* the dispatcher's directory */
-    struct service *service; /* NULL: closing or closed */
-    struct keeper *keeper;   /* NULL: not started */
+    char *scratch;                   /* the dispatcher's directory */
+    struct service *service;         /* NULL: closing or closed */
+    struct version_manager *manager; /* NULL: not started */
     bool closing;
 };
 
 /* ---- dispatcher callbacks -------------------------------------------------------- */
 
 static void
-on_answered(void *ctx, uint64_t question, enum err_code code, struct str text)
+on_completed(void *ctx, uint64_t request, enum err_code code, struct str text)
 {
     struct model_server *server = ctx;
-    service_answered(server->service, question, code, text);
+    service_completed(server->service, request, code, text);
 }
 
 static void on_ready(void *ctx, uint32_t model, size_t workers)
 {
     struct model_server *server = ctx;
-    keeper_ready(server->keeper, model, workers);
+    version_manager_ready(server->manager, model, workers);
 }
 
-static void on_trouble(void *ctx, uint32_t model, const char *why)
+static void on_error(void *ctx, uint32_t model, const char *why)
 {
     struct model_server *server = ctx;
-    keeper_trouble(server->keeper, model, why);
+    version_manager_error(server->manager, model, why);
 }
 
 static void on_idle(void *ctx, uint32_t model)
 {
     struct model_server *server = ctx;
-    keeper_idle(server->keeper, model);
+    version_manager_idle(server->manager, model);
 }
 
 /* ---- start ----------------------------------------------------------------------- */
@@ -64,23 +64,23 @@ enum err_code model_server_create(const struct model_server_config *config,
 enum err_code
 model_server_start(struct model_server *server, bool is_remote, struct err *err)
 {
-    struct front *front = NULL;
-    struct front_config config = {
+    struct dispatcher *dispatcher = NULL;
+    struct dispatcher_config config = {
         .loop = server->config.versions.loop,
         .address = server->config.address,
         .time_limit_ms = server->config.time_limit_ms,
-        .cb = { .answered = on_answered,
+        .cb = { .completed = on_completed,
                 .model_ready = on_ready,
-                .model_trouble = on_trouble,
+                .model_error = on_error,
                 .model_idle = on_idle },
         .ctx = server,
     };
     enum err_code code =
-        workers_listen(&config, is_remote, &server->scratch, &front, err);
+        workers_listen(&config, is_remote, &server->scratch, &dispatcher, err);
     if (code == ERR_OK) {
         server->config.versions.is_remote = is_remote;
-        server->keeper = keeper_create(&server->config.versions, front);
-        service_start(server->service, server->keeper, front);
+        server->manager = version_manager_create(&server->config.versions, dispatcher);
+        service_start(server->service, server->manager, dispatcher);
     }
     return code;
 }
@@ -103,7 +103,7 @@ static void on_drained(void *ctx)
 {
     struct model_server *server = ctx;
     service_start(server->service, NULL, NULL);
-    keeper_close(server->keeper, close_service, server);
+    version_manager_close(server->manager, close_service, server);
 }
 
 void model_server_close(struct model_server *server)
@@ -111,7 +111,7 @@ void model_server_close(struct model_server *server)
     if (server->service == NULL) {
         return;
     }
-    if (server->keeper == NULL) {
+    if (server->manager == NULL) {
         close_service(server);
     } else if (server->closing) {
         service_hurry(server->service);

@@ -13,10 +13,10 @@
 
 /* Borrowed until the server is closed. */
 struct model_server_config {
-    struct keeper_config versions; /* the model, the loop and the callbacks */
-    const char *listen;            /* "HOST:PORT" for clients */
+    struct version_manager_config versions; /* the model, the loop and the callbacks */
+    const char *listen;                     /* "HOST:PORT" for clients */
     const char *token;     /* required of clients; NULL: only this user has access */
-    const char *address;   /* as in front_config */
+    const char *address;   /* as in dispatcher_config */
     int64_t time_limit_ms; /* per request; 0: the default */
     void (*closed)(void *ctx); /* gets versions.ctx */
 };

@@ -10,29 +10,31 @@
 
 #define TAG "winnow.serve."
 
-static const char *state_text(enum kept_state state)
+static const char *state_text(enum served_state state)
 {
     switch (state) {
-    case KEPT_OPENED:
-    case KEPT_STARTING:
+    case SERVED_OPENED:
+    case SERVED_STARTING:
         return "starting";
-    case KEPT_USED:
+    case SERVED_ACTIVE:
         return "answering";
-    case KEPT_LEFT:
-    case KEPT_OVER:
+    case SERVED_RETIRED:
+    case SERVED_OVER:
         return "over";
-    case KEPT_STATE_NR:
+    case SERVED_STATE_NR:
         break;
     }
     UNREACHABLE();
 }
 
-void note_take(struct note *note, const struct front *front, const struct kept *kept)
+void run_report_take(struct run_report *report,
+                     const struct dispatcher *dispatcher,
+                     const struct served_version *served)
 {
-    *note = (struct note){ .state = state_text(kept->state),
-                           .trouble = mem_strdup(kept->trouble) };
-    if (!front_figures(front, kept->model, &note->figures)) {
-        note->figures = (struct front_figures){ 0 };
+    *report = (struct run_report){ .state = state_text(served->state),
+                                   .error = mem_strdup(served->error) };
+    if (!dispatcher_stats(dispatcher, served->model, &report->stats)) {
+        report->stats = (struct model_stats){ 0 };
     }
 }
 
@@ -44,17 +46,17 @@ static void push_tag(json_t *tags, const char *key, const char *value)
     json_push(tags, tag);
 }
 
-static json_t *metrics_of(const struct front_figures *figures)
+static json_t *metrics_of(const struct model_stats *stats)
 {
     const struct {
         const char *name;
         double value;
     } all[] = {
-        { "requests", (double)(figures->answered + figures_errors(figures)) },
-        { "errors", (double)figures_errors(figures) },
-        { "rejected", (double)figures->errors[FIGURES_REJECTED] },
-        { "rows", (double)figures->rows },
-        { "latency_ms", figures_mean_ms(figures) },
+        { "requests", (double)(stats->completed + stats_errors(stats)) },
+        { "errors", (double)stats_errors(stats) },
+        { "rejected", (double)stats->errors[STATS_REJECTED] },
+        { "rows", (double)stats->rows },
+        { "latency_ms", stats_mean_ms(stats) },
     };
     json_t *metrics = json_array();
     for (size_t i = 0; i < ARRAY_LEN(all); i++) {
@@ -69,29 +71,31 @@ static json_t *metrics_of(const struct front_figures *figures)
 }
 
 /* The latest rejections, newest first, a line each. */
-static char *reasons_of(const struct front_figures *figures)
+static char *reasons_of(const struct model_stats *stats)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TAG_VALUE_CHARS_MAX);
-    for (uint64_t i = 0; i < figures->reasons_len && i < FIGURES_REASONS_MAX; i++) {
-        uint64_t at = (figures->reasons_len - 1 - i) % FIGURES_REASONS_MAX;
-        strbuf_addf(&text, "%s%s", i > 0 ? "\n" : "", figures->reasons[at].text);
+    for (uint64_t i = 0; i < stats->reasons_len && i < STATS_REASONS_MAX; i++) {
+        uint64_t at = (stats->reasons_len - 1 - i) % STATS_REASONS_MAX;
+        strbuf_addf(&text, "%s%s", i > 0 ? "\n" : "", stats->reasons[at].text);
     }
     return strbuf_take(&text);
 }
 
-void note_write(struct note *note, const struct where *where, const char *sweep)
+void run_report_write(struct run_report *report,
+                      const struct where *where,
+                      const char *sweep)
 {
     AUTO_JSON json_t *request = json_object();
-    AUTO_JSON json_t *answer = NULL;
-    AUTO_FREE char *reasons = reasons_of(&note->figures);
-    AUTO_FREE char *trouble = mem_take(&note->trouble);
+    AUTO_JSON json_t *response = NULL;
+    AUTO_FREE char *reasons = reasons_of(&report->stats);
+    AUTO_FREE char *error = mem_take(&report->error);
     json_t *tags = json_array();
-    push_tag(tags, TAG "state", note->state);
-    push_tag(tags, TAG "trouble", trouble != NULL ? trouble : "");
+    push_tag(tags, TAG "state", report->state);
+    push_tag(tags, TAG "trouble", error != NULL ? error : "");
     push_tag(tags, TAG "rejected", reasons != NULL ? reasons : "");
     json_put_str(request, "run_id", sweep);
-    json_put(request, "metrics", metrics_of(&note->figures));
+    json_put(request, "metrics", metrics_of(&report->stats));
     json_put(request, "tags", tags);
-    IGNORE_ERR(where_track(where, EP_RUN_LOG_BATCH, request, &answer, NULL),
+    IGNORE_ERR(where_track(where, EP_RUN_LOG_BATCH, request, &response, NULL),
                "the next one is written in seconds");
 }

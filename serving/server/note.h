@@ -7,17 +7,21 @@
 #include "coordinator/client/where.h"
 #include "serving/front.h"
 
-struct kept;
+struct served_version;
 
-struct note {
-    struct front_figures figures;
+struct run_report {
+    struct model_stats stats;
     const char *state; /* static */
-    char *trouble;     /* owned; NULL: none */
+    char *error;       /* owned; NULL: none */
 };
 
 /* On the loop. */
-void note_take(struct note *note, const struct front *front, const struct kept *kept);
+void run_report_take(struct run_report *report,
+                     const struct dispatcher *dispatcher,
+                     const struct served_version *served);
 /* Blocking; once. A note that cannot be written is followed by the next. */
-void note_write(struct note *note, const struct where *where, const char *sweep);
+void run_report_write(struct run_report *report,
+                      const struct where *where,
+                      const char *sweep);
 
 #endif

@@ -14,8 +14,8 @@
 
 /* One version: appends its lines of one metric. */
 typedef void (*lines_fn)(const char *name,
-                         const struct kept *kept,
-                         const struct front_figures *figures,
+                         const struct served_version *served,
+                         const struct model_stats *stats,
                          struct strbuf *out);
 
 /* A value of a label; directories may have any name. */
@@ -36,97 +36,96 @@ static void add_label(const char *text, struct strbuf *out)
 /* more: further labels with a comma in front. */
 static void add_line(const char *name,
                      const char *end,
-                     const struct kept *kept,
+                     const struct served_version *served,
                      const char *more,
                      double value,
                      struct strbuf *out)
 {
     strbuf_addf(out, PREFIX "%s%s{model=\"", name, end);
-    add_label(kept->label, out);
+    add_label(served->label, out);
     strbuf_addf(out, "\"%s} %.17g\n", more, value);
 }
 
 static void add_used(const char *name,
-                     const struct kept *kept,
-                     const struct front_figures *figures,
+                     const struct served_version *served,
+                     const struct model_stats *stats,
                      struct strbuf *out)
 {
-    UNUSED(figures);
-    add_line(name, "", kept, "", kept->state == KEPT_USED ? 1 : 0, out);
+    UNUSED(stats);
+    add_line(name, "", served, "", served->state == SERVED_ACTIVE ? 1 : 0, out);
 }
 
-static void add_trouble(const char *name,
-                        const struct kept *kept,
-                        const struct front_figures *figures,
-                        struct strbuf *out)
+static void add_error(const char *name,
+                      const struct served_version *served,
+                      const struct model_stats *stats,
+                      struct strbuf *out)
 {
-    UNUSED(figures);
-    add_line(name, "", kept, "", kept->trouble != NULL ? 1 : 0, out);
+    UNUSED(stats);
+    add_line(name, "", served, "", served->error != NULL ? 1 : 0, out);
 }
 
 static void add_workers(const char *name,
-                        const struct kept *kept,
-                        const struct front_figures *figures,
+                        const struct served_version *served,
+                        const struct model_stats *stats,
                         struct strbuf *out)
 {
-    add_line(name, "", kept, ",state=\"ready\"", (double)figures->workers, out);
-    add_line(name, "", kept, ",state=\"loading\"", (double)figures->loading, out);
+    add_line(name, "", served, ",state=\"ready\"", (double)stats->workers, out);
+    add_line(name, "", served, ",state=\"loading\"", (double)stats->loading, out);
 }
 
 static void add_requests(const char *name,
-                         const struct kept *kept,
-                         const struct front_figures *figures,
+                         const struct served_version *served,
+                         const struct model_stats *stats,
                          struct strbuf *out)
 {
-    add_line(name, "", kept, "", (double)(figures->answered + figures_errors(figures)),
+    add_line(name, "", served, "", (double)(stats->completed + stats_errors(stats)),
              out);
 }
 
 static void add_errors(const char *name,
-                       const struct kept *kept,
-                       const struct front_figures *figures,
+                       const struct served_version *served,
+                       const struct model_stats *stats,
                        struct strbuf *out)
 {
-    for (size_t i = 0; i < FIGURES_ERROR_NR; i++) {
+    for (size_t i = 0; i < STATS_ERROR_NR; i++) {
         AUTO_FREE char *label =
-            mem_printf(",reason=\"%s\"", figures_error_name((enum figures_error)i));
-        add_line(name, "", kept, label, (double)figures->errors[i], out);
+            mem_printf(",reason=\"%s\"", stats_error_name((enum stats_error)i));
+        add_line(name, "", served, label, (double)stats->errors[i], out);
     }
 }
 
 static void add_rows(const char *name,
-                     const struct kept *kept,
-                     const struct front_figures *figures,
+                     const struct served_version *served,
+                     const struct model_stats *stats,
                      struct strbuf *out)
 {
-    add_line(name, "", kept, "", (double)figures->rows, out);
+    add_line(name, "", served, "", (double)stats->rows, out);
 }
 
 static void add_batches(const char *name,
-                        const struct kept *kept,
-                        const struct front_figures *figures,
+                        const struct served_version *served,
+                        const struct model_stats *stats,
                         struct strbuf *out)
 {
-    add_line(name, "", kept, "", (double)figures->batches, out);
+    add_line(name, "", served, "", (double)stats->batches, out);
 }
 
 static void add_latency(const char *name,
-                        const struct kept *kept,
-                        const struct front_figures *figures,
+                        const struct served_version *served,
+                        const struct model_stats *stats,
                         struct strbuf *out)
 {
-    static const int64_t bounds_ms[] = FIGURES_BUCKETS;
+    static const int64_t bounds_ms[] = STATS_BUCKETS;
     uint64_t sum = 0;
-    for (size_t i = 0; i <= FIGURES_BUCKETS_LEN; i++) {
+    for (size_t i = 0; i <= STATS_BUCKETS_LEN; i++) {
         AUTO_FREE char *label =
-            i < FIGURES_BUCKETS_LEN
-                ? mem_printf(",le=\"%g\"", (double)bounds_ms[i] / 1e3)
-                : mem_strdup(",le=\"+Inf\"");
-        sum += figures->latency[i];
-        add_line(name, "_bucket", kept, label, (double)sum, out);
+            i < STATS_BUCKETS_LEN ? mem_printf(",le=\"%g\"", (double)bounds_ms[i] / 1e3)
+                                  : mem_strdup(",le=\"+Inf\"");
+        sum += stats->latency[i];
+        add_line(name, "_bucket", served, label, (double)sum, out);
     }
-    add_line(name, "_sum", kept, "", (double)figures->latency_us / 1e6, out);
-    add_line(name, "_count", kept, "", (double)sum, out);
+    add_line(name, "_sum", served, "", (double)stats->latency_us / 1e6, out);
+    add_line(name, "_count", served, "", (double)sum, out);
 }
 
 static const struct {
@@ -137,7 +136,7 @@ static const struct {
 } metrics[] = {
     { "in_use", "gauge", "1 for the version that is serving requests", add_used },
     { "trouble", "gauge", "1 if the version cannot start or a worker had to restart",
-      add_trouble },
+      add_error },
     { "workers", "gauge", "connected workers", add_workers },
     { "requests_total", "counter", "requests, including failed ones", add_requests },
     { "errors_total", "counter", "failed requests", add_errors },
@@ -146,18 +145,18 @@ static const struct {
     { "latency_seconds", "histogram", "latency of successful requests", add_latency },
 };
 
-void prometheus_add(const struct keeper *keeper,
-                    const struct front *front,
+void prometheus_add(const struct version_manager *manager,
+                    const struct dispatcher *dispatcher,
                     struct strbuf *out)
 {
     for (size_t i = 0; i < ARRAY_LEN(metrics); i++) {
-        const struct kept *kept = NULL;
+        const struct served_version *served = NULL;
         strbuf_addf(out, "# HELP " PREFIX "%s %s\n# TYPE " PREFIX "%s %s\n",
                     metrics[i].name, metrics[i].help, metrics[i].name, metrics[i].type);
-        for (size_t at = 0; (kept = keeper_at(keeper, at)) != NULL; at++) {
-            struct front_figures figures = { 0 };
-            if (front_figures(front, kept->model, &figures)) {
-                metrics[i].add(metrics[i].name, kept, &figures, out);
+        for (size_t at = 0; (served = version_manager_at(manager, at)) != NULL; at++) {
+            struct model_stats stats = { 0 };
+            if (dispatcher_stats(dispatcher, served->model, &stats)) {
+                metrics[i].add(metrics[i].name, served, &stats, out);
             }
         }
     }

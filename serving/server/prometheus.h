@@ -5,11 +5,11 @@
 
 #include "base/strbuf.h"
 
-struct front;
-struct keeper;
+struct dispatcher;
+struct version_manager;
 
-void prometheus_add(const struct keeper *keeper,
-                    const struct front *front,
+void prometheus_add(const struct version_manager *manager,
+                    const struct dispatcher *dispatcher,
                     struct strbuf *out);
 
 #endif

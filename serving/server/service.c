@@ -32,23 +32,23 @@
 /* From here on a body takes milliseconds to read. */
 #define BODY_BYTES_LONG ((size_t)64 * 1024)
 /* A response, and a page of statistics. */
-#define ANSWER_BYTES_MAX ((size_t)1024 * 1024 * 1024)
+#define RESPONSE_BYTES_MAX ((size_t)1024 * 1024 * 1024)
 /* Poll interval while draining, and the number of polls that wait for slow readers
  * after the last response. */
 #define DRAIN_MS        20
-#define DRAIN_LOOKS_MAX 250u
+#define DRAIN_POLLS_MAX 250u
 
 struct service {
     uv_loop_t *loop;
     struct http_server *server;
     char *token;
-    struct keeper *keeper; /* NULL: not started */
-    struct front *front;
-    size_t asked;   /* requests that wait for the dispatcher */
+    struct version_manager *manager; /* NULL: not started */
+    struct dispatcher *dispatcher;
+    size_t sent;    /* requests that wait for the dispatcher */
     size_t reading; /* bodies on the pool */
     bool draining;
     bool hurried;   /* open requests are abandoned */
-    uint32_t looks; /* since nothing waits */
+    uint32_t polls; /* since nothing waits */
     uv_timer_t timer;
     void (*done)(void *); /* callback of drain, then of close */
     void *done_ctx;
@@ -56,64 +56,64 @@ struct service {
 
 /* ---- responses ------------------------------------------------------------------- */
 
-static void answer_text(struct service *service,
-                        uint64_t id,
-                        unsigned status,
-                        const char *type,
-                        const char *text)
+static void respond_text(struct service *service,
+                         uint64_t id,
+                         unsigned status,
+                         const char *type,
+                         const char *text)
 {
-    struct http_answer answer = { .status = status,
-                                  .type = type,
-                                  .body = mem_strdup(text),
-                                  .body_len = strlen(text) };
-    http_answer(service->server, id, &answer);
+    struct http_answer response = { .status = status,
+                                    .type = type,
+                                    .body = mem_strdup(text),
+                                    .body_len = strlen(text) };
+    http_answer(service->server, id, &response);
 }
 
 /* headers: one, or NULL. */
-static void answer_error(struct service *service,
-                         uint64_t id,
-                         unsigned status,
-                         const char *error_code,
-                         struct str message,
-                         const struct http_header *header)
+static void respond_error(struct service *service,
+                          uint64_t id,
+                          unsigned status,
+                          const char *error_code,
+                          struct str message,
+                          const struct http_header *header)
 {
-    AUTO_STRBUF struct strbuf body = STRBUF_INIT(ANSWER_BYTES_MAX);
+    AUTO_STRBUF struct strbuf body = STRBUF_INIT(RESPONSE_BYTES_MAX);
     strbuf_addf(&body, "{\"error_code\": \"%s\", \"message\": ", error_code);
     json_emit_str(message, &body);
     strbuf_addc(&body, '}');
     size_t len = body.len;
-    struct http_answer answer = { .status = status,
-                                  .body = strbuf_take(&body),
-                                  .body_len = len,
-                                  .headers = header,
-                                  .headers_len = header != NULL ? 1 : 0 };
-    http_answer(service->server, id, &answer);
+    struct http_answer response = { .status = status,
+                                    .body = strbuf_take(&body),
+                                    .body_len = len,
+                                    .headers = header,
+                                    .headers_len = header != NULL ? 1 : 0 };
+    http_answer(service->server, id, &response);
 }
 
 /* MLflow's words for what went wrong with a request. */
-static void answer_failed(struct service *service,
-                          uint64_t id,
-                          enum err_code code,
-                          struct str message)
+static void respond_failed(struct service *service,
+                           uint64_t id,
+                           enum err_code code,
+                           struct str message)
 {
     static const struct http_header again = { "Retry-After", "1" };
     unsigned status = code == ERR_UNSUPPORTED ? 415 : (unsigned)err_http_status(code);
-    answer_error(service, id, status, err_mlflow_code(code), message,
-                 status == 503 ? &again : NULL);
+    respond_error(service, id, status, err_mlflow_code(code), message,
+                  status == 503 ? &again : NULL);
 }
 
 /* ---- requests -------------------------------------------------------------------- */
 
 /* Takes work. */
-static void ask(struct service *service, uint64_t id, struct work *work)
+static void submit(struct service *service, uint64_t id, struct work *work)
 {
     struct err err = { 0 };
-    uint64_t question = id << 1 | (work->bare ? 1 : 0);
-    enum err_code code = front_put(service->front, question, work, &err);
+    uint64_t request = id << 1 | (work->bare ? 1 : 0);
+    enum err_code code = dispatcher_submit(service->dispatcher, request, work, &err);
     if (code == ERR_OK) {
-        service->asked++;
+        service->sent++;
     } else {
-        answer_failed(service, id, code, str_from(err.msg));
+        respond_failed(service, id, code, str_from(err.msg));
     }
 }
 
@@ -121,30 +121,30 @@ static void ask(struct service *service, uint64_t id, struct work *work)
 static void
 reject(struct service *service, uint64_t id, enum err_code code, const char *why)
 {
-    front_rejected(service->front, str_from(why));
-    answer_failed(service, id, code, str_from(why));
+    dispatcher_rejected(service->dispatcher, str_from(why));
+    respond_failed(service, id, code, str_from(why));
 }
 
-void service_answered(struct service *service,
-                      uint64_t question,
-                      enum err_code code,
-                      struct str text)
+void service_completed(struct service *service,
+                       uint64_t request,
+                       enum err_code code,
+                       struct str text)
 {
-    uint64_t id = question >> 1;
-    ASSERT(service->asked > 0);
-    service->asked--;
+    uint64_t id = request >> 1;
+    ASSERT(service->sent > 0);
+    service->sent--;
     if (code == ERR_TOOBIG) { /* the response; the client did nothing wrong */
         code = ERR_INTERNAL;
     }
     if (code != ERR_OK) {
-        answer_failed(service, id, code, text);
+        respond_failed(service, id, code, text);
         return;
     }
-    AUTO_STRBUF struct strbuf body = STRBUF_INIT(ANSWER_BYTES_MAX);
-    answer_print((question & 1) != 0, text, &body);
+    AUTO_STRBUF struct strbuf body = STRBUF_INIT(RESPONSE_BYTES_MAX);
+    response_print((request & 1) != 0, text, &body);
     size_t len = body.len;
-    struct http_answer answer = { .body = strbuf_take(&body), .body_len = len };
-    http_answer(service->server, id, &answer);
+    struct http_answer response = { .body = strbuf_take(&body), .body_len = len };
+    http_answer(service->server, id, &response);
 }
 
 /* ---- long bodies ----------------------------------------------------------------- */
@@ -153,7 +153,7 @@ void service_answered(struct service *service,
 struct reading {
     uv_work_t job;
     struct service *service;
-    struct kept *kept;
+    struct served_version *served;
     uint64_t id;
     char *type;
     struct str body;
@@ -165,9 +165,9 @@ struct reading {
 static void reading_run(uv_work_t *job)
 {
     struct reading *reading = container_of(job, struct reading, job);
-    const struct kept *kept = reading->kept;
-    reading->code = question_read(&kept->folder.model, kept->kind, reading->type,
-                                  reading->body, &reading->work, &reading->err);
+    const struct served_version *served = reading->served;
+    reading->code = request_read(&served->folder.model, served->kind, reading->type,
+                                 reading->body, &reading->work, &reading->err);
 }
 
 static void reading_done(uv_work_t *job, int status)
@@ -176,9 +176,9 @@ static void reading_done(uv_work_t *job, int status)
     struct service *service = reading->service;
     UNUSED(status);
     service->reading--;
-    reading->kept->readers--;
+    reading->served->readers--;
     if (reading->code == ERR_OK) {
-        ask(service, reading->id, &reading->work);
+        submit(service, reading->id, &reading->work);
     } else {
         reject(service, reading->id, reading->code, reading->err.msg);
     }
@@ -187,18 +187,18 @@ static void reading_done(uv_work_t *job, int status)
 }
 
 static void read_apart(struct service *service,
-                       struct kept *kept,
+                       struct served_version *served,
                        struct http_request *request,
                        const char *type)
 {
     struct reading *reading = mem_alloc(sizeof *reading);
     reading->service = service;
-    reading->kept = kept;
+    reading->served = served;
     reading->id = http_request_id(request);
     reading->type = mem_strdup(type);
     reading->body = http_request_body(request);
     service->reading++;
-    kept->readers++;
+    served->readers++;
     int rc = uv_queue_work(service->loop, &reading->job, reading_run, reading_done);
     ASSERT(rc == 0);
 }
@@ -208,19 +208,19 @@ static void read_apart(struct service *service,
 static void on_invocations(struct service *service, struct http_request *request)
 {
     uint64_t id = http_request_id(request);
-    struct kept *kept = keeper_used(service->keeper);
+    struct served_version *served = version_manager_active(service->manager);
     const char *type = http_request_header(request, "Content-Type");
     struct str body = http_request_body(request);
     struct work work = { .head = NULL };
     struct err err = { 0 };
     if (body.len >= BODY_BYTES_LONG) {
-        read_apart(service, kept, request, type);
+        read_apart(service, served, request, type);
         return;
     }
     enum err_code code =
-        question_read(&kept->folder.model, kept->kind, type, body, &work, &err);
+        request_read(&served->folder.model, served->kind, type, body, &work, &err);
     if (code == ERR_OK) {
-        ask(service, id, &work);
+        submit(service, id, &work);
     } else {
         reject(service, id, code, err.msg);
     }
@@ -228,21 +228,21 @@ static void on_invocations(struct service *service, struct http_request *request
 
 static void on_health(struct service *service, struct http_request *request)
 {
-    answer_text(service, http_request_id(request), 200, "application/json", "\n");
+    respond_text(service, http_request_id(request), 200, "application/json", "\n");
 }
 
 static void on_version(struct service *service, struct http_request *request)
 {
-    answer_text(service, http_request_id(request), 200, "application/json",
-                MLFLOW_VERSION);
+    respond_text(service, http_request_id(request), 200, "application/json",
+                 MLFLOW_VERSION);
 }
 
 static void on_metrics(struct service *service, struct http_request *request)
 {
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(ANSWER_BYTES_MAX);
-    prometheus_add(service->keeper, service->front, &text);
-    answer_text(service, http_request_id(request), 200, "text/plain; version=0.0.4",
-                strbuf_cstr(&text));
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(RESPONSE_BYTES_MAX);
+    prometheus_add(service->manager, service->dispatcher, &text);
+    respond_text(service, http_request_id(request), 200, "text/plain; version=0.0.4",
+                 strbuf_cstr(&text));
 }
 
 static const struct route {
@@ -292,14 +292,14 @@ static bool admit_owner(struct service *service, struct http_request *request)
         .fetch_dest = http_request_header(request, "Sec-Fetch-Dest"),
         .type = http_request_header(request, "Content-Type"),
         .has_body = http_request_has_body(request),
-        .takes_file = true, /* question_read checks the content type */
+        .takes_file = true, /* request_read checks the content type */
     };
     bool is_owner =
         http_request_owner(request, &uid) == ERR_OK && socket_owner_is_trusted(uid);
     enum access_verdict verdict = access_check(&head, is_owner);
     if (verdict != ACCESS_GIVEN) {
-        answer_failed(service, http_request_id(request), ERR_DENIED,
-                      str_from(refusals[verdict]));
+        respond_failed(service, http_request_id(request), ERR_DENIED,
+                       str_from(refusals[verdict]));
     }
     return verdict == ACCESS_GIVEN;
 }
@@ -316,17 +316,17 @@ admit(struct service *service, struct http_request *request, const struct route 
         || (token != NULL && http_token_eq(service->token, token))) {
         return true;
     }
-    answer_error(service, http_request_id(request), 401, "UNAUTHENTICATED",
-                 STR_LIT("the server requires authentication: send its token as "
-                         "'Authorization: Bearer TOKEN'"),
-                 &bearer);
+    respond_error(service, http_request_id(request), 401, "UNAUTHENTICATED",
+                  STR_LIT("the server requires authentication: send its token as "
+                          "'Authorization: Bearer TOKEN'"),
+                  &bearer);
     return false;
 }
 
 /* ---- requests -------------------------------------------------------------------- */
 
 /* Redirects paths with a trailing slash, which some clients add. */
-static void answer_unknown(struct service *service, struct http_request *request)
+static void respond_unknown(struct service *service, struct http_request *request)
 {
     uint64_t id = http_request_id(request);
     struct str path = str_from(http_request_path(request));
@@ -335,20 +335,20 @@ static void answer_unknown(struct service *service, struct http_request *request
     }
     const struct route *route = find_route(path);
     if (route == NULL) {
-        answer_text(service, id, 404, NULL, "{\"detail\":\"Not Found\"}");
+        respond_text(service, id, 404, NULL, "{\"detail\":\"Not Found\"}");
         return;
     }
     const struct http_header location = { "Location", route->path };
-    const struct http_answer answer = { .status = 307,
-                                        .headers = &location,
-                                        .headers_len = 1 };
-    http_answer(service->server, id, &answer);
+    const struct http_answer response = { .status = 307,
+                                          .headers = &location,
+                                          .headers_len = 1 };
+    http_answer(service->server, id, &response);
 }
 
 static bool has_model(const struct service *service)
 {
-    return service->keeper != NULL && !service->draining
-           && keeper_used(service->keeper) != NULL;
+    return service->manager != NULL && !service->draining
+           && version_manager_active(service->manager) != NULL;
 }
 
 static void
@@ -361,20 +361,20 @@ on_begin(void *ctx, struct http_request *request, struct http_body_plan *plan)
         return;
     }
     if (route == NULL) {
-        answer_unknown(service, request);
+        respond_unknown(service, request);
     } else if (strcmp(route->method, http_request_method(request)) != 0) {
         const struct http_header allow = { "Allow", route->method };
         static const char text[] = "{\"detail\":\"Method Not Allowed\"}";
-        const struct http_answer answer = { .status = 405,
-                                            .body = mem_strdup(text),
-                                            .body_len = sizeof text - 1,
-                                            .headers = &allow,
-                                            .headers_len = 1 };
-        http_answer(service->server, id, &answer);
+        const struct http_answer response = { .status = 405,
+                                              .body = mem_strdup(text),
+                                              .body_len = sizeof text - 1,
+                                              .headers = &allow,
+                                              .headers_len = 1 };
+        http_answer(service->server, id, &response);
     } else if (route->needs_model && !has_model(service)) {
-        answer_failed(service, id, ERR_AGAIN,
-                      service->draining ? STR_LIT("the server is shutting down")
-                                        : STR_LIT("the model is not ready yet"));
+        respond_failed(service, id, ERR_AGAIN,
+                       service->draining ? STR_LIT("the server is shutting down")
+                                         : STR_LIT("the model is not ready yet"));
     }
     plan->bytes_max = BODY_BYTES_MAX;
 }
@@ -385,9 +385,9 @@ static void on_handle(void *ctx, struct http_request *request)
     struct service *service = ctx;
     const struct route *route = find_route(str_from(http_request_path(request)));
     ASSERT(route != NULL);
-    if (service->keeper == NULL || (route->needs_model && !has_model(service))) {
-        answer_failed(service, http_request_id(request), ERR_AGAIN,
-                      STR_LIT("the server is starting or shutting down"));
+    if (service->manager == NULL || (route->needs_model && !has_model(service))) {
+        respond_failed(service, http_request_id(request), ERR_AGAIN,
+                       STR_LIT("the server is starting or shutting down"));
         return;
     }
     route->fn(service, request);
@@ -434,21 +434,23 @@ const char *service_address(const struct service *service)
     return http_server_address(service->server);
 }
 
-void service_start(struct service *service, struct keeper *keeper, struct front *front)
+void service_start(struct service *service,
+                   struct version_manager *manager,
+                   struct dispatcher *dispatcher)
 {
-    service->keeper = keeper;
-    service->front = front;
+    service->manager = manager;
+    service->dispatcher = dispatcher;
 }
 
 /* Also waits for responses that are still being sent. */
 static void on_drain(uv_timer_t *timer)
 {
     struct service *service = timer->data;
-    if (service->reading > 0 || (service->asked > 0 && !service->hurried)) {
+    if (service->reading > 0 || (service->sent > 0 && !service->hurried)) {
         return;
     }
     if (http_server_open(service->server) == 0 || service->hurried
-        || ++service->looks > DRAIN_LOOKS_MAX) {
+        || ++service->polls > DRAIN_POLLS_MAX) {
         uv_timer_stop(timer);
         service->done(service->done_ctx);
     }

@@ -9,8 +9,8 @@
 #include "base/err.h"
 #include "base/str.h"
 
-struct front;
-struct keeper;
+struct dispatcher;
+struct version_manager;
 struct service;
 struct uv_loop_s;
 
@@ -25,12 +25,14 @@ enum err_code service_create(struct uv_loop_s *loop,
 /* "HOST:PORT". Borrowed. */
 const char *service_address(const struct service *service);
 /* NULL, after service_drain: both are about to go. */
-void service_start(struct service *service, struct keeper *keeper, struct front *front);
-/* Forward front_callbacks.completed here. */
-void service_answered(struct service *service,
-                      uint64_t question,
-                      enum err_code code,
-                      struct str text);
+void service_start(struct service *service,
+                   struct version_manager *manager,
+                   struct dispatcher *dispatcher);
+/* Forward dispatcher_callbacks.completed here. */
+void service_completed(struct service *service,
+                       uint64_t request,
+                       enum err_code code,
+                       struct str text);
 
 /* Refuses new requests, and calls `drained` when the open ones are complete. */
 void service_drain(struct service *service, void (*drained)(void *ctx), void *ctx);

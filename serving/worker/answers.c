@@ -5,52 +5,52 @@
 /* Limit for a whole batch, which is less than a full frame per response. */
 #define TEXT_BYTES_MAX ((size_t)64 * 1024 * 1024)
 
-void answers_init(struct answers *answers)
+void responses_init(struct responses *responses)
 {
-    *answers = (struct answers){ .text = STRBUF_INIT(TEXT_BYTES_MAX) };
+    *responses = (struct responses){ .text = STRBUF_INIT(TEXT_BYTES_MAX) };
 }
 
-void answers_fini(struct answers *answers)
+void responses_fini(struct responses *responses)
 {
-    strbuf_fini(&answers->text);
-    vec_fini(&answers->list);
+    strbuf_fini(&responses->text);
+    vec_fini(&responses->list);
 }
 
-void answers_reset(struct answers *answers)
+void responses_reset(struct responses *responses)
 {
-    strbuf_reset(&answers->text);
-    vec_reset(&answers->list);
-    answers->from = 0;
+    strbuf_reset(&responses->text);
+    vec_reset(&responses->list);
+    responses->from = 0;
 }
 
-void answers_next(struct answers *answers, enum err_code code)
+void responses_next(struct responses *responses, enum err_code code)
 {
-    struct strbuf *text = &answers->text;
-    if (text->toobig || text->len - answers->from > LINK_BYTES_MAX) {
-        strbuf_truncate(text, answers->from);
+    struct strbuf *text = &responses->text;
+    if (text->toobig || text->len - responses->from > LINK_BYTES_MAX) {
+        strbuf_truncate(text, responses->from);
         text->toobig = false;
         code = ERR_TOOBIG;
     }
-    struct link_answer answer = { .code = code,
-                                  .text = { .len = text->len - answers->from } };
-    vec_push(&answers->list, answer);
-    answers->from = text->len;
+    struct link_response response = { .code = code,
+                                      .text = { .len = text->len - responses->from } };
+    vec_push(&responses->list, response);
+    responses->from = text->len;
 }
 
-void answers_refuse(struct answers *answers, enum err_code code, const char *why)
+void responses_reject(struct responses *responses, enum err_code code, const char *why)
 {
-    strbuf_truncate(&answers->text, answers->from);
-    answers->text.toobig = false;
-    strbuf_adds(&answers->text, why);
-    answers_next(answers, code);
+    strbuf_truncate(&responses->text, responses->from);
+    responses->text.toobig = false;
+    strbuf_adds(&responses->text, why);
+    responses_next(responses, code);
 }
 
-const struct link_answer *answers_list(struct answers *answers)
+const struct link_response *responses_list(struct responses *responses)
 {
-    const char *at = strbuf_cstr(&answers->text);
-    for (size_t i = 0; i < answers->list.len; i++) {
-        answers->list.ptr[i].text.ptr = at;
-        at += answers->list.ptr[i].text.len;
+    const char *at = strbuf_cstr(&responses->text);
+    for (size_t i = 0; i < responses->list.len; i++) {
+        responses->list.ptr[i].text.ptr = at;
+        at += responses->list.ptr[i].text.len;
     }
-    return answers->list.ptr;
+    return responses->list.ptr;
 }

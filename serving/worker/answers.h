@@ -10,21 +10,21 @@
 #include "base/vec.h"
 #include "serving/link.h"
 
-struct answers {
-    struct strbuf text; /* append the next response here, then call answers_next */
+struct responses {
+    struct strbuf text; /* append the next response here, then call responses_next */
     size_t from;        /* where that one begins */
-    VEC(struct link_answer) list;
+    VEC(struct link_response) list;
 };
 
-void answers_init(struct answers *answers);
-void answers_fini(struct answers *answers);
+void responses_init(struct responses *responses);
+void responses_fini(struct responses *responses);
 /* None yet; memory is kept. */
-void answers_reset(struct answers *answers);
+void responses_reset(struct responses *responses);
 /* Completes the next response. If it exceeds a frame, it becomes ERR_TOOBIG. */
-void answers_next(struct answers *answers, enum err_code code);
+void responses_next(struct responses *responses, enum err_code code);
 /* Completes the next response as this error, discarding what was appended. */
-void answers_refuse(struct answers *answers, enum err_code code, const char *why);
+void responses_reject(struct responses *responses, enum err_code code, const char *why);
 /* All of them; valid until the next change. */
-const struct link_answer *answers_list(struct answers *answers);
+const struct link_response *responses_list(struct responses *responses);
 
 #endif

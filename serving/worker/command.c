@@ -23,7 +23,7 @@ struct command {
     char *header; /* NULL: none */
     bool whole;   /* the request is a single line */
     char *read;   /* the header that the process has read; NULL: none */
-    struct answers answers;
+    struct responses responses;
     VEC(uint32_t) counts; /* rows of each request that wait for their line */
     size_t at;            /* request that the next line belongs to */
     uint32_t rows;        /* lines that it has */
@@ -36,7 +36,7 @@ static struct command *command_of(struct program *program)
     return container_of(program, struct command, program);
 }
 
-static bool is_asked(const struct command *command)
+static bool is_sent(const struct command *command)
 {
     return command->at < command->counts.len;
 }
@@ -44,13 +44,13 @@ static bool is_asked(const struct command *command)
 /* ---- responses ---- */
 
 /* Requests without rows, too, have a response: an empty list. */
-static void close_questions(struct command *command)
+static void close_requests(struct command *command)
 {
-    while (is_asked(command) && command->rows == command->counts.ptr[command->at]) {
+    while (is_sent(command) && command->rows == command->counts.ptr[command->at]) {
         if (!command->whole) {
-            strbuf_adds(&command->answers.text, command->rows == 0 ? "[]" : "]");
+            strbuf_adds(&command->responses.text, command->rows == 0 ? "[]" : "]");
         }
-        answers_next(&command->answers, ERR_OK);
+        responses_next(&command->responses, ERR_OK);
         command->at++;
         command->rows = 0;
     }
@@ -58,11 +58,11 @@ static void close_questions(struct command *command)
 
 static void add_line(struct command *command, struct str line)
 {
-    struct strbuf *text = &command->answers.text;
+    struct strbuf *text = &command->responses.text;
     if (!command->whole) {
         strbuf_adds(text, command->rows == 0 ? "[" : ", ");
     }
-    answer_add_line(line, text);
+    response_add_line(line, text);
     command->rows++;
 }
 
@@ -71,7 +71,7 @@ static void on_line(void *ctx, struct str line)
     struct command *command = ctx;
     const struct program_config *config = &command->program.config;
     AUTO_FREE char *why = NULL;
-    if (!is_asked(command)) {
+    if (!is_sent(command)) {
         why = mem_printf("it printed more lines than it received rows: '%.*s'",
                          STR_ARG(str_head(line, 80)));
     } else if (!str_is_utf8(line)) {
@@ -82,10 +82,10 @@ static void on_line(void *ctx, struct str line)
         return;
     }
     add_line(command, line);
-    close_questions(command);
-    if (!is_asked(command)) {
-        config->cb.answered(config->ctx, answers_list(&command->answers),
-                            command->answers.list.len);
+    close_requests(command);
+    if (!is_sent(command)) {
+        config->cb.completed(config->ctx, responses_list(&command->responses),
+                             command->responses.list.len);
     }
 }
 
@@ -118,11 +118,11 @@ static void send_rows(struct command *command, struct str rows)
     child_write(command->child, parts, ARRAY_LEN(parts));
 }
 
-static void command_ask(struct program *program, const struct batch *batch)
+static void command_predict(struct program *program, const struct batch *batch)
 {
     struct command *command = command_of(program);
     read_head(command, batch->head);
-    answers_reset(&command->answers);
+    responses_reset(&command->responses);
     vec_reset(&command->counts);
     for (size_t i = 0; i < batch->counts_len; i++) {
         vec_push(&command->counts, batch->counts[i]);
@@ -150,13 +150,13 @@ static void command_free(struct program *program)
     mem_free(command->header);
     mem_free(command->read);
     mem_free(command->later);
-    answers_fini(&command->answers);
+    responses_fini(&command->responses);
     vec_fini(&command->counts);
     mem_free(command);
 }
 
 /* The next process, which reads another header. */
-static bool go_on(struct command *command, struct err *err)
+static bool submit_next(struct command *command, struct err *err)
 {
     AUTO_FREE char *rows = mem_take(&command->later);
     mem_free(command->read);
@@ -173,7 +173,7 @@ static void on_ended(void *ctx, const char *why)
     struct command *command = ctx;
     struct err err = { 0 };
     bool again = command->later != NULL && !command->over;
-    if (!again || !go_on(command, &err)) {
+    if (!again || !submit_next(command, &err)) {
         program_is_over(&command->program, again ? err.msg : why);
     }
 }
@@ -200,7 +200,7 @@ static void command_end(struct program *program)
     child_end(command->child, "it was stopped");
 }
 
-static const struct program_ops command_ops = { .ask = command_ask,
+static const struct program_ops command_ops = { .submit = command_predict,
                                                 .end = command_end,
                                                 .free = command_free };
 
@@ -209,7 +209,7 @@ enum err_code command_start(const struct program_config *config,
                             struct err *err)
 {
     struct command *command = mem_alloc(sizeof *command);
-    answers_init(&command->answers);
+    responses_init(&command->responses);
     program_init(&command->program, config, &command_ops);
     enum err_code code = start_child(command, err);
     if (code == ERR_OK) {

@@ -139,7 +139,7 @@ struct library {
 
     char *rows; /* of the batch, with a NUL after them */
     VEC(uint32_t) counts;
-    struct answers answers;
+    struct responses responses;
 };
 
 static struct library *library_of(struct program *program)
@@ -312,9 +312,9 @@ static void print_row(const struct scores *scores, size_t row, struct strbuf *ou
     strbuf_addc(out, ']');
 }
 
-static void print_answers(struct library *library, const struct scores *scores)
+static void print_responses(struct library *library, const struct scores *scores)
 {
-    struct strbuf *text = &library->answers.text;
+    struct strbuf *text = &library->responses.text;
     size_t row = 0;
     for (size_t i = 0; i < library->counts.len; i++) {
         strbuf_addc(text, '[');
@@ -323,7 +323,7 @@ static void print_answers(struct library *library, const struct scores *scores)
             print_row(scores, row, text);
         }
         strbuf_addc(text, ']');
-        answers_next(&library->answers, ERR_OK);
+        responses_next(&library->responses, ERR_OK);
     }
 }
 
@@ -346,10 +346,10 @@ static void on_work(uv_work_t *work)
         code = library->ops->predict(library->model, &table, &scores, &err);
     }
     if (code == ERR_OK) {
-        print_answers(library, &scores);
+        print_responses(library, &scores);
     }
     for (size_t i = 0; code != ERR_OK && i < library->counts.len; i++) {
-        answers_refuse(&library->answers, code, err.msg);
+        responses_reject(&library->responses, code, err.msg);
     }
     mem_free(table.cells);
     mem_free(scores.values);
@@ -366,18 +366,18 @@ static void on_worked(uv_work_t *work, int status)
     if (library->is_over) {
         program_is_over(&library->program, "it was stopped");
     } else {
-        config->cb.answered(config->ctx, answers_list(&library->answers),
-                            library->answers.list.len);
+        config->cb.completed(config->ctx, responses_list(&library->responses),
+                             library->responses.list.len);
     }
 }
 
 /* ---- as a program ---- */
 
-static void library_ask(struct program *program, const struct batch *batch)
+static void library_predict(struct program *program, const struct batch *batch)
 {
     struct library *library = library_of(program);
     read_head(library, batch->head);
-    answers_reset(&library->answers);
+    responses_reset(&library->responses);
     vec_reset(&library->counts);
     for (size_t i = 0; i < batch->counts_len; i++) {
         vec_push(&library->counts, batch->counts[i]);
@@ -407,11 +407,11 @@ static void library_free(struct program *program)
     }
     forget_head(library);
     vec_fini(&library->counts);
-    answers_fini(&library->answers);
+    responses_fini(&library->responses);
     mem_free(library);
 }
 
-static const struct program_ops library_program_ops = { .ask = library_ask,
+static const struct program_ops library_program_ops = { .submit = library_predict,
                                                         .end = library_end,
                                                         .free = library_free };
 
@@ -423,7 +423,7 @@ enum err_code library_start(const struct program_config *config,
     struct library *library = mem_alloc(sizeof *library);
     AUTO_FREE char *file = fsx_path_join(config->folder, model->data[config->kind]);
     library->ops = ops_of(config->kind);
-    answers_init(&library->answers);
+    responses_init(&library->responses);
     program_init(&library->program, config, &library_program_ops);
     void *found =
         library->ops != NULL ? find_library(library->ops, model->release) : NULL;

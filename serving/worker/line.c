@@ -17,8 +17,8 @@
 #define BACKLOG_BYTES_MAX ((size_t)256 * 1024 * 1024)
 #define LINGER_MS         1000
 
-struct line {
-    struct line_config config;
+struct connection {
+    struct connection_config config;
     struct join_token token;
     size_t place; /* the next address of the token */
     struct zmq_hub *hub;
@@ -32,55 +32,57 @@ struct line {
 
 static const struct transport_callbacks callbacks;
 
-static enum err_code connect_near(struct line *line, struct err *err)
+static enum err_code connect_near(struct connection *connection, struct err *err)
 {
-    const struct transport_unix_config near = { .loop = line->config.loop,
-                                                .name = line->token.coordinator_key,
+    const struct transport_unix_config near = { .loop = connection->config.loop,
+                                                .name =
+                                                    connection->token.coordinator_key,
                                                 .cb = callbacks,
-                                                .ctx = line,
+                                                .ctx = connection,
                                                 .backlog_bytes_max =
                                                     BACKLOG_BYTES_MAX };
-    line->is_near = true;
-    return transport_unix_connect(&near, &line->transport, err);
+    connection->is_near = true;
+    return transport_unix_connect(&near, &connection->transport, err);
 }
 
 /* To the next address of the token. */
-static enum err_code connect_far(struct line *line, struct err *err)
+static enum err_code connect_far(struct connection *connection, struct err *err)
 {
-    AUTO_FREE char *endpoint = join_token_endpoint(&line->token, line->place);
+    AUTO_FREE char *endpoint =
+        join_token_endpoint(&connection->token, connection->place);
     struct keys_agent keys;
     if (endpoint == NULL) {
-        line->place = 0;
-        endpoint = join_token_endpoint(&line->token, 0);
+        connection->place = 0;
+        endpoint = join_token_endpoint(&connection->token, 0);
     }
     if (endpoint == NULL) {
         return err_set(err, ERR_INVALID, "the token contains no address");
     }
-    join_token_keys(&line->token, &keys);
-    const struct transport_zmq_config far = { .hub = line->hub,
+    join_token_keys(&connection->token, &keys);
+    const struct transport_zmq_config far = { .hub = connection->hub,
                                               .endpoint = endpoint,
                                               .cb = callbacks,
-                                              .ctx = line,
+                                              .ctx = connection,
                                               .client_keys = &keys,
                                               .backlog_bytes_max = BACKLOG_BYTES_MAX,
                                               .linger_ms = LINGER_MS };
-    line->is_near = false;
-    enum err_code code = transport_zmq_connect(&far, &line->transport, err);
+    connection->is_near = false;
+    enum err_code code = transport_zmq_connect(&far, &connection->transport, err);
     keys_wipe_agent(&keys);
-    line->place++;
+    connection->place++;
     return code;
 }
 
-static void on_no_answer(uv_timer_t *timer)
+static void on_no_response(uv_timer_t *timer)
 {
-    struct line *line = timer->data;
+    struct connection *connection = timer->data;
     struct err err = { 0 };
-    if (line->transport != NULL) {
-        transport_close(line->transport, NULL, NULL);
-        line->transport = NULL;
+    if (connection->transport != NULL) {
+        transport_close(connection->transport, NULL, NULL);
+        connection->transport = NULL;
     }
-    if (connect_far(line, &err) != ERR_OK) {
-        line->config.trouble(line->config.ctx, &err);
+    if (connect_far(connection, &err) != ERR_OK) {
+        connection->config.error(connection->config.ctx, &err);
     }
 }
 
@@ -88,52 +90,51 @@ static void on_no_answer(uv_timer_t *timer)
 
 static void on_peer_up(void *ctx, uint64_t peer)
 {
-    struct line *line = ctx;
-    line->peer = peer;
-    uv_timer_stop(&line->timer);
-    line->config.up(line->config.ctx);
+    struct connection *connection = ctx;
+    connection->peer = peer;
+    uv_timer_stop(&connection->timer);
+    connection->config.up(connection->config.ctx);
 }
 
 static void on_peer_down(void *ctx, uint64_t peer)
 {
-    struct line *line = ctx;
+    struct connection *connection = ctx;
     UNUSED(peer);
-    line->peer = 0;
-    if (line->is_near) { /* the dispatcher may still be running */
-        uv_timer_start(&line->timer, on_no_answer, 0, PLACE_MS);
+    connection->peer = 0;
+    if (connection->is_near) { /* the dispatcher may still be running */
+        uv_timer_start(&connection->timer, on_no_response, 0, PLACE_MS);
     }
-    line->config.down(line->config.ctx);
+    connection->config.down(connection->config.ctx);
 }
 
 static void
 on_recv(void *ctx, uint64_t peer, const uint8_t *data, size_t len, const char *user)
 {
-    struct line *line = ctx;
+    struct connection *connection = ctx;
     UNUSED(peer);
     UNUSED(user);
-    line->config.recv(line->config.ctx, data, len);
+    connection->config.recv(connection->config.ctx, data, len);
 }
 
-static void on_trouble(void *ctx, enum err_code code, const char *text)
+static void on_error(void *ctx, enum err_code code, const char *text)
 {
-    struct line *line = ctx;
+    struct connection *connection = ctx;
     struct err err = { 0 };
     err_set(&err, code, "%s", text);
-    line->config.trouble(line->config.ctx, &err);
+    connection->config.error(connection->config.ctx, &err);
 }
 
-static const struct transport_callbacks callbacks = { .recv = on_recv,
-                                                      .peer_up = on_peer_up,
-                                                      .peer_down = on_peer_down,
-                                                      .trouble = on_trouble };
+static const struct transport_callbacks callbacks = {
+    .recv = on_recv, .peer_up = on_peer_up, .peer_down = on_peer_down, .error = on_error
+};
 
-enum err_code line_send(struct line *line, uint8_t *data, size_t len)
+enum err_code connection_send(struct connection *connection, uint8_t *data, size_t len)
 {
-    if (line->peer == 0) {
+    if (connection->peer == 0) {
         mem_free(data);
         return ERR_NOTFOUND;
     }
-    return transport_send(line->transport, line->peer, data, len);
+    return transport_send(connection->transport, connection->peer, data, len);
 }
 
 /* ---- life ---- */
@@ -143,33 +144,34 @@ static void on_closed(uv_handle_t *handle)
     mem_free(handle->data);
 }
 
-void line_close(struct line *line)
+void connection_close(struct connection *connection)
 {
-    if (line->transport != NULL) {
-        transport_close(line->transport, NULL, NULL);
+    if (connection->transport != NULL) {
+        transport_close(connection->transport, NULL, NULL);
     }
-    zmq_hub_unref(line->hub);
-    uv_close((uv_handle_t *)&line->timer, on_closed);
+    zmq_hub_unref(connection->hub);
+    uv_close((uv_handle_t *)&connection->timer, on_closed);
 }
 
-enum err_code
-line_open(const struct line_config *config, struct line **out, struct err *err)
+enum err_code connection_open(const struct connection_config *config,
+                              struct connection **out,
+                              struct err *err)
 {
-    struct line *line = mem_alloc(sizeof *line);
-    line->config = *config;
-    line->token = *config->token;
-    line->timer.data = line;
-    int rc = uv_timer_init(config->loop, &line->timer);
+    struct connection *connection = mem_alloc(sizeof *connection);
+    connection->config = *config;
+    connection->token = *config->token;
+    connection->timer.data = connection;
+    int rc = uv_timer_init(config->loop, &connection->timer);
     ASSERT(rc == 0);
-    uv_timer_start(&line->timer, on_no_answer, PLACE_MS, PLACE_MS);
-    enum err_code code = zmq_hub_create(config->loop, &line->hub, err);
-    if (code == ERR_OK && connect_near(line, err) != ERR_OK) {
-        code = connect_far(line, err);
+    uv_timer_start(&connection->timer, on_no_response, PLACE_MS, PLACE_MS);
+    enum err_code code = zmq_hub_create(config->loop, &connection->hub, err);
+    if (code == ERR_OK && connect_near(connection, err) != ERR_OK) {
+        code = connect_far(connection, err);
     }
     if (code == ERR_OK) {
-        *out = line;
+        *out = connection;
     } else {
-        line_close(line);
+        connection_close(connection);
     }
     return code;
 }

@@ -101,14 +101,14 @@ enum err_code program_start(const struct program_config *config,
     UNREACHABLE();
 }
 
-void program_ask(struct program *program,
-                 const char *head,
-                 struct str rows,
-                 const uint32_t *counts,
-                 size_t counts_len)
+void program_predict(struct program *program,
+                     const char *head,
+                     struct str rows,
+                     const uint32_t *counts,
+                     size_t counts_len)
 {
     struct batch batch = { head, rows, counts, counts_len };
-    program->ops->ask(program, &batch);
+    program->ops->submit(program, &batch);
 }
 
 void program_end(struct program *program)

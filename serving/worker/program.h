@@ -22,7 +22,7 @@ struct program_callbacks {
     /* The model is loaded. */
     void (*ready)(void *ctx);
     /* One response per request of the last batch. Borrowed for the call. */
-    void (*answered)(void *ctx, const struct link_answer *answers, size_t len);
+    void (*completed)(void *ctx, const struct link_response *responses, size_t len);
     /* The program has exited, and the last batch gets no response. why: the reason,
      * without a subject. Called once, also after program_end; the program is freed
      * afterwards. */
@@ -48,11 +48,11 @@ enum err_code program_start(const struct program_config *config,
                             struct err *err) MUST_USE;
 /* One batch at a time, and not before `ready`. Fields as in struct link_frame; borrowed
  * for the call. */
-void program_ask(struct program *program,
-                 const char *head,
-                 struct str rows,
-                 const uint32_t *counts,
-                 size_t counts_len);
+void program_predict(struct program *program,
+                     const char *head,
+                     struct str rows,
+                     const uint32_t *counts,
+                     size_t counts_len);
 /* Ends it, whatever it does. */
 void program_end(struct program *program);
 

@@ -19,7 +19,7 @@ struct batch {
 };
 
 struct program_ops {
-    void (*ask)(struct program *program, const struct batch *batch);
+    void (*submit)(struct program *program, const struct batch *batch);
     void (*end)(struct program *program);
     void (*free)(struct program *program);
 };

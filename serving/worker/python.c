@@ -25,8 +25,8 @@ extern const size_t python_runner_len;
 struct python {
     struct program program;
     struct child *child;
-    struct answers answers;
-    size_t asked; /* requests; 0: none is open */
+    struct responses responses;
+    size_t sent; /* requests; 0: none is open */
     bool is_ready;
 };
 
@@ -57,16 +57,16 @@ static void on_line(void *ctx, struct str line)
         on_first(python, good, rest);
         return;
     }
-    if (python->asked == 0) {
+    if (python->sent == 0) {
         child_end(python->child, "it sent a response without a request");
         return;
     }
-    strbuf_add_str(&python->answers.text, rest);
-    answers_next(&python->answers, good ? ERR_OK : ERR_USAGE);
-    if (python->answers.list.len == python->asked) {
-        python->asked = 0;
-        config->cb.answered(config->ctx, answers_list(&python->answers),
-                            python->answers.list.len);
+    strbuf_add_str(&python->responses.text, rest);
+    responses_next(&python->responses, good ? ERR_OK : ERR_USAGE);
+    if (python->responses.list.len == python->sent) {
+        python->sent = 0;
+        config->cb.completed(config->ctx, responses_list(&python->responses),
+                             python->responses.list.len);
     }
 }
 
@@ -76,7 +76,7 @@ static void on_ended(void *ctx, const char *why)
     program_is_over(&python->program, why);
 }
 
-static void python_ask(struct program *program, const struct batch *batch)
+static void python_predict(struct program *program, const struct batch *batch)
 {
     struct python *python = python_of(program);
     AUTO_STRBUF struct strbuf counts = STRBUF_INIT(COUNTS_BYTES_MAX);
@@ -87,8 +87,8 @@ static void python_ask(struct program *program, const struct batch *batch)
     strbuf_addc(&counts, '\n');
     struct str parts[] = { strbuf_str(&counts), str_from(batch->head), STR_LIT("\n"),
                            batch->rows };
-    answers_reset(&python->answers);
-    python->asked = batch->counts_len;
+    responses_reset(&python->responses);
+    python->sent = batch->counts_len;
     child_write(python->child, parts, ARRAY_LEN(parts));
 }
 
@@ -100,11 +100,11 @@ static void python_end(struct program *program)
 static void python_free(struct program *program)
 {
     struct python *python = python_of(program);
-    answers_fini(&python->answers);
+    responses_fini(&python->responses);
     mem_free(python);
 }
 
-static const struct program_ops python_ops = { .ask = python_ask,
+static const struct program_ops python_ops = { .submit = python_predict,
                                                .end = python_end,
                                                .free = python_free };
 
@@ -134,7 +134,7 @@ enum err_code
 python_start(const struct program_config *config, struct program **out, struct err *err)
 {
     struct python *python = mem_alloc(sizeof *python);
-    answers_init(&python->answers);
+    responses_init(&python->responses);
     program_init(&python->program, config, &python_ops);
     enum err_code code = start_child(python, err);
     if (code == ERR_OK) {

@@ -49,10 +49,10 @@ struct worker {
     bool is_over;
 
     struct join_token token;
-    struct line *line; /* NULL: it could not be opened */
+    struct connection *connection; /* NULL: it could not be opened */
     bool is_connected;
     bool was_connected;
-    struct err trouble; /* why not */
+    struct err error; /* why not */
 
     struct mlmodel model;
     struct program *program; /* NULL: none runs */
@@ -67,7 +67,7 @@ struct worker {
     struct link_read *next_hold; /* NULL: no batch waits */
     struct link_frame next;
 
-    uint64_t answered;
+    uint64_t completed;
     uint64_t rows;
     uint64_t errors;
     uint64_t counted; /* `completed` at the last report */
@@ -85,7 +85,7 @@ static void say(struct worker *worker, const struct link_frame *frame)
     }
     enum err_code code = link_pack(frame, &data, &len, &err);
     if (code == ERR_OK) {
-        code = line_send(worker->line, data, len);
+        code = connection_send(worker->connection, data, len);
     }
     if (code != ERR_OK) {
         /* the connection is closing, and the dispatcher retries on another worker */
@@ -95,29 +95,30 @@ static void say(struct worker *worker, const struct link_frame *frame)
 }
 
 /* As many frames as the responses need. */
-static void say_done(struct worker *worker, const struct link_answer *answers, size_t n)
+static void
+send_done(struct worker *worker, const struct link_response *responses, size_t n)
 {
     size_t from = 0;
     size_t bytes = 0;
     for (size_t i = 0; i < n; i++) {
         if (i - from == LINK_PARTS_MAX
-            || bytes + answers[i].text.len > LINK_BYTES_MAX) {
+            || bytes + responses[i].text.len > LINK_BYTES_MAX) {
             say(worker, &(struct link_frame){ .kind = LINK_DONE,
                                               .batch = worker->batch,
-                                              .answers = answers + from,
-                                              .answers_len = i - from });
+                                              .responses = responses + from,
+                                              .responses_len = i - from });
             from = i;
             bytes = 0;
         }
-        bytes += answers[i].text.len;
+        bytes += responses[i].text.len;
     }
     say(worker, &(struct link_frame){ .kind = LINK_DONE,
                                       .batch = worker->batch,
-                                      .answers = answers + from,
-                                      .answers_len = n - from });
+                                      .responses = responses + from,
+                                      .responses_len = n - from });
 }
 
-static void say_ready(struct worker *worker)
+static void send_ready(struct worker *worker)
 {
     if (worker->is_connected && worker->is_loaded && !worker->is_busy
         && !worker->is_open) {
@@ -136,8 +137,8 @@ static void begin(struct worker *worker, const struct link_frame *work)
     for (size_t i = 0; i < work->counts_len; i++) {
         worker->batch_rows += work->counts[i];
     }
-    program_ask(worker->program, work->head, work->rows, work->counts,
-                work->counts_len);
+    program_predict(worker->program, work->head, work->rows, work->counts,
+                    work->counts_len);
 }
 
 static void forget_next(struct worker *worker)
@@ -168,29 +169,30 @@ on_work(struct worker *worker, const struct link_frame *work, struct link_read *
     link_release(hold);
 }
 
-static void count(struct worker *worker, const struct link_answer *answers, size_t n)
+static void
+count(struct worker *worker, const struct link_response *responses, size_t n)
 {
-    worker->answered += n;
+    worker->completed += n;
     worker->rows += worker->batch_rows;
     for (size_t i = 0; i < n; i++) {
-        worker->errors += answers[i].code != ERR_OK;
+        worker->errors += responses[i].code != ERR_OK;
     }
 }
 
-static void on_answered(void *ctx, const struct link_answer *answers, size_t len)
+static void on_completed(void *ctx, const struct link_response *responses, size_t len)
 {
     struct worker *worker = ctx;
     worker->is_busy = false;
     worker->pause_ms = PAUSE_MS_MIN;
     if (worker->batch != 0) {
-        say_done(worker, answers, len);
-        count(worker, answers, len);
+        send_done(worker, responses, len);
+        count(worker, responses, len);
     }
     if (worker->next_hold != NULL) {
         begin(worker, &worker->next);
         forget_next(worker);
     } else {
-        say_ready(worker);
+        send_ready(worker);
     }
 }
 
@@ -200,7 +202,7 @@ static void on_loaded(void *ctx)
 {
     struct worker *worker = ctx;
     worker->is_loaded = true;
-    say_ready(worker);
+    send_ready(worker);
 }
 
 static void on_pause_over(uv_timer_t *timer);
@@ -230,7 +232,7 @@ static void start_program(struct worker *worker)
         .model = &worker->model,
         .kind = program_kind(&worker->model),
         .folder = worker->config->folder,
-        .cb = { .ready = on_loaded, .answered = on_answered, .ended = on_ended },
+        .cb = { .ready = on_loaded, .completed = on_completed, .ended = on_ended },
         .ctx = worker
     };
     if (program_start(&config, &worker->program, &err) != ERR_OK) {
@@ -287,8 +289,8 @@ static void finish(struct worker *worker)
     if (worker->program != NULL && !worker->restarts) {
         program_end(worker->program);
     }
-    if (worker->line != NULL) {
-        line_close(worker->line);
+    if (worker->connection != NULL) {
+        connection_close(worker->connection);
     }
     for (size_t i = 0; i < TIMER_NR; i++) {
         uv_close((uv_handle_t *)&worker->timers[i], NULL);
@@ -321,7 +323,7 @@ static void on_up(void *ctx)
     say(worker, &(struct link_frame){ .kind = LINK_HELLO,
                                       .model = worker->config->model,
                                       .text = where });
-    say_ready(worker);
+    send_ready(worker);
 }
 
 static void on_down(void *ctx)
@@ -354,10 +356,10 @@ static void on_recv(void *ctx, const uint8_t *data, size_t len)
     }
 }
 
-static void on_trouble(void *ctx, const struct err *err)
+static void on_error(void *ctx, const struct err *err)
 {
     struct worker *worker = ctx;
-    worker->trouble = *err;
+    worker->error = *err;
 }
 
 /* ---- its life ---- */
@@ -367,17 +369,17 @@ static void on_beat(uv_timer_t *timer)
     say(timer->data, &(struct link_frame){ .kind = LINK_BEAT });
 }
 
-static void tell_counts(struct worker *worker)
+static void report_counts(struct worker *worker)
 {
-    worker->counted = worker->answered;
-    worker->config->counted(worker->answered, worker->rows, worker->errors);
+    worker->counted = worker->completed;
+    worker->config->counted(worker->completed, worker->rows, worker->errors);
 }
 
 static void on_count(uv_timer_t *timer)
 {
     struct worker *worker = timer->data;
-    if (worker->answered != worker->counted) {
-        tell_counts(worker);
+    if (worker->completed != worker->counted) {
+        report_counts(worker);
     }
 }
 
@@ -404,14 +406,14 @@ static enum err_code open_all(struct worker *worker, struct err *err)
     rc = uv_signal_start(&worker->term, on_term, SIGTERM);
     ASSERT(rc == 0);
     start_timers(worker);
-    const struct line_config line = { .loop = &worker->loop,
-                                      .token = &worker->token,
-                                      .up = on_up,
-                                      .down = on_down,
-                                      .recv = on_recv,
-                                      .trouble = on_trouble,
-                                      .ctx = worker };
-    return line_open(&line, &worker->line, err);
+    const struct connection_config connection = { .loop = &worker->loop,
+                                                  .token = &worker->token,
+                                                  .up = on_up,
+                                                  .down = on_down,
+                                                  .recv = on_recv,
+                                                  .error = on_error,
+                                                  .ctx = worker };
+    return connection_open(&connection, &worker->connection, err);
 }
 
 static enum err_code
@@ -435,9 +437,9 @@ static enum err_code run(struct worker *worker, struct err *err)
     ASSERT(rc == 0);
     rc = uv_loop_close(&worker->loop);
     ASSERT(rc == 0);
-    if (code == ERR_OK && !worker->was_connected && worker->trouble.code != ERR_OK) {
-        code = err_set(err, worker->trouble.code,
-                       "cannot connect to the dispatcher: %s", worker->trouble.msg);
+    if (code == ERR_OK && !worker->was_connected && worker->error.code != ERR_OK) {
+        code = err_set(err, worker->error.code, "cannot connect to the dispatcher: %s",
+                       worker->error.msg);
     }
     return code;
 }
@@ -451,7 +453,7 @@ enum err_code worker_run(const struct worker_config *config, struct err *err)
     }
     if (code == ERR_OK) {
         code = run(&worker, err);
-        tell_counts(&worker);
+        report_counts(&worker);
     }
     mlmodel_fini(&worker.model);
     return code;

@@ -10,11 +10,11 @@
 #include "base/err.h"
 
 struct worker_config {
-    const char *token;  /* front_token */
+    const char *token;  /* dispatcher_token */
     uint32_t model;     /* its number there */
     const char *folder; /* of the model */
     /* Reports the totals periodically and at exit. */
-    void (*counted)(uint64_t answered, uint64_t rows, uint64_t errors);
+    void (*counted)(uint64_t completed, uint64_t rows, uint64_t errors);
 };
 
 /* Blocks. ERR_OK: it received BYE, or the dispatcher is gone. Otherwise it could not

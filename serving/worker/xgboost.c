@@ -70,16 +70,16 @@ static const char *const function_names[] = {
 };
 static_assert(sizeof(struct functions) == sizeof function_names, "one name a member");
 
-enum answer {
-    ANSWER_NUMBERS, /* as they are */
-    ANSWER_SOFTMAX, /* they are labels already */
-    ANSWER_LABELS
+enum response {
+    OUTPUT_NUMBERS, /* as they are */
+    OUTPUT_SOFTMAX, /* they are labels already */
+    OUTPUT_LABELS
 };
 
 struct xgboost {
     struct functions f;
     void *booster;
-    enum answer answer;
+    enum response response;
     bool has_two_classes;
     bool is_plain; /* a Booster, which reads matrices, and no infinity */
     char *predict; /* how */
@@ -172,7 +172,7 @@ read_config(struct xgboost *self, const char *class_name, struct err *err)
     if (ends_with(class_name, "Classifier")) {
         bool is_softmax =
             strcmp(text_at(learner, "objective", "name"), "multi:softmax") == 0;
-        self->answer = is_softmax ? ANSWER_SOFTMAX : ANSWER_LABELS;
+        self->response = is_softmax ? OUTPUT_SOFTMAX : OUTPUT_LABELS;
     }
     self->predict = mem_printf(PREDICT_TEXT, last);
     return code;
@@ -264,10 +264,10 @@ static void take_all(const struct xgboost *self,
                      struct scores *out)
 {
     size_t len = out->rows * (width > 0 ? width : 1);
-    bool is_yes_or_no = self->answer == ANSWER_LABELS;
+    bool is_yes_or_no = self->response == OUTPUT_LABELS;
     out->width = width;
     /* several labels of one row are real numbers there */
-    out->is_whole = self->answer == ANSWER_SOFTMAX || (is_yes_or_no && width == 0);
+    out->is_whole = self->response == OUTPUT_SOFTMAX || (is_yes_or_no && width == 0);
     for (size_t i = 0; i < len; i++) {
         double value = (double)result[i];
         out->values[i] = is_yes_or_no ? (double)(value > 0.5) : value;
@@ -280,10 +280,10 @@ struct result {
     const float *values; /* owned by the booster until its next prediction */
 };
 
-static enum err_code ask_matrix(const struct xgboost *self,
-                                const struct table *table,
-                                struct result *out,
-                                struct err *err)
+static enum err_code submit_matrix(const struct xgboost *self,
+                                   const struct table *table,
+                                   struct result *out,
+                                   struct err *err)
 {
     size_t len = table->rows * table->columns;
     AUTO_FREE float *cells = mem_alloc_array(len, sizeof *cells);
@@ -302,10 +302,10 @@ static enum err_code ask_matrix(const struct xgboost *self,
     return code;
 }
 
-static enum err_code ask_cells(const struct xgboost *self,
-                               const struct table *table,
-                               struct result *out,
-                               struct err *err)
+static enum err_code submit_cells(const struct xgboost *self,
+                                  const struct table *table,
+                                  struct result *out,
+                                  struct err *err)
 {
     AUTO_FREE char *cells =
         mem_printf(CELLS_TEXT, (uintptr_t)table->cells, table->rows, table->columns);
@@ -323,15 +323,15 @@ static enum err_code xgboost_predict(void *model,
     struct result result = { 0 };
     enum err_code code = check_names(self, table, err);
     if (code == ERR_OK) {
-        code = self->is_plain ? ask_matrix(self, table, &result, err)
-                              : ask_cells(self, table, &result, err);
+        code = self->is_plain ? submit_matrix(self, table, &result, err)
+                              : submit_cells(self, table, &result, err);
     }
     if (code != ERR_OK) {
         return code;
     }
     size_t width = result.dimensions > 1 ? (size_t)result.shape[1] : 0;
     out->values = mem_alloc_array(out->rows * (width > 0 ? width : 1), sizeof(double));
-    if (self->answer == ANSWER_LABELS && width > 0 && !self->has_two_classes) {
+    if (self->response == OUTPUT_LABELS && width > 0 && !self->has_two_classes) {
         take_best(result.values, width, out);
     } else {
         take_all(self, result.values, width, out);

@@ -17,8 +17,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     }
     size_t bytes = 0;
-    for (size_t i = 0; i < frame.answers_len; i++) {
-        bytes += frame.answers[i].text.len;
+    for (size_t i = 0; i < frame.responses_len; i++) {
+        bytes += frame.responses[i].text.len;
     }
     ASSERT(frame.kind < LINK_KIND_NR);
     ASSERT(bytes + frame.rows.len <= size);

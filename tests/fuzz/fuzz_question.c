@@ -65,8 +65,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     ASSERT(code == ERR_OK);
     struct str body = str_from_n((const char *)data + 1, size - 1);
     bool json = size > 1 && data[1] == '{';
-    code = question_read(&model, model.run != NULL ? MODEL_COMMAND : MODEL_PYTHON,
-                         json ? "application/json" : "text/csv", body, &work, &err);
+    code = request_read(&model, model.run != NULL ? MODEL_COMMAND : MODEL_PYTHON,
+                        json ? "application/json" : "text/csv", body, &work, &err);
     if (code == ERR_OK) {
         check_rows(&work, model.csv);
     } else {

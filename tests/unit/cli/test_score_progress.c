@@ -6,14 +6,14 @@
 
 static void test_line(void **state)
 {
-    struct course course = { .name = "a.csv",
-                             .size = 1000,
-                             .start = { 0 },
-                             .first = { .rows = 100, .bytes = 200 } };
+    struct score_progress progress = { .name = "a.csv",
+                                       .size = 1000,
+                                       .start = { 0 },
+                                       .first = { .rows = 100, .bytes = 200 } };
     struct mono now = { (int64_t)2000 * 1000 * 1000 };
     AUTO_STRBUF struct strbuf line = STRBUF_INIT(500);
     UNUSED(state);
-    course_line(&course, (struct flow_figures){ 300, 2, 600 }, now, &line);
+    score_progress_line(&progress, (struct pipeline_stats){ 300, 2, 600 }, now, &line);
     assert_string_equal(strbuf_cstr(&line),
                         "a.csv: 300 rows, 60%, 2 refused, 100/s, 2.0s left");
 }

@@ -2,7 +2,7 @@
 add_unit_test(serving_mlmodel test_mlmodel.c LIBS serving_model)
 add_unit_test(serving_question test_question.c LIBS serving_model base_sys)
 target_compile_definitions(test_serving_question PRIVATE
-  "QUESTIONS=\"${PROJECT_SOURCE_DIR}/tests/fixtures/serving\"")
+  "REQUESTS=\"${PROJECT_SOURCE_DIR}/tests/fixtures/serving\"")
 add_unit_test(serving_golden test_golden.c LIBS serving_model base_sys)
 target_compile_definitions(test_serving_golden PRIVATE
   "GOLDEN=\"${PROJECT_SOURCE_DIR}/tests/golden\"")

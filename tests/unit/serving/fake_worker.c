@@ -17,9 +17,9 @@ struct fake_worker {
     struct zmq_hub *hub;
     struct transport *transport;
     uint32_t model;
-    uint64_t front;
+    uint64_t dispatcher;
     bool fails, done;
-    size_t answered, most;
+    size_t completed, most;
 };
 
 static void say(struct fake_worker *worker, const struct link_frame *frame)
@@ -28,14 +28,14 @@ static void say(struct fake_worker *worker, const struct link_frame *frame)
     size_t len = 0;
     enum err_code code = link_pack(frame, &data, &len, NULL);
     ASSERT(code == ERR_OK);
-    IGNORE_ERR(transport_send(worker->transport, worker->front, data, len),
+    IGNORE_ERR(transport_send(worker->transport, worker->dispatcher, data, len),
                "the front may be gone");
 }
 
 static void on_up(void *ctx, uint64_t peer)
 {
     struct fake_worker *worker = ctx;
-    worker->front = peer;
+    worker->dispatcher = peer;
     say(worker, &(struct link_frame){
                     .kind = LINK_HELLO, .model = worker->model, .text = "fake" });
     say(worker, &(struct link_frame){ .kind = LINK_READY });
@@ -48,7 +48,7 @@ static void on_down(void *ctx, uint64_t peer)
 }
 
 /* Appends the list of the next `count` lines, and takes them. */
-static void add_answer(struct strbuf *out, struct str *rows, uint32_t count)
+static void add_response(struct strbuf *out, struct str *rows, uint32_t count)
 {
     strbuf_addc(out, '[');
     for (uint32_t i = 0; i < count; i++) {
@@ -60,28 +60,28 @@ static void add_answer(struct strbuf *out, struct str *rows, uint32_t count)
     strbuf_addc(out, ']');
 }
 
-static void answer(struct fake_worker *worker, const struct link_frame *work)
+static void response(struct fake_worker *worker, const struct link_frame *work)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_BYTES_MAX);
-    AUTO_FREE struct link_answer *answers =
-        mem_alloc_array(work->counts_len, sizeof *answers);
+    AUTO_FREE struct link_response *responses =
+        mem_alloc_array(work->counts_len, sizeof *responses);
     AUTO_FREE size_t *ends = mem_alloc_array(work->counts_len, sizeof *ends);
     struct str rows = work->rows;
     size_t begin = 0;
     for (size_t i = 0; i < work->counts_len; i++) {
-        add_answer(&text, &rows, work->counts[i]);
+        add_response(&text, &rows, work->counts[i]);
         ends[i] = text.len;
     }
     for (size_t i = 0; i < work->counts_len; i++) {
-        answers[i].text = str_sub(strbuf_str(&text), begin, ends[i] - begin);
+        responses[i].text = str_sub(strbuf_str(&text), begin, ends[i] - begin);
         begin = ends[i];
     }
-    worker->answered += work->counts_len;
+    worker->completed += work->counts_len;
     worker->most = work->counts_len > worker->most ? work->counts_len : worker->most;
     say(worker, &(struct link_frame){ .kind = LINK_DONE,
                                       .batch = work->batch,
-                                      .answers = answers,
-                                      .answers_len = work->counts_len });
+                                      .responses = responses,
+                                      .responses_len = work->counts_len });
 }
 
 static void
@@ -100,7 +100,7 @@ on_recv(void *ctx, uint64_t peer, const uint8_t *data, size_t len, const char *u
                         .kind = LINK_FAILED, .batch = frame.batch, .text = "told to" });
         say(worker, &(struct link_frame){ .kind = LINK_READY });
     } else if (frame.kind == LINK_WORK) {
-        answer(worker, &frame);
+        response(worker, &frame);
     } else if (frame.kind == LINK_BYE) {
         worker->done = true;
     }
@@ -137,9 +137,9 @@ void fake_worker_fail_next(struct fake_worker *worker)
     worker->fails = true;
 }
 
-size_t fake_worker_answered(const struct fake_worker *worker)
+size_t fake_worker_completed(const struct fake_worker *worker)
 {
-    return worker->answered;
+    return worker->completed;
 }
 
 size_t fake_worker_most(const struct fake_worker *worker)

@@ -19,7 +19,7 @@ fake_worker_start(struct uv_loop_s *loop, const char *token, uint32_t model) MUS
 /* Does as if its program ended with the next batch that it gets. */
 void fake_worker_fail_next(struct fake_worker *worker);
 /* Questions that it answered; the largest number of them in a batch. */
-size_t fake_worker_answered(const struct fake_worker *worker);
+size_t fake_worker_completed(const struct fake_worker *worker);
 size_t fake_worker_most(const struct fake_worker *worker);
 /* BYE was said. */
 bool fake_worker_is_done(const struct fake_worker *worker);

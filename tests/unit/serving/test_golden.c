@@ -30,7 +30,7 @@ static const struct {
 };
 
 /* "" for an answer; else what an error says to clients. */
-static const char *expected_code(const json_t *golden, json_t **answer)
+static const char *expected_code(const json_t *golden, json_t **response)
 {
     const char *name = json_text(golden, "name");
     for (size_t i = 0; i < ARRAY_LEN(other); i++) {
@@ -43,18 +43,18 @@ static const char *expected_code(const json_t *golden, json_t **answer)
         return status == 200 ? "" : "415";
     }
     const char *text = json_text(golden, "answer");
-    assert_ok(json_parse(text, strlen(text), answer, NULL), &(struct err){ 0 });
-    return json_text(*answer, "error_code");
+    assert_ok(json_parse(text, strlen(text), response, NULL), &(struct err){ 0 });
+    return json_text(*response, "error_code");
 }
 
-static const char *ask(const json_t *models, const json_t *golden)
+static const char *submit(const json_t *models, const json_t *golden)
 {
     struct err err = { 0 };
     struct work work = { .head = NULL };
     AUTO_MLMODEL struct mlmodel model = { .run = NULL };
     const char *text = json_text(models, json_text(golden, "model"));
     assert_ok(mlmodel_parse(str_from(text), "MLmodel", &model, &err), &err);
-    enum err_code code = question_read(
+    enum err_code code = request_read(
         &model, MODEL_PYTHON, json_string_value(json_object_get(golden, "type")),
         str_from(json_text(golden, "body")), &work, &err);
     work_fini(&work);
@@ -72,22 +72,22 @@ static void as_mlflow(void **state)
     assert_ok(fsx_read_file(GOLDEN "/serving.json", &text, &err), &err);
     assert_ok(json_parse(text.ptr, text.len, &golden, &err), &err);
     const json_t *cases = json_object_get(golden, "cases");
-    size_t asked = 0;
+    size_t sent = 0;
     for (size_t i = 0; i < json_array_size(cases); i++) {
         const json_t *one = json_array_get(cases, i);
         if (strcmp(json_text(one, "method"), "POST") != 0
             || strcmp(json_text(one, "path"), "/invocations") != 0) {
             continue;
         }
-        AUTO_JSON json_t *answer = NULL;
-        const char *want = expected_code(one, &answer);
-        const char *got = ask(json_object_get(golden, "models"), one);
+        AUTO_JSON json_t *response = NULL;
+        const char *want = expected_code(one, &response);
+        const char *got = submit(json_object_get(golden, "models"), one);
         if (strcmp(want, got) != 0) {
             fail_msg("%s: '%s', expected '%s'", json_text(one, "name"), got, want);
         }
-        asked++;
+        sent++;
     }
-    assert_true(asked > 100);
+    assert_true(sent > 100);
 }
 
 int main(void)

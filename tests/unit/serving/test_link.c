@@ -32,15 +32,15 @@ static void test_batch(void **state)
     assert_true(str_eq(got.rows, sent.rows));
     assert_int_equal(got.counts_len, 3);
     assert_int_equal(got.counts[2], 70000);
-    assert_int_equal(got.answers_len, 0);
+    assert_int_equal(got.responses_len, 0);
     assert_string_equal(got.text, "");
     link_release(hold);
 }
 
-static void test_answers(void **state)
+static void test_responses(void **state)
 {
     UNUSED(state);
-    const struct link_answer answers[] = {
+    const struct link_response responses[] = {
         { .code = ERR_OK, .text = STR_LIT("[0.5]") },
         { .code = ERR_USAGE, .text = STR_LIT("no such flower") },
         { .code = ERR_TOOBIG },
@@ -48,22 +48,22 @@ static void test_answers(void **state)
     };
     struct link_frame sent = { .kind = LINK_DONE,
                                .batch = 7,
-                               .answers = answers,
-                               .answers_len = ARRAY_LEN(answers) };
+                               .responses = responses,
+                               .responses_len = ARRAY_LEN(responses) };
     struct link_frame got;
     struct link_read *hold = NULL;
     AUTO_FREE uint8_t *data = NULL;
     size_t len = 0;
     assert_int_equal(link_pack(&sent, &data, &len, NULL), ERR_OK);
     assert_int_equal(link_read(data, len, &got, &hold, NULL), ERR_OK);
-    assert_int_equal(got.answers_len, 4);
-    assert_int_equal(got.answers[0].code, ERR_OK);
-    assert_true(str_eq_c(got.answers[0].text, "[0.5]"));
-    assert_int_equal(got.answers[1].code, ERR_USAGE);
-    assert_true(str_eq_c(got.answers[1].text, "no such flower"));
-    assert_int_equal(got.answers[2].code, ERR_TOOBIG);
-    assert_int_equal(got.answers[2].text.len, 0);
-    assert_int_equal(got.answers[3].code, ERR_INTERNAL);
+    assert_int_equal(got.responses_len, 4);
+    assert_int_equal(got.responses[0].code, ERR_OK);
+    assert_true(str_eq_c(got.responses[0].text, "[0.5]"));
+    assert_int_equal(got.responses[1].code, ERR_USAGE);
+    assert_true(str_eq_c(got.responses[1].text, "no such flower"));
+    assert_int_equal(got.responses[2].code, ERR_TOOBIG);
+    assert_int_equal(got.responses[2].text.len, 0);
+    assert_int_equal(got.responses[3].code, ERR_INTERNAL);
     link_release(hold);
 }
 
@@ -72,14 +72,14 @@ static void test_answers(void **state)
 static void test_malformed(void **state)
 {
     UNUSED(state);
-    const struct link_answer answers[] = {
+    const struct link_response responses[] = {
         { .code = ERR_OK, .text = STR_LIT("[1]") },
         { .code = ERR_OK, .text = STR_LIT("[2]") },
     };
     struct link_frame sent = { .kind = LINK_DONE,
                                .batch = 300,
-                               .answers = answers,
-                               .answers_len = ARRAY_LEN(answers) };
+                               .responses = responses,
+                               .responses_len = ARRAY_LEN(responses) };
     AUTO_FREE uint8_t *data = NULL;
     size_t len = 0;
     assert_int_equal(link_pack(&sent, &data, &len, NULL), ERR_OK);
@@ -91,8 +91,8 @@ static void test_malformed(void **state)
         bad[i / 256] = (uint8_t)(i % 256);
         size_t keep = i % 256 == data[i / 256] ? i / 256 : len;
         if (link_read(bad, keep, &got, &hold, NULL) == ERR_OK) {
-            for (size_t k = 0; k < got.answers_len; k++) {
-                bytes += got.answers[k].text.len;
+            for (size_t k = 0; k < got.responses_len; k++) {
+                bytes += got.responses[k].text.len;
             }
             assert_true(bytes <= len);
         }
@@ -118,7 +118,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_batch),
-        cmocka_unit_test(test_answers),
+        cmocka_unit_test(test_responses),
         cmocka_unit_test(test_malformed),
         cmocka_unit_test(test_limit),
     };

@@ -15,16 +15,16 @@
 /* ---- files of questions ---- */
 
 /* What is asked now. */
-struct asker {
+struct owner {
     struct mlmodel model;
     struct strbuf got; /* the answer as the file has it */
 };
 
-static void set_model(struct asker *asker, struct str text)
+static void set_model(struct owner *owner, struct str text)
 {
     struct err err = { 0 };
-    mlmodel_fini(&asker->model);
-    assert_ok(mlmodel_parse(text, "MLmodel", &asker->model, &err), &err);
+    mlmodel_fini(&owner->model);
+    assert_ok(mlmodel_parse(text, "MLmodel", &owner->model, &err), &err);
 }
 
 /* Ends of lines, which stand as \n and \r in a body of CSV. */
@@ -42,30 +42,30 @@ static void add_body(struct str text, struct strbuf *out)
     }
 }
 
-static void ask(struct asker *asker, struct str text)
+static void submit(struct owner *owner, struct str text)
 {
     struct work work = { .head = NULL };
     struct err err = { 0 };
     AUTO_STRBUF struct strbuf body = STRBUF_INIT(100000);
     add_body(text, &body);
     enum model_kind kind =
-        asker->model.has[MODEL_COMMAND] ? MODEL_COMMAND : MODEL_PYTHON;
+        owner->model.has[MODEL_COMMAND] ? MODEL_COMMAND : MODEL_PYTHON;
     enum err_code code =
-        question_read(&asker->model, kind, text.ptr[0] == '{' ? JSON : CSV,
-                      strbuf_str(&body), &work, &err);
-    strbuf_reset(&asker->got);
+        request_read(&owner->model, kind, text.ptr[0] == '{' ? JSON : CSV,
+                     strbuf_str(&body), &work, &err);
+    strbuf_reset(&owner->got);
     if (code != ERR_OK) {
         assert_true(code == ERR_USAGE || code == ERR_INVALID);
-        strbuf_addf(&asker->got, "  %s %s\n", code == ERR_USAGE ? "usage" : "invalid",
+        strbuf_addf(&owner->got, "  %s %s\n", code == ERR_USAGE ? "usage" : "invalid",
                     err.msg);
         return;
     }
-    strbuf_addf(&asker->got, "  head %s\n", work.head);
+    strbuf_addf(&owner->got, "  head %s\n", work.head);
     struct str rest = str_from_n(work.rows, work.rows_len);
     uint32_t count = 0;
     struct str row = { .len = 0 };
     while (str_split_next(&rest, '\n', &row) && rest.ptr != NULL) {
-        strbuf_addf(&asker->got, "  row %.*s\n", STR_ARG(row));
+        strbuf_addf(&owner->got, "  row %.*s\n", STR_ARG(row));
         count++;
     }
     assert_int_equal(count, work.count);
@@ -73,9 +73,9 @@ static void ask(struct asker *asker, struct str text)
 }
 
 /* Compares with the lines below the question and takes them off. */
-static void compare(const struct asker *asker, struct str asked, struct str *rest)
+static void compare(const struct owner *owner, struct str sent, struct str *rest)
 {
-    struct str got = strbuf_str(&asker->got);
+    struct str got = strbuf_str(&owner->got);
     if (str_starts(got, STR_LIT("  head ")) && !str_starts(*rest, STR_LIT("  head "))) {
         got = str_sub(got, str_chr(got, '\n') + 1, got.len);
     }
@@ -85,61 +85,61 @@ static void compare(const struct asker *asker, struct str asked, struct str *res
         len += str_chr(line, '\n') + 1;
     }
     if (!str_eq(got, str_sub(*rest, 0, len))) {
-        fail_msg("%.*s\n%.*s is not\n%.*s", STR_ARG(asked), STR_ARG(got),
+        fail_msg("%.*s\n%.*s is not\n%.*s", STR_ARG(sent), STR_ARG(got),
                  STR_ARG(str_sub(*rest, 0, len)));
     }
     *rest = str_sub(*rest, len, rest->len);
 }
 
-static void ask_file(const char *name)
+static void submit_file(const char *name)
 {
-    AUTO_FREE char *path = mem_printf("%s/%s", QUESTIONS, name);
+    AUTO_FREE char *path = mem_printf("%s/%s", REQUESTS, name);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(1000000);
     struct err err = { 0 };
     assert_ok(fsx_read_file(path, &text, &err), &err);
-    struct asker asker = { .got = STRBUF_INIT(100000) };
+    struct owner owner = { .got = STRBUF_INIT(100000) };
     struct str rest = strbuf_str(&text);
-    size_t asked = 0;
+    size_t sent = 0;
     while (rest.len > 0) {
         struct str line = str_sub(rest, 0, str_chr(rest, '\n'));
         rest = str_sub(rest, line.len + 1, rest.len);
         if (str_starts(line, STR_LIT("model "))) {
-            set_model(&asker, str_sub(line, 6, line.len));
+            set_model(&owner, str_sub(line, 6, line.len));
         } else if (str_starts(line, STR_LIT("ask "))) {
-            ask(&asker, str_sub(line, 4, line.len));
-            compare(&asker, line, &rest);
-            asked++;
+            submit(&owner, str_sub(line, 4, line.len));
+            compare(&owner, line, &rest);
+            sent++;
         } else {
             assert_true(line.len == 0 || line.ptr[0] == '#');
         }
     }
-    assert_true(asked > 10);
-    strbuf_fini(&asker.got);
-    mlmodel_fini(&asker.model);
+    assert_true(sent > 10);
+    strbuf_fini(&owner.got);
+    mlmodel_fini(&owner.model);
 }
 
 static void cells_fit_their_columns(void **state)
 {
     UNUSED(state);
-    ask_file("values.txt");
+    submit_file("values.txt");
 }
 
 static void bodies_have_many_forms(void **state)
 {
     UNUSED(state);
-    ask_file("forms.txt");
+    submit_file("forms.txt");
 }
 
 static void tensors_have_a_shape(void **state)
 {
     UNUSED(state);
-    ask_file("tensors.txt");
+    submit_file("tensors.txt");
 }
 
 static void commands_read_lines(void **state)
 {
     UNUSED(state);
-    ask_file("commands.txt");
+    submit_file("commands.txt");
 }
 
 /* ---- one question in all its forms ---- */
@@ -148,13 +148,13 @@ static const char iris[] =
     "{flavors: {python_function: {}}, signature: {inputs: [{name: sl, type: double}, "
     "{name: sw, type: double}, {name: pl, type: double}, {name: pw, type: double}]}}";
 
-static enum err_code ask_iris(const char *type, const char *body, struct err *err)
+static enum err_code submit_iris(const char *type, const char *body, struct err *err)
 {
     struct work work = { .head = NULL };
     AUTO_MLMODEL struct mlmodel model = { .run = NULL };
     assert_ok(mlmodel_parse(str_from(iris), "MLmodel", &model, err), err);
     enum err_code code =
-        question_read(&model, MODEL_PYTHON, type, str_from(body), &work, err);
+        request_read(&model, MODEL_PYTHON, type, str_from(body), &work, err);
     if (code == ERR_OK) {
         assert_string_equal(work.rows, "[5.1,3.5,1.4,0.2]\n");
         assert_false(work.alone);
@@ -189,7 +189,7 @@ static void all_forms_say_the_same(void **state)
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct err err = { 0 };
-        enum err_code code = ask_iris(cases[i].type, cases[i].body, &err);
+        enum err_code code = submit_iris(cases[i].type, cases[i].body, &err);
         assert_string_equal(err.msg, "");
         assert_int_equal(code, ERR_OK);
     }
@@ -213,7 +213,7 @@ static void other_types_are_refused(void **state)
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct err err = { 0 };
-        assert_int_equal(ask_iris(cases[i].type, "{}", &err), ERR_UNSUPPORTED);
+        assert_int_equal(submit_iris(cases[i].type, "{}", &err), ERR_UNSUPPORTED);
         assert_string_equal(err.msg, cases[i].message);
     }
 }
@@ -227,13 +227,13 @@ static void parquet_goes_to_python_as_it_is(void **state)
     struct work work = { .head = NULL };
     struct err err = { 0 };
     assert_ok(mlmodel_parse(str_from(iris), "MLmodel", &model, &err), &err);
-    assert_ok(question_read(&model, MODEL_PYTHON, type, file, &work, &err), &err);
+    assert_ok(request_read(&model, MODEL_PYTHON, type, file, &work, &err), &err);
     assert_string_equal(work.head, "{\"form\":\"parquet\"}");
     assert_int_equal(work.rows_len, file.len);
     assert_memory_equal(work.rows, file.ptr, file.len);
     assert_true(work.alone);
     work_fini(&work);
-    assert_code(question_read(&model, MODEL_XGBOOST, type, file, &work, &err),
+    assert_code(request_read(&model, MODEL_XGBOOST, type, file, &work, &err),
                 ERR_UNSUPPORTED);
 }
 
@@ -265,7 +265,7 @@ static void rows_grow_with_their_body(void **state)
     strbuf_adds(&text, "]}");
     struct work work = { .head = NULL };
     assert_code(
-        question_read(&model, MODEL_PYTHON, JSON, strbuf_str(&text), &work, &err),
+        request_read(&model, MODEL_PYTHON, JSON, strbuf_str(&text), &work, &err),
         ERR_TOOBIG);
     assert_null(work.head);
 }
@@ -286,37 +286,37 @@ static void columns_have_a_limit(void **state)
     strbuf_adds(&text, "]}");
     struct work work = { .head = NULL };
     assert_code(
-        question_read(&model, MODEL_PYTHON, JSON, strbuf_str(&text), &work, &err),
+        request_read(&model, MODEL_PYTHON, JSON, strbuf_str(&text), &work, &err),
         ERR_TOOBIG);
     assert_string_equal(err.msg, "more than 100000 columns");
 }
 
 /* ---- answers ---- */
 
-static void expect_answer(bool bare, const char *answer, const char *want)
+static void expect_response(bool bare, const char *response, const char *want)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(1000);
-    answer_print(bare, str_from(answer), &out);
+    response_print(bare, str_from(response), &out);
     assert_string_equal(strbuf_cstr(&out), want);
 }
 
-static void answers_are_always_json(void **state)
+static void responses_are_always_json(void **state)
 {
     UNUSED(state);
-    expect_answer(false, "[0, 1]", "{\"predictions\": [0,1]}");
-    expect_answer(false, "[NaN, -Infinity, \"NaN\", {\"a b\": Infinity}]",
-                  "{\"predictions\": [null,null,\"NaN\",{\"a b\":null}]}");
-    expect_answer(true, "{\"choices\": []}", "{\"choices\":[]}");
+    expect_response(false, "[0, 1]", "{\"predictions\": [0,1]}");
+    expect_response(false, "[NaN, -Infinity, \"NaN\", {\"a b\": Infinity}]",
+                    "{\"predictions\": [null,null,\"NaN\",{\"a b\":null}]}");
+    expect_response(true, "{\"choices\": []}", "{\"choices\":[]}");
 }
 
 static void expect_line(const char *line, const char *want)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(1000);
-    answer_add_line(str_from(line), &out);
+    response_add_line(str_from(line), &out);
     assert_string_equal(strbuf_cstr(&out), want);
 }
 
-static void commands_answer_in_lines(void **state)
+static void commands_response_in_lines(void **state)
 {
     UNUSED(state);
     expect_line("0.5", "0.5");
@@ -338,8 +338,8 @@ int main(void)
         TEST(all_forms_say_the_same),
         TEST(other_types_are_refused),
         TEST(rows_grow_with_their_body),
-        TEST(answers_are_always_json),
-        TEST(commands_answer_in_lines),
+        TEST(responses_are_always_json),
+        TEST(commands_response_in_lines),
         TEST(columns_have_a_limit),
         TEST(parquet_goes_to_python_as_it_is),
     };

@@ -7,7 +7,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define ANSWERS_MAX 64
+#define RESPONSES_MAX 64
 
 void rig_init(struct rig *rig)
 {
@@ -15,9 +15,9 @@ void rig_init(struct rig *rig)
         .open_max = 100,
         .open_bytes_max = 10000,
         .time_limit_ms = RIG_LIMIT_MS,
-        .piece_bytes_max = 40,
+        .chunk_bytes_max = 40,
         .head_bytes_max = 100,
-        .pieces_max = 16,
+        .chunks_max = 16,
     };
     *rig = (struct rig){ .serving = serving_create(&config),
                          .now = mono_from_ms(1000000),
@@ -30,29 +30,29 @@ void rig_fini(struct rig *rig)
     strbuf_fini(&rig->said);
 }
 
-struct serving_question rig_question(uint64_t id, const char *head, const char *rows)
+struct serving_request rig_request(uint64_t id, const char *head, const char *rows)
 {
     uint32_t count = 0;
     for (const char *c = rows; *c != '\0'; c++) {
         count += *c == '\n' ? 1 : 0;
     }
-    return (struct serving_question){ .id = id,
-                                      .head = mem_strdup(head),
-                                      .rows = mem_strdup(rows),
-                                      .rows_len = strlen(rows),
-                                      .count = count };
+    return (struct serving_request){ .id = id,
+                                     .head = mem_strdup(head),
+                                     .rows = mem_strdup(rows),
+                                     .rows_len = strlen(rows),
+                                     .count = count };
 }
 
-void rig_ask(struct rig *rig, uint64_t id, const char *rows)
+void rig_submit(struct rig *rig, uint64_t id, const char *rows)
 {
-    struct serving_question question = rig_question(id, "", rows);
+    struct serving_request request = rig_request(id, "", rows);
     struct err err = { 0 };
-    assert_ok(serving_ask(rig->serving, rig->now, &question, &err), &err);
+    assert_ok(serving_submit(rig->serving, rig->now, &request, &err), &err);
 }
 
 /* ---- effects ---- */
 
-static void say_batch(struct strbuf *said, const struct serving_effect *effect)
+static void send_batch(struct strbuf *said, const struct serving_effect *effect)
 {
     strbuf_addf(said, "work %" PRIu64 " #%" PRIu64 " ", effect->worker,
                 batch_id(effect->batch));
@@ -71,7 +71,7 @@ static void say(struct strbuf *said, const struct serving_effect *effect)
     strbuf_adds(said, said->len > 0 ? "; " : "");
     switch (effect->kind) {
     case SERVING_FX_WORK:
-        say_batch(said, effect);
+        send_batch(said, effect);
         break;
     case SERVING_FX_RESTART:
         strbuf_addf(said, "restart %" PRIu64, effect->worker);
@@ -79,19 +79,19 @@ static void say(struct strbuf *said, const struct serving_effect *effect)
     case SERVING_FX_BYE:
         strbuf_addf(said, "bye %" PRIu64, effect->worker);
         break;
-    case SERVING_FX_ANSWER:
+    case SERVING_FX_RESPONSE:
         if (effect->code == ERR_OK) {
-            strbuf_addf(said, "answer %" PRIu64 " %.*s", effect->question,
+            strbuf_addf(said, "answer %" PRIu64 " %.*s", effect->request,
                         STR_ARG(effect->text));
         } else {
-            strbuf_addf(said, "refuse %" PRIu64 " %s: %.*s", effect->question,
+            strbuf_addf(said, "refuse %" PRIu64 " %s: %.*s", effect->request,
                         err_name(effect->code), STR_ARG(effect->text));
         }
         break;
     case SERVING_FX_READY:
         strbuf_addf(said, "ready %u with %zu", effect->model, effect->workers);
         break;
-    case SERVING_FX_TROUBLE:
+    case SERVING_FX_ERROR:
         strbuf_addf(said, "trouble %u: %.*s", effect->model, STR_ARG(effect->text));
         break;
     case SERVING_FX_IDLE:
@@ -145,17 +145,17 @@ rig_failed(struct rig *rig, uint64_t worker, uint64_t batch, const char *why)
 }
 
 const char *
-rig_done(struct rig *rig, uint64_t worker, uint64_t batch, const char *answers)
+rig_done(struct rig *rig, uint64_t worker, uint64_t batch, const char *responses)
 {
-    struct serving_answer list[ANSWERS_MAX];
-    struct str rest = str_from(answers);
+    struct serving_response list[RESPONSES_MAX];
+    struct str rest = str_from(responses);
     struct str one;
     size_t len = 0;
     while (str_split_next(&rest, '|', &one)) {
         bool wrong = str_starts(one, STR_LIT("!"));
         bool big = str_eq_c(one, "+");
-        assert_true(len < ANSWERS_MAX);
-        list[len++] = (struct serving_answer){
+        assert_true(len < RESPONSES_MAX);
+        list[len++] = (struct serving_response){
             .code = wrong ? ERR_USAGE
                     : big ? ERR_TOOBIG
                           : ERR_OK,
@@ -165,6 +165,6 @@ rig_done(struct rig *rig, uint64_t worker, uint64_t batch, const char *answers)
     return step(rig, &(struct serving_event){ .kind = SERVING_EV_DONE,
                                               .worker = worker,
                                               .batch = batch,
-                                              .answers = list,
-                                              .answers_len = len });
+                                              .responses = list,
+                                              .responses_len = len });
 }

@@ -19,8 +19,8 @@ void rig_init(struct rig *rig);
 void rig_fini(struct rig *rig);
 
 /* One row a line, "1\n2\n". */
-struct serving_question rig_question(uint64_t id, const char *head, const char *rows);
-void rig_ask(struct rig *rig, uint64_t id, const char *rows);
+struct serving_request rig_request(uint64_t id, const char *head, const char *rows);
+void rig_submit(struct rig *rig, uint64_t id, const char *rows);
 
 /* Each does one step, and gives what came out of it: "work 1 #3 1,2|5" (to worker 1,
  * batch 3, two questions), "answer 7 [1]", "refuse 7 ERR_USAGE: why", "restart 1",
@@ -32,6 +32,6 @@ const char *
 rig_failed(struct rig *rig, uint64_t worker, uint64_t batch, const char *why);
 /* answers: "[1]|!no" with `!` before what is wrong, "+" for what is too big. */
 const char *
-rig_done(struct rig *rig, uint64_t worker, uint64_t batch, const char *answers);
+rig_done(struct rig *rig, uint64_t worker, uint64_t batch, const char *responses);
 
 #endif

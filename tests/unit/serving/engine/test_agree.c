@@ -4,7 +4,7 @@
 
 #include "tests/lib/test.h"
 
-static void test_answers(void **state)
+static void test_responses(void **state)
 {
     UNUSED(state);
     static const struct {
@@ -27,15 +27,15 @@ static void test_answers(void **state)
         { "", "1", false },
     };
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-        assert_int_equal(answers_agree(str_from(rows[i].a), str_from(rows[i].b)),
+        assert_int_equal(responses_agree(str_from(rows[i].a), str_from(rows[i].b)),
                          rows[i].agree);
-        assert_int_equal(answers_agree(str_from(rows[i].b), str_from(rows[i].a)),
+        assert_int_equal(responses_agree(str_from(rows[i].b), str_from(rows[i].a)),
                          rows[i].agree);
     }
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = { cmocka_unit_test(test_answers) };
+    const struct CMUnitTest tests[] = { cmocka_unit_test(test_responses) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

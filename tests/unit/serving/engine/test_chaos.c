@@ -18,7 +18,7 @@
 #include "tests/lib/test.h"
 
 #define SEEDS        40u
-#define QUESTIONS    2000u
+#define REQUESTS     2000u
 #define WORKERS_MAX  4000u
 #define VERSIONS_MAX 100u
 #define REPLICAS     3u
@@ -35,7 +35,7 @@ enum manner {
 };
 static const char MANNERS[] = { '\0', 'b', 'd', 'h' };
 
-struct asked {
+struct sent {
     enum manner manner;
     uint32_t rows;
     struct mono at;
@@ -47,8 +47,8 @@ struct asked {
 /* What a worker got. */
 struct task {
     uint64_t batch;
-    VEC(struct str) questions; /* rows of each */
-    char *text;                /* that they point into */
+    VEC(struct str) requests; /* rows of each */
+    char *text;               /* that they point into */
 };
 
 struct program {
@@ -62,7 +62,7 @@ struct program {
 };
 
 enum thing_kind {
-    THING_ASK,
+    THING_SUBMIT,
     THING_CHAOS,
     THING_JOIN,
     THING_UP,   /* the program has loaded the model */
@@ -82,8 +82,8 @@ struct thing {
     uint32_t model;
     struct task *task;
     struct serving_event event;
-    char *text;                         /* of the event */
-    VEC(struct serving_answer) answers; /* their texts are owned */
+    char *text;                             /* of the event */
+    VEC(struct serving_response) responses; /* their texts are owned */
 };
 
 struct world {
@@ -93,8 +93,8 @@ struct world {
     struct mono now;
     struct heap things;
     uint64_t last_thing;
-    struct asked asked[QUESTIONS + 1];
-    uint64_t questions;
+    struct sent sent[REQUESTS + 1];
+    uint64_t requests;
     struct program workers[WORKERS_MAX];
     size_t workers_len;
     uint32_t model, used;      /* the newest version, and the one in use */
@@ -134,7 +134,7 @@ frame_add(struct world *world, enum thing_kind kind, size_t worker, int64_t *las
 static void task_free(struct task *task)
 {
     if (task != NULL) {
-        vec_fini(&task->questions);
+        vec_fini(&task->requests);
         mem_free(task->text);
         mem_free(task);
     }
@@ -142,10 +142,10 @@ static void task_free(struct task *task)
 
 static void thing_free(struct thing *thing)
 {
-    for (size_t i = 0; i < thing->answers.len; i++) {
-        mem_free(mem_take(&thing->answers.ptr[i].text.ptr));
+    for (size_t i = 0; i < thing->responses.len; i++) {
+        mem_free(mem_take(&thing->responses.ptr[i].text.ptr));
     }
-    vec_fini(&thing->answers);
+    vec_fini(&thing->responses);
     task_free(thing->task);
     mem_free(thing->text);
     mem_free(thing);
@@ -198,8 +198,8 @@ static void program_end(struct world *world, struct program *program)
 {
     if (program->tasks.len > 0) {
         const struct task *task = program->tasks.ptr[0];
-        for (size_t i = 0; i < task->questions.len; i++) {
-            world->asked[number_of(task->questions.ptr[i])].deaths++;
+        for (size_t i = 0; i < task->requests.len; i++) {
+            world->sent[number_of(task->requests.ptr[i])].deaths++;
         }
     }
     program->life++;
@@ -220,9 +220,9 @@ static void program_fail(struct world *world, size_t worker)
 
 static bool task_has(const struct task *task, enum manner manner)
 {
-    for (size_t i = 0; i < task->questions.len; i++) {
-        if (memchr(task->questions.ptr[i].ptr, MANNERS[manner],
-                   task->questions.ptr[i].len)
+    for (size_t i = 0; i < task->requests.len; i++) {
+        if (memchr(task->requests.ptr[i].ptr, MANNERS[manner],
+                   task->requests.ptr[i].len)
             != NULL) {
             return true;
         }
@@ -234,14 +234,14 @@ static void task_begin(struct world *world, size_t worker)
 {
     const struct program *program = &world->workers[worker];
     if (program->tasks.len > 0 && !task_has(program->tasks.ptr[0], HANGING)) {
-        size_t questions = program->tasks.ptr[0]->questions.len;
-        int64_t ns = world->call_ns + (int64_t)(questions * (size_t)NS_PER_MS / 10);
+        size_t requests = program->tasks.ptr[0]->requests.len;
+        int64_t ns = world->call_ns + (int64_t)(requests * (size_t)NS_PER_MS / 10);
         thing_add(world, THING_DONE, worker, ns);
     }
 }
 
 /* "[17,17]" of "17\n17\n". */
-static struct str answer_to(struct str rows)
+static struct str response_to(struct str rows)
 {
     struct strbuf text = STRBUF_INIT(1000);
     strbuf_addc(&text, '[');
@@ -268,13 +268,13 @@ static void task_done(struct world *world, size_t worker)
     bool bad = task_has(task, BAD);
     struct thing *thing = say(world, worker, SERVING_EV_DONE);
     thing->event.batch = task->batch;
-    for (size_t i = 0; i < task->questions.len; i++) {
-        struct serving_answer answer = {
+    for (size_t i = 0; i < task->requests.len; i++) {
+        struct serving_response response = {
             .code = bad ? ERR_USAGE : ERR_OK,
             .text = bad ? str_from(mem_strdup("bad row"))
-                        : answer_to(task->questions.ptr[i]),
+                        : response_to(task->requests.ptr[i]),
         };
-        vec_push(&thing->answers, answer);
+        vec_push(&thing->responses, response);
     }
     task_free(task);
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
@@ -320,30 +320,30 @@ static void on_work(struct world *world, size_t worker, struct thing *thing)
 
 /* ---- the front ---- */
 
-static void on_answer(struct world *world, const struct serving_effect *effect)
+static void on_response(struct world *world, const struct serving_effect *effect)
 {
-    struct asked *asked = &world->asked[effect->question];
-    assert_in_range(effect->question, 1, QUESTIONS);
-    assert_false(asked->ended);
-    assert_false(asked->forgotten);
-    asked->ended = true;
+    struct sent *sent = &world->sent[effect->request];
+    assert_in_range(effect->request, 1, REQUESTS);
+    assert_false(sent->ended);
+    assert_false(sent->forgotten);
+    sent->ended = true;
     if (effect->code == ERR_OK) {
         struct strbuf expected = STRBUF_INIT(1000);
-        for (uint32_t i = 0; i < asked->rows; i++) {
-            strbuf_addf(&expected, "%s%" PRIu64, i > 0 ? "," : "[", effect->question);
+        for (uint32_t i = 0; i < sent->rows; i++) {
+            strbuf_addf(&expected, "%s%" PRIu64, i > 0 ? "," : "[", effect->request);
         }
         strbuf_addc(&expected, ']');
-        assert_int_equal(asked->manner, GOOD);
+        assert_int_equal(sent->manner, GOOD);
         assert_true(str_eq(effect->text, strbuf_str(&expected)));
         strbuf_fini(&expected);
     } else if (effect->code == ERR_TIMEOUT) {
-        assert_true(mono_diff_ms(world->now, asked->at) >= LIMIT_MS);
-        world->late += asked->manner == GOOD ? 1 : 0;
+        assert_true(mono_diff_ms(world->now, sent->at) >= LIMIT_MS);
+        world->late += sent->manner == GOOD ? 1 : 0;
     } else {
         assert_int_equal(effect->code, ERR_USAGE);
-        if (asked->manner == GOOD) {
-            assert_true(asked->sent >= 2);
-            assert_true(asked->deaths >= 1);
+        if (sent->manner == GOOD) {
+            assert_true(sent->sent >= 2);
+            assert_true(sent->deaths >= 1);
             world->refused++;
         }
     }
@@ -361,13 +361,13 @@ static void on_batch(struct world *world, const struct serving_effect *effect)
     for (size_t i = 0; i < batch_len(batch); i++) {
         uint32_t count = 0;
         strbuf_add_str(&text, batch_rows(batch, i, &count));
-        world->asked[number_of(batch_rows(batch, i, &count))].sent++;
+        world->sent[number_of(batch_rows(batch, i, &count))].sent++;
     }
     task->text = strbuf_take(&text);
     for (size_t i = 0; i < batch_len(batch); i++) {
         uint32_t count = 0;
         size_t len = batch_rows(batch, i, &count).len;
-        vec_push(&task->questions, str_from_n(task->text + begin, len));
+        vec_push(&task->requests, str_from_n(task->text + begin, len));
         begin += len;
     }
     frame_add(world, THING_WORK, worker, &program->last_in)->task = task;
@@ -387,8 +387,8 @@ static void act(struct world *world, const struct serving_effect *effect)
     case SERVING_FX_BYE:
         frame_add(world, THING_BYE, worker, last);
         break;
-    case SERVING_FX_ANSWER:
-        on_answer(world, effect);
+    case SERVING_FX_RESPONSE:
+        on_response(world, effect);
         break;
     case SERVING_FX_READY:
         if (effect->model > world->used) {
@@ -400,7 +400,7 @@ static void act(struct world *world, const struct serving_effect *effect)
             world->due = true;
         }
         break;
-    case SERVING_FX_TROUBLE:
+    case SERVING_FX_ERROR:
     case SERVING_FX_IDLE:
     case SERVING_FX_NR:
         break;
@@ -420,43 +420,43 @@ static void step(struct world *world, struct serving_event *event)
 
 /* ---- what happens ---- */
 
-static void ask(struct world *world)
+static void submit(struct world *world)
 {
-    uint64_t id = ++world->questions;
-    struct asked *asked = &world->asked[id];
+    uint64_t id = ++world->requests;
+    struct sent *sent = &world->sent[id];
     struct strbuf text = STRBUF_INIT(1000);
     struct err err = { 0 };
     uint64_t draw = rng_below(&world->rng, 1000);
-    asked->manner = draw < 20 ? BAD : draw < 25 ? DEADLY : draw < 26 ? HANGING : GOOD;
-    asked->rows = 1 + (uint32_t)rng_below(&world->rng, ROWS_MAX);
-    asked->at = world->now;
-    for (uint32_t i = 0; i < asked->rows; i++) {
-        strbuf_addf(&text, "%" PRIu64 "%.1s\n", id, &MANNERS[asked->manner]);
+    sent->manner = draw < 20 ? BAD : draw < 25 ? DEADLY : draw < 26 ? HANGING : GOOD;
+    sent->rows = 1 + (uint32_t)rng_below(&world->rng, ROWS_MAX);
+    sent->at = world->now;
+    for (uint32_t i = 0; i < sent->rows; i++) {
+        strbuf_addf(&text, "%" PRIu64 "%.1s\n", id, &MANNERS[sent->manner]);
     }
-    struct serving_question question = {
+    struct serving_request request = {
         .id = id,
         .head = mem_strdup(rng_below(&world->rng, 4) == 0 ? "other" : "usual"),
         .rows_len = text.len,
-        .count = asked->rows,
+        .count = sent->rows,
     };
-    question.rows = strbuf_take(&text);
-    assert_ok(serving_ask(world->serving, world->now, &question, &err), &err);
+    request.rows = strbuf_take(&text);
+    assert_ok(serving_submit(world->serving, world->now, &request, &err), &err);
     world->due = true;
     if (rng_below(&world->rng, 50) == 0) {
         uint64_t other = 1 + rng_below(&world->rng, id);
         serving_forget(world->serving, other);
-        world->asked[other].forgotten = !world->asked[other].ended;
+        world->sent[other].forgotten = !world->sent[other].ended;
     }
-    if (world->questions < QUESTIONS) {
-        thing_add(world, THING_ASK, 0, below_ms(world, 40) * NS_PER_MS);
+    if (world->requests < REQUESTS) {
+        thing_add(world, THING_SUBMIT, 0, below_ms(world, 40) * NS_PER_MS);
     }
 }
 
 static void add_version(struct world *world)
 {
-    struct serving_question example = { .rows = mem_strdup("0\n"),
-                                        .rows_len = 2,
-                                        .count = 1 };
+    struct serving_request example = { .rows = mem_strdup("0\n"),
+                                       .rows_len = 2,
+                                       .count = 1 };
     world->model++;
     assert_true(world->model < VERSIONS_MAX);
     world->broken[world->model] = world->model > 1 && rng_below(&world->rng, 3) == 0;
@@ -474,7 +474,7 @@ static void chaos(struct world *world)
 {
     size_t worker = (size_t)rng_below(&world->rng, world->workers_len);
     struct program *program = &world->workers[worker];
-    if (world->questions == QUESTIONS) {
+    if (world->requests == REQUESTS) {
         world->calm = true;
         return;
     }
@@ -493,8 +493,8 @@ static void chaos(struct world *world)
 
 static void on_event(struct world *world, struct thing *thing)
 {
-    thing->event.answers = thing->answers.ptr;
-    thing->event.answers_len = thing->answers.len;
+    thing->event.responses = thing->responses.ptr;
+    thing->event.responses_len = thing->responses.len;
     step(world, &thing->event);
 }
 
@@ -538,8 +538,8 @@ static void happen(struct world *world, struct thing *thing)
         heap_push(&world->things, &thing->node, program->stopped_until.ns);
         return;
     }
-    if (thing->kind == THING_ASK) {
-        ask(world);
+    if (thing->kind == THING_SUBMIT) {
+        submit(world);
     } else if (thing->kind == THING_CHAOS) {
         chaos(world);
     } else if (thing->kind == THING_JOIN) {
@@ -553,7 +553,7 @@ static void happen(struct world *world, struct thing *thing)
 }
 
 /* The next thing, or the engine's own time. */
-static void go_on(struct world *world)
+static void submit_next(struct world *world)
 {
     struct heap_node *node = heap_min(&world->things);
     struct mono deadline = serving_deadline(world->serving);
@@ -570,8 +570,8 @@ static void go_on(struct world *world)
 
 static bool all_ended(const struct world *world)
 {
-    for (uint64_t id = 1; id <= QUESTIONS; id++) {
-        if (!world->asked[id].ended && !world->asked[id].forgotten) {
+    for (uint64_t id = 1; id <= REQUESTS; id++) {
+        if (!world->sent[id].ended && !world->sent[id].forgotten) {
             return false;
         }
     }
@@ -597,12 +597,12 @@ static void world_fini(struct world *world)
 static void run(uint64_t seed, size_t *refused, size_t *late)
 {
     const struct serving_config config = {
-        .open_max = QUESTIONS,
+        .open_max = REQUESTS,
         .open_bytes_max = 1000000,
         .time_limit_ms = LIMIT_MS,
-        .piece_bytes_max = 200,
+        .chunk_bytes_max = 200,
         .head_bytes_max = 100,
-        .pieces_max = 30,
+        .chunks_max = 30,
     };
     struct world *world = mem_alloc(sizeof *world);
     world->rng = rng_stream(seed, 0, STR_LIT("serving"), RNG_TEST);
@@ -610,19 +610,19 @@ static void run(uint64_t seed, size_t *refused, size_t *late)
     world->call_ns = (seed % 2 == 0 ? 1 : 5) * NS_PER_MS;
     world->now = mono_from_ms(1000);
     add_version(world);
-    thing_add(world, THING_ASK, 0, 0);
+    thing_add(world, THING_SUBMIT, 0, 0);
     thing_add(world, THING_CHAOS, 0, 3000 * NS_PER_MS);
-    while (world->questions < QUESTIONS) {
-        go_on(world);
+    while (world->requests < REQUESTS) {
+        submit_next(world);
     }
     struct mono end = mono_add_ms(world->now, QUIET_MS);
     while (!all_ended(world) && mono_before(world->now, end)) {
-        go_on(world);
+        submit_next(world);
     }
     assert_true(all_ended(world));
-    for (uint64_t id = 1; id <= QUESTIONS; id++) {
-        const struct asked *asked = &world->asked[id];
-        assert_true(asked->manner != DEADLY || asked->deaths <= 4);
+    for (uint64_t id = 1; id <= REQUESTS; id++) {
+        const struct sent *sent = &world->sent[id];
+        assert_true(sent->manner != DEADLY || sent->deaths <= 4);
     }
     *refused += world->refused;
     *late += world->late;
@@ -639,7 +639,7 @@ static void test_chaos(void **state)
     }
     assert_int_equal(late, 0);
     /* Chance lets some be at two programs that were killed. */
-    assert_true(refused <= SEEDS * QUESTIONS / 10000);
+    assert_true(refused <= SEEDS * REQUESTS / 10000);
 }
 
 int main(void)

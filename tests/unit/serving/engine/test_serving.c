@@ -27,7 +27,7 @@ static int teardown(void **state)
  */
 static void serve(struct rig *rig, uint64_t n)
 {
-    struct serving_question example = rig_question(0, "", "0\n");
+    struct serving_request example = rig_request(0, "", "0\n");
     serving_add(rig->serving, 1, &example);
     serving_use(rig->serving, 1);
     for (uint64_t worker = 1; worker <= n; worker++) {
@@ -48,13 +48,13 @@ static void test_together(void **state)
 {
     struct rig *rig = *state;
     serve(rig, 1);
-    rig_ask(rig, 10, "1\n");
-    rig_ask(rig, 11, "2\n3\n");
+    rig_submit(rig, 10, "1\n");
+    rig_submit(rig, 11, "2\n3\n");
     assert_said(rig_time(rig, 0), "work 1 #3 1|2,3");
-    rig_ask(rig, 12, "4\n");
+    rig_submit(rig, 12, "4\n");
     assert_said(rig_time(rig, 0), "work 1 #4 4"); /* it has always something to do */
-    rig_ask(rig, 13, "5\n");
-    rig_ask(rig, 14, "6\n");
+    rig_submit(rig, 13, "5\n");
+    rig_submit(rig, 14, "6\n");
     assert_said(rig_time(rig, 0), "");
     assert_said(rig_done(rig, 1, 3, "[1]"), "answer 10 [1]");
     assert_said(rig_time(rig, 0), "");
@@ -64,13 +64,13 @@ static void test_together(void **state)
     assert_said(rig_done(rig, 1, 5, "[5]|[6]"), "answer 13 [5]; answer 14 [6]");
 }
 
-static void ask_with(struct rig *rig, uint64_t id, const char *head, bool alone)
+static void submit_with(struct rig *rig, uint64_t id, const char *head, bool alone)
 {
     struct err err = { 0 };
     AUTO_FREE char *rows = mem_printf("%" PRIu64 "\n", id);
-    struct serving_question question = rig_question(id, head, rows);
-    question.alone = alone;
-    assert_ok(serving_ask(rig->serving, rig->now, &question, &err), &err);
+    struct serving_request request = rig_request(id, head, rows);
+    request.alone = alone;
+    assert_ok(serving_submit(rig->serving, rig->now, &request, &err), &err);
 }
 
 static void test_heads(void **state)
@@ -78,7 +78,7 @@ static void test_heads(void **state)
     struct rig *rig = *state;
     serve(rig, 1);
     for (uint64_t id = 0; id < 6; id++) {
-        ask_with(rig, id, id % 2 == 1 ? "odd" : "even", id == 4);
+        submit_with(rig, id, id % 2 == 1 ? "odd" : "even", id == 4);
     }
     assert_said(rig_time(rig, 0), "work 1 #3 0|2; work 1 #4 1|3|5");
     assert_said(rig_done(rig, 1, 3, "[0]|[2]"), "answer 0 [0]; answer 2 [2]");
@@ -89,12 +89,12 @@ static void test_shares(void **state)
 {
     struct rig *rig = *state;
     serve(rig, 3);
-    rig_ask(rig, 10, "1\n");
-    rig_ask(rig, 11, "2\n");
-    rig_ask(rig, 12, "3\n");
-    rig_ask(rig, 13, "4\n");
+    rig_submit(rig, 10, "1\n");
+    rig_submit(rig, 11, "2\n");
+    rig_submit(rig, 12, "3\n");
+    rig_submit(rig, 13, "4\n");
     assert_said(rig_time(rig, 0), "work 1 #5 1|2; work 2 #6 3; work 3 #7 4");
-    rig_ask(rig, 14, "5\n");
+    rig_submit(rig, 14, "5\n");
     assert_said(rig_time(rig, 0), "work 2 #8 5"); /* least rows */
 }
 
@@ -102,15 +102,15 @@ static void test_shares(void **state)
 static void test_apart(void **state)
 {
     struct rig *rig = *state;
-    struct serving_question example = rig_question(0, "", "0\n");
+    struct serving_request example = rig_request(0, "", "0\n");
     serving_add(rig->serving, 1, &example);
     serving_use(rig->serving, 1);
     rig_hello(rig, 1, 1);
     assert_said(rig_event(rig, 1, SERVING_EV_READY), "work 1 #1 0");
     rig_done(rig, 1, 1, "[0.5]");
     rig_done(rig, 1, 2, "[0.5]|[0.25]");
-    rig_ask(rig, 10, "1\n");
-    rig_ask(rig, 11, "2\n");
+    rig_submit(rig, 10, "1\n");
+    rig_submit(rig, 11, "2\n");
     assert_said(rig_time(rig, 0), "ready 1 with 1; work 1 #3 1; work 1 #4 2");
 }
 
@@ -118,15 +118,15 @@ static void test_apart(void **state)
 static void test_scaled(void **state)
 {
     struct rig *rig = *state;
-    struct serving_question example = rig_question(0, "", "0\n1\n2\n");
+    struct serving_request example = rig_request(0, "", "0\n1\n2\n");
     serving_add(rig->serving, 1, &example);
     rig_hello(rig, 1, 1);
     rig_event(rig, 1, SERVING_EV_READY);
     assert_said(rig_done(rig, 1, 1, "[-1, 0, 1]"), "work 1 #2 0,1,2|0");
     rig_done(rig, 1, 2, "[-0.9, 0.3, 1.5]|[-0.9]");
     serving_use(rig->serving, 1);
-    rig_ask(rig, 10, "1\n");
-    rig_ask(rig, 11, "2\n");
+    rig_submit(rig, 10, "1\n");
+    rig_submit(rig, 11, "2\n");
     assert_said(rig_time(rig, 0), "ready 1 with 1; work 1 #3 1; work 1 #4 2");
 }
 
@@ -134,7 +134,7 @@ static void test_scaled(void **state)
 static void test_crowd(void **state)
 {
     struct rig *rig = *state;
-    struct serving_question example = rig_question(0, "", "0\n");
+    struct serving_request example = rig_request(0, "", "0\n");
     serving_add(rig->serving, 1, &example);
     serving_use(rig->serving, 1);
     rig_hello(rig, 1, 1);
@@ -144,18 +144,18 @@ static void test_crowd(void **state)
     rig_time(rig, 10);
     rig_done(rig, 1, 2, "[0]|[0]");
     rig_time(rig, 0);
-    rig_ask(rig, 10, "1\n");
+    rig_submit(rig, 10, "1\n");
     assert_said(rig_time(rig, 0), "work 1 #3 1"); /* nobody else is there */
-    rig_ask(rig, 11, "2\n");
-    rig_ask(rig, 12, "3\n");
+    rig_submit(rig, 11, "2\n");
+    rig_submit(rig, 12, "3\n");
     assert_said(rig_time(rig, 10), "");
     rig_done(rig, 1, 3, "[1]");
     assert_said(rig_time(rig, 1), ""); /* who asked 10 may come back */
-    rig_ask(rig, 13, "1\n");
+    rig_submit(rig, 13, "1\n");
     assert_said(rig_time(rig, 0), "work 1 #4 2|3|1");
     rig_time(rig, 10);
     rig_done(rig, 1, 4, "[2]|[3]|[1]");
-    rig_ask(rig, 14, "1\n");
+    rig_submit(rig, 14, "1\n");
     assert_said(rig_time(rig, 1), "");
     assert_true(serving_deadline(rig->serving).ns == mono_add_ms(rig->now, 4).ns);
     assert_said(rig_time(rig, 4), "work 1 #5 1");
@@ -170,7 +170,7 @@ static void test_learned(void **state)
     rig_hello(rig, 1, 1);
     rig_event(rig, 1, SERVING_EV_READY);
     for (uint64_t id = 10; id < 15; id++) {
-        rig_ask(rig, id, "1\n");
+        rig_submit(rig, id, "1\n");
     }
     assert_said(rig_time(rig, 0), "ready 1 with 1; work 1 #1 1; work 1 #2 1");
     assert_said(rig_done(rig, 1, 1, "[1]"), "answer 10 [1]; work 1 #3 1|1");
@@ -183,32 +183,32 @@ static void test_learned(void **state)
 static void test_bad_neighbour(void **state)
 {
     struct rig *rig = *state;
-    struct front_figures figures;
+    struct model_stats stats;
     serve(rig, 1);
-    rig_ask(rig, 10, "1\n");
-    rig_ask(rig, 11, "x\n");
+    rig_submit(rig, 10, "1\n");
+    rig_submit(rig, 11, "x\n");
     rig_time(rig, 0);
     assert_said(rig_done(rig, 1, 3, "!no number|!no number"), "");
     assert_said(rig_time(rig, 0), "work 1 #4 x; work 1 #5 1");
     assert_said(rig_done(rig, 1, 4, "!no number"), "refuse 11 ERR_USAGE: no number");
     assert_said(rig_done(rig, 1, 5, "[1]"), "answer 10 [1]");
-    assert_true(serving_figures(rig->serving, 1, &figures));
-    assert_int_equal(figures.answered, 1);
-    assert_int_equal(figures.rows, 1);
-    assert_int_equal(figures.errors[FIGURES_REJECTED], 1);
-    assert_int_equal(figures.reasons_len, 1);
-    assert_string_equal(figures.reasons[0].text, "no number");
-    assert_int_equal(figures.workers, 1);
+    assert_true(serving_stats(rig->serving, 1, &stats));
+    assert_int_equal(stats.completed, 1);
+    assert_int_equal(stats.rows, 1);
+    assert_int_equal(stats.errors[STATS_REJECTED], 1);
+    assert_int_equal(stats.reasons_len, 1);
+    assert_string_equal(stats.reasons[0].text, "no number");
+    assert_int_equal(stats.workers, 1);
 }
 
-static void test_fatal_question(void **state)
+static void test_fatal_request(void **state)
 {
     struct rig *rig = *state;
     serve(rig, 1);
-    rig_ask(rig, 10, "1\n");
-    rig_ask(rig, 11, "x\n");
+    rig_submit(rig, 10, "1\n");
+    rig_submit(rig, 11, "x\n");
     rig_time(rig, 0);
-    rig_ask(rig, 12, "2\n");
+    rig_submit(rig, 12, "2\n");
     rig_time(rig, 0);
     assert_said(rig_failed(rig, 1, 3, "signal 11"),
                 "trouble 1: here: the model's program ended: signal 11");
@@ -232,7 +232,7 @@ static void test_gone(void **state)
 {
     struct rig *rig = *state;
     serve(rig, 2);
-    rig_ask(rig, 10, "1\n");
+    rig_submit(rig, 10, "1\n");
     assert_said(rig_time(rig, 0), "work 1 #4 1");
     assert_said(rig_event(rig, 1, SERVING_EV_GONE), "");
     assert_said(rig_time(rig, 0), "work 2 #5 1");
@@ -244,7 +244,7 @@ static void test_silent(void **state)
 {
     struct rig *rig = *state;
     serve(rig, 2);
-    rig_ask(rig, 10, "1\n");
+    rig_submit(rig, 10, "1\n");
     assert_said(rig_time(rig, 0), "work 1 #4 1");
     for (int second = 1; second < 5; second++) {
         rig_event(rig, 2, SERVING_EV_BEAT);
@@ -264,7 +264,7 @@ static void test_away(void **state)
 {
     struct rig *rig = *state;
     serve(rig, 1);
-    rig_ask(rig, 10, "1\n");
+    rig_submit(rig, 10, "1\n");
     rig_time(rig, 0);
     assert_said(rig_time(rig, 20000), "");
 }
@@ -273,9 +273,9 @@ static void test_hung(void **state)
 {
     struct rig *rig = *state;
     serve(rig, 2);
-    rig_ask(rig, 30, "1\n");
-    rig_ask(rig, 31, "2\n");
-    rig_ask(rig, 32, "3\n");
+    rig_submit(rig, 30, "1\n");
+    rig_submit(rig, 31, "2\n");
+    rig_submit(rig, 32, "3\n");
     assert_said(rig_time(rig, 0), "work 1 #4 1|2; work 2 #5 3");
     rig_done(rig, 2, 5, "[3]");
     for (int second = 1; second < RIG_LIMIT_MS / 6000; second++) {
@@ -294,7 +294,7 @@ static void test_time_limit(void **state)
     struct rig *rig = *state;
     serving_add(rig->serving, 1, NULL);
     serving_use(rig->serving, 1);
-    rig_ask(rig, 10, "1\n");
+    rig_submit(rig, 10, "1\n");
     assert_true(serving_deadline(rig->serving).ns
                 == mono_add_ms(rig->now, RIG_LIMIT_MS).ns);
     assert_said(rig_time(rig, RIG_LIMIT_MS - 1), "");
@@ -307,10 +307,10 @@ static void test_forgotten(void **state)
 {
     struct rig *rig = *state;
     serve(rig, 1);
-    rig_ask(rig, 10, "1\n");
-    rig_ask(rig, 11, "2\n");
+    rig_submit(rig, 10, "1\n");
+    rig_submit(rig, 11, "2\n");
     rig_time(rig, 0);
-    rig_ask(rig, 12, "3\n");
+    rig_submit(rig, 12, "3\n");
     serving_forget(rig->serving, 10);
     serving_forget(rig->serving, 12);
     serving_forget(rig->serving, 12);
@@ -323,10 +323,10 @@ static void test_full(void **state)
     struct rig *rig = *state;
     struct err err = { 0 };
     for (uint64_t id = 0; id < 100; id++) {
-        rig_ask(rig, id, "1\n");
+        rig_submit(rig, id, "1\n");
     }
-    struct serving_question question = rig_question(100, "", "1\n");
-    assert_code(serving_ask(rig->serving, rig->now, &question, &err), ERR_AGAIN);
+    struct serving_request request = rig_request(100, "", "1\n");
+    assert_code(serving_submit(rig->serving, rig->now, &request, &err), ERR_AGAIN);
     assert_string_equal(err.msg, "100 questions wait already: try again later");
 }
 
@@ -336,31 +336,31 @@ static void test_cut(void **state)
     struct rig *rig = *state;
     struct err err = { 0 };
     serve(rig, 2);
-    rig_ask(rig, 10, "1234567890\n1234567891\n1234567892\n1234567893\n5\n");
+    rig_submit(rig, 10, "1234567890\n1234567891\n1234567892\n1234567893\n5\n");
     assert_said(rig_time(rig, 0), "work 1 #4 1234567890,1234567891,1234567892; "
                                   "work 2 #5 1234567893,5");
     assert_said(rig_done(rig, 2, 5, "[3, 5]"), "");
     assert_said(rig_done(rig, 1, 4, "[0, 1, 2]"), "answer 10 [0, 1, 2,3, 5]");
 
-    rig_ask(rig, 11, "1234567890\n1234567891\n1234567892\n1234567893\n5\n");
+    rig_submit(rig, 11, "1234567890\n1234567891\n1234567892\n1234567893\n5\n");
     rig_time(rig, 0);
     rig_done(rig, 1, 6, "{\"all\": 1}");
     assert_non_null(strstr(rig_done(rig, 2, 7, "[1]"), "refuse 11 ERR_TOOBIG"));
 
-    struct serving_question line =
-        rig_question(12, "", "1234567890123456789012345678901234567890\n1\n");
-    assert_code(serving_ask(rig->serving, rig->now, &line, &err), ERR_TOOBIG);
-    struct serving_question alone =
-        rig_question(13, "", "12345678901234567890\n12345678901234567890\n");
+    struct serving_request line =
+        rig_request(12, "", "1234567890123456789012345678901234567890\n1\n");
+    assert_code(serving_submit(rig->serving, rig->now, &line, &err), ERR_TOOBIG);
+    struct serving_request alone =
+        rig_request(13, "", "12345678901234567890\n12345678901234567890\n");
     alone.alone = true;
-    assert_code(serving_ask(rig->serving, rig->now, &alone, &err), ERR_TOOBIG);
+    assert_code(serving_submit(rig->serving, rig->now, &alone, &err), ERR_TOOBIG);
 }
 
-static void test_large_answer(void **state)
+static void test_large_response(void **state)
 {
     struct rig *rig = *state;
     serve(rig, 1);
-    rig_ask(rig, 10, "1\n2\n3\n");
+    rig_submit(rig, 10, "1\n2\n3\n");
     rig_time(rig, 0);
     assert_said(rig_done(rig, 1, 3, "+"), "");
     assert_said(rig_time(rig, 0), "work 1 #4 1|2,3");
@@ -374,7 +374,7 @@ static void test_take_over(void **state)
 {
     struct rig *rig = *state;
     serve(rig, 2);
-    rig_ask(rig, 10, "1\n");
+    rig_submit(rig, 10, "1\n");
     rig_time(rig, 0);
     serving_add(rig->serving, 2, NULL);
     rig_hello(rig, 3, 2);
@@ -385,7 +385,7 @@ static void test_take_over(void **state)
     assert_said(rig_time(rig, 0), "ready 2 with 2");
     serving_use(rig->serving, 2);
     serving_leave(rig->serving, 1);
-    rig_ask(rig, 11, "2\n");
+    rig_submit(rig, 11, "2\n");
     assert_said(rig_time(rig, 0), "bye 2; work 3 #5 2");
     assert_said(rig_done(rig, 1, 4, "[1]"), "answer 10 [1]");
     assert_said(rig_time(rig, 0), "bye 1; idle 1");
@@ -408,7 +408,7 @@ static void test_cannot_start(void **state)
 {
     struct rig *rig = *state;
     serve(rig, 1);
-    struct serving_question example = rig_question(0, "", "0\n");
+    struct serving_request example = rig_request(0, "", "0\n");
     serving_add(rig->serving, 2, &example);
     rig_hello(rig, 3, 2);
     assert_said(rig_failed(rig, 3, 0, "no module named 'pandas'"),
@@ -417,7 +417,7 @@ static void test_cannot_start(void **state)
     assert_said(rig_done(rig, 3, 3, "!no such column"),
                 "trouble 2: here: the model does not answer its own example: no such "
                 "column");
-    rig_ask(rig, 10, "1\n");
+    rig_submit(rig, 10, "1\n");
     assert_said(rig_time(rig, 0), "work 1 #4 1");
 }
 
@@ -425,26 +425,16 @@ int main(void)
 {
 #define ONE(fn) cmocka_unit_test_setup_teardown(fn, setup, teardown)
     const struct CMUnitTest tests[] = {
-        ONE(test_together),
-        ONE(test_heads),
-        ONE(test_shares),
-        ONE(test_apart),
-        ONE(test_crowd),
-        ONE(test_scaled),
-        ONE(test_learned),
-        ONE(test_bad_neighbour),
-        ONE(test_fatal_question),
-        ONE(test_gone),
-        ONE(test_silent),
-        ONE(test_away),
-        ONE(test_hung),
-        ONE(test_time_limit),
-        ONE(test_forgotten),
-        ONE(test_full),
-        ONE(test_cut),
-        ONE(test_large_answer),
-        ONE(test_take_over),
-        ONE(test_fewer_take_over),
+        ONE(test_together),      ONE(test_heads),
+        ONE(test_shares),        ONE(test_apart),
+        ONE(test_crowd),         ONE(test_scaled),
+        ONE(test_learned),       ONE(test_bad_neighbour),
+        ONE(test_fatal_request), ONE(test_gone),
+        ONE(test_silent),        ONE(test_away),
+        ONE(test_hung),          ONE(test_time_limit),
+        ONE(test_forgotten),     ONE(test_full),
+        ONE(test_cut),           ONE(test_large_response),
+        ONE(test_take_over),     ONE(test_fewer_take_over),
         ONE(test_cannot_start),
     };
 #undef ONE

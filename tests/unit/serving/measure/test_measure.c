@@ -12,17 +12,19 @@
 
 struct sample {
     const char *labels;
-    const char *answers;
+    const char *predictions;
     struct metrics metrics; /* in the order of METRIC_TABLE */
 };
 
-static enum err_code
-measure(const char *labels, const char *answers, struct metrics *out, struct err *err)
+static enum err_code measure(const char *labels,
+                             const char *predictions,
+                             struct metrics *out,
+                             struct err *err)
 {
     AUTO_JSON json_t *all = NULL;
     AUTO_JSON json_t *said = NULL;
     assert_ok(json_parse(labels, strlen(labels), &all, err), err);
-    assert_ok(json_parse(answers, strlen(answers), &said, err), err);
+    assert_ok(json_parse(predictions, strlen(predictions), &said, err), err);
     assert_int_equal(json_array_size(all), json_array_size(said));
     struct measure *measure = measure_create();
     for (size_t i = 0; i < json_array_size(all); i++) {
@@ -39,13 +41,13 @@ static void check(const struct sample *sample)
 {
     struct metrics found;
     struct err err = { 0 };
-    assert_ok(measure(sample->labels, sample->answers, &found, &err), &err);
+    assert_ok(measure(sample->labels, sample->predictions, &found, &err), &err);
     for (enum metric i = 0; i < METRIC_NR; i++) {
         double want = sample->metrics.values[i];
         if (isnan(want) != isnan(found.values[i])
             || fabs(want - found.values[i]) > 1e-14) {
             fail_msg("%s of %s: got %.17g, expected %.17g", metric_name(i),
-                     sample->answers, found.values[i], want);
+                     sample->predictions, found.values[i], want);
         }
     }
 }
@@ -86,11 +88,11 @@ static void known_values(void **state)
     }
 }
 
-static void check_kind(const char *labels, const char *answers, bool classes)
+static void check_kind(const char *labels, const char *predictions, bool classes)
 {
     struct metrics found;
     struct err err = { 0 };
-    assert_ok(measure(labels, answers, &found, &err), &err);
+    assert_ok(measure(labels, predictions, &found, &err), &err);
     assert_int_equal(isnan(found.values[METRIC_RMSE]), classes);
     assert_int_equal(isnan(found.values[METRIC_ACCURACY]), !classes);
     assert_true(!classes || found.values[METRIC_ACCURACY] == 1.0);
@@ -101,7 +103,7 @@ static void kinds(void **state)
 {
     UNUSED(state);
     static const struct {
-        const char *labels, *answers;
+        const char *labels, *predictions;
         bool classes;
     } table[] = {
         { "[1, 0]", "[1.0, 0.0]", true },
@@ -116,7 +118,7 @@ static void kinds(void **state)
           "[1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,21]", true },
     };
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
-        check_kind(table[i].labels, table[i].answers, table[i].classes);
+        check_kind(table[i].labels, table[i].predictions, table[i].classes);
     }
 }
 

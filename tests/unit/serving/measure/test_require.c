@@ -12,7 +12,7 @@ static const struct metrics own = { { 0.973, 0.97, 0.96, 0.1, NAN, NAN, NAN, 360
 static const struct metrics other = { { 0.971, 0.98, 0.95, 0.2, NAN, NAN, NAN, 360,
                                         2 } };
 
-static bool ask(const char *text)
+static bool submit(const char *text)
 {
     struct requirement *requirement = NULL;
     struct err err = { 0 };
@@ -40,7 +40,7 @@ static void holds(void **state)
         { "champion.accuracy < champion.f1", false },
     };
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
-        if (ask(table[i].text) != table[i].holds) {
+        if (submit(table[i].text) != table[i].holds) {
             fail_msg("%s", table[i].text);
         }
     }

@@ -22,25 +22,25 @@ struct run {
     bool errors;
     const char *text_column; /* that the model wants as text; NULL: none */
     size_t rows;             /* of a piece */
-    size_t pieces_max;       /* then the process is killed; 0: never */
-    struct strbuf asked;     /* all questions */
+    size_t chunks_max;       /* then the process is killed; 0: never */
+    struct strbuf sent;      /* all questions */
     char *why;               /* something is done anew */
     uint64_t went_on;        /* behind this row */
 };
 
 /* What the model says: `{"n":ROW}` or ROW for each, refusing what has "bad" in it. */
-static void answer(struct piece *piece, bool objects)
+static void response(struct chunk *chunk, bool objects)
 {
-    for (size_t row = 0; row < piece_rows(piece); row++) {
-        struct str asked = lines_between(&piece->asked, row, row + 1);
+    for (size_t row = 0; row < chunk_rows(chunk); row++) {
+        struct str sent = lines_between(&chunk->sent, row, row + 1);
         char text[64];
         (void)snprintf(text, sizeof text, objects ? "[{\"n\":%zu.5}]" : "[%zu.5]",
-                       (size_t)piece->begin.rows + row);
-        if (str_find(asked, STR_LIT("bad")) < asked.len) {
-            piece_refuse(piece, row, ERR_USAGE, STR_LIT("=bad"));
+                       (size_t)chunk->begin.rows + row);
+        if (str_find(sent, STR_LIT("bad")) < sent.len) {
+            chunk_reject(chunk, row, ERR_USAGE, STR_LIT("=bad"));
         } else {
-            assert_int_equal(piece_answer(piece, row, row + 1, str_from(text), NULL),
-                             ERR_OK);
+            assert_int_equal(
+                chunk_set_response(chunk, row, row + 1, str_from(text), NULL), ERR_OK);
         }
     }
 }
@@ -49,16 +49,16 @@ static enum err_code
 pump(struct run *run, struct reader *reader, struct writer *writer, struct err *err)
 {
     for (size_t n = 1;; n++) {
-        struct piece *piece = NULL;
-        enum err_code code = reader_next(reader, run->rows, &piece, err);
-        if (code != ERR_OK || piece == NULL) {
+        struct chunk *chunk = NULL;
+        enum err_code code = reader_next(reader, run->rows, &chunk, err);
+        if (code != ERR_OK || chunk == NULL) {
             return code == ERR_OK ? writer_finish(writer, err) : code;
         }
-        (void)reader_question(reader, piece, 0, piece_rows(piece), &run->asked);
-        answer(piece, run->text_column != NULL);
-        code = writer_add(writer, piece, err);
-        piece_destroy(piece);
-        if (code != ERR_OK || n == run->pieces_max) {
+        (void)reader_request(reader, chunk, 0, chunk_rows(chunk), &run->sent);
+        response(chunk, run->text_column != NULL);
+        code = writer_add(writer, chunk, err);
+        chunk_destroy(chunk);
+        if (code != ERR_OK || n == run->chunks_max) {
             return code;
         }
     }
@@ -76,7 +76,7 @@ score(struct run *run, const char *from, const char *to, struct err *err)
     struct reader *reader = NULL;
     struct writer *writer = NULL;
     run->rows = run->rows > 0 ? run->rows : 2;
-    strbuf_init(&run->asked, TEXT_MAX);
+    strbuf_init(&run->sent, TEXT_MAX);
     enum err_code code = reader_open(&input, &reader, err);
     if (code == ERR_OK) {
         code = writer_open(&output, reader, &writer, &run->why, err);
@@ -93,7 +93,7 @@ score(struct run *run, const char *from, const char *to, struct err *err)
 
 static void run_fini(struct run *run)
 {
-    strbuf_fini(&run->asked);
+    strbuf_fini(&run->sent);
     mem_free(run->why);
     run->why = NULL;
 }
@@ -112,7 +112,7 @@ struct table_case {
     const char *text;
     enum reader_output output;
     const char *text_column;
-    const char *asked; /* in pieces of two rows */
+    const char *sent; /* in pieces of two rows */
     const char *shown;
 };
 
@@ -124,7 +124,7 @@ static void check_table(struct tmpdir *dir, const struct table_case *it)
     struct err err = { 0 };
     const char *out = tmpdir_path(dir, "out");
     assert_ok(score(&run, tmpdir_write(dir, "in", it->text), out, &err), &err);
-    assert_string_equal(strbuf_cstr(&run.asked), it->asked);
+    assert_string_equal(strbuf_cstr(&run.sent), it->sent);
     assert_file(out, it->shown);
     run_fini(&run);
 }
@@ -251,7 +251,7 @@ struct next_case {
 static void check_next(struct tmpdir *dir, const struct next_case *it)
 {
     AUTO_STRBUF struct strbuf expected = STRBUF_INIT(TEXT_MAX);
-    struct run killed = { .model = "m/1", .rows = 100, .pieces_max = 3 };
+    struct run killed = { .model = "m/1", .rows = 100, .chunks_max = 3 };
     struct run next = { .model = it->model, .rows = 7 };
     struct err err = { 0 };
     const char *out = tmpdir_path(dir, "out");
@@ -291,7 +291,7 @@ static void test_torn_ends(void **state)
 {
     AUTO_TMPDIR struct tmpdir dir;
     AUTO_STRBUF struct strbuf expected = STRBUF_INIT(TEXT_MAX);
-    struct run killed = { .model = "m/1", .rows = 100, .pieces_max = 3 };
+    struct run killed = { .model = "m/1", .rows = 100, .chunks_max = 3 };
     struct run next = { .model = "m/1", .rows = 100 };
     struct err err = { 0 };
     UNUSED(state);

@@ -17,39 +17,42 @@
 
 /* ---- workers that answer in any order ---- */
 
-struct asked {
-    uint64_t question;
+struct sent {
+    uint64_t request;
     struct work work;
 };
 
-struct front {
-    struct flow *flow;
+struct dispatcher {
+    struct pipeline *pipeline;
     uv_idle_t idle;
-    VEC(struct asked) open;
+    VEC(struct sent) open;
     struct rng rng;
     size_t open_rows_max;
 };
 
-enum err_code
-front_put(struct front *front, uint64_t question, struct work *work, struct err *err)
+enum err_code dispatcher_submit(struct dispatcher *dispatcher,
+                                uint64_t request,
+                                struct work *work,
+                                struct err *err)
 {
-    struct asked asked = { question, *work };
+    struct sent sent = { request, *work };
     size_t rows = 0;
     UNUSED(err);
     *work = (struct work){ 0 };
-    vec_push(&front->open, asked);
-    for (size_t i = 0; i < front->open.len; i++) {
-        rows += front->open.ptr[i].work.count;
+    vec_push(&dispatcher->open, sent);
+    for (size_t i = 0; i < dispatcher->open.len; i++) {
+        rows += dispatcher->open.ptr[i].work.count;
     }
-    front->open_rows_max = rows > front->open_rows_max ? rows : front->open_rows_max;
+    dispatcher->open_rows_max =
+        rows > dispatcher->open_rows_max ? rows : dispatcher->open_rows_max;
     return ERR_OK;
 }
 
 /* The number in each row and half; rows with `bad` spoil the question. */
-static void answer(struct front *front, struct asked *asked)
+static void response(struct dispatcher *dispatcher, struct sent *sent)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_MAX);
-    struct str rest = { asked->work.rows, asked->work.rows_len };
+    struct str rest = { sent->work.rows, sent->work.rows_len };
     struct str line;
     bool bad = str_find(rest, STR_LIT("bad")) < rest.len;
     while (str_split_next(&rest, '\n', &line) && line.len > 0) {
@@ -59,29 +62,29 @@ static void answer(struct front *front, struct asked *asked)
                     line.ptr + at);
     }
     strbuf_addc(&text, ']');
-    flow_answered(front->flow, asked->question, bad ? ERR_USAGE : ERR_OK,
-                  bad ? STR_LIT("this is bad") : strbuf_str(&text));
-    work_fini(&asked->work);
+    pipeline_completed(dispatcher->pipeline, sent->request, bad ? ERR_USAGE : ERR_OK,
+                       bad ? STR_LIT("this is bad") : strbuf_str(&text));
+    work_fini(&sent->work);
 }
 
 static void on_idle(uv_idle_t *idle)
 {
-    struct front *front = idle->data;
-    if (front->open.len > 0) {
-        size_t at = (size_t)rng_below(&front->rng, front->open.len);
-        struct asked asked = front->open.ptr[at];
-        vec_remove_at(&front->open, at);
-        answer(front, &asked);
+    struct dispatcher *dispatcher = idle->data;
+    if (dispatcher->open.len > 0) {
+        size_t at = (size_t)rng_below(&dispatcher->rng, dispatcher->open.len);
+        struct sent sent = dispatcher->open.ptr[at];
+        vec_remove_at(&dispatcher->open, at);
+        response(dispatcher, &sent);
     }
 }
 
 /* ---- runs ---- */
 
 struct run {
-    struct front front;
+    struct dispatcher dispatcher;
     enum err_code code;
     char why[ERR_MSG_SIZE];
-    struct flow_figures figures;
+    struct pipeline_stats stats;
 };
 
 static void on_ended(void *ctx, enum err_code code, const char *why)
@@ -89,7 +92,7 @@ static void on_ended(void *ctx, enum err_code code, const char *why)
     struct run *run = ctx;
     run->code = code;
     (void)snprintf(run->why, sizeof run->why, "%s", why);
-    uv_close((uv_handle_t *)&run->front.idle, NULL);
+    uv_close((uv_handle_t *)&run->dispatcher.idle, NULL);
 }
 
 static void score(struct run *run, const char *in, const char *out, bool errors)
@@ -100,37 +103,37 @@ static void score(struct run *run, const char *in, const char *out, bool errors)
     uv_loop_t loop;
     struct err err = { 0 };
     char *why = NULL;
-    struct flow_config config = { .loop = &loop,
-                                  .model = &model,
-                                  .kind = MODEL_COMMAND,
-                                  .workers = 2,
-                                  .errors = errors,
-                                  .stop = &stop,
-                                  .ended = on_ended,
-                                  .ctx = run };
+    struct pipeline_config config = { .loop = &loop,
+                                      .model = &model,
+                                      .kind = MODEL_COMMAND,
+                                      .workers = 2,
+                                      .errors = errors,
+                                      .stop = &stop,
+                                      .ended = on_ended,
+                                      .ctx = run };
     struct reader_config input = { in, READER_CSV, &known, &stop };
     struct writer_config output = { out, "m/1", errors };
     assert_ok(reader_open(&input, &config.reader, &err), &err);
     assert_ok(writer_open(&output, config.reader, &config.writer, &why, &err), &err);
     assert_null(why);
     assert_int_equal(uv_loop_init(&loop), 0);
-    assert_int_equal(uv_idle_init(&loop, &run->front.idle), 0);
-    run->front.idle.data = &run->front;
-    run->front.rng = rng_stream(7, 0, STR_LIT(""), RNG_TEST);
-    assert_int_equal(uv_idle_start(&run->front.idle, on_idle), 0);
-    struct flow *flow = flow_create(&config);
-    run->front.flow = flow;
-    flow_begin(flow, &run->front);
+    assert_int_equal(uv_idle_init(&loop, &run->dispatcher.idle), 0);
+    run->dispatcher.idle.data = &run->dispatcher;
+    run->dispatcher.rng = rng_stream(7, 0, STR_LIT(""), RNG_TEST);
+    assert_int_equal(uv_idle_start(&run->dispatcher.idle, on_idle), 0);
+    struct pipeline *pipeline = pipeline_create(&config);
+    run->dispatcher.pipeline = pipeline;
+    pipeline_begin(pipeline, &run->dispatcher);
     assert_int_equal(uv_run(&loop, UV_RUN_DEFAULT), 0);
-    run->figures = flow_figures(flow);
+    run->stats = pipeline_stats(pipeline);
     assert_int_equal(uv_loop_close(&loop), 0);
-    flow_destroy(flow);
+    pipeline_destroy(pipeline);
     writer_close(config.writer);
     reader_close(config.reader);
-    for (size_t i = 0; i < run->front.open.len; i++) {
-        work_fini(&run->front.open.ptr[i].work);
+    for (size_t i = 0; i < run->dispatcher.open.len; i++) {
+        work_fini(&run->dispatcher.open.ptr[i].work);
     }
-    vec_fini(&run->front.open);
+    vec_fini(&run->dispatcher.open);
 }
 
 /* Numbers from 0 on; each `every` is bad. */
@@ -157,8 +160,8 @@ static void test_all_rows_in_order(void **state)
     score(&run, write_rows(&dir, rows, 997), tmpdir_path(&dir, "out"), true);
     assert_string_equal(run.why, "");
     assert_int_equal(run.code, ERR_OK);
-    assert_int_equal(run.figures.rows, rows);
-    assert_int_equal(run.figures.refused, rows / 997);
+    assert_int_equal(run.stats.rows, rows);
+    assert_int_equal(run.stats.refused, rows / 997);
     strbuf_adds(&expected, "a,b,prediction,error\n");
     for (size_t i = 0; i < rows; i++) {
         bool bad = i % 997 == 996;
@@ -177,7 +180,7 @@ static void test_ends_at_a_bad_row(void **state)
     score(&run, write_rows(&dir, 100000, 5000), tmpdir_path(&dir, "out"), false);
     assert_int_equal(run.code, ERR_USAGE);
     assert_string_equal(run.why, "row 5000, line 5001: this is bad");
-    assert_true(run.figures.rows > 0 && run.figures.rows < 5000);
+    assert_true(run.stats.rows > 0 && run.stats.rows < 5000);
     assert_false(fsx_exists(tmpdir_path(&dir, "out")));
     assert_true(fsx_exists(tmpdir_path(&dir, "out.part")));
 }

@@ -7,27 +7,27 @@
 
 /* Rows a second that workers get through which take so long for each, and for each
  * piece. */
-static double rate_of(double row_ms, double piece_ms, size_t workers)
+static double rate_of(double row_ms, double chunk_ms, size_t workers)
 {
     struct pace pace;
     double clock_ms = 0;
     size_t rows = 0;
     pace_init(&pace, workers);
     for (size_t round = 0; round < 200; round++) {
-        size_t piece = pace_piece(&pace, 0);
-        size_t pieces = 0;
-        for (size_t open = 0; pace_piece(&pace, open) > 0; open += piece) {
-            pieces++;
+        size_t chunk = pace_chunk(&pace, 0);
+        size_t chunks = 0;
+        for (size_t open = 0; pace_chunk(&pace, open) > 0; open += chunk) {
+            chunks++;
         }
-        double each_ms = piece_ms + row_ms * (double)piece;
-        size_t turns = (pieces + workers - 1) / workers;
+        double each_ms = chunk_ms + row_ms * (double)chunk;
+        size_t turns = (chunks + workers - 1) / workers;
         double all_ms = each_ms * (double)turns;
-        for (size_t i = 0; i < pieces; i++) {
-            pace_answered(&pace, piece, (int64_t)all_ms);
+        for (size_t i = 0; i < chunks; i++) {
+            pace_completed(&pace, chunk, (int64_t)all_ms);
         }
         clock_ms += all_ms;
-        rows += pieces * piece;
-        assert_true(piece >= 1 && pieces >= 1);
+        rows += chunks * chunk;
+        assert_true(chunk >= 1 && chunks >= 1);
     }
     return (double)rows * 1000.0 / clock_ms;
 }
@@ -48,11 +48,11 @@ static void test_slow_rows_go_one_by_one(void **state)
     UNUSED(state);
     pace_init(&pace, 3);
     for (int i = 0; i < 100; i++) {
-        pace_answered(&pace, pace_piece(&pace, 0), 100000);
+        pace_completed(&pace, pace_chunk(&pace, 0), 100000);
     }
-    assert_int_equal(pace_piece(&pace, 0), 1);
-    assert_int_equal(pace_piece(&pace, 11), 1);
-    assert_int_equal(pace_piece(&pace, 12), 0);
+    assert_int_equal(pace_chunk(&pace, 0), 1);
+    assert_int_equal(pace_chunk(&pace, 11), 1);
+    assert_int_equal(pace_chunk(&pace, 12), 0);
 }
 
 int main(void)

@@ -9,7 +9,7 @@
 #include "base/mem.h"
 #include "base/strbuf.h"
 
-#define ANSWERS_MAX ((size_t)64 * 1024 * 1024)
+#define RESPONSES_MAX ((size_t)64 * 1024 * 1024)
 
 static void on_ready(void *ctx)
 {
@@ -18,19 +18,19 @@ static void on_ready(void *ctx)
     uv_stop(&asked->loop);
 }
 
-static void on_answered(void *ctx, const struct link_answer *answers, size_t len)
+static void on_completed(void *ctx, const struct link_response *responses, size_t len)
 {
     struct asked *asked = ctx;
-    struct strbuf text = STRBUF_INIT(ANSWERS_MAX);
+    struct strbuf text = STRBUF_INIT(RESPONSES_MAX);
     for (size_t i = 0; i < len; i++) {
-        strbuf_adds(&text, answers[i].code == ERR_OK ? "" : "! ");
-        strbuf_add_str(&text, answers[i].text);
+        strbuf_adds(&text, responses[i].code == ERR_OK ? "" : "! ");
+        strbuf_add_str(&text, responses[i].text);
         strbuf_addc(&text, '\n');
     }
-    assert_false(asked->has_answers);
-    asked->has_answers = true;
-    mem_free(asked->answers);
-    asked->answers = strbuf_take(&text);
+    assert_false(asked->has_responses);
+    asked->has_responses = true;
+    mem_free(asked->responses);
+    asked->responses = strbuf_take(&text);
     uv_stop(&asked->loop);
 }
 
@@ -50,7 +50,7 @@ void asked_open(struct asked *asked, const char *folder, enum model_kind kind)
         .model = &asked->model,
         .kind = kind,
         .folder = folder,
-        .cb = { .ready = on_ready, .answered = on_answered, .ended = on_ended },
+        .cb = { .ready = on_ready, .completed = on_completed, .ended = on_ended },
         .ctx = asked
     };
     struct err err = { 0 };
@@ -70,7 +70,7 @@ void asked_close(struct asked *asked)
     }
     assert_non_null(asked->why);
     assert_int_equal(uv_loop_close(&asked->loop), 0);
-    mem_free(asked->answers);
+    mem_free(asked->responses);
     mem_free(asked->why);
 }
 
@@ -83,12 +83,12 @@ const char *asked_ask(struct asked *asked,
     while (counts[len] != 0) {
         len++;
     }
-    asked->has_answers = false;
-    program_ask(asked->program, head, str_from(rows), counts, len);
-    while (!asked->has_answers && asked->why == NULL) {
+    asked->has_responses = false;
+    program_predict(asked->program, head, str_from(rows), counts, len);
+    while (!asked->has_responses && asked->why == NULL) {
         uv_run(&asked->loop, UV_RUN_DEFAULT);
     }
-    return asked->has_answers ? asked->answers : "";
+    return asked->has_responses ? asked->responses : "";
 }
 
 const char *asked_wait_end(struct asked *asked)

@@ -16,9 +16,9 @@ struct asked {
     struct mlmodel model;
     struct program *program; /* NULL: it has ended */
     bool is_ready;
-    bool has_answers;
-    char *answers; /* "[1]\n" each; "! message\n" */
-    char *why;     /* it ended */
+    bool has_responses;
+    char *responses; /* "[1]\n" each; "! message\n" */
+    char *why;       /* it ended */
 };
 
 /* Starts what answers for the model and waits until it can be asked, or has ended. */

@@ -75,9 +75,9 @@ static void long_batches_pass(void **unused)
         strbuf_addf(&rows, "%u\n", i);
     }
     open_command(&asked, "cat");
-    const char *answer = asked_ask(&asked, LINES, strbuf_cstr(&rows), counts);
-    assert_int_equal(strlen(answer), rows.len + counts[0] + 1);
-    assert_non_null(strstr(answer, ", 199999]\n"));
+    const char *response = asked_ask(&asked, LINES, strbuf_cstr(&rows), counts);
+    assert_int_equal(strlen(response), rows.len + counts[0] + 1);
+    assert_non_null(strstr(response, ", 199999]\n"));
     close_command(&asked);
 }
 
@@ -120,7 +120,7 @@ static void what_hangs_is_ended(void **unused)
     struct asked asked;
     UNUSED(unused);
     open_command(&asked, "trap '' TERM; sleep 1000 & wait; wait");
-    program_ask(asked.program, LINES, STR_LIT("1\n"), one, 1);
+    program_predict(asked.program, LINES, STR_LIT("1\n"), one, 1);
     uv_run(&asked.loop, UV_RUN_NOWAIT);
     close_command(&asked);
 }

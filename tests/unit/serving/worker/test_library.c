@@ -95,11 +95,11 @@ static bool try_model(const char *name, const char *rows, struct str wanted)
     return kind != MODEL_PYTHON;
 }
 
-static void answers_as_mlflow_does(void **unused)
+static void responses_as_mlflow_does(void **unused)
 {
     AUTO_FREE char *rows = read_text(MODELS, "rows.txt");
-    AUTO_FREE char *answers = read_text(MODELS, "answers.txt");
-    struct str rest = str_trim(str_from(answers));
+    AUTO_FREE char *responses = read_text(MODELS, "answers.txt");
+    struct str rest = str_trim(str_from(responses));
     struct str line;
     size_t tried = 0;
     UNUSED(unused);
@@ -140,9 +140,9 @@ static void refuses_what_it_cannot_read(void **unused)
     }
     asked_open(&asked, MODELS "/old-two", kind);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        const char *answer = asked_ask(&asked, cases[i].head, cases[i].rows, one);
-        assert_int_equal(answer[0], '!');
-        assert_non_null(strstr(answer, cases[i].says));
+        const char *response = asked_ask(&asked, cases[i].head, cases[i].rows, one);
+        assert_int_equal(response[0], '!');
+        assert_non_null(strstr(response, cases[i].says));
     }
     asked_close(&asked);
     mlmodel_fini(&asked.model);
@@ -151,7 +151,7 @@ static void refuses_what_it_cannot_read(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(answers_as_mlflow_does),
+        TEST(responses_as_mlflow_does),
         TEST(refuses_what_it_cannot_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,10 +13,10 @@
 struct pair {
     uv_loop_t loop;
     struct tmpdir dir;
-    struct door *door;
+    struct listener *listener;
     struct line *line;
     uint64_t worker; /* that said something */
-    unsigned ups, downs, gone, answers;
+    unsigned ups, downs, gone, responses;
     bool closed;
 };
 
@@ -24,7 +24,7 @@ static void say(struct pair *pair)
 {
     uint8_t *data = mem_alloc(1);
     data[0] = 'q';
-    assert_code(line_send(pair->line, data, 1), ERR_OK);
+    assert_code(connection_send(pair->line, data, 1), ERR_OK);
 }
 
 static void on_up(void *ctx)
@@ -40,29 +40,29 @@ static void on_down(void *ctx)
     pair->downs++;
 }
 
-static void on_answer(void *ctx, const uint8_t *data, size_t len)
+static void on_response(void *ctx, const uint8_t *data, size_t len)
 {
     struct pair *pair = ctx;
     assert_int_equal(len, 1);
     assert_int_equal(data[0], 'a');
-    pair->answers++;
+    pair->responses++;
 }
 
-static void on_trouble(void *ctx, const struct err *err)
+static void on_error(void *ctx, const struct err *err)
 {
     UNUSED(ctx);
     UNUSED(err);
 }
 
-static void on_question(void *ctx, uint64_t worker, const uint8_t *data, size_t len)
+static void on_request(void *ctx, uint64_t worker, const uint8_t *data, size_t len)
 {
     struct pair *pair = ctx;
     assert_int_equal(len, 1);
     assert_int_equal(data[0], 'q');
-    uint8_t *answer = mem_alloc(1);
-    answer[0] = 'a';
+    uint8_t *response = mem_alloc(1);
+    response[0] = 'a';
     pair->worker = worker;
-    door_send(pair->door, worker, answer, 1);
+    listener_send(pair->listener, worker, response, 1);
 }
 
 static void on_gone(void *ctx, uint64_t worker)
@@ -78,36 +78,37 @@ static void on_closed(void *ctx)
     pair->closed = true;
 }
 
-static void open_door(struct pair *pair)
+static void open_listener(struct pair *pair)
 {
     struct err err = { 0 };
-    const struct door_config config = { .loop = &pair->loop,
-                                        .listen = "tcp://127.0.0.1:*",
-                                        .dir = pair->dir.path,
-                                        .recv = on_question,
-                                        .gone = on_gone,
-                                        .ctx = pair };
-    assert_ok(door_open(&config, &pair->door, &err), &err);
+    const struct listener_config config = { .loop = &pair->loop,
+                                            .listen = "tcp://127.0.0.1:*",
+                                            .dir = pair->dir.path,
+                                            .recv = on_request,
+                                            .gone = on_gone,
+                                            .ctx = pair };
+    assert_ok(listener_open(&config, &pair->listener, &err), &err);
 }
 
 static void open_line(struct pair *pair)
 {
     struct err err = { 0 };
     struct join_token token;
-    assert_ok(join_token_parse(str_from(door_token(pair->door)), &token, &err), &err);
-    const struct line_config config = { .loop = &pair->loop,
-                                        .token = &token,
-                                        .up = on_up,
-                                        .down = on_down,
-                                        .recv = on_answer,
-                                        .trouble = on_trouble,
-                                        .ctx = pair };
-    assert_ok(line_open(&config, &pair->line, &err), &err);
+    assert_ok(join_token_parse(str_from(listener_token(pair->listener)), &token, &err),
+              &err);
+    const struct connection_config config = { .loop = &pair->loop,
+                                              .token = &token,
+                                              .up = on_up,
+                                              .down = on_down,
+                                              .recv = on_response,
+                                              .error = on_error,
+                                              .ctx = pair };
+    assert_ok(connection_open(&config, &pair->line, &err), &err);
 }
 
 static void pair_init(struct pair *pair)
 {
-    *pair = (struct pair){ .door = NULL };
+    *pair = (struct pair){ .listener = NULL };
     assert_int_equal(uv_loop_init(&pair->loop), 0);
     tmpdir_init(&pair->dir);
 }
@@ -128,9 +129,9 @@ static void pair_fini(struct pair *pair)
 static void talk(struct pair *pair)
 {
     open_line(pair);
-    until(pair, pair->answers == 1);
+    until(pair, pair->responses == 1);
     assert_int_equal(pair->ups, 1);
-    line_close(pair->line);
+    connection_close(pair->line);
     until(pair, pair->gone == 1);
     assert_int_equal(pair->downs, 0);
 }
@@ -140,10 +141,10 @@ static void on_this_machine(void **state)
     struct pair pair;
     UNUSED(state);
     pair_init(&pair);
-    open_door(&pair);
+    open_listener(&pair);
     talk(&pair);
     assert_int_equal(pair.worker % 2, 1);
-    door_close(pair.door, on_closed, &pair);
+    listener_close(pair.listener, on_closed, &pair);
     pair_fini(&pair);
     assert_true(pair.closed);
 }
@@ -162,28 +163,28 @@ static void over_the_network(void **state)
     const struct transport_unix_config taken = { .loop = &pair.loop,
                                                  .name = keys.public_key };
     assert_ok(transport_unix_listen(&taken, &other, &err), &err);
-    open_door(&pair);
+    open_listener(&pair);
     transport_close(other, NULL, NULL);
     uv_run(&pair.loop, UV_RUN_NOWAIT);
     talk(&pair);
     assert_int_equal(pair.worker % 2, 0);
-    door_close(pair.door, NULL, NULL);
+    listener_close(pair.listener, NULL, NULL);
     pair_fini(&pair);
 }
 
-static void nobody_answers_any_more(void **state)
+static void nobody_responses_any_more(void **state)
 {
     struct pair pair;
     UNUSED(state);
     pair_init(&pair);
-    open_door(&pair);
+    open_listener(&pair);
     open_line(&pair);
-    until(&pair, pair.answers == 1);
-    door_close(pair.door, NULL, NULL);
+    until(&pair, pair.responses == 1);
+    listener_close(pair.listener, NULL, NULL);
     until(&pair, pair.downs == 1);
     uint8_t *data = mem_alloc(1);
-    assert_code(line_send(pair.line, data, 1), ERR_NOTFOUND);
-    line_close(pair.line);
+    assert_code(connection_send(pair.line, data, 1), ERR_NOTFOUND);
+    connection_close(pair.line);
     pair_fini(&pair);
 }
 
@@ -192,7 +193,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(on_this_machine),
         TEST(over_the_network),
-        TEST(nobody_answers_any_more),
+        TEST(nobody_responses_any_more),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

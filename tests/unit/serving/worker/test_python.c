@@ -137,7 +137,7 @@ static void each_form_is_read(void **state)
 }
 
 /* It lives on, and goes on answering. */
-static void an_exception_is_an_answer(void **state)
+static void an_exception_is_an_response(void **state)
 {
     struct asked *asked = open_model(state);
     assert_string_equal(asked_ask(asked, COLUMN("bad", "double"), "[13]\n", one),
@@ -165,7 +165,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         WITH_MODEL(a_batch_is_one_call),
         WITH_MODEL(each_form_is_read),
-        WITH_MODEL(an_exception_is_an_answer),
+        WITH_MODEL(an_exception_is_an_response),
         WITH_MODEL(says_why_it_cannot_be_loaded),
     };
     if (!find_python()) {

@@ -14,7 +14,7 @@
 #include "serving/model/question.h"
 #include "serving/worker/worker.h"
 
-#define QUESTIONS_MAX 1000u
+#define REQUESTS_MAX 1000u
 /* Of a question; a machine that is busy needs some for good ones, too. */
 #define TIME_LIMIT_MS 4000
 
@@ -22,45 +22,45 @@ struct site {
     struct tmpdir dir;
     uv_loop_t loop;
     uv_timer_t guard; /* ends a test that waits in vain */
-    struct front *front;
+    struct dispatcher *dispatcher;
     uv_process_t worker;
     struct mlmodel model;
     struct {
         enum err_code code;
         char *text;
-    } answers[QUESTIONS_MAX];
-    size_t answered;
+    } responses[REQUESTS_MAX];
+    size_t completed;
     bool is_ready;
-    char *trouble;
+    char *error;
     int64_t status; /* of the worker's process; -1: it runs */
 };
 
 /* ---- the front ---- */
 
 static void
-on_answered(void *ctx, uint64_t question, enum err_code code, struct str text)
+on_completed(void *ctx, uint64_t request, enum err_code code, struct str text)
 {
     struct site *site = ctx;
-    assert_null(site->answers[question].text);
-    site->answers[question].code = code;
-    site->answers[question].text = mem_strndup(text.ptr, text.len);
-    site->answered++;
+    assert_null(site->responses[request].text);
+    site->responses[request].code = code;
+    site->responses[request].text = mem_strndup(text.ptr, text.len);
+    site->completed++;
 }
 
 static void on_ready(void *ctx, uint32_t model, size_t workers)
 {
     struct site *site = ctx;
     assert_int_equal(workers, 1);
-    front_use(site->front, model);
+    dispatcher_activate(site->dispatcher, model);
     site->is_ready = true;
 }
 
-static void on_trouble(void *ctx, uint32_t model, const char *why)
+static void on_error(void *ctx, uint32_t model, const char *why)
 {
     struct site *site = ctx;
     UNUSED(model);
-    mem_free(site->trouble);
-    site->trouble = mem_strdup(why);
+    mem_free(site->error);
+    site->error = mem_strdup(why);
 }
 
 static void on_idle(void *ctx, uint32_t model)
@@ -87,7 +87,7 @@ static void on_exit(uv_process_t *process, int64_t status, int signal_number)
 static void start_worker(struct site *site)
 {
     AUTO_FREE char *self = NULL;
-    AUTO_FREE char *token = mem_strdup(front_token(site->front));
+    AUTO_FREE char *token = mem_strdup(dispatcher_token(site->dispatcher));
     AUTO_FREE char *out = mem_strdup(tmpdir_path(&site->dir, "counts"));
     struct err err = { 0 };
     assert_ok(fsx_real_path("/proc/self/exe", &self, &err), &err);
@@ -106,12 +106,12 @@ static void start_worker(struct site *site)
     assert_int_equal(uv_spawn(&site->loop, &site->worker, &options), 0);
 }
 
-static struct work read_question(const struct site *site, const char *body)
+static struct work read_request(const struct site *site, const char *body)
 {
     struct work work = { 0 };
     struct err err = { 0 };
-    assert_ok(question_read(&site->model, MODEL_COMMAND, "application/json",
-                            str_from(body), &work, &err),
+    assert_ok(request_read(&site->model, MODEL_COMMAND, "application/json",
+                           str_from(body), &work, &err),
               &err);
     return work;
 }
@@ -127,18 +127,18 @@ static void open_site(struct site *site, const char *run)
     assert_int_equal(uv_loop_init(&site->loop), 0);
     assert_int_equal(uv_timer_init(&site->loop, &site->guard), 0);
     assert_int_equal(uv_timer_start(&site->guard, on_guard, 60000, 0), 0);
-    const struct front_config config = { .loop = &site->loop,
-                                         .listen = "tcp://127.0.0.1:*",
-                                         .dir = tmpdir_path(&site->dir, "front"),
-                                         .time_limit_ms = TIME_LIMIT_MS,
-                                         .cb = { .answered = on_answered,
-                                                 .model_ready = on_ready,
-                                                 .model_trouble = on_trouble,
-                                                 .model_idle = on_idle },
-                                         .ctx = site };
-    assert_ok(front_create(&config, &site->front, &err), &err);
-    struct work example = read_question(site, "{\"instances\":[{\"x\":1}]}");
-    front_add(site->front, 1, &example);
+    const struct dispatcher_config config = { .loop = &site->loop,
+                                              .listen = "tcp://127.0.0.1:*",
+                                              .dir = tmpdir_path(&site->dir, "front"),
+                                              .time_limit_ms = TIME_LIMIT_MS,
+                                              .cb = { .completed = on_completed,
+                                                      .model_ready = on_ready,
+                                                      .model_error = on_error,
+                                                      .model_idle = on_idle },
+                                              .ctx = site };
+    assert_ok(dispatcher_create(&config, &site->dispatcher, &err), &err);
+    struct work example = read_request(site, "{\"instances\":[{\"x\":1}]}");
+    dispatcher_add(site->dispatcher, 1, &example);
     start_worker(site);
 }
 
@@ -154,11 +154,11 @@ static void wait_ready(struct site *site)
     }
 }
 
-static void ask(struct site *site, uint64_t number, const char *body)
+static void submit(struct site *site, uint64_t number, const char *body)
 {
     struct err err = { 0 };
-    struct work work = read_question(site, body);
-    assert_ok(front_put(site->front, number, &work, &err), &err);
+    struct work work = read_request(site, body);
+    assert_ok(dispatcher_submit(site->dispatcher, number, &work, &err), &err);
 }
 
 /* The worker ends in order when the front does, and has counted. wanted: NULL if that
@@ -167,7 +167,7 @@ static void close_site(struct site *site, const char *wanted)
 {
     AUTO_STRBUF struct strbuf counts = STRBUF_INIT(1000);
     struct err err = { 0 };
-    front_close(site->front, NULL, NULL);
+    dispatcher_close(site->dispatcher, NULL, NULL);
     while (site->status < 0) {
         turn(site);
     }
@@ -180,38 +180,38 @@ static void close_site(struct site *site, const char *wanted)
     uv_close((uv_handle_t *)&site->guard, NULL);
     uv_run(&site->loop, UV_RUN_DEFAULT);
     assert_int_equal(uv_loop_close(&site->loop), 0);
-    for (size_t i = 0; i < QUESTIONS_MAX; i++) {
-        mem_free(site->answers[i].text);
+    for (size_t i = 0; i < REQUESTS_MAX; i++) {
+        mem_free(site->responses[i].text);
     }
-    mem_free(site->trouble);
+    mem_free(site->error);
     mlmodel_fini(&site->model);
     tmpdir_fini(&site->dir);
 }
 
 /* ---- tests ---- */
 
-static void wait_answers(struct site *site, size_t len)
+static void wait_responses(struct site *site, size_t len)
 {
-    while (site->answered < len) {
+    while (site->completed < len) {
         turn(site);
     }
 }
 
-static void questions_are_answered(void **unused)
+static void requests_are_completed(void **unused)
 {
     struct site site;
     UNUSED(unused);
     open_site(&site, "cat");
     wait_ready(&site);
-    for (uint64_t i = 0; i < QUESTIONS_MAX; i++) {
+    for (uint64_t i = 0; i < REQUESTS_MAX; i++) {
         AUTO_FREE char *body = mem_printf("{\"instances\":[{\"x\":%" PRIu64 "}]}", i);
-        ask(&site, i, body);
+        submit(&site, i, body);
     }
-    wait_answers(&site, QUESTIONS_MAX);
-    for (size_t i = 0; i < QUESTIONS_MAX; i++) {
+    wait_responses(&site, REQUESTS_MAX);
+    for (size_t i = 0; i < REQUESTS_MAX; i++) {
         AUTO_FREE char *wanted = mem_printf("[{\"x\":%zu}]", i);
-        assert_int_equal(site.answers[i].code, ERR_OK);
-        assert_string_equal(site.answers[i].text, wanted);
+        assert_int_equal(site.responses[i].code, ERR_OK);
+        assert_string_equal(site.responses[i].text, wanted);
     }
     /* with the model's example, alone and twice */
     close_site(&site, "1003 1003 0\n");
@@ -225,14 +225,14 @@ static void a_row_that_kills_is_refused(void **unused)
     open_site(&site,
               "while read -r x; do case $x in *13*) exit 3;; esac; echo 5; done");
     wait_ready(&site);
-    ask(&site, 0, "{\"instances\":[{\"x\":12}]}");
-    ask(&site, 1, "{\"instances\":[{\"x\":13}]}");
-    ask(&site, 2, "{\"instances\":[{\"x\":14}]}");
-    wait_answers(&site, 3);
-    assert_string_equal(site.answers[0].text, "[5]");
-    assert_int_equal(site.answers[1].code, ERR_USAGE);
-    assert_string_equal(site.answers[2].text, "[5]");
-    assert_non_null(strstr(site.trouble, "exit status 3"));
+    submit(&site, 0, "{\"instances\":[{\"x\":12}]}");
+    submit(&site, 1, "{\"instances\":[{\"x\":13}]}");
+    submit(&site, 2, "{\"instances\":[{\"x\":14}]}");
+    wait_responses(&site, 3);
+    assert_string_equal(site.responses[0].text, "[5]");
+    assert_int_equal(site.responses[1].code, ERR_USAGE);
+    assert_string_equal(site.responses[2].text, "[5]");
+    assert_non_null(strstr(site.error, "exit status 3"));
     close_site(&site, NULL);
 }
 
@@ -244,12 +244,12 @@ static void a_program_that_hangs_is_replaced(void **unused)
     open_site(&site,
               "while read -r x; do case $x in *13*) sleep 1000;; esac; echo 5; done");
     wait_ready(&site);
-    ask(&site, 0, "{\"instances\":[{\"x\":13}]}");
-    wait_answers(&site, 1);
-    ask(&site, 1, "{\"instances\":[{\"x\":14}]}");
-    wait_answers(&site, 2);
-    assert_int_equal(site.answers[0].code, ERR_TIMEOUT);
-    assert_string_equal(site.answers[1].text, "[5]");
+    submit(&site, 0, "{\"instances\":[{\"x\":13}]}");
+    wait_responses(&site, 1);
+    submit(&site, 1, "{\"instances\":[{\"x\":14}]}");
+    wait_responses(&site, 2);
+    assert_int_equal(site.responses[0].code, ERR_TIMEOUT);
+    assert_string_equal(site.responses[1].text, "[5]");
     close_site(&site, NULL);
 }
 
@@ -265,11 +265,11 @@ static void needs_a_token(void **unused)
 
 static const char *counts_path;
 
-static void write_counts(uint64_t answered, uint64_t rows, uint64_t errors)
+static void write_counts(uint64_t completed, uint64_t rows, uint64_t errors)
 {
     struct err err = { 0 };
     AUTO_FREE char *text =
-        mem_printf("%" PRIu64 " %" PRIu64 " %" PRIu64 "\n", answered, rows, errors);
+        mem_printf("%" PRIu64 " %" PRIu64 " %" PRIu64 "\n", completed, rows, errors);
     assert_ok(fsx_write_output(counts_path, text, strlen(text), &err), &err);
 }
 
@@ -287,7 +287,7 @@ static int be_worker(char **argv)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        TEST(questions_are_answered),
+        TEST(requests_are_completed),
         TEST(a_row_that_kills_is_refused),
         TEST(a_program_that_hangs_is_replaced),
         TEST(needs_a_token),
