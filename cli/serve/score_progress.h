@@ -5,7 +5,7 @@
 #define CLI_SERVE_SCORE_PROGRESS_H
 
 #include "cli/term/progress.h"
-#include "serving/score/flow.h"
+#include "serving/score/pipeline.h"
 
 struct score_progress {
     struct progress line;

@@ -18,8 +18,8 @@
 #include "coordinator/files/artifact_files.h"
 #include "coordinator/files/packages.h"
 #include "project/package/scan.h"
-#include "serving/model/lone_file.h"
 #include "serving/model/mlmodel.h"
+#include "serving/model/native_file.h"
 
 /* Effectively unlimited, as files are read in chunks. */
 #define MODEL_BYTES_MAX    ((uint64_t)1 << 50)

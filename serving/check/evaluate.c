@@ -9,8 +9,8 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
-#include "serving/model/question.h"
-#include "serving/score/answer.h"
+#include "serving/model/request.h"
+#include "serving/score/response_rows.h"
 #include "serving/worker/program.h"
 
 #define REQUEST_BYTES_MAX     ((size_t)1024 * 1024 * 1024)

@@ -10,7 +10,7 @@
 #include "base/json.h"
 #include "base/vec.h"
 #include "serving/model/signature.h"
-#include "serving/score/piece.h"
+#include "serving/score/chunk.h"
 
 struct held_out;
 

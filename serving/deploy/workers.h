@@ -12,7 +12,7 @@
 #include "base/err.h"
 #include "coordinator/client/where.h"
 #include "serving/deploy/model_folder.h"
-#include "serving/front.h"
+#include "serving/dispatcher.h"
 
 /* Sweep tag that names the served model: "digits/7", or a directory. */
 #define WORKERS_TAG_MODEL "winnow.serve.model"

@@ -23,7 +23,7 @@
 #include "base/err.h"
 #include "base/str.h"
 #include "base/times.h"
-#include "serving/engine/figures.h"
+#include "serving/engine/stats.h"
 
 /* No frame of a worker for so long: it is lost, or does not run. */
 #define SERVING_SILENT_MS 5000

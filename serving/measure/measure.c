@@ -14,8 +14,8 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
-#include "serving/measure/judge.h"
-#include "serving/measure/seen.h"
+#include "serving/measure/label_value.h"
+#include "serving/measure/metrics.h"
 
 /* Up to this many distinct integers may be classes even if written as 3.0. */
 #define CLASSES_IN_REALS_MAX 20

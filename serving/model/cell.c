@@ -16,7 +16,7 @@
 #include "base/json.h"
 #include "base/json_view.h"
 #include "base/num.h"
-#include "serving/model/moment.h"
+#include "serving/model/datetime.h"
 
 /* A number of up to this many characters, without exponent, fits into 32 bits. */
 #define PLAIN_BYTES_MAX 38u

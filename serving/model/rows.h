@@ -4,7 +4,7 @@
 #ifndef SERVING_MODEL_ROWS_H
 #define SERVING_MODEL_ROWS_H
 
-#include "serving/model/sheet.h"
+#include "serving/model/row_writer.h"
 
 /* {"columns": ["sl", …], "data": [[5.1, …], …]} */
 enum err_code rows_split(const struct request_context *context,

@@ -13,7 +13,7 @@
 #include "base/err.h"
 #include "base/json.h"
 #include "base/vec.h"
-#include "serving/score/piece.h"
+#include "serving/score/chunk.h"
 
 struct journal_mark {
     struct place place;

@@ -6,8 +6,8 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
+#include "serving/score/chunk.h"
 #include "serving/score/form.h"
-#include "serving/score/piece.h"
 #include "serving/score/row_columns.h"
 
 /* A place in text that holds objects. */

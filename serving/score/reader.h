@@ -12,8 +12,8 @@
 #include "base/err.h"
 #include "base/map.h"
 #include "base/strbuf.h"
+#include "serving/score/chunk.h"
 #include "serving/score/form.h"
-#include "serving/score/piece.h"
 #include "serving/score/row_columns.h"
 
 enum reader_output {

@@ -10,7 +10,7 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "coordinator/client/where.h"
-#include "serving/score/flow.h"
+#include "serving/score/pipeline.h"
 
 struct scorer_callbacks {
     /* Ten times a second, once a worker is ready. */

@@ -8,8 +8,8 @@
 #include "base/err.h"
 #include "base/map.h"
 #include "core/table/cell_reader.h"
+#include "serving/score/chunk.h"
 #include "serving/score/form.h"
-#include "serving/score/piece.h"
 #include "serving/score/row_columns.h"
 
 struct table_rows {

@@ -9,7 +9,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
-#include "serving/score/piece.h"
+#include "serving/score/chunk.h"
 #include "serving/score/reader.h"
 
 struct writer_config {

@@ -9,7 +9,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
-#include "serving/server/keeper.h"
+#include "serving/server/version_manager.h"
 
 /* Borrowed until the server is closed. */
 struct model_server_config {

@@ -7,8 +7,8 @@
 #include <inttypes.h>
 
 #include "base/mem.h"
-#include "serving/front.h"
-#include "serving/server/keeper.h"
+#include "serving/dispatcher.h"
+#include "serving/server/version_manager.h"
 
 #define PREFIX "winnow_serve_"
 

@@ -20,10 +20,10 @@
 #include "http/access.h"
 #include "http/args.h"
 #include "http/server.h"
-#include "serving/front.h"
-#include "serving/model/question.h"
-#include "serving/server/keeper.h"
+#include "serving/dispatcher.h"
+#include "serving/model/request.h"
 #include "serving/server/prometheus.h"
+#include "serving/server/version_manager.h"
 
 /* Maximum size of request headers. */
 #define HEAD_BYTES ((size_t)16 * 1024)

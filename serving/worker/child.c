@@ -19,7 +19,7 @@
 
 /* Maximum output line. It exceeds a frame, so that the client gets a proper error. */
 #define LINE_MAX_BYTES    ((size_t)64 * 1024 * 1024)
-#define MESSAGE_BYTES_MAX 160u
+#define LAST_LINE_BYTES_MAX 160u
 
 struct child {
     struct child_config config;
@@ -27,7 +27,7 @@ struct child {
     struct strbuf text;
     size_t seen;                      /* bytes of it that hold no newline */
     char *why;                        /* why it was killed; NULL: it was not */
-    char said[MESSAGE_BYTES_MAX + 1]; /* the last line of its log, its beginning */
+    char said[LAST_LINE_BYTES_MAX + 1]; /* the last line of its log, its beginning */
     size_t said_len;
     bool said_all; /* including the newline */
 };
@@ -45,7 +45,7 @@ static void note_said(struct child *child, struct str text)
             child->said_all = false;
             child->said_len = 0;
         }
-        if (child->said_len < MESSAGE_BYTES_MAX) {
+        if (child->said_len < LAST_LINE_BYTES_MAX) {
             child->said[child->said_len++] = text.ptr[i];
         }
     }

@@ -10,10 +10,10 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
-#include "serving/model/question.h"
-#include "serving/worker/answers.h"
+#include "serving/model/request.h"
 #include "serving/worker/child.h"
 #include "serving/worker/program_ops.h"
+#include "serving/worker/responses.h"
 
 struct command {
     struct program program;

@@ -16,9 +16,9 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/sys/fsx.h"
-#include "serving/worker/answers.h"
 #include "serving/worker/library_ops.h"
 #include "serving/worker/program_ops.h"
+#include "serving/worker/responses.h"
 
 static const struct library_ops *ops_of(enum model_kind kind)
 {

@@ -11,9 +11,9 @@
  *                          !TEXT          why the model rejected it */
 #include "base/mem.h"
 #include "base/strbuf.h"
-#include "serving/worker/answers.h"
 #include "serving/worker/child.h"
 #include "serving/worker/program_ops.h"
+#include "serving/worker/responses.h"
 
 /* Built with this program (serving/CMakeLists.txt). */
 extern const unsigned char python_runner[];

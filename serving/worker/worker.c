@@ -21,7 +21,7 @@
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
 #include "serving/link.h"
-#include "serving/worker/line.h"
+#include "serving/worker/connection.h"
 #include "serving/worker/program.h"
 
 /* The worker exits after this long without a dispatcher. */

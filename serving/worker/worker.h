@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* worker.h – a model's worker: connects to the dispatcher (serving/front.h) and
+/* worker.h – a model's worker: connects to the dispatcher (serving/dispatcher.h) and
  * predicts until it receives BYE or the dispatcher has been gone for a while. */
 #ifndef SERVING_WORKER_WORKER_H
 #define SERVING_WORKER_WORKER_H

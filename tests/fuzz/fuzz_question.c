@@ -5,7 +5,7 @@
 #include "base/assert.h"
 #include "base/json.h"
 #include "base/json_view.h"
-#include "serving/model/question.h"
+#include "serving/model/request.h"
 #include "tests/fuzz/fuzz.h"
 
 #define PYTHON  "flavors: {python_function: {}}\nsignature: "

@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 add_unit_test(serving_mlmodel test_mlmodel.c LIBS serving_model)
-add_unit_test(serving_question test_question.c LIBS serving_model base_sys)
-target_compile_definitions(test_serving_question PRIVATE
+add_unit_test(serving_request test_request.c LIBS serving_model base_sys)
+target_compile_definitions(test_serving_request PRIVATE
   "REQUESTS=\"${PROJECT_SOURCE_DIR}/tests/fixtures/serving\"")
 add_unit_test(serving_golden test_golden.c LIBS serving_model base_sys)
 target_compile_definitions(test_serving_golden PRIVATE
   "GOLDEN=\"${PROJECT_SOURCE_DIR}/tests/golden\"")
 add_unit_test(serving_link test_link.c LIBS serving)
 add_subdirectory(engine)
-add_unit_test(front test_front.c fake_worker.c LIBS serving)
+add_unit_test(serving_dispatcher test_dispatcher.c fake_worker.c LIBS serving)
 add_unit_test(example test_example.c LIBS serving_server)
 add_subdirectory(measure)
 add_subdirectory(score)

@@ -1,4 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
 add_unit_test(score_file test_score_file.c LIBS serving_score)
-add_unit_test(score_flow test_score_flow.c LIBS serving_score)
+add_unit_test(score_pipeline test_score_pipeline.c LIBS serving_score)
 add_unit_test(score_pace test_score_pace.c LIBS serving_score)

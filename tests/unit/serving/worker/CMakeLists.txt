@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 add_unit_test(serving_command test_command.c asked.c LIBS serving_worker)
 add_unit_test(serving_python test_python.c asked.c LIBS serving_worker)
-add_unit_test(serving_line test_line.c LIBS serving_worker)
+add_unit_test(serving_connection test_connection.c LIBS serving_worker)
 add_unit_test(serving_worker test_worker.c LIBS serving_worker)
 add_unit_test(serving_library test_library.c asked.c LIBS serving_worker)
 target_compile_definitions(test_serving_library PRIVATE

@@ -1,0 +1,304 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* request.c – parses the content type, top-level keys and parameters of a
+ * request. rows.h reads the rows. */
+#include "serving/model/request.h"
+
+#include <string.h>
+#include <strings.h>
+
+#include "base/json.h"
+#include "base/json_view.h"
+#include "base/mem.h"
+#include "serving/model/rows.h"
+
+/* Keys at the top that mean something. */
+enum key {
+    KEY_SPLIT,
+    KEY_RECORDS,
+    KEY_INSTANCES,
+    KEY_INPUTS,
+    KEY_ROWS_NR, /* exactly one of the keys above holds the rows */
+    KEY_PARAMS = KEY_ROWS_NR,
+    KEY_MESSAGES, /* one of these makes it a chat */
+    KEY_PROMPT,
+    KEY_INPUT,
+    KEY_NR
+};
+
+static const char *const keys[KEY_NR] = {
+    [KEY_SPLIT] = "dataframe_split", [KEY_RECORDS] = "dataframe_records",
+    [KEY_INSTANCES] = "instances",   [KEY_INPUTS] = "inputs",
+    [KEY_PARAMS] = "params",         [KEY_MESSAGES] = "messages",
+    [KEY_PROMPT] = "prompt",         [KEY_INPUT] = "input",
+};
+
+/* ---- content types ---- */
+
+enum body_type {
+    BODY_JSON,
+    BODY_CSV,
+    BODY_PARQUET
+};
+
+/* Upper and lower case are the same in content types. */
+static bool is_type(struct str name, const char *type)
+{
+    return name.len == strlen(type) && strncasecmp(name.ptr, type, name.len) == 0;
+}
+
+/* The only parameter allowed after a type is charset=utf-8. */
+static enum err_code check_parameters(struct str rest, struct err *err)
+{
+    struct str part = { .len = 0 };
+    while (str_split_next(&rest, ';', &part)) {
+        part = str_trim(part);
+        size_t equals = str_chr(part, '=');
+        if (is_type(str_sub(part, 0, equals), "charset")) {
+            struct str charset = str_sub(part, equals + 1, part.len);
+            if (!is_type(charset, "utf-8") && !is_type(charset, "\"utf-8\"")) {
+                return err_set(err, ERR_UNSUPPORTED, "the charset must be UTF-8");
+            }
+        } else if (part.len > 0) {
+            return err_set(err, ERR_UNSUPPORTED,
+                           "the content type has a parameter besides charset");
+        }
+    }
+    return ERR_OK;
+}
+
+static enum err_code read_type(const char *type, enum body_type *out, struct err *err)
+{
+    struct str rest = str_from(type);
+    struct str name = { .len = 0 };
+    str_split_next(&rest, ';', &name);
+    name = str_trim(name);
+    enum err_code code = check_parameters(rest, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    static const char *const names[] = {
+        [BODY_JSON] = "application/json",
+        [BODY_CSV] = "text/csv",
+        [BODY_PARQUET] = "application/vnd.apache.parquet",
+    };
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        if (is_type(name, names[i])) {
+            *out = (enum body_type)i;
+            return ERR_OK;
+        }
+    }
+    return err_set(err, ERR_UNSUPPORTED, "%s: send application/json or text/csv",
+                   name.len == 0 ? "no content type" : "unsupported content type");
+}
+
+/* ---- parameters ---- */
+
+/* Values as JSON, one for each of the signature's. */
+struct params {
+    char **values;
+    size_t len;
+};
+
+static void params_fini(struct params *params)
+{
+    for (size_t i = 0; i < params->len; i++) {
+        mem_free(params->values[i]);
+    }
+    mem_free(params->values);
+}
+
+/* As models get it: a real number is one, also when it is whole. */
+static enum err_code
+param_value(const struct field *field, struct str value, char **out, struct err *err)
+{
+    struct cells cells = { .rules = CELL_STRICT, .room = STRBUF_INIT(SIZE_MAX / 2) };
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
+    enum err_code code = ERR_OK;
+    if (str_eq_c(value, "null")) {
+        strbuf_adds(&text, "null"); /* a parameter may always have no value */
+    } else {
+        code = cell_add_json(&cells, field, value, &text, err);
+    }
+    strbuf_fini(&cells.room);
+    if (code != ERR_OK) {
+        err_set(err, ERR_INVALID, "parameter '%s': %s", field->name,
+                err != NULL ? err->msg : "");
+        return ERR_INVALID;
+    }
+    if (field->type == FIELD_REAL
+        && strspn(strbuf_cstr(&text), "-0123456789") == text.len) {
+        strbuf_adds(&text, ".0");
+    }
+    *out = strbuf_take(&text);
+    return ERR_OK;
+}
+
+/* Finds those that are given; of equal names the last counts. */
+static void
+find_params(const struct signature *signature, struct str given, struct str *values)
+{
+    AUTO_STRBUF struct strbuf room = STRBUF_INIT(SIZE_MAX / 2);
+    struct json_items items = json_items(given);
+    struct str key = { .len = 0 };
+    struct str item = { .len = 0 };
+    while (json_items_next(&items, &key, &item)) {
+        struct str name = json_view_string(key, &room);
+        for (size_t i = 0; i < signature->params_len; i++) {
+            values[i] = str_eq_c(name, signature->params[i].name) ? item : values[i];
+        }
+    }
+}
+
+/* given: an object, or nothing. Names that the signature lacks are passed over. */
+static enum err_code read_params(const struct signature *signature,
+                                 struct str given,
+                                 struct params *out,
+                                 struct err *err)
+{
+    size_t len = signature != NULL ? signature->params_len : 0;
+    bool any = given.len > 0 && !str_eq_c(given, "null");
+    if (len == 0) {
+        return ERR_OK;
+    }
+    if (any && given.ptr[0] != '{') {
+        return err_set(err, ERR_INVALID, "'params' must be an object");
+    }
+    AUTO_FREE struct str *values = mem_alloc_array(len, sizeof *values);
+    out->values = mem_alloc_array(len, sizeof *out->values);
+    if (any) {
+        find_params(signature, given, values);
+    }
+    enum err_code code = ERR_OK;
+    for (; out->len < len && code == ERR_OK; out->len++) {
+        const struct field *field = &signature->params[out->len];
+        struct str value = values[out->len];
+        value = value.len > 0 ? value : str_from(field->head);
+        code = param_value(field, value, &out->values[out->len], err);
+    }
+    return code;
+}
+
+/* ---- bodies ---- */
+
+/* The values of the known keys; of equal ones the last counts, as in Python. */
+static void find_keys(struct str body, struct str *values)
+{
+    AUTO_STRBUF struct strbuf room = STRBUF_INIT(SIZE_MAX / 2);
+    struct json_items items = json_items(body);
+    struct str key = { .len = 0 };
+    struct str item = { .len = 0 };
+    while (json_items_next(&items, &key, &item)) {
+        struct str name = json_view_string(key, &room);
+        for (size_t i = 0; i < KEY_NR; i++) {
+            values[i] = str_eq_c(name, keys[i]) ? item : values[i];
+        }
+    }
+}
+
+static enum err_code read_rows(struct request_context *context,
+                               const struct str *values,
+                               struct work *out,
+                               struct err *err)
+{
+    const struct signature *signature = context->model->signature;
+    if (signature != NULL && signature->hinted && signature->columns_len == 1) {
+        struct str list = values[KEY_INPUTS];
+        return list.len > 0 && list.ptr[0] == '['
+                   ? rows_values(context, signature->columns, list, out, err)
+                   : err_set(err, ERR_INVALID, "the model expects a list in 'inputs'");
+    }
+    size_t found = KEY_ROWS_NR;
+    size_t count = 0;
+    for (size_t i = 0; i < KEY_ROWS_NR; i++) {
+        found = values[i].len > 0 ? i : found;
+        count += values[i].len > 0 ? 1u : 0u;
+    }
+    if (count != 1) {
+        return err_set(err, ERR_USAGE,
+                       "the body must have exactly one of 'dataframe_split', "
+                       "'dataframe_records', 'instances' and 'inputs', but has %s",
+                       count == 0 ? "none" : "several");
+    }
+    context->table = found == KEY_SPLIT || found == KEY_RECORDS;
+    context->list = found == KEY_INPUTS;
+    if (found == KEY_SPLIT) {
+        return rows_split(context, values[found], out, err);
+    }
+    return found == KEY_RECORDS ? rows_records(context, values[found], out, err)
+                                : rows_inputs(context, values[found], out, err);
+}
+
+static enum err_code read_json(struct request_context *context,
+                               struct str text,
+                               struct work *out,
+                               struct err *err)
+{
+    struct str body = { .len = 0 };
+    struct str values[KEY_NR] = { { .len = 0 } };
+    struct err why = { 0 };
+    if (json_view_check(text, &body, &why) != ERR_OK) {
+        return err_set(err, ERR_USAGE, "the body is not valid JSON: %s", why.msg);
+    }
+    if (body.ptr[0] != '{') {
+        return err_set(
+            err, ERR_USAGE,
+            "the body must be an object, such as {\"dataframe_records\": […]}");
+    }
+    find_keys(body, values);
+    bool chat =
+        values[KEY_MESSAGES].len + values[KEY_PROMPT].len + values[KEY_INPUT].len > 0;
+    CLEANUP(params_fini) struct params params = { .len = 0 };
+    enum err_code code = read_params(context->model->signature,
+                                     chat ? body : values[KEY_PARAMS], &params, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    context->params = (const char *const *)params.values;
+    if (!chat) {
+        return read_rows(context, values, out, err);
+    }
+    code = rows_whole(context, body, out, err);
+    out->bare = code == ERR_OK;
+    return code;
+}
+
+/* A table that is not JSON, and so has no parameters. */
+static enum err_code read_table(struct request_context *context,
+                                enum body_type type,
+                                struct str body,
+                                struct work *out,
+                                struct err *err)
+{
+    CLEANUP(params_fini) struct params params = { .len = 0 };
+    enum err_code code =
+        read_params(context->model->signature, (struct str){ .len = 0 }, &params, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    context->params = (const char *const *)params.values;
+    context->table = true;
+    context->text = true;
+    return type == BODY_CSV ? rows_csv(context, body, out, err)
+                            : rows_parquet(context, body, out, err);
+}
+
+enum err_code request_read(const struct mlmodel *model,
+                           enum model_kind kind,
+                           const char *type,
+                           struct str body,
+                           struct work *out,
+                           struct err *err)
+{
+    static const struct str mark = { "\xEF\xBB\xBF", 3 };
+    enum body_type body_type = BODY_JSON;
+    enum err_code code = read_type(type, &body_type, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    struct request_context context = { .model = model,
+                                       .kind = kind,
+                                       .bytes = body.len };
+    struct str text = str_starts(body, mark) ? str_sub(body, mark.len, body.len) : body;
+    return body_type == BODY_JSON ? read_json(&context, text, out, err)
+                                  : read_table(&context, body_type, text, out, err);
+}

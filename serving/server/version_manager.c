@@ -1,0 +1,662 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* version_manager.c – the life cycle of served versions.
+ *
+ *   opened ──sweep submitted──► starting ──ready──► active ──successor ready──► retired
+ *      │                           │                                              │
+ *      └──── the alias moved, or it cannot start ────► over ◄────── idle ─────────┘
+ *
+ * Blocking calls to the registry and the coordinator run on the thread pool, one
+ * at a time, so they stay in order. */
+#include "serving/server/version_manager.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include <uv.h>
+
+#include "base/assert.h"
+#include "base/mem.h"
+#include "base/sys/fsx.h"
+#include "base/vec.h"
+#include "serving/deploy/workers.h"
+#include "serving/model/request.h"
+#include "serving/server/run_report.h"
+#include "serving/worker/program.h"
+
+/* Interval between polls of the alias. */
+#define TICK_MS 1000
+/* Ticks between checks of the worker sweeps, and between reports of statistics. */
+#define CHECK_TICKS  5u
+#define REPORT_TICKS 10u
+/* Ticks before a version that failed to download or start is retried. */
+#define RETRY_TICKS 60u
+/* Minimum ticks between warnings about a version's workers. */
+#define QUIET_TICKS 60u
+/* Versions that are kept for /metrics. */
+#define VERSIONS_MAX 16u
+/* Worker failures after which the first version is given up. */
+#define FAILURES_MAX      3u
+#define EXAMPLE_BYTES_MAX ((size_t)1024 * 1024)
+
+enum job_kind {
+    JOB_NONE,
+    JOB_POLL,   /* which version is meant */
+    JOB_OPEN,   /* its files, and the example */
+    JOB_BEGIN,  /* its workers */
+    JOB_CHECK,  /* whether they can continue */
+    JOB_REPORT, /* statistics, logged to their sweep */
+    JOB_END     /* of the workers and the files */
+};
+
+/* The job on the thread pool. The loop reads its results when it is done. */
+struct job {
+    uv_work_t work;
+    enum job_kind kind;
+    struct served_version *served;
+    bool recovers; /* CHECK: the version is active, so failed workers are retried */
+    struct work example;
+    struct run_report report;
+    char *sweep;
+    int64_t version;
+    enum err_code code;
+    struct err err;
+};
+
+struct version_manager {
+    struct version_manager_config config;
+    struct dispatcher *dispatcher;
+    uv_timer_t timer;
+    VEC(struct served_version *) versions; /* oldest first */
+    struct served_version *used;
+    struct job job;
+    uint32_t model_last;
+    int64_t version_tried; /* the one that was meant last; -1: none */
+    uint32_t ticks;
+    uint32_t retry_at; /* at which a version that failed is tried again */
+    uint32_t failures; /* before any version became active */
+    bool poll_due;
+    bool open_due;
+    bool closing;
+    bool dispatcher_closing;
+    char *said; /* the latest registry or coordinator error */
+    void (*closed)(void *ctx);
+    void *closed_ctx;
+};
+
+/* ---- versions -------------------------------------------------------------------- */
+
+static struct served_version *newest(const struct version_manager *manager)
+{
+    size_t len = manager->versions.len;
+    return len > 0 ? manager->versions.ptr[len - 1] : NULL;
+}
+
+static struct served_version *find(const struct version_manager *manager,
+                                   uint32_t model)
+{
+    for (size_t i = 0; i < manager->versions.len; i++) {
+        if (manager->versions.ptr[i]->model == model) {
+            return manager->versions.ptr[i];
+        }
+    }
+    return NULL;
+}
+
+/* Whether it is on its way to becoming the active version. */
+static bool is_coming(const struct served_version *served)
+{
+    return served->state == SERVED_OPENED || served->state == SERVED_STARTING;
+}
+
+static bool is_to_end(const struct served_version *served)
+{
+    return served->state == SERVED_OVER && served->readers == 0
+           && served->folder.path != NULL;
+}
+
+static void served_version_destroy(struct served_version *served)
+{
+    ASSERT(served->folder.path == NULL);
+    mem_free(served->label);
+    mem_free(served->example);
+    mem_free(served->error);
+    mem_free(served->sweep);
+    mem_free(served);
+}
+
+/* Versions that are over are remembered for a while. */
+static void forget_oldest(struct version_manager *manager)
+{
+    struct served_version *oldest = manager->versions.ptr[0];
+    if (manager->versions.len > VERSIONS_MAX && oldest->folder.path == NULL) {
+        /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
+        vec_remove_at(&manager->versions, 0);
+        served_version_destroy(oldest);
+    }
+}
+
+struct served_version *version_manager_active(struct version_manager *manager)
+{
+    return manager->used;
+}
+
+const struct served_version *version_manager_at(const struct version_manager *manager,
+                                                size_t i)
+{
+    return i < manager->versions.len ? manager->versions.ptr[i] : NULL;
+}
+
+/* ---- messages -------------------------------------------------------------------- */
+
+/* A persistent error is reported once. */
+static bool is_new_error(char **said, const char *text)
+{
+    if (*said != NULL && strcmp(*said, text) == 0) {
+        return false;
+    }
+    mem_free(*said);
+    *said = mem_strdup(text);
+    return true;
+}
+
+static void warn_still_serving(const struct version_manager *manager,
+                               const char *what,
+                               const char *why)
+{
+    if (manager->used != NULL) {
+        manager->config.warn("%s: %s; still serving %s", what, why,
+                             manager->used->label);
+    } else {
+        manager->config.warn("%s: %s", what, why);
+    }
+}
+
+/* An error is fatal as long as no version is active. */
+static void
+fail_first(struct version_manager *manager, enum err_code code, const char *text)
+{
+    struct err err = { 0 };
+    if (manager->used == NULL && !manager->closing) {
+        IGNORE_ERR(err_set(&err, code, "%s", text), "passed on");
+        manager->config.cb.failed(manager->config.ctx, &err);
+    }
+}
+
+/* After a registry or coordinator error the active version keeps serving, and the call
+ * is retried. */
+static void poll_failed(struct version_manager *manager, const struct err *err)
+{
+    if (manager->used == NULL) {
+        fail_first(manager, err->code, err->msg);
+    } else if (is_new_error(&manager->said, err->msg)) {
+        warn_still_serving(manager, manager->config.text, err->msg);
+    }
+}
+
+/* Abandons a version that cannot start. */
+static void give_up(struct version_manager *manager,
+                    struct served_version *served,
+                    const struct err *err)
+{
+    AUTO_FREE char *what = mem_printf("%s cannot start", served->label);
+    AUTO_FREE char *text = mem_printf("%s: %s", what, err->msg);
+    if (manager->closing) {
+        return;
+    }
+    if (is_new_error(&served->error, err->msg) && manager->used != NULL) {
+        warn_still_serving(manager, what, err->msg);
+    }
+    served->report_due = true;
+    served->state = SERVED_OVER;
+    dispatcher_retire(manager->dispatcher, served->model);
+    manager->retry_at = manager->ticks + RETRY_TICKS;
+    fail_first(manager, ERR_STATE, text);
+}
+
+/* ---- jobs: on the pool ----------------------------------------------------------- */
+
+/* Loads the model's input example. An invalid example is ignored. */
+static void read_example(struct served_version *served, struct work *out)
+{
+    const struct mlmodel *model = &served->folder.model;
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(EXAMPLE_BYTES_MAX);
+    if (model->example == NULL) {
+        return;
+    }
+    AUTO_FREE char *path = fsx_path_join(served->folder.path, model->example);
+    if (fsx_read_file(path, &text, NULL) == ERR_OK
+        && request_read(model, served->kind, "application/json", strbuf_str(&text), out,
+                        NULL)
+               == ERR_OK) {
+        struct str body = str_trim(strbuf_str(&text));
+        served->example = mem_strndup(body.ptr, body.len);
+    }
+}
+
+static void do_open(struct version_manager *manager, struct job *job)
+{
+    struct served_version *served = job->served;
+    job->code = model_folder_open(manager->config.where, manager->config.text,
+                                  &served->folder, &job->err);
+    if (job->code != ERR_OK) {
+        return;
+    }
+    const struct model_folder *folder = &served->folder;
+    served->label = folder->version > 0 ? mem_printf("%s/%lld", folder->name,
+                                                     (long long)folder->version)
+                                        : mem_strdup(manager->config.text);
+    served->kind = program_kind(&folder->model);
+    read_example(served, &job->example);
+}
+
+static void do_begin(struct version_manager *manager, struct job *job)
+{
+    const struct version_manager_config *config = &manager->config;
+    const struct workers_config workers = { .folder = &job->served->folder,
+                                            .token =
+                                                dispatcher_token(manager->dispatcher),
+                                            .model = job->served->model,
+                                            .replicas = config->replicas,
+                                            .env = config->env,
+                                            .is_remote = config->is_remote };
+    workers_clear(config->where);
+    job->code = workers_begin(config->where, &workers, &job->sweep, &job->err);
+}
+
+static void do_end(struct version_manager *manager, struct job *job)
+{
+    if (job->served->sweep != NULL) {
+        workers_end(manager->config.where, job->served->sweep);
+    }
+    model_folder_close(&job->served->folder);
+}
+
+static void job_run(uv_work_t *work)
+{
+    struct job *job = container_of(work, struct job, work);
+    struct version_manager *manager = container_of(job, struct version_manager, job);
+    const struct where *where = manager->config.where;
+    switch (job->kind) {
+    case JOB_POLL:
+        job->code =
+            model_folder_version(where, manager->config.text, &job->version, &job->err);
+        break;
+    case JOB_OPEN:
+        do_open(manager, job);
+        break;
+    case JOB_BEGIN:
+        do_begin(manager, job);
+        break;
+    case JOB_CHECK:
+        job->code = job->recovers
+                        ? workers_recover(where, job->served->sweep, &job->err)
+                        : workers_check(where, job->served->sweep, &job->err);
+        break;
+    case JOB_REPORT:
+        run_report_write(&job->report, where, job->served->sweep);
+        break;
+    case JOB_END:
+        do_end(manager, job);
+        break;
+    case JOB_NONE:
+        UNREACHABLE();
+    }
+}
+
+/* ---- job results ----------------------------------------------------------------- */
+
+/* The alias may have moved back to the active version. */
+static void polled(struct version_manager *manager, const struct job *job)
+{
+    struct served_version *coming = newest(manager);
+    if (job->code != ERR_OK) {
+        poll_failed(manager, &job->err);
+        return;
+    }
+    mem_free(mem_take(&manager->said));
+    if (job->version == manager->version_tried) {
+        return;
+    }
+    if (coming != NULL && is_coming(coming)) {
+        coming->state = SERVED_OVER;
+        dispatcher_retire(manager->dispatcher, coming->model);
+    }
+    manager->version_tried = job->version;
+    manager->open_due =
+        manager->used == NULL || manager->used->folder.version != job->version;
+}
+
+static void opened(struct version_manager *manager, struct job *job)
+{
+    struct served_version *served = job->served;
+    if (job->code != ERR_OK) {
+        served_version_destroy(served);
+        manager->retry_at = manager->ticks + RETRY_TICKS;
+        poll_failed(manager, &job->err);
+        return;
+    }
+    served->model = ++manager->model_last;
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
+    vec_push(&manager->versions, served);
+    forget_oldest(manager);
+    if (manager->closing) {
+        served->state = SERVED_OVER;
+        work_fini(&job->example);
+    } else {
+        dispatcher_add(manager->dispatcher, served->model, &job->example);
+        served->begin_due = true;
+    }
+}
+
+/* Its workers may be ready already. */
+static void begun(struct version_manager *manager, struct job *job)
+{
+    struct served_version *served = job->served;
+    if (job->code != ERR_OK) {
+        give_up(manager, served, &job->err);
+        return;
+    }
+    mem_free(served->sweep);
+    served->sweep = mem_take(&job->sweep);
+    if (served->state == SERVED_OPENED) {
+        served->state = SERVED_STARTING;
+    }
+}
+
+/* Slots are taken, there is no agent, or an environment is built: the coordinator
+ * knows.
+ */
+static void warn_no_worker(struct version_manager *manager,
+                           struct served_version *served)
+{
+    struct model_stats stats;
+    if (!dispatcher_stats(manager->dispatcher, served->model, &stats)
+        || stats.loading > 0 || stats.workers > 0 || served->error != NULL) {
+        return;
+    }
+    served->error = mem_printf("no worker has started, see winnow explain %.8s%s",
+                               served->sweep, manager->config.where_options);
+    warn_still_serving(manager, served->label, served->error);
+}
+
+/* Restarts the active version's workers if all are gone, as after `winnow stop`. */
+static void checked(struct version_manager *manager, const struct job *job)
+{
+    struct served_version *served = job->served;
+    if (job->code == ERR_OK && is_coming(served) && !manager->closing) {
+        warn_no_worker(manager, served);
+    }
+    if ((job->code != ERR_STATE && job->code != ERR_NOTFOUND) || manager->closing) {
+        return; /* the coordinator may be restarting */
+    }
+    if (served == manager->used) {
+        manager->config.warn("the workers of %s have exited (%s); restarting them",
+                             served->label, job->err.msg);
+        served->begin_due = true;
+    } else if (is_coming(served)) {
+        give_up(manager, served, &job->err);
+    }
+}
+
+static void next(struct version_manager *manager);
+
+static void job_done(uv_work_t *work, int status)
+{
+    struct job *job = container_of(work, struct job, work);
+    struct version_manager *manager = container_of(job, struct version_manager, job);
+    enum job_kind kind = job->kind;
+    UNUSED(status);
+    job->kind = JOB_NONE;
+    switch (kind) {
+    case JOB_POLL:
+        polled(manager, job);
+        break;
+    case JOB_OPEN:
+        opened(manager, job);
+        break;
+    case JOB_BEGIN:
+        begun(manager, job);
+        break;
+    case JOB_CHECK:
+        checked(manager, job);
+        break;
+    case JOB_REPORT:
+    case JOB_END:
+        break;
+    case JOB_NONE:
+        UNREACHABLE();
+    }
+    next(manager);
+}
+
+/* ---- scheduling ------------------------------------------------------------------ */
+
+static void start(struct version_manager *manager,
+                  enum job_kind kind,
+                  struct served_version *served)
+{
+    struct job *job = &manager->job;
+    *job = (struct job){ .kind = kind,
+                         .served = served,
+                         .recovers = served != NULL && served->state == SERVED_ACTIVE };
+    if (kind == JOB_REPORT) {
+        run_report_take(&job->report, manager->dispatcher, served);
+    }
+    int rc = uv_queue_work(manager->config.loop, &job->work, job_run, job_done);
+    ASSERT(rc == 0);
+}
+
+/* Takes the flag. */
+static bool is_due(bool *flag)
+{
+    bool was = *flag;
+    *flag = false;
+    return was;
+}
+
+/* The next job for one version. */
+static enum job_kind due_for(struct served_version *served)
+{
+    if (served->sweep != NULL && is_due(&served->report_due)) {
+        return JOB_REPORT;
+    }
+    if (is_to_end(served)) {
+        return JOB_END;
+    }
+    if (served->state != SERVED_OVER && is_due(&served->begin_due)) {
+        return JOB_BEGIN;
+    }
+    return served->sweep != NULL && is_due(&served->check_due) ? JOB_CHECK : JOB_NONE;
+}
+
+static void on_timer_closed(uv_handle_t *handle)
+{
+    struct version_manager *manager = handle->data;
+    void (*closed)(void *) = manager->closed;
+    void *ctx = manager->closed_ctx;
+    for (size_t i = 0; i < manager->versions.len; i++) {
+        served_version_destroy(manager->versions.ptr[i]);
+    }
+    vec_fini(&manager->versions);
+    mem_free(manager->said);
+    mem_free(manager);
+    closed(ctx);
+}
+
+static void on_dispatcher_closed(void *ctx)
+{
+    struct version_manager *manager = ctx;
+    manager->dispatcher = NULL;
+    for (size_t i = 0; i < manager->versions.len; i++) {
+        manager->versions.ptr[i]->state = SERVED_OVER;
+    }
+    next(manager);
+}
+
+/* After the last report: closes the dispatcher, then stops the sweeps and removes the
+ * files. */
+static void close_next(struct version_manager *manager)
+{
+    if (manager->dispatcher != NULL && !manager->dispatcher_closing) {
+        manager->dispatcher_closing = true;
+        dispatcher_close(manager->dispatcher, on_dispatcher_closed, manager);
+    } else if (manager->dispatcher == NULL
+               && !uv_is_closing((uv_handle_t *)&manager->timer)) {
+        uv_close((uv_handle_t *)&manager->timer, on_timer_closed);
+    }
+}
+
+static void next(struct version_manager *manager)
+{
+    if (manager->job.kind != JOB_NONE) {
+        return;
+    }
+    for (size_t i = 0; i < manager->versions.len; i++) {
+        struct served_version *served = manager->versions.ptr[i];
+        enum job_kind kind = due_for(served);
+        if (kind != JOB_NONE) {
+            start(manager, kind, served);
+            return;
+        }
+    }
+    if (manager->closing) {
+        close_next(manager);
+    } else if (is_due(&manager->open_due)) {
+        start(manager, JOB_OPEN, mem_alloc(sizeof(struct served_version)));
+    } else if (is_due(&manager->poll_due)) {
+        start(manager, JOB_POLL, NULL);
+    }
+}
+
+static bool has_new_stats(const struct version_manager *manager,
+                          struct served_version *served)
+{
+    struct model_stats stats;
+    uint64_t requests = 0;
+    if (dispatcher_stats(manager->dispatcher, served->model, &stats)) {
+        requests = stats.completed + stats_errors(&stats);
+    }
+    bool is_new = requests != served->reported;
+    served->reported = requests;
+    return is_new;
+}
+
+static void on_tick(uv_timer_t *timer)
+{
+    struct version_manager *manager = timer->data;
+    manager->ticks++;
+    manager->poll_due = true;
+    if (manager->retry_at == manager->ticks) {
+        manager->version_tried = -1;
+    }
+    for (size_t i = 0; i < manager->versions.len; i++) {
+        struct served_version *served = manager->versions.ptr[i];
+        bool works = served == manager->used || is_coming(served);
+        served->check_due = works && manager->ticks % CHECK_TICKS == 0;
+        served->report_due = served->report_due
+                             || (works && manager->ticks % REPORT_TICKS == 0
+                                 && has_new_stats(manager, served));
+    }
+    next(manager);
+}
+
+/* ---- dispatcher callbacks -------------------------------------------------------- */
+
+void version_manager_ready(struct version_manager *manager,
+                           uint32_t model,
+                           size_t workers)
+{
+    struct served_version *served = find(manager, model);
+    struct served_version *before = manager->used;
+    if (served == NULL || !is_coming(served) || manager->closing) {
+        return;
+    }
+    dispatcher_activate(manager->dispatcher, model);
+    manager->used = served;
+    served->state = SERVED_ACTIVE;
+    served->report_due = true;
+    mem_free(mem_take(&served->error));
+    if (before != NULL) {
+        before->state = SERVED_RETIRED;
+        dispatcher_retire(manager->dispatcher, before->model);
+    }
+    manager->config.cb.used(manager->config.ctx, served, workers);
+}
+
+/* Each of its workers may have some, and again and again. */
+static void warn_worker_error(const struct version_manager *manager,
+                              const struct served_version *served)
+{
+    if (is_coming(served)) {
+        AUTO_FREE char *what = mem_printf("%s has not started yet", served->label);
+        warn_still_serving(manager, what, served->error);
+    } else {
+        manager->config.warn("a worker of %s: %s", served->label, served->error);
+    }
+}
+
+void version_manager_error(struct version_manager *manager,
+                           uint32_t model,
+                           const char *why)
+{
+    struct served_version *served = find(manager, model);
+    if (served == NULL || manager->closing) {
+        return;
+    }
+    bool is_new = is_new_error(&served->error, why);
+    served->report_due = served->report_due || is_new;
+    if (manager->used == NULL) {
+        if (++manager->failures >= FAILURES_MAX) {
+            AUTO_FREE char *text =
+                mem_printf("%s failed to start: %s", served->label, why);
+            fail_first(manager, ERR_STATE, text);
+        }
+    } else if (is_new && served->quiet_until <= manager->ticks) {
+        served->quiet_until = manager->ticks + QUIET_TICKS;
+        warn_worker_error(manager, served);
+    }
+}
+
+void version_manager_idle(struct version_manager *manager, uint32_t model)
+{
+    struct served_version *served = find(manager, model);
+    if (served != NULL && served->state == SERVED_RETIRED) {
+        served->state = SERVED_OVER;
+        served->report_due = true;
+        next(manager);
+    }
+}
+
+/* ---- life ------------------------------------------------------------------------ */
+
+struct version_manager *
+version_manager_create(const struct version_manager_config *config,
+                       struct dispatcher *dispatcher)
+{
+    struct version_manager *manager = mem_alloc(sizeof *manager);
+    manager->config = *config;
+    manager->dispatcher = dispatcher;
+    manager->version_tried = -1;
+    int rc = uv_timer_init(config->loop, &manager->timer);
+    ASSERT(rc == 0);
+    manager->timer.data = manager;
+    uv_timer_start(&manager->timer, on_tick, 0, TICK_MS);
+    return manager;
+}
+
+void version_manager_close(struct version_manager *manager,
+                           void (*closed)(void *ctx),
+                           void *ctx)
+{
+    manager->closing = true;
+    manager->closed = closed;
+    manager->closed_ctx = ctx;
+    uv_timer_stop(&manager->timer);
+    for (size_t i = 0; i < manager->versions.len; i++) {
+        struct served_version *served = manager->versions.ptr[i];
+        served->report_due = served->state != SERVED_OVER;
+        served->begin_due = false;
+        served->check_due = false;
+    }
+    next(manager);
+}
