@@ -131,7 +131,7 @@ def serves(lab):
     shutil.rmtree(lab.path("model"))
     lab.winnow("models", "alias", "net/1", "champion")
     server = lab.start("serve", "models:/net@champion", "--http", "127.0.0.1:0")
-    url = server.wait_out(r"answers at (http://[0-9.:]+)").group(1)
+    url = server.wait_out(r"serving \S+ at (http://[0-9.:]+)").group(1)
     status, answer, _ = Client(url).raw("POST", "/invocations", '{"inputs": [{"a": 1}, {"a": 2}]}')
     equal((status, json.loads(answer)), (200, {"predictions": [7, 7]}))
     server.end()

@@ -130,7 +130,7 @@ def elsewhere(lab):
     lab.agent(endpoint, "far")
     wait_for("agent", lambda: len(lab.json("agents")) == 1)
     lab.fails("models", "check", "sums/1", "--data", lab.path("rows.csv"),
-              says=["Say --label with one of x, sum"])
+              says=["pass --label with one of x, sum"])
     found = check(lab, "sums/1", "--label", "sum", "--require", "rmse <= 0.5 and r2 > 0.9")
     equal({name: found["metrics"][name] for name in ("rmse", "mae", "rows")},
           {"rmse": 0.5, "mae": 0.5, "rows": 2500})

@@ -107,7 +107,7 @@ def each_sweep_remembers_its_pool(lab):
     run, _ = start_with_pool(lab)
     lab.winnow("submit", lab.write("t.yaml", grid("t", 1, 1, WAITS)))
     run.end()
-    assert "left for sweep t" in lab.winnow("stop", "s").err
+    assert "keep running for sweep t" in lab.winnow("stop", "s").err
     lab.winnow("pause", "t")
     lab.winnow("run", lab.write("u.yaml", grid("u", 1, 1)), "--http", "none")
     lab.write("go", "")

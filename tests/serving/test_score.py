@@ -68,7 +68,7 @@ def goes_on(lab):
         equal(scoring.wait(), status, scoring.err())
         assert not os.path.exists(lab.path("out.csv"))
         done = rows_written(lab)
-    assert "going on behind row" in lab.winnow(*command).err
+    assert "resuming after row" in lab.winnow(*command).err
     equal(lab.read("out.csv"), expected(8000))
     equal(sorted(f for f in os.listdir(lab.folder) if f.startswith("out")), ["out.csv"])
 

@@ -46,7 +46,7 @@ def model(lab, name, score=SCORE):
 def serve(lab, what, *args):
     """(process, port) once it answers."""
     process = lab.start("serve", what, "--http", "127.0.0.1:0", *args)
-    return process, int(process.wait_out(r"answers at http://127.0.0.1:(\d+)").group(1))
+    return process, int(process.wait_out(r"serving \S+ at http://127.0.0.1:(\d+)").group(1))
 
 
 def ask(port, method, path, body=None, headers=JSON):
@@ -182,7 +182,7 @@ def alias(lab):
         lab.winnow("models", "alias", f"digits/{version}", "champion")
         wait_for(f"version {version}", lambda: score(port, 1)[0][0] == names[version - 1])
     lab.winnow("models", "alias", "digits/4", "champion")
-    process.wait_err(r"digits/4 does not start yet: .*; digits/2 goes on answering")
+    process.wait_err(r"digits/4 has not started yet: .*; still serving digits/2")
     equal(score(port, 1), [["two", 2]])
     lab.winnow("models", "alias", "digits/3", "champion")
     wait_for("version 3", lambda: score(port, 1)[0][0] == "three")
@@ -200,10 +200,10 @@ def killed(lab):
     """Who follows a server that was killed gets its slots. Who gets none hears of it."""
     _, endpoint = lab.coordinator()
     first = lab.start("serve", model(lab, "double"), "--http", "127.0.0.1:0")
-    explain = first.wait_err(r"none of its workers has begun, see winnow (explain \w+)").group(1)
+    explain = first.wait_err(r"no worker has started, see winnow (explain \w+)").group(1)
     assert "no agent" in lab.winnow(*explain.split()).out
     lab.agent(endpoint, "a", "--slots", "1")
-    first.wait_out("answers at")
+    first.wait_out(r"serving \S+ at ")
     first.kill()
     second, port = serve(lab, lab.path("double"))
     equal(score(port, 4), [["double", 8]])
@@ -230,7 +230,7 @@ def refused(lab):
     """What cannot be served says so and ends."""
     path = model(lab, "bad", BROKEN)
     result = lab.winnow("serve", path, "--http", "127.0.0.1:0", status=1)
-    assert "does not start: " in result.err and "no such thing" in result.err, str(result)
+    assert "failed to start: " in result.err and "no such thing" in result.err, str(result)
     assert over(lab)
     lab.fails("serve", "./nothing", "--http", "127.0.0.1:0", says="nothing")
     lab.fails("serve", path, "--http", "0.0.0.0:0", status=1, says="--http-token-file")

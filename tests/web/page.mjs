@@ -344,7 +344,7 @@ test("models: what is served, and why questions are rejected", async () => {
   writeFileSync(join(model, "MLmodel"), `flavors: {command: {run: cat}}
 signature: {inputs: '[{"name": "x", "type": "double"}]'}
 `);
-  const [, address] = await start(/answers at (http:\S+)/, "serve", model, "--http", "127.0.0.1:0");
+  const [, address] = await start(/serving \S+ at (http:\S+)/, "serve", model, "--http", "127.0.0.1:0");
   const ask = (body) => fetch(`${address}/invocations`,
     { method: "POST", headers: { "Content-Type": "application/json" }, body });
   assert.deepEqual(await (await ask('{"inputs": [{"x": 2}]}')).json(), { predictions: [{ x: 2 }] });

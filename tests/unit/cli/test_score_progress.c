@@ -15,7 +15,7 @@ static void test_line(void **state)
     UNUSED(state);
     score_progress_line(&progress, (struct pipeline_stats){ 300, 2, 600 }, now, &line);
     assert_string_equal(strbuf_cstr(&line),
-                        "a.csv: 300 rows, 60%, 2 refused, 100/s, 2.0s left");
+                        "a.csv: 300 rows, 60%, 2 rejected, 100/s, 2.0s left");
 }
 
 int main(void)

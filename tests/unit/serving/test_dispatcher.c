@@ -193,7 +193,7 @@ static void test_program_ends(void **state)
     }
     wait_for(site, 10);
     assert_string_equal(site->responses[9], "[9,10]");
-    assert_string_equal(site->error, "fake: the model's program ended: told to");
+    assert_string_equal(site->error, "fake: the model process exited: told to");
 }
 
 /* More than a frame holds: 1.5 million rows of 7 or 8 bytes. */

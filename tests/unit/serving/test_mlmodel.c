@@ -148,15 +148,15 @@ static void wrong_ones(void **state)
         "%ssignature: {inputs: [{type: long}, {name: x, type: long}]}\n", command);
     expect_error("", ERR_INVALID, "MLmodel:");
     expect_error("run_id: 1\n", ERR_INVALID, "'flavors' is missing");
-    expect_error("flavors: {spark: {}}\n", ERR_UNSUPPORTED, "can be served");
+    expect_error("flavors: {spark: {}}\n", ERR_UNSUPPORTED, "no supported flavor");
     expect_error("flavors: {command: {}}\n", ERR_INVALID, "MLmodel:1:20: ");
     expect_error("flavors: {command: {run: a, rows: xml}}\n", ERR_INVALID,
                  "json or csv");
     expect_error("flavors: {command: {run: a, rows: csv}}\n", ERR_INVALID, "signature");
     expect_error("flavors: {xgboost: {data: ../../etc/passwd}}\n", ERR_INVALID,
-                 "within the model's folder");
+                 "inside the model's directory");
     expect_error(far, ERR_INVALID, "'inputs' is no JSON: line 1");
-    expect_error(type, ERR_INVALID, "inputs[0].type: there is no type 'real'");
+    expect_error(type, ERR_INVALID, "inputs[0].type: unknown type 'real'");
     expect_error(list, ERR_INVALID, "'inputs' must be a list");
     expect_error(half, ERR_INVALID, "some have names");
 }

@@ -204,10 +204,8 @@ static void other_types_are_refused(void **state)
     } cases[] = {
         { NULL, "no content type: send application/json or text/csv" },
         { "", "no content type: send application/json or text/csv" },
-        { "text/plain",
-          "a content type that is not read here: send application/json or "
-          "text/csv" },
-        { "application/json; charset=latin-1", "only UTF-8 is read" },
+        { "text/plain", "unsupported content type: send application/json or text/csv" },
+        { "application/json; charset=latin-1", "the charset must be UTF-8" },
         { "application/json; format=split",
           "the content type has a parameter besides charset" },
     };

@@ -211,7 +211,7 @@ static void test_fatal_request(void **state)
     rig_submit(rig, 12, "2\n");
     rig_time(rig, 0);
     assert_said(rig_failed(rig, 1, 3, "signal 11"),
-                "trouble 1: here: the model's program ended: signal 11");
+                "trouble 1: here: the model process exited: signal 11");
     assert_said(rig_time(rig, 0), "");
     rig_event(rig, 1, SERVING_EV_READY);
     rig_done(rig, 1, 5, "[0]");
@@ -220,9 +220,8 @@ static void test_fatal_request(void **state)
     assert_said(rig_time(rig, 0), "work 1 #7 x");
     assert_said(
         rig_failed(rig, 1, 7, "signal 11"),
-        "trouble 1: here: the model's program ended: signal 11; refuse 11 "
-        "ERR_USAGE: the model's program ended each time that it got these rows: "
-        "signal 11");
+        "trouble 1: here: the model process exited: signal 11; refuse 11 ERR_USAGE: "
+        "the model process exited on every attempt with these rows: signal 11");
     rig_event(rig, 1, SERVING_EV_READY);
     rig_done(rig, 1, 8, "[0]");
     assert_said(rig_time(rig, 0), "work 1 #9 2"); /* it was not at work */
@@ -251,8 +250,9 @@ static void test_silent(void **state)
         assert_said(rig_time(rig, 1000), "");
     }
     rig_event(rig, 2, SERVING_EV_BEAT);
-    assert_said(rig_time(rig, 1000),
-                "trouble 1: here: its worker says nothing; restart 1; work 2 #5 1");
+    assert_said(
+        rig_time(rig, 1000),
+        "trouble 1: here: the worker stopped responding; restart 1; work 2 #5 1");
     /* It was only stopped, and says now what it found out before. */
     assert_said(rig_done(rig, 1, 4, "[1]"), "");
     assert_said(rig_done(rig, 2, 5, "[1]"), "answer 10 [1]");
@@ -285,8 +285,8 @@ static void test_hung(void **state)
     }
     rig_event(rig, 1, SERVING_EV_BEAT);
     assert_said(rig_time(rig, 1000),
-                "trouble 1: here: no answer in 10000 ms; a program has to answer each "
-                "line at once; restart 1; work 2 #6 1");
+                "trouble 1: here: no response in 10000 ms; a model command must print "
+                "and flush one line per row; restart 1; work 2 #6 1");
 }
 
 static void test_time_limit(void **state)
@@ -299,8 +299,8 @@ static void test_time_limit(void **state)
                 == mono_add_ms(rig->now, RIG_LIMIT_MS).ns);
     assert_said(rig_time(rig, RIG_LIMIT_MS - 1), "");
     assert_said(rig_time(rig, 1),
-                "refuse 10 ERR_TIMEOUT: no answer within 1m00s, waiting included: no "
-                "worker of the model is ready");
+                "refuse 10 ERR_TIMEOUT: the request timed out after 1m00s, including "
+                "time in the queue: no worker of the model is ready");
 }
 
 static void test_forgotten(void **state)
@@ -327,7 +327,7 @@ static void test_full(void **state)
     }
     struct serving_request request = rig_request(100, "", "1\n");
     assert_code(serving_submit(rig->serving, rig->now, &request, &err), ERR_AGAIN);
-    assert_string_equal(err.msg, "100 questions wait already: try again later");
+    assert_string_equal(err.msg, the queue is full ("100 requests): try again later");
 }
 
 /* More than a message holds: 40 bytes here. */
@@ -366,8 +366,9 @@ static void test_large_response(void **state)
     assert_said(rig_time(rig, 0), "work 1 #4 1|2,3");
     assert_said(rig_done(rig, 1, 4, "[1]|+"), "");
     assert_said(rig_time(rig, 0), "work 1 #5 2|3");
-    assert_said(rig_done(rig, 1, 5, "[2]|+"),
-                "refuse 10 ERR_TOOBIG: the model's answer is larger than a message");
+    assert_said(
+        rig_done(rig, 1, 5, "[2]|+"),
+        "refuse 10 ERR_TOOBIG: the model's response exceeds the maximum message size");
 }
 
 static void test_take_over(void **state)
@@ -412,11 +413,11 @@ static void test_cannot_start(void **state)
     serving_add(rig->serving, 2, &example);
     rig_hello(rig, 3, 2);
     assert_said(rig_failed(rig, 3, 0, "no module named 'pandas'"),
-                "trouble 2: here: the model's program ended: no module named 'pandas'");
+                "trouble 2: here: the model process exited: no module named 'pandas'");
     rig_event(rig, 3, SERVING_EV_READY);
-    assert_said(rig_done(rig, 3, 3, "!no such column"),
-                "trouble 2: here: the model does not answer its own example: no such "
-                "column");
+    assert_said(
+        rig_done(rig, 3, 3, "!no such column"),
+        "trouble 2: here: the model failed on its own input example: no such column");
     rig_submit(rig, 10, "1\n");
     assert_said(rig_time(rig, 0), "work 1 #4 1");
 }

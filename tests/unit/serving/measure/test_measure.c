@@ -134,13 +134,13 @@ static void rejected(void **state)
     assert_true(found.values[METRIC_REJECTED] == 3.0);
     assert_true(found.values[METRIC_ACCURACY] == 1.0);
     assert_code(measure("[1]", "[null]", &found, &err), ERR_INVALID);
-    assert_string_equal(err.msg, "the model answered none of 1 rows");
+    assert_string_equal(err.msg, "the model rejected all 1 rows");
     assert_code(measure("[]", "[]", &found, &err), ERR_INVALID);
     assert_string_equal(err.msg, "there are no rows");
     assert_code(
         measure("[\"a\", \"b\"]", "[[0.5, 0.25, 0.25], [0, 0, 1]]", &found, &err),
         ERR_INVALID);
-    assert_non_null(strstr(err.msg, "3 probabilities a row"));
+    assert_non_null(strstr(err.msg, "3 probabilities per row"));
 }
 
 int main(void)

@@ -187,8 +187,8 @@ static void test_bad_files(void **state)
         { "", "is empty" },
         { "a,b\n1,2\n1,2,3\n", "row 2, line 3: more cells than columns, from '3'" },
         { "a,b\n1,\"2\n1,2\n", "row 1, line 2: line 2: missing closing quote" },
-        { "a\tb\n1,234\t5\n", "row 1, line 2: '1,234' may be more than a thousand" },
-        { "{\"a\":1}\n{\"a\":\n", "row 2, line 2: a JSON object without its end" },
+        { "a\tb\n1,234\t5\n", "row 1, line 2: '1,234' is ambiguous" },
+        { "{\"a\":1}\n{\"a\":\n", "row 2, line 2: unterminated JSON object" },
         { "{\"a\":1}\n7\n", "row 2, line 2: expected a JSON object" },
         { "a,b\n1,bad\n", "row 1, line 2: =bad" },
     };
@@ -275,8 +275,8 @@ static void test_goes_on(void **state)
     static const struct next_case cases[] = {
         { 1000, "m/1", 300, "" },
         { 500, "m/1", 300, "" },
-        { 200, "m/1", 0, "the input has changed behind row 0" },
-        { 1000, "m/2", 0, "what is there was made by m/1" },
+        { 200, "m/1", 0, "the input has changed after row 0" },
+        { 1000, "m/2", 0, "the partial output was written by m/1" },
     };
     AUTO_TMPDIR struct tmpdir dir;
     UNUSED(state);

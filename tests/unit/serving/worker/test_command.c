@@ -111,7 +111,8 @@ static void a_line_too_many_is_the_end(void **unused)
     UNUSED(unused);
     open_command(&asked, "read -r x; printf '1\\n2\\n'; cat");
     assert_string_equal(asked_ask(&asked, LINES, "1\n", one), "[1]\n");
-    assert_non_null(strstr(asked_wait_end(&asked), "answers no row: '2'"));
+    assert_non_null(
+        strstr(asked_wait_end(&asked), "more lines than it received rows: '2'"));
     close_command(&asked);
 }
 

@@ -122,13 +122,13 @@ static void refuses_what_it_cannot_read(void **unused)
         const char *rows;
         const char *says;
     } cases[] = {
-        { HEAD, "[1, \"red\", 2]\n", "row 1 is no list of numbers" },
+        { HEAD, "[1, \"red\", 2]\n", "row 1 is not a list of numbers" },
         { "{\"form\":\"columns\",\"columns\":[{\"name\":\"a\",\"type\":\"string\"}]}",
           "[\"x\"]\n", "column 1 is string" },
         { "{\"form\":\"columns\",\"columns\":[{\"name\":\"b\"},{\"name\":\"a\"},"
           "{\"name\":\"c\"}]}",
-          "[1, 2, 3]\n", "the model's column 1 is 'a', and was given as 'b'" },
-        { "{\"form\":\"values\"}", "7\n", "reads rows of numbers" },
+          "[1, 2, 3]\n", "the model expects column 1 to be 'a', but got 'b'" },
+        { "{\"form\":\"values\"}", "7\n", "expects rows of numbers" },
     };
     static const uint32_t one[] = { 1, 0 };
     struct asked asked;

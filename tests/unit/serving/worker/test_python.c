@@ -156,7 +156,7 @@ static void says_why_it_cannot_be_loaded(void **state)
     asked_open(&folder->asked, folder->dir.path, MODEL_PYTHON);
     assert_string_equal(
         asked_wait_end(&folder->asked),
-        "it cannot load the model: ModuleNotFoundError: No module named 'nowhere'");
+        "cannot load the model: ModuleNotFoundError: No module named 'nowhere'");
 }
 
 int main(void)
