@@ -18,15 +18,15 @@
 #include "base/sys/subprocess.h"
 
 /* Maximum output line. It exceeds a frame, so that the client gets a proper error. */
-#define LINE_MAX_BYTES    ((size_t)64 * 1024 * 1024)
+#define LINE_MAX_BYTES      ((size_t)64 * 1024 * 1024)
 #define LAST_LINE_BYTES_MAX 160u
 
 struct child {
     struct child_config config;
     struct subprocess *process;
     struct strbuf text;
-    size_t seen;                      /* bytes of it that hold no newline */
-    char *why;                        /* why it was killed; NULL: it was not */
+    size_t seen;                        /* bytes of it that hold no newline */
+    char *why;                          /* why it was killed; NULL: it was not */
     char said[LAST_LINE_BYTES_MAX + 1]; /* the last line of its log, its beginning */
     size_t said_len;
     bool said_all; /* including the newline */

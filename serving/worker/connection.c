@@ -124,9 +124,10 @@ static void on_error(void *ctx, enum err_code code, const char *text)
     connection->config.error(connection->config.ctx, &err);
 }
 
-static const struct transport_callbacks callbacks = {
-    .recv = on_recv, .peer_up = on_peer_up, .peer_down = on_peer_down, .trouble = on_error
-};
+static const struct transport_callbacks callbacks = { .recv = on_recv,
+                                                      .peer_up = on_peer_up,
+                                                      .peer_down = on_peer_down,
+                                                      .trouble = on_error };
 
 enum err_code connection_send(struct connection *connection, uint8_t *data, size_t len)
 {

@@ -79,7 +79,7 @@ def gate(lab):
     check(lab, "sizes/3", "--against", "2", "--require", "f1 < other.f1", "--alias", "second")
     equal((lab.json("models", "show", "sizes@second")["version"], evaluations(lab)), (3, 6))
     lab.fails("models", "check", "sizes/2", "--data", lab.path("rows.csv"), "--against",
-              "champion", status=1, says=["is sizes/2 itself"])
+              "champion", status=1, says=["with itself", "is sizes/2"])
 
 
 def told(lab):

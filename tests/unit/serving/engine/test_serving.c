@@ -327,7 +327,7 @@ static void test_full(void **state)
     }
     struct serving_request request = rig_request(100, "", "1\n");
     assert_code(serving_submit(rig->serving, rig->now, &request, &err), ERR_AGAIN);
-    assert_string_equal(err.msg, the queue is full ("100 requests): try again later");
+    assert_string_equal(err.msg, "the queue is full (100 requests): try again later");
 }
 
 /* More than a message holds: 40 bytes here. */

@@ -84,7 +84,7 @@ static void absent_metric(void **state)
     assert_true(requirement_names(requirement, METRIC_RMSE));
     assert_false(requirement_names(requirement, METRIC_MAE));
     assert_code(requirement_holds(requirement, &own, NULL, &found, &err), ERR_INVALID);
-    assert_string_equal(err.msg, "cannot evaluate 'rmse < 3':  was not measuredrmse");
+    assert_string_equal(err.msg, "cannot evaluate 'rmse < 3': rmse was not measured");
     requirement_destroy(requirement);
 }
 
