@@ -149,13 +149,13 @@ def wrong(lab):
         lab.fails("models", "check", "sizes/1", "--data", rows, *args, says=[says])
     equal(evaluations(lab), 0)
     lab.fails("models", "check", "sizes/1", "--data", rows, "--require", "rmse < 1", "-q",
-              says=["there is no rmse"])
+              says=["rmse was not measured"])
     less = lab.write("less.csv", "y,size\n1,big\n")
     lab.fails("models", "check", "sizes/1", "--data", less, "-q", status=1,
               says=["sizes/1 cannot be evaluated", "line 2", "missing inputs ['x']"])
     empty = lab.write("empty.csv", "x,y,size\n1,2,big\n1,2,\n")
     lab.fails("models", "check", "sizes/1", "--data", empty, "-q", status=1,
-              says=["line 3", "has no 'size'"])
+              says=["line 3", "the label 'size' is missing"])
 
 
 main(gate, told, rejected_rows, elsewhere, wrong)

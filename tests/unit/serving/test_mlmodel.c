@@ -155,7 +155,7 @@ static void wrong_ones(void **state)
     expect_error("flavors: {command: {run: a, rows: csv}}\n", ERR_INVALID, "signature");
     expect_error("flavors: {xgboost: {data: ../../etc/passwd}}\n", ERR_INVALID,
                  "inside the model's directory");
-    expect_error(far, ERR_INVALID, "'inputs' is no JSON: line 1");
+    expect_error(far, ERR_INVALID, "'inputs' is not valid JSON: line 1");
     expect_error(type, ERR_INVALID, "inputs[0].type: unknown type 'real'");
     expect_error(list, ERR_INVALID, "'inputs' must be a list");
     expect_error(half, ERR_INVALID, "some have names");
