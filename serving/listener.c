@@ -17,8 +17,8 @@
 #define WORKER_NAME   "worker"
 
 enum way {
-    WAY_FAR, /* over the network */
-    WAY_NEAR,
+    WAY_TCP, /* over the network */
+    WAY_UNIX,
     WAY_NR
 };
 
@@ -125,7 +125,7 @@ void listener_close(struct listener *listener, void (*closed)(void *), void *ctx
 
 static char *find_places(const struct listener *listener, struct err *err)
 {
-    const char *endpoint = transport_endpoint(listener->entries[WAY_FAR].transport);
+    const char *endpoint = transport_endpoint(listener->entries[WAY_TCP].transport);
     const char *address = listener->config.address;
     char *places = NULL;
     if (address == NULL && transport_endpoint_is_local(endpoint)) {
@@ -156,35 +156,36 @@ static enum err_code make_token(struct listener *listener,
     return code;
 }
 
-static enum err_code listen_far(struct listener *listener,
+static enum err_code listen_tcp(struct listener *listener,
                                 const struct keys_coordinator *keys,
                                 struct err *err)
 {
-    const struct transport_zmq_config far = {
+    const struct transport_zmq_config tcp_config = {
         .hub = listener->hub,
         .endpoint = listener->config.listen,
         .cb = callbacks,
-        .ctx = &listener->entries[WAY_FAR],
+        .ctx = &listener->entries[WAY_TCP],
         .server_keys = keys,
         .keys_dir = listener->config.dir,
         .backlog_bytes_max = BACKLOG_BYTES,
     };
-    return transport_zmq_listen(&far, &listener->entries[WAY_FAR].transport, err);
+    return transport_zmq_listen(&tcp_config, &listener->entries[WAY_TCP].transport,
+                                err);
 }
 
-static void listen_near(struct listener *listener, const struct keys_coordinator *keys)
+static void listen_unix(struct listener *listener, const struct keys_coordinator *keys)
 {
     struct err err = { 0 };
-    const struct transport_unix_config near = {
+    const struct transport_unix_config unix_config = {
         .loop = listener->config.loop,
         .name = keys->public_key,
         .cb = callbacks,
-        .ctx = &listener->entries[WAY_NEAR],
+        .ctx = &listener->entries[WAY_UNIX],
         .backlog_bytes_max = BACKLOG_BYTES,
     };
-    IGNORE_ERR(
-        transport_unix_listen(&near, &listener->entries[WAY_NEAR].transport, &err),
-        "then all come over the network");
+    IGNORE_ERR(transport_unix_listen(&unix_config,
+                                     &listener->entries[WAY_UNIX].transport, &err),
+               "then all come over the network");
 }
 
 static enum err_code listen_all(struct listener *listener, struct err *err)
@@ -200,9 +201,9 @@ static enum err_code listen_all(struct listener *listener, struct err *err)
     if (code != ERR_OK) {
         return code;
     }
-    code = listen_far(listener, &keys, err);
+    code = listen_tcp(listener, &keys, err);
     if (code == ERR_OK) {
-        listen_near(listener, &keys);
+        listen_unix(listener, &keys);
         code = make_token(listener, &keys, err);
     }
     keys_wipe_coordinator(&keys);

@@ -23,7 +23,7 @@ struct connection {
     size_t place; /* the next address of the token */
     struct zmq_hub *hub;
     struct transport *transport; /* NULL: none */
-    bool is_near;
+    bool is_unix;
     uint64_t peer; /* 0: not connected */
     uv_timer_t timer;
 };
@@ -32,21 +32,21 @@ struct connection {
 
 static const struct transport_callbacks callbacks;
 
-static enum err_code connect_near(struct connection *connection, struct err *err)
+static enum err_code connect_unix(struct connection *connection, struct err *err)
 {
-    const struct transport_unix_config near = { .loop = connection->config.loop,
-                                                .name =
-                                                    connection->token.coordinator_key,
-                                                .cb = callbacks,
-                                                .ctx = connection,
-                                                .backlog_bytes_max =
-                                                    BACKLOG_BYTES_MAX };
-    connection->is_near = true;
-    return transport_unix_connect(&near, &connection->transport, err);
+    const struct transport_unix_config unix_config = {
+        .loop = connection->config.loop,
+        .name = connection->token.coordinator_key,
+        .cb = callbacks,
+        .ctx = connection,
+        .backlog_bytes_max = BACKLOG_BYTES_MAX
+    };
+    connection->is_unix = true;
+    return transport_unix_connect(&unix_config, &connection->transport, err);
 }
 
 /* To the next address of the token. */
-static enum err_code connect_far(struct connection *connection, struct err *err)
+static enum err_code connect_tcp(struct connection *connection, struct err *err)
 {
     AUTO_FREE char *endpoint =
         join_token_endpoint(&connection->token, connection->place);
@@ -59,15 +59,17 @@ static enum err_code connect_far(struct connection *connection, struct err *err)
         return err_set(err, ERR_INVALID, "the token contains no address");
     }
     join_token_keys(&connection->token, &keys);
-    const struct transport_zmq_config far = { .hub = connection->hub,
-                                              .endpoint = endpoint,
-                                              .cb = callbacks,
-                                              .ctx = connection,
-                                              .client_keys = &keys,
-                                              .backlog_bytes_max = BACKLOG_BYTES_MAX,
-                                              .linger_ms = LINGER_MS };
-    connection->is_near = false;
-    enum err_code code = transport_zmq_connect(&far, &connection->transport, err);
+    const struct transport_zmq_config tcp_config = { .hub = connection->hub,
+                                                     .endpoint = endpoint,
+                                                     .cb = callbacks,
+                                                     .ctx = connection,
+                                                     .client_keys = &keys,
+                                                     .backlog_bytes_max =
+                                                         BACKLOG_BYTES_MAX,
+                                                     .linger_ms = LINGER_MS };
+    connection->is_unix = false;
+    enum err_code code =
+        transport_zmq_connect(&tcp_config, &connection->transport, err);
     keys_wipe_agent(&keys);
     connection->place++;
     return code;
@@ -81,7 +83,7 @@ static void on_no_response(uv_timer_t *timer)
         transport_close(connection->transport, NULL, NULL);
         connection->transport = NULL;
     }
-    if (connect_far(connection, &err) != ERR_OK) {
+    if (connect_tcp(connection, &err) != ERR_OK) {
         connection->config.error(connection->config.ctx, &err);
     }
 }
@@ -101,7 +103,7 @@ static void on_peer_down(void *ctx, uint64_t peer)
     struct connection *connection = ctx;
     UNUSED(peer);
     connection->peer = 0;
-    if (connection->is_near) { /* the dispatcher may still be running */
+    if (connection->is_unix) { /* the dispatcher may still be running */
         uv_timer_start(&connection->timer, on_no_response, 0, PLACE_MS);
     }
     connection->config.down(connection->config.ctx);
@@ -166,8 +168,8 @@ enum err_code connection_open(const struct connection_config *config,
     ASSERT(rc == 0);
     uv_timer_start(&connection->timer, on_no_response, PLACE_MS, PLACE_MS);
     enum err_code code = zmq_hub_create(config->loop, &connection->hub, err);
-    if (code == ERR_OK && connect_near(connection, err) != ERR_OK) {
-        code = connect_far(connection, err);
+    if (code == ERR_OK && connect_unix(connection, err) != ERR_OK) {
+        code = connect_tcp(connection, err);
     }
     if (code == ERR_OK) {
         *out = connection;
