@@ -399,11 +399,6 @@ enum err_code u32_from_u64(uint64_t value, uint32_t *out)
     return ERR_OK;
 }
 
-enum err_code u32_from_size(size_t value, uint32_t *out)
-{
-    return u32_from_u64(value, out);
-}
-
 enum err_code u32_from_i64(int64_t value, uint32_t *out)
 {
     return value < 0 ? ERR_TOOBIG : u32_from_u64((uint64_t)value, out);
@@ -424,38 +419,6 @@ enum err_code int_from_i64(int64_t value, int *out)
         return ERR_TOOBIG;
     }
     *out = (int)value;
-    return ERR_OK;
-}
-
-enum err_code size_from_u64(uint64_t value, size_t *out)
-{
-    if (value > SIZE_MAX) {
-        return ERR_TOOBIG;
-    }
-    *out = (size_t)value;
-    return ERR_OK;
-}
-
-enum err_code size_from_i64(int64_t value, size_t *out)
-{
-    return value < 0 ? ERR_TOOBIG : size_from_u64((uint64_t)value, out);
-}
-
-enum err_code i64_from_u64(uint64_t value, int64_t *out)
-{
-    if (value > INT64_MAX) {
-        return ERR_TOOBIG;
-    }
-    *out = (int64_t)value;
-    return ERR_OK;
-}
-
-enum err_code u64_from_i64(int64_t value, uint64_t *out)
-{
-    if (value < 0) {
-        return ERR_TOOBIG;
-    }
-    *out = (uint64_t)value;
     return ERR_OK;
 }
 

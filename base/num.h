@@ -58,15 +58,10 @@ size_t num_format_size_bytes(uint64_t bytes, char text[NUM_TEXT_SIZE]);
 size_t num_format_size_about(uint64_t bytes, char text[NUM_TEXT_SIZE]);
 
 /* Narrowing; ERR_TOOBIG when the value does not fit. */
-enum err_code u32_from_size(size_t value, uint32_t *out) MUST_USE;
 enum err_code u32_from_u64(uint64_t value, uint32_t *out) MUST_USE;
 enum err_code u32_from_i64(int64_t value, uint32_t *out) MUST_USE;
 enum err_code int_from_size(size_t value, int *out) MUST_USE;
 enum err_code int_from_i64(int64_t value, int *out) MUST_USE;
-enum err_code size_from_u64(uint64_t value, size_t *out) MUST_USE;
-enum err_code size_from_i64(int64_t value, size_t *out) MUST_USE;
-enum err_code i64_from_u64(uint64_t value, int64_t *out) MUST_USE;
-enum err_code u64_from_i64(int64_t value, uint64_t *out) MUST_USE;
 /* The double must be integral and in range (NaN is ERR_INVALID, a fraction too). */
 enum err_code i64_from_f64(double value, int64_t *out) MUST_USE;
 

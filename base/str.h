@@ -25,8 +25,6 @@ struct str str_from(const char *s);
 struct str str_from_n(const char *s, size_t n);
 bool str_eq(struct str a, struct str b);
 bool str_eq_c(struct str a, const char *b);
-/* Bytewise order: <0, 0, >0. */
-int str_cmp(struct str a, struct str b);
 bool str_starts(struct str s, struct str prefix);
 bool str_ends(struct str s, struct str suffix);
 /* Without ASCII space, tab, CR, LF at both ends. */

@@ -67,8 +67,6 @@ void yaml_cleanup(struct yaml_node **node);
 
 /* "scalar", "list", "map". */
 const char *yaml_kind_text(enum yaml_kind kind);
-/* "null", "boolean", "integer", "number", "string". */
-const char *yaml_scalar_kind_text(enum yaml_scalar_kind kind);
 
 /* What a scalar node's text means. */
 enum yaml_scalar_kind yaml_scalar_kind(const struct yaml_node *node);

@@ -18,15 +18,6 @@ const char *yaml_kind_text(enum yaml_kind kind)
     return texts[kind];
 }
 
-const char *yaml_scalar_kind_text(enum yaml_scalar_kind kind)
-{
-    static const char *const texts[] = { "null", "boolean", "integer", "number",
-                                         "string" };
-    static_assert(ARRAY_LEN(texts) == YAML_SCALAR_KIND_NR, "one text a kind");
-    ASSERT(kind < YAML_SCALAR_KIND_NR);
-    return texts[kind];
-}
-
 static struct str text_of(const struct yaml_node *node)
 {
     return (struct str){ node->text, node->text_len };

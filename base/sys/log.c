@@ -35,26 +35,10 @@ void log_set_level(enum log_level level_max)
     atomic_store(&log_level_max, (int)level_max);
 }
 
-enum log_level log_get_level(void)
-{
-    return (enum log_level)atomic_load(&log_level_max);
-}
-
 const char *log_level_text(enum log_level level)
 {
     ASSERT(level < LOG_LEVEL_NR);
     return level_texts[level];
-}
-
-bool log_level_from_text(struct str text, enum log_level *out)
-{
-    for (size_t i = 0; i < LOG_LEVEL_NR; i++) {
-        if (str_eq_c(text, level_texts[i])) {
-            *out = (enum log_level)i;
-            return true;
-        }
-    }
-    return false;
 }
 
 static void write_stderr(struct strbuf *line)

@@ -26,10 +26,8 @@ typedef void (*log_sink_fn)(void *arg, enum log_level level, struct str line);
  * threads start. */
 void log_setup(log_sink_fn sink, void *arg, enum log_level level_max);
 void log_set_level(enum log_level level_max);
-enum log_level log_get_level(void);
-/* "error", "warn", "info", "debug"; from_text gives false for other words. */
+/* "error", "warn", "info", "debug". */
 const char *log_level_text(enum log_level level);
-bool log_level_from_text(struct str text, enum log_level *out);
 
 /* `fmt` yields "key=value key=value"; values from outside go through log_quote. */
 void log_line(enum log_level level, const char *event, const char *fmt, ...)

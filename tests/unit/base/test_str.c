@@ -11,9 +11,6 @@ static void compares(void **state)
     assert_true(str_eq(STR_LIT("ab"), str_from("ab")));
     assert_false(str_eq(STR_LIT("ab"), str_from("abc")));
     assert_true(str_eq_c(str_from(NULL), ""));
-    assert_true(str_cmp(STR_LIT("a"), STR_LIT("ab")) < 0);
-    assert_true(str_cmp(STR_LIT("b"), STR_LIT("ab")) > 0);
-    assert_int_equal(str_cmp(STR_LIT(""), (struct str){ 0 }), 0);
     assert_true(str_starts(STR_LIT("abc"), STR_LIT("ab")));
     assert_false(str_starts(STR_LIT("a"), STR_LIT("ab")));
     assert_true(str_ends(STR_LIT("abc"), STR_LIT("bc")));

@@ -165,9 +165,8 @@ static void check_kind(const char *text, enum yaml_scalar_kind kind)
 {
     AUTO_YAML struct yaml_node *root = parse(text);
     if (yaml_scalar_kind(root) != kind) {
-        fail_msg("%s: %s, expected %s", text,
-                 yaml_scalar_kind_text(yaml_scalar_kind(root)),
-                 yaml_scalar_kind_text(kind));
+        fail_msg("%s: kind %d, expected %d", text, (int)yaml_scalar_kind(root),
+                 (int)kind);
     }
 }
 

@@ -53,10 +53,6 @@ static void levels_filter(void **state)
     assert_int_equal(captured.lines, 0);
     log_error("x", "a=%d", 1);
     assert_int_equal(captured.lines, 1);
-    enum log_level level = LOG_LEVEL_ERROR;
-    assert_true(log_level_from_text(STR_LIT("debug"), &level));
-    assert_int_equal(level, LOG_LEVEL_DEBUG);
-    assert_false(log_level_from_text(STR_LIT("Debug"), &level));
 }
 
 static void outside_text_cannot_forge_a_line(void **state)
