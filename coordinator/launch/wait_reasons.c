@@ -13,7 +13,8 @@
 char *wait_reason_limit(const json_t *pool)
 {
     const char *limit = json_text(pool, "limit");
-    return limit[0] != '\0' ? mem_printf("waits at a submit limit: %s", limit) : NULL;
+    return limit[0] != '\0' ? mem_printf("has reached a submit limit: %s", limit)
+                            : NULL;
 }
 
 /* Owned; NULL: nothing of it waits. */

@@ -10,7 +10,7 @@ struct where;
 /* Adds a cause to running sweeps of `ls`: "3 jobs wait at slurm: Resources". */
 void wait_reasons_add(const struct where *where, json_t *sweeps);
 
-/* "waits at a submit limit: …" for a pool that does; owned. NULL: it does not. */
+/* "has reached a submit limit: …" for a pool that does; owned. NULL: it does not. */
 char *wait_reason_limit(const json_t *pool) MUST_USE;
 
 /* For a home in which no coordinator runs: the state of the job that will run one
