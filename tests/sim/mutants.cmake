@@ -308,8 +308,8 @@ mutant(failures_aside_cost_tries coordinator/engine/trials/engine_trial.c
 
 # Nor do they pause the sweep, while another agent can still tell whose fault they are.
 mutant(doubted_failures_pause coordinator/engine/engine_sweep.c
-  [==[if (fails_too_often(sweep, failed - provisional, ended - provisional)) {]==]
-  [==[if (provisional < UINT32_MAX || ended == 0) {]==])
+  [==[if (fails_too_often(sweep, failed - doubted, ended - doubted)) {]==]
+  [==[if (doubted < UINT32_MAX || ended == 0) {]==])
 
 # Who is drained gets nothing new, also as a new process.
 mutant(drained_gets_work coordinator/engine/schedule/placement.c
