@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # Checks of the tree itself; `ctest -L tidy` runs them all.
-include(headers_alone.cmake)
+if(NOT WINNOW_SANITIZE) # once is enough
+  include(headers_alone.cmake)
+endif()
 
 add_test(NAME tidy_tree COMMAND Python3::Interpreter
   "${CMAKE_CURRENT_SOURCE_DIR}/tree.py" "${PROJECT_SOURCE_DIR}")

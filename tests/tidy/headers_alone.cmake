@@ -16,6 +16,7 @@ foreach(folder ${headers_folders})
   endforeach()
 endforeach()
 add_library(headers_alone OBJECT ${headers_sources})
+target_compile_options(headers_alone PRIVATE -Werror)
 # Their include folders come from the libraries that own them.
 foreach(library base base_sys core analysis samplers pruners engine store proto packages agent_core agent
     coordinator cli)
