@@ -4,7 +4,7 @@
 # each other, and base): no clocks, files, processes, threads or output. The include
 # check sees intentions, this sees the linker's truth.
 set -eu
-allowed='abs|acos|asin|atan|atan2|bsearch|calloc|cbrt|ceil|cos|cosh|erf|erfc|exp|exp2
+allowed='abs|acos|asin|atan|atan2|bsearch|calloc|cbrt|ceil|cos|copysign|cosh|erf|erfc|exp|exp2
 |expm1|fabs|floor|fma|fmax|fmin|fmod|free|frexp|hypot|isalnum|isalpha|isdigit|isspace
 |ldexp|lgamma|llround|log|log10|log1p|log2|lrint|malloc|memchr|memcmp|memcpy|memmem|memmove
 |memset|modf|nan|nearbyint|nextafter|pow|qsort|realloc|remainder|rint|round|scalbn|sin
@@ -15,7 +15,7 @@ allowed='abs|acos|asin|atan|atan2|bsearch|calloc|cbrt|ceil|cos|cosh|erf|erfc|exp
 |__isinf|__isnan|__finite|__cpu_model|__cpu_indicator_init
 |__(a|t|ub|l)san_.*|__gcov_.*|__llvm_.*|__sanitizer_.*|__start_.*|__stop_.*
 |__asan.*|__odr_asan.*|longjmp|_setjmp
-|json_(array|object|string|integer|real|number|boolean|true|false|null)(_[a-z_]+)?
+|json_(array|object|stringn?|integer|real|number|boolean|true|false|null)(_[a-z_]+)?
 |tensorboard__[a-z_]+
 |json_(equal|delete|copy|deep_copy|vsprintf|sprintf)'
 allowed=$(printf '%s' "$allowed" | tr -d '\n')
