@@ -85,7 +85,7 @@ static int init_from(const struct opts *raw)
     }
     output_say("wrote %s for sweep %s: %s. Next: winnow plan %s", file.path, file.name,
                file.changes[0] != '\0' ? file.changes
-                                       : "the results justify no other ranges",
+                                       : "the results support no change of ranges",
                file.path);
     return 0;
 }
@@ -131,10 +131,10 @@ static enum err_code read_words(struct init *init, char **words, struct err *err
     }
     init->command = words;
     if (strcmp(init->file, "-") != 0 && fsx_exists(init->file) && !init->force) {
-        return err_set(
-            err, ERR_EXISTS,
-            "'%s' is there already: -o FILE writes another one, --force replaces it",
-            init->file);
+        return err_set(err, ERR_EXISTS,
+                       "'%s' already exists: use -o FILE to write another file, or "
+                       "--force to replace it",
+                       init->file);
     }
     return ERR_OK;
 }
@@ -157,8 +157,8 @@ static enum err_code init_command(char **words, struct err *err)
     }
     bool marked = strstr(strbuf_cstr(&text), DRAFT_CHECK) != NULL;
     output_say("wrote %s, which searches %s. Next: %swinnow plan %s", init.file,
-               strbuf_cstr(&names), marked ? "look where it says CHECK, then " : "",
-               init.file);
+               strbuf_cstr(&names),
+               marked ? "review the comments marked CHECK, then run " : "", init.file);
     return ERR_OK;
 }
 

@@ -62,13 +62,13 @@ static enum err_code bring_back(const struct store *store,
                                               .failed = on_failed,
                                               .ctx = &undo };
     if (address == NULL) {
-        return err_set(err, ERR_STATE, "the files of this home are in no bucket");
+        return err_set(err, ERR_STATE, "nothing to undo: this home has no S3 bucket");
     }
     struct err refusal = { 0 };
     enum err_code code =
         bucket_leave(home, store_home_id(store), &progress, &refusal, err);
     store_reader_close(undo.reader);
-    say_sums("brought back", &undo.sums, "to this home");
+    say_sums("downloaded", &undo.sums, "to this home");
     if (refusal.code != ERR_OK) {
         output_say("warning: objects remain in %s/%s and could not be deleted: %s",
                    address, store_home_id(store), refusal.msg);
@@ -85,7 +85,9 @@ static enum err_code move_there(const struct store *store,
     struct offload_sums sums = { .files = 0 };
     const char *asked = opts->args_len > 0 ? opts->args[0] : address;
     if (asked == NULL) {
-        return err_set(err, ERR_USAGE, "where to? Give the bucket, as s3://lab/winnow");
+        return err_set(err, ERR_USAGE,
+                       "this home has no S3 bucket yet: specify one, as in winnow "
+                       "offload s3://BUCKET/PREFIX");
     }
     enum err_code code = bucket_choose(home, store_home_id(store), asked, err);
     if (code == ERR_OK) {
@@ -105,8 +107,8 @@ static enum err_code tell_held(const char *home, const char *address, struct err
 {
     if (address == NULL) {
         return err_set(err, ERR_LOCKED,
-                       "%s; it moves the files itself when it is started again with "
-                       "--artifacts s3://BUCKET/PREFIX",
+                       "%s; restart that process with --artifacts s3://BUCKET/PREFIX "
+                       "to let it upload the files",
                        err->msg);
     }
     struct mover_waiting all = mover_waiting(home, MOVER_SHARES);
@@ -115,7 +117,7 @@ static enum err_code tell_held(const char *home, const char *address, struct err
     AUTO_FREE char *place =
         mem_printf("to %s%s%s", address, trouble != NULL ? "; last error: " : "",
                    trouble != NULL ? trouble : "");
-    say_sums("who holds this home is moving", &sums, place);
+    say_sums("the running coordinator is uploading", &sums, place);
     return ERR_OK;
 }
 
@@ -127,7 +129,9 @@ int cmd_offload(const struct opts *opts)
     bool back = opt_given(opts, OPT_UNDO);
     where_resolve_home(opts, &where);
     if (back && opts->args_len > 0) {
-        err_set(&err, ERR_USAGE, "--undo takes no bucket: all files come back");
+        err_set(&err, ERR_USAGE,
+                "--undo takes no bucket: it downloads all files from the home's "
+                "current bucket");
         return output_fail(&err);
     }
     if (where_check_home(&where, &err) != ERR_OK) {

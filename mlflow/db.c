@@ -179,7 +179,7 @@ read_run(struct mlflow_db *self, const char *id, json_t *page, struct err *err)
     if (code == ERR_OK) {
         json_array_extend(page, run);
     } else if (code == ERR_CORRUPT) { /* others may be whole */
-        mlflow_report(&self->source, what, "the database is damaged there");
+        mlflow_report(&self->source, what, "its rows in the database are corrupt");
         return ERR_OK;
     }
     return code == ERR_OK ? code : err_set(err, code, "%s", own.msg);
@@ -205,7 +205,7 @@ read_ids(struct mlflow_db *self, const char *experiment, json_t *ids, struct err
         if (id != NULL) {
             json_push(ids, id);
         } else {
-            mlflow_report(&self->source, "a run", "its id is no text");
+            mlflow_report(&self->source, "a run", "its id is not a string");
         }
         code = stmt_row(&row, &more, err);
     }
@@ -405,12 +405,13 @@ enum err_code mlflow_open_db(const struct mlflow_config *config,
                          err);
     }
     if (code == ERR_CORRUPT) {
-        err_set(err, code, "'%s' is damaged, or no database of MLflow", config->place);
+        err_set(err, code, "'%s' is corrupt, or is not an MLflow database",
+                config->place);
     }
     for (size_t i = 0; i < ARRAY_LEN(tables) && code == ERR_OK; i++) {
         if (!has(self, tables[i], NULL)) {
             code = err_set(err, ERR_INVALID,
-                           "'%s' is no database of MLflow: it has no table '%s'",
+                           "'%s' is not an MLflow database: it has no table '%s'",
                            config->place, tables[i]);
         }
     }

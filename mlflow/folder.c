@@ -424,13 +424,13 @@ static enum err_code refuse(const char *place, struct err *err)
         AUTO_FREE char *path = fsx_path_join(place, inside[i]);
         if (fsx_exists(path)) {
             return err_set(err, ERR_INVALID,
-                           "'%s' is no folder of MLflow, did you mean '%s'?", place,
+                           "'%s' is not an MLflow directory, did you mean '%s'?", place,
                            path);
         }
     }
     return err_set(err, ERR_INVALID,
-                   "'%s' is no folder of MLflow: it has no experiment (a folder with "
-                   "meta.yaml)",
+                   "'%s' is not an MLflow directory: it has no experiment (a "
+                   "subdirectory with meta.yaml)",
                    place);
 }
 
@@ -449,7 +449,7 @@ enum err_code mlflow_open_folder(const struct mlflow_config *config,
     enum err_code code =
         self->root >= 0
             ? ERR_OK
-            : err_set_errno(err, errno, "cannot open folder '%s'", config->place);
+            : err_set_errno(err, errno, "cannot open directory '%s'", config->place);
     if (code == ERR_OK) {
         folder_list(self, "", &names);
     }

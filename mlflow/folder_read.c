@@ -52,9 +52,10 @@ static void report_unreadable(const struct mlflow_folder *self,
     bool none = error == ENOENT || error == ENOTDIR;
     if (!none || run_id_is_valid(name)) {
         mlflow_report(&self->source, path,
-                      none             ? "it has no meta.yaml"
-                      : error == EXDEV ? "it is a link that leads elsewhere"
-                                       : "its meta.yaml cannot be read");
+                      none ? "it has no meta.yaml"
+                      : error == EXDEV
+                          ? "it is a symbolic link that points outside the store"
+                          : "its meta.yaml cannot be read");
     }
 }
 
@@ -117,12 +118,14 @@ static enum err_code read_text(const struct mlflow_folder *self,
     struct stat status;
     AUTO_FD int fd = beneath_open(self->root, path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0) {
-        return errno == EXDEV ? err_set(err, ERR_DENIED,
-                                        "'%s' is a link that leads elsewhere", path)
-                              : err_set_errno(err, errno, "cannot open '%s'", path);
+        return errno == EXDEV
+                   ? err_set(err, ERR_DENIED,
+                             "'%s' is a symbolic link that points outside the store",
+                             path)
+                   : err_set_errno(err, errno, "cannot open '%s'", path);
     }
     if (fstat(fd, &status) != 0 || !S_ISREG(status.st_mode)) {
-        return err_set(err, ERR_INVALID, "'%s' is no file", path);
+        return err_set(err, ERR_INVALID, "'%s' is not a regular file", path);
     }
     return fsx_read_fd(fd, path, text, err);
 }
@@ -158,7 +161,7 @@ folder_meta(struct mlflow_folder *self, const char *path, json_t **out, struct e
         code = yaml_parse(strbuf_cstr(&text), text.len, file, &root, err);
     }
     if (code == ERR_OK && root->kind != YAML_MAP) {
-        code = err_set(err, ERR_INVALID, "'%s' is no map", file);
+        code = err_set(err, ERR_INVALID, "'%s' is not a YAML mapping", file);
     }
     if (code == ERR_OK) {
         *out = json_of(root);
@@ -188,7 +191,7 @@ enum err_code folder_pairs(struct mlflow_folder *self,
         if (code == ERR_OK
             && (key == NULL || value == NULL
                 || strlen(text.ptr != NULL ? text.ptr : "") != text.len)) {
-            code = err_set(err, ERR_INVALID, "'%s' is no UTF-8 text", file);
+            code = err_set(err, ERR_INVALID, "'%s' is not valid UTF-8", file);
         }
         if (code != ERR_OK) {
             json_decref(key);

@@ -190,9 +190,11 @@ static enum err_code take_entry(struct walk *walk, const char *path, struct err 
         char *folder = mem_strdup(path);
         vec_push(&walk->open, folder);
     } else if (!readable || !S_ISREG(status.st_mode)) {
-        report_file(walk, path, "it cannot be read, or is a link that leads elsewhere");
+        report_file(
+            walk, path,
+            "it cannot be read, or is a symbolic link that points outside the store");
     } else if (strlen(path) > ARTIFACT_PATH_BYTES_MAX || !str_is_utf8(str_from(path))) {
-        report_file(walk, "?", "its name is too long or no UTF-8");
+        report_file(walk, "?", "its name is too long or not valid UTF-8");
     } else if (walk->fns->want(walk->fns->ctx, walk->at, path, status.st_size)) {
         return walk->fns->take(walk->fns->ctx, walk->at, path, fsx_fd_take(&fd), err);
     }
@@ -204,7 +206,7 @@ static enum err_code look_into(struct walk *walk, const char *folder, struct err
     enum err_code code = ERR_OK;
     AUTO_DIR struct dir dir = mlflow_open_dir(walk->root, folder);
     if (dir.error != 0) {
-        report_file(walk, folder, "the folder cannot be read");
+        report_file(walk, folder, "the directory cannot be read");
         return ERR_OK;
     }
     while (code == ERR_OK && dir_next(&dir)) {

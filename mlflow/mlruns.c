@@ -82,7 +82,7 @@ static enum err_code check_key(const char *key, struct err *err)
 {
     return tracking_key_is_valid(str_from(key))
                ? ERR_OK
-               : err_set(err, ERR_UNSUPPORTED, "MLflow allows no such name");
+               : err_set(err, ERR_UNSUPPORTED, "MLflow does not allow this name");
 }
 
 enum err_code mlruns_put_pairs(struct mlruns *mlruns,
@@ -265,8 +265,8 @@ static enum err_code check_place(const char *dir, struct err *err)
     while (code == ERR_OK && str_split_next(&rest, '/', &part)) {
         if (str_eq_c(part, "artifacts")) {
             code = err_set(err, ERR_INVALID,
-                           "'%.150s': MLflow finds no runs below a folder named "
-                           "'artifacts'",
+                           "'%.150s': MLflow ignores runs below a directory named "
+                           "'artifacts'; use another path",
                            dir);
         }
     }

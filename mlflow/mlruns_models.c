@@ -80,7 +80,7 @@ enum err_code mlruns_begin_model(struct mlruns *mlruns,
     enum err_code code =
         is_folder_name(name)
             ? mlruns_begin(mlruns, path, whose, stamp, found_out, err)
-            : err_set(err, ERR_UNSUPPORTED, "MLflow allows no such name");
+            : err_set(err, ERR_UNSUPPORTED, "MLflow does not allow this name");
     if (code != ERR_OK || *found_out != TARGET_OPEN) {
         return code;
     }

@@ -161,7 +161,8 @@ enum err_code mlruns_begin_run(struct mlruns *mlruns,
     const char *id = json_text(info, "run_id");
     const struct mlruns_experiment *experiment = mlruns_experiment_of(mlruns, info);
     if (experiment == NULL) {
-        return err_set(err, ERR_STATE, "run %s: its experiment came meanwhile", id);
+        return err_set(err, ERR_STATE,
+                       "run %s: its experiment was created during the export", id);
     }
     AUTO_FREE char *path = mem_printf("%s/%s", experiment->folder, id);
     AUTO_FREE char *whose = mem_printf("run %s", id);
@@ -281,7 +282,8 @@ enum err_code mlruns_begin_logged_model(struct mlruns *mlruns,
     const char *id = json_text(info, "model_id");
     const struct mlruns_experiment *experiment = mlruns_experiment_of(mlruns, info);
     if (experiment == NULL) {
-        return err_set(err, ERR_STATE, "model %s: its experiment came meanwhile", id);
+        return err_set(err, ERR_STATE,
+                       "model %s: its experiment was created during the export", id);
     }
     AUTO_FREE char *path = mem_printf("%s/models/%s", experiment->folder, id);
     AUTO_FREE char *whose = mem_printf("model %s", id);

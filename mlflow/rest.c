@@ -351,11 +351,12 @@ static enum err_code check_status(const struct rest *rest, size_t at, struct err
     const char *words = json_string_value(json_object_get(body, "message"));
     return code_of(status) == ERR_DENIED
                ? err_set(err, ERR_DENIED,
-                         "the server wants to know who asks (%u): set "
-                         "MLFLOW_TRACKING_TOKEN, or _USERNAME and _PASSWORD",
+                         "the MLflow server requires authentication (HTTP %u): set "
+                         "MLFLOW_TRACKING_TOKEN, or MLFLOW_TRACKING_USERNAME and "
+                         "MLFLOW_TRACKING_PASSWORD",
                          status)
-               : err_set(err, code_of(status), "the server says %u%s%s", status,
-                         words != NULL ? ": " : "", words != NULL ? words : "");
+               : err_set(err, code_of(status), "the MLflow server returned HTTP %u%s%s",
+                         status, words != NULL ? ": " : "", words != NULL ? words : "");
 }
 
 /* Python writes some numbers as JSON does not have them. Appends the text with these as
@@ -402,13 +403,13 @@ enum err_code rest_json(struct rest *rest, size_t at, json_t **out, struct err *
         code = json_parse_within(body, &limits, &answer, err);
     }
     if (code == ERR_OK && !json_is_object(answer)) {
-        code = err_set(err, ERR_INVALID, "the answer is no object");
+        code = err_set(err, ERR_INVALID, "the response is not a JSON object");
     }
     if (code == ERR_OK) {
         *out = mem_take(&answer);
     }
     return code == ERR_INVALID && rest->transfers[at].status < 400
-               ? err_wrap(err, "this is no server of MLflow")
+               ? err_wrap(err, "this is not an MLflow server")
                : code;
 }
 
@@ -461,7 +462,7 @@ enum err_code rest_open(const char *url, struct rest **out, struct err *err)
                    : err_set(err, ERR_INTERNAL, "cannot initialise libcurl");
     }
     if (code == ERR_OK && mkdtemp(rest->dir) == NULL) {
-        code = err_set_errno(err, errno, "cannot make folder '%s'", rest->dir);
+        code = err_set_errno(err, errno, "cannot create directory '%s'", rest->dir);
     }
     if (code != ERR_OK) {
         rest->dir[0] = '\0';

@@ -112,7 +112,9 @@ static enum err_code list_pages(struct mlflow_server *self,
         empty = json_array_size(objects) > 0 ? 0 : empty + 1;
         if (empty > EMPTY_PAGES_MAX
             || (token != NULL && last != NULL && strcmp(token, last) == 0)) {
-            return err_set(err, ERR_INVALID, "the server's list of %s does not end",
+            return err_set(err, ERR_INVALID,
+                           "the server's list of %s does not end: it keeps returning "
+                           "empty or repeated pages",
                            listing->member);
         }
         code = mlflow_pages(pager, objects, err);
@@ -231,7 +233,7 @@ report_place(const struct gathering *all, const struct place *place, const char 
     const char *id = all->holders[place->at].id;
     AUTO_FREE char *what = place->path[0] != '\0'
                                ? mem_printf("file '%s' of %s", place->path, id)
-                               : mem_printf("what is among the files of %s", id);
+                               : mem_printf("an artifact of %s", id);
     mlflow_report(&all->self->source, what, why);
 }
 
@@ -254,7 +256,8 @@ take_entries(struct gathering *all, const struct place *folder, const json_t *en
         struct place place = { .at = folder->at, .size = -1 };
         const char *path = json_string_value(json_object_get(entry, "path"));
         if (!is_within(path, folder->path)) {
-            report_place(all, folder, "the server names a file that is not in it");
+            report_place(all, folder,
+                         "the server listed a path outside the artifact directory");
             continue;
         }
         IGNORE_ERR(json_opt_i64(entry, "file_size", "", &place.size, NULL),

@@ -92,7 +92,7 @@ enum err_code mlflow_source_open(const struct mlflow_config *config,
     bool is_url = strncmp(config->place, "http://", 7) == 0
                   || strncmp(config->place, "https://", 8) == 0;
     if (!is_url && !fsx_exists(config->place)) {
-        return err_set(err, ERR_NOTFOUND, "nothing at '%s'", config->place);
+        return err_set(err, ERR_NOTFOUND, "no MLflow store at '%s'", config->place);
     }
     enum err_code code = is_url ? mlflow_open_server(config, out, err)
                          : fsx_is_dir(config->place)

@@ -61,16 +61,17 @@ static enum err_code fail(const char *path, int errnum, struct err *err)
     case EEXIST:
     case EISDIR:
     case ENOTEMPTY:
-        return err_set(err, ERR_UNSUPPORTED, "something of that name is there already");
+        return err_set(err, ERR_UNSUPPORTED,
+                       "a file or directory of that name already exists");
     case ENOTDIR:
     case ELOOP:
         return err_set(err, ERR_UNSUPPORTED,
-                       "a part of its name is there, and no folder");
+                       "a parent in its path exists and is not a directory");
     case ENAMETOOLONG:
         return err_set(err, ERR_UNSUPPORTED, "its name is too long for a file");
     case EINVAL:
     case EILSEQ:
-        return err_set(err, ERR_UNSUPPORTED, "its name is none for a file");
+        return err_set(err, ERR_UNSUPPORTED, "its name is not a valid file name");
     default:
         return err_set_errno(err, errnum, "cannot write '%.150s'", path);
     }
@@ -148,7 +149,7 @@ static enum err_code check_origin(struct target *target, struct err *err)
     if (code == ERR_OK && text.len > 0
         && !str_starts(strbuf_str(&text), str_from(line))) {
         return err_set(err, ERR_EXISTS,
-                       "'%s' is the export of another home: give a new folder",
+                       "'%s' is the export of another home: specify a new directory",
                        target->path);
     }
     return code;
@@ -166,7 +167,7 @@ static enum err_code take_folder(struct target *target, struct err *err)
     bool ours = fsx_exists(state);
     if (!ours && !is_empty(target->path)) {
         return err_set(err, ERR_EXISTS,
-                       "'%s' holds something else: give a new or empty folder",
+                       "'%s' contains other files: specify a new or empty directory",
                        target->path);
     }
     target->root = open(target->path, OPEN_DIR);
@@ -199,7 +200,7 @@ static enum err_code make_stage(struct target *target, struct err *err)
         target->stage = openat(parent, name, OPEN_DIR);
     }
     return target->stage >= 0 ? ERR_OK
-                              : err_set_errno(err, errno, "cannot make '%s'", path);
+                              : err_set_errno(err, errno, "cannot create '%s'", path);
 }
 
 enum err_code

@@ -133,11 +133,11 @@ static char *find_problem(const char *folder)
         return NULL;
     }
     if (err.code != ERR_STATE || !is_of_another(top, &owner)) {
-        return mem_printf("git tells no commit of '%s': %s", top, err.msg);
+        return mem_printf("cannot record the git commit of '%s': %s", top, err.msg);
     }
     AUTO_FREE char *name = user_name(owner);
-    return mem_printf("git tells no commit of '%s', which belongs to user %s; it does "
-                      "after: git config --global --add safe.directory '%s'",
+    return mem_printf("cannot record the git commit of '%s', which belongs to user %s; "
+                      "to allow it, run: git config --global --add safe.directory '%s'",
                       top, name, top);
 }
 

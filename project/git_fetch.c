@@ -107,9 +107,8 @@ static void explain_git_error(struct err *err)
     const char *more = "";
     for (size_t i = 0; i < ARRAY_LEN(wants); i++) {
         if (strstr(err->msg, wants[i]) != NULL) {
-            more =
-                "; winnow keeps no passwords: give project.git with it again, or use "
-                "a credential helper of git";
+            more = "; winnow does not store passwords: add it to project.git again, or "
+                   "use a git credential helper";
         }
     }
     err_set(err, code, "%s%s", strbuf_cstr(&text), more);
@@ -215,9 +214,9 @@ fetch_all(const char *into, const char *rev, char **found_out, struct err *err)
     if (*found_out == NULL) {
         *found_out = find_commit(into, branch);
     }
-    return *found_out != NULL
-               ? ERR_OK
-               : err_set(err, ERR_NOTFOUND, "no revision '%.100s' there", rev);
+    return *found_out != NULL ? ERR_OK
+                              : err_set(err, ERR_NOTFOUND,
+                                        "the repository has no revision '%.100s'", rev);
 }
 
 /* "branch 'main' of URL" in FETCH_HEAD says that rev was a branch. */

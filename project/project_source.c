@@ -26,7 +26,8 @@ enum err_code project_make_scratch(char **path_out, struct err *err)
 {
     AUTO_FREE char *path = mem_printf("%s/winnow-project-XXXXXX", temporary());
     if (mkdtemp(path) == NULL) {
-        return err_set_errno(err, errno, "cannot make a folder in '%s'", temporary());
+        return err_set_errno(err, errno, "cannot create a temporary directory in '%s'",
+                             temporary());
     }
     *path_out = mem_take(&path);
     return ERR_OK;
@@ -61,7 +62,7 @@ static enum err_code enter(struct project_source *source,
     bool there =
         fsx_is_dir(wanted) && fsx_real_path(wanted, &source->folder, NULL) == ERR_OK;
     if (!there || !lies_in(real_top, source->folder)) {
-        return err_set(err, ERR_NOTFOUND, "it has no folder '%s'", subdir);
+        return err_set(err, ERR_NOTFOUND, "it has no directory '%s'", subdir);
     }
     return ERR_OK;
 }
@@ -102,8 +103,8 @@ void project_source_warn_lone(const struct project_source *source,
                               const char *file,
                               warn_fn *warn)
 {
-    warn("%s: everything in the archive lies in its folder '%s': write "
-         "'subdir: %s' beside 'archive' if programs shall start there",
+    warn("%s: all files of the archive are in its directory '%s'; to run trials there, "
+         "add 'subdir: %s' next to 'archive'",
          file, source->lone, source->lone);
 }
 
@@ -127,7 +128,7 @@ static enum err_code
 open_folder(const char *path, struct project_source *source, struct err *err)
 {
     if (!fsx_is_dir(path)) {
-        return err_set(err, ERR_NOTFOUND, "no folder '%s'", path);
+        return err_set(err, ERR_NOTFOUND, "no directory '%s'", path);
     }
     enum err_code code = fsx_real_path(path, &source->folder, err);
     source->uri = code == ERR_OK ? mem_printf("file://%s", source->folder) : NULL;

@@ -73,8 +73,9 @@ find_package(struct viewer *viewer, const char *ref, char **path_out, struct err
     const char *why = json_string_value(
         json_object_get(json_object_get(shown, "tags"), "winnow.project.not_packed"));
     if (text == NULL || !blob_hash_parse(str_from(text), &hash)) {
-        return err_set(err, ERR_NOTFOUND, "'%s' has no package of its project%s%s", ref,
-                       why != NULL ? ": " : ", it runs in its folder",
+        return err_set(err, ERR_NOTFOUND, "the project of '%s' was not packaged%s%s",
+                       ref,
+                       why != NULL ? ": " : ": trials run directly in its directory",
                        why != NULL ? why : "");
     }
     if (viewer->where->connect != NULL) {

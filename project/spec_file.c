@@ -53,7 +53,7 @@ open_project(struct spec_file *file, bool elsewhere, struct err *err)
     const char *format = config_format_name(str_from_n(file->text, file->text_len));
     if (format != NULL) {
         return err_set(err, ERR_INVALID,
-                       "%s is %s: `winnow convert %s` prints a sweep file made of it",
+                       "%s is %s: convert it to a sweep file with `winnow convert %s`",
                        file->source, format, file->source);
     }
     enum err_code code = sweep_spec_parse_project(file->text, file->text_len,
@@ -76,9 +76,10 @@ open_project(struct spec_file *file, bool elsewhere, struct err *err)
     }
     if (file->project.scratch != NULL
         && !project_source_holds(&file->project, file->mlproject_source)) {
-        return err_set(err, ERR_INVALID,
-                       "%s: the project's MLproject is a link that leads out of it",
-                       file->source);
+        return err_set(
+            err, ERR_INVALID,
+            "%s: MLproject is a symbolic link that points outside the project",
+            file->source);
     }
     return read_text(file->mlproject_source, &file->mlproject, &file->mlproject_len,
                      err);
@@ -93,7 +94,7 @@ enum err_code spec_file_read(const char *path, struct spec_file *out, struct err
     }
     if (fsx_is_dir(real)) {
         return err_set(err, ERR_INVALID,
-                       "'%s' is a folder, expected the path of a sweep file", path);
+                       "'%s' is a directory, expected the path of a sweep file", path);
     }
     if (read_text(real, &file.text, &file.text_len, err) != ERR_OK) {
         return err->code;

@@ -36,8 +36,8 @@ void spec_file_warn_guess_off_grid(const struct spec_file *file,
                     ? point_off_grid(spec->space, guess)
                     : -1;
     if (i >= 0) {
-        warn("%s:%u: the guess of '%s' is not on its grid, so it runs as one more "
-             "trial before the cells",
+        warn("%s:%u: the guess of '%s' is not on its grid, so it runs as an extra "
+             "trial before the grid points",
              file->source, spec->space->params[i].line, spec->space->params[i].name);
     }
 }

@@ -32,7 +32,9 @@ int cmd_import_mlflow(const struct opts *opts)
                                                  .warn = output_say };
     enum err_code code = output_format_get(opts, &format, &err);
     if (code == ERR_OK && opt_given(opts, OPT_CONNECT)) {
-        code = err_set(&err, ERR_USAGE, "--mlflow needs the home itself: give --home");
+        code = err_set(&err, ERR_USAGE,
+                       "import --mlflow does not support --connect: run it on the "
+                       "coordinator's machine with --home");
     }
     if (code != ERR_OK || mlflow_import(&config, &summary, &err) != ERR_OK) {
         return output_fail(&err);

@@ -70,7 +70,7 @@ static enum err_code stage(struct models *models, struct err *err)
 
 static enum err_code request(struct models *models, struct err *err)
 {
-    return move(models, EP_REQUEST_CREATE, "waits for approval of", err);
+    return move(models, EP_REQUEST_CREATE, "awaits approval for", err);
 }
 
 static enum err_code approve(struct models *models, struct err *err)
@@ -80,7 +80,7 @@ static enum err_code approve(struct models *models, struct err *err)
 
 static enum err_code reject(struct models *models, struct err *err)
 {
-    return move(models, EP_REQUEST_REJECT, "does not become", err);
+    return move(models, EP_REQUEST_REJECT, "was rejected for", err);
 }
 
 /* ---- names, tags, words ---- */
@@ -106,7 +106,8 @@ static enum err_code check_changes(const struct models *models, struct err *err)
 {
     return models->args_len > 1 || models->opts->repeats_len > 0
                ? ERR_OK
-               : err_set(err, ERR_USAGE, "nothing to set, and no --unset");
+               : err_set(err, ERR_USAGE,
+                         "nothing to change: specify a value to set, or --unset NAME");
 }
 
 static enum err_code alias(struct models *models, struct err *err)
@@ -129,7 +130,7 @@ static enum err_code alias(struct models *models, struct err *err)
     }
     AUTO_FREE char *what =
         sets ? mem_printf("is now %s@%s", ref.name, models->args[1])
-             : mem_printf("has no alias %s now", models->opts->repeats[0].value);
+             : mem_printf("no longer has the alias %s", models->opts->repeats[0].value);
     return code == ERR_OK ? models_tell(models, &ref, what, err) : code;
 }
 
@@ -184,13 +185,15 @@ static enum err_code rename_model(struct models *models, struct err *err)
         return err->code;
     }
     if (ref.version != 0) {
-        return err_set(err, ERR_USAGE, "a version has no name of its own: say '%.100s'",
-                       ref.name);
+        return err_set(
+            err, ERR_USAGE,
+            "cannot rename a single version: to rename the model, specify '%.100s'",
+            ref.name);
     }
     AUTO_JSON json_t *request = model_ref_args(&ref);
     json_put_str(request, "new_name", models->args[1]);
     enum err_code code = models_change(models, EP_MODEL_RENAME, request, err);
-    AUTO_FREE char *what = mem_printf("was %s", ref.name);
+    AUTO_FREE char *what = mem_printf("was renamed from %s", ref.name);
     struct model_ref renamed = { .name = models->args[1] };
     return code == ERR_OK ? models_tell(models, &renamed, what, err) : code;
 }
@@ -292,13 +295,13 @@ static enum err_code unknown_word(const char *name, struct err *err)
 {
     const char *near = nearest_word(name);
     return near != NULL
-               ? err_set(err, ERR_USAGE, "models: unknown '%.60s', did you mean '%s'?",
-                         name, near)
-               : err_set(
-                   err, ERR_USAGE,
-                   "models: unknown '%.60s', see winnow models --help; a model is "
-                   "shown by: winnow models show %.60s",
-                   name, name);
+               ? err_set(err, ERR_USAGE,
+                         "models: unknown subcommand '%.60s', did you mean '%s'?", name,
+                         near)
+               : err_set(err, ERR_USAGE,
+                         "models: unknown subcommand '%.60s', see winnow models "
+                         "--help; to show a model, run winnow models show %.60s",
+                         name, name);
 }
 
 /* Checks that the command line has what the word takes. */
@@ -314,7 +317,7 @@ check_word(const struct word *word, const struct opts *opts, struct err *err)
     for (; *all != OPT_NR; all++) {
         enum opt_id id = (enum opt_id) * all;
         if (opt_given(opts, id) && !opts_have(word->options, id)) {
-            return err_set(err, ERR_USAGE, "models %s: takes no %s", word->name,
+            return err_set(err, ERR_USAGE, "models %s does not accept %s", word->name,
                            opt_name(id));
         }
     }

@@ -23,7 +23,7 @@ static const struct output_column version_columns[] = {
     { "name", "model", OUTPUT_TEXT },
     { "version", "version", OUTPUT_TEXT },
     { "stage", "stage", OUTPUT_TEXT },
-    { "requested", "asked for", OUTPUT_TEXT },
+    { "requested", "requested", OUTPUT_TEXT },
     { "check.result", "check", OUTPUT_TEXT },
     { "aliases", "aliases", OUTPUT_TEXT },
     { "run", "run", OUTPUT_TEXT },
@@ -37,7 +37,7 @@ static const struct output_column version_columns[] = {
 #define VERSION_COLUMNS_OF_MODEL_LEN (ARRAY_LEN(version_columns) - 1)
 
 static const struct output_column request_columns[] = {
-    { "stage", "asked for", OUTPUT_TEXT },
+    { "stage", "requested", OUTPUT_TEXT },
     { "user", "user", OUTPUT_TEXT },
     { "time", "time", OUTPUT_TIME },
     { "comment", "comment", OUTPUT_TEXT },
@@ -286,9 +286,9 @@ models_tell_check(struct models *models, const struct model_ref *ref, struct err
     const json_t *check = json_object_get(row, "check");
     const char *result = json_text(check, "result");
     if (code == ERR_OK && check != NULL) {
-        strbuf_adds(&models->out, "its check on ");
+        strbuf_adds(&models->out, "last check on ");
         output_clean(json_text(check, "data"), &models->out);
-        strbuf_adds(&models->out, result[0] != '\0' ? " " : " required nothing");
+        strbuf_adds(&models->out, result[0] != '\0' ? " " : " had no requirements");
         output_clean(result, &models->out);
         strbuf_addc(&models->out, '\n');
     }

@@ -45,7 +45,7 @@ static void report(void *ctx, const char *whose, const char *what, const char *w
 {
     struct job *job = ctx;
     if (job->left_out++ < REPORTS_MAX) {
-        job->config->warn("%s: without %s: %s", whose, what, why);
+        job->config->warn("%s: skipped %s: %s", whose, what, why);
     }
 }
 
@@ -99,7 +99,7 @@ write_file(struct job *job, const char *holder, const json_t *file, struct err *
     const char *path = json_text(file, "path");
     AUTO_FD int fd = -1;
     if (strcmp(json_text(file, "state"), "here") != 0) {
-        report(job, holder, path, "its bytes are not here");
+        report(job, holder, path, "its content is not stored in this home");
         return ERR_OK;
     }
     enum err_code code = mlruns_open_artifact(job->mlruns, path, &fd, err);
@@ -457,16 +457,16 @@ static void tell(const struct job *job, const char *dir)
 {
     uint64_t changed = job->counts[TARGET_CHANGED];
     if (job->left_out > REPORTS_MAX) {
-        job->config->warn("… and without %" PRIu64 " more",
+        job->config->warn("skipped %" PRIu64 " more items",
                           job->left_out - REPORTS_MAX);
     }
     if (changed > 0) {
-        job->config->warn("%" PRIu64 " run%s changed in '%s' and stay%s as there",
-                          changed, changed == 1 ? " was" : "s were", dir,
-                          changed == 1 ? "s" : "");
+        job->config->warn(
+            "%" PRIu64 " run%s modified in '%s' and keep%s those modifications",
+            changed, changed == 1 ? " was" : "s were", dir, changed == 1 ? "s" : "");
     }
-    job->config->warn("'%s' has %" PRIu64 " new or renewed runs, %" PRIu64
-                      " were there",
+    job->config->warn("exported to '%s': %" PRIu64 " new or updated runs, %" PRIu64
+                      " unchanged",
                       dir, job->counts[TARGET_OPEN], job->counts[TARGET_SAME]);
 }
 
@@ -494,7 +494,7 @@ enum err_code mlflow_export(struct look *look,
     if (code == ERR_OK) {
         tell(&job, config->dir);
     } else if (job.counts[TARGET_OPEN] > 0) {
-        err_set(err, code, "%s; the same command goes on from here", err->msg);
+        err_set(err, code, "%s; repeat the command to resume", err->msg);
     }
     *complete_out = job.left_out == 0;
     mlruns_close(job.mlruns);

@@ -39,7 +39,7 @@ static enum err_code make_incoming(struct import *import, struct err *err)
     }
     enum err_code code = fsx_mkdirs(parent, 0700, err);
     if (code == ERR_OK && mkdtemp(folder) == NULL) {
-        code = err_set_errno(err, errno, "cannot make folder '%s'", folder);
+        code = err_set_errno(err, errno, "cannot create directory '%s'", folder);
     }
     if (code == ERR_OK) {
         import->incoming = mem_take(&folder);

@@ -65,7 +65,7 @@ json_t *import_pairs_new(const json_t *theirs, const json_t *ours)
 void import_left_out(struct import *import, const char *what, const char *why)
 {
     if (++import->counts.left_out <= LEFT_OUT_SAID) {
-        import->config->warn("%s is left out: %s", what, why);
+        import->config->warn("%s was skipped: %s", what, why);
     }
 }
 
@@ -181,8 +181,7 @@ static enum err_code check_chosen(const struct mlflow_import_config *config,
             k++;
         }
         if (k == len) {
-            return err_set(err, ERR_NOTFOUND,
-                           "there is no experiment '%s' in that store",
+            return err_set(err, ERR_NOTFOUND, "the MLflow store has no experiment '%s'",
                            config->experiments[i]);
         }
     }
@@ -305,13 +304,13 @@ static void warn_of_omissions(const struct import *import)
 {
     if (import->counts.left_out > LEFT_OUT_SAID) {
         import->config->warn(
-            "%llu more are left out",
+            "%llu more items were skipped",
             (unsigned long long)(import->counts.left_out - LEFT_OUT_SAID));
     }
     if (import->counts.files_lost > 0) {
-        import->config->warn(
-            "where the files of %llu runs may be is not known: give --artifacts DIR",
-            (unsigned long long)import->counts.files_lost);
+        import->config->warn("cannot find the artifacts of %llu runs: specify their "
+                             "root directory with --artifacts DIR",
+                             (unsigned long long)import->counts.files_lost);
     }
 }
 
@@ -336,9 +335,9 @@ static enum err_code open_both(struct import *import, struct err *err)
                                             .done = on_done,
                                             .ctx = import };
     enum err_code code =
-        source.artifacts != NULL && !fsx_is_dir(source.artifacts)
-            ? err_set(err, ERR_NOTFOUND, "no folder '%s'", source.artifacts)
-            : ERR_OK;
+        source.artifacts != NULL && !fsx_is_dir(source.artifacts) ? err_set(
+            err, ERR_NOTFOUND, "--artifacts: no directory '%s'", source.artifacts)
+                                                                  : ERR_OK;
     if (code == ERR_OK) {
         code = mlflow_source_open(&source, &import->source, err);
     }
@@ -363,7 +362,7 @@ enum err_code mlflow_import(const struct mlflow_import_config *config,
         warn_of_omissions(&import);
         *summary_out = summary_of(&import.counts);
     } else if (import.counts.runs_new + import.counts.runs_more > 0) {
-        err_set(err, code, "%s; the same command goes on from here", err->msg);
+        err_set(err, code, "%s; repeat the command to resume", err->msg);
     }
     import_fini(&import);
     return code;

@@ -341,7 +341,7 @@ static void meet(struct page *page, const json_t *runs)
         };
         if (run.id == NULL || !run_id_is_valid(run.id)) {
             AUTO_FREE char *what = mem_printf("run %s", run.id != NULL ? run.id : "?");
-            import_left_out(import, what, "its id has not 32 hexadecimal digits");
+            import_left_out(import, what, "its id is not 32 hexadecimal digits");
             continue;
         }
         run.here = look_up(import, run.id);

@@ -223,7 +223,7 @@ static enum err_code write_through_client(struct tracker *tracker, struct err *e
     enum err_code code =
         client_request(tracker->client, "track_many", args, &answers, err);
     if (code == ERR_TOOBIG) { /* only one that stands alone is larger than a batch */
-        refuse_all(tracker, code, "it is larger than a message can be");
+        refuse_all(tracker, code, "it is too large to send to the running coordinator");
         return ERR_OK;
     }
     for (size_t i = 0; i < tracker->waiting.len && code == ERR_OK; i++) {

@@ -29,8 +29,8 @@ find_folder(const json_t *files, const char *run, char **out, struct err *err)
     }
     if (count != 1) {
         return err_set(err, ERR_USAGE,
-                       "which file or folder of '%.60s' is the model? See winnow "
-                       "artifacts %.60s",
+                       "run '%.60s' has no MLmodel file, or several: add the model's "
+                       "path, which winnow artifacts %.60s lists",
                        run, run);
     }
     size_t len = strlen(found) - strlen(mark);
@@ -51,7 +51,7 @@ find_run(const struct model_add *add, const char *run, json_t **out, struct err 
     if (strcmp(json_text(found, "kind"), "sweep") == 0) {
         return err_set(err, ERR_USAGE,
                        "'%.60s' is a sweep: name one of its trials, as %.60s/3%s%.60s",
-                       run, run, is_here ? ", or the folder, as ./" : "",
+                       run, run, is_here ? ", or the directory, as ./" : "",
                        is_here ? run : "");
     }
     *out = json_incref(found);
@@ -130,8 +130,9 @@ static enum err_code put_named(const struct model_add *add,
         return model_files_find(from, add->where->warn, files, err);
     }
     if (code == ERR_OK && may_be_here) {
-        add->where->warn("taken from the run '%s'; the folder of that name is ./%s",
-                         from, from);
+        add->where->warn(
+            "using the run '%s'; to add the directory of that name, specify ./%s", from,
+            from);
     }
     return code == ERR_OK ? put_artifact(add, from, found, path, request, err) : code;
 }
@@ -148,8 +149,10 @@ static enum err_code put_source(const struct model_add *add,
     const char *here = model_path(from);
     bool is_address = strstr(from, ":/") != NULL;
     if (path != NULL && (here != NULL || is_address)) {
-        return err_set(err, ERR_USAGE, "'%.100s' is a whole address: without '%.60s'",
-                       from, path);
+        return err_set(
+            err, ERR_USAGE,
+            "'%.100s' is a complete path or URI: remove the argument '%.60s'", from,
+            path);
     }
     return here != NULL ? model_files_find(here, add->where->warn, files, err)
            : is_address ? put_address(add, from, request, err)
@@ -188,7 +191,7 @@ ensure_model(const struct model_add *add, const char *name, struct err *err)
     }
     code = where_track(add->where, EP_MODEL_CREATE, request, &answer, err);
     if (code == ERR_OK) {
-        add->where->warn("'%s' is a new model", name);
+        add->where->warn("created the model '%s'", name);
     }
     return code == ERR_EXISTS ? ERR_OK : code; /* somebody was faster */
 }

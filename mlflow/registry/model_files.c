@@ -78,7 +78,7 @@ add_mlmodel(const char *path, warn_fn *warn, struct model_files *files, struct e
             mem_free(found);
             return err_set(err, ERR_USAGE,
                            "'%.150s' has several models and no file " MLMODEL_FILE
-                           ": name one of them",
+                           ": specify one of the model files",
                            path);
         }
         text = found != NULL ? found : text;
@@ -115,7 +115,9 @@ add_entries(const char *directory, struct model_files *files, struct err *err)
         AUTO_FREE char *from = fsx_path_join(directory, entry->path);
         if (entry->kind == PACKAGE_LINK && fsx_is_dir(from)) {
             code = err_set(err, ERR_UNSUPPORTED,
-                           "'%.150s' is a link to a folder: put the files there", from);
+                           "'%.150s' is a symbolic link to a directory: replace it "
+                           "with a copy of the files",
+                           from);
         } else if (entry->kind != PACKAGE_FOLDER) {
             add_file(files, entry->path, from);
         }
@@ -146,7 +148,7 @@ static enum err_code check_mlmodel(const char *path, warn_fn *warn, struct err *
     }
     if (code == ERR_UNSUPPORTED) {
         if (warn != NULL) {
-            warn("winnow itself cannot serve it: %s", err->msg);
+            warn("winnow can register this model but cannot serve it: %s", err->msg);
         }
         return ERR_OK;
     }
@@ -201,7 +203,8 @@ store_in_home(const char *home, const struct upload_file *file, struct err *err)
         uint64_t at = blob_part_have(part);
         ssize_t n = pread(file->fd, chunk, PACKAGE_PIECE_MAX, (off_t)at);
         code = n > 0 ? blob_part_write(part, at, chunk, (size_t)n, err)
-                     : err_set(err, ERR_IO, "it became shorter meanwhile");
+                     : err_set(err, ERR_IO,
+                               "the file was truncated while it was being copied");
     }
     if (code == ERR_OK) {
         code = blob_part_finish(part, err);
@@ -233,7 +236,7 @@ static enum err_code store_file(const struct where *where,
     AUTO_FD int fd = open_file(file);
     struct upload_file bytes = { .fd = fd };
     if (fd < 0) {
-        return err_set_errno(err, errno, "cannot open it");
+        return err_set_errno(err, errno, "cannot open the file");
     }
     enum err_code code = blob_of_fd(fd, &bytes.hash, &bytes.size, err);
     if (code != ERR_OK) {

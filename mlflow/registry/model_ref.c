@@ -126,7 +126,7 @@ static enum err_code find_version(struct look *look,
                : err_set(err, ERR_NOTFOUND,
                          mark == '@' ? "'%.100s' has no alias '%.60s'"
                                      : "'%.100s' has no version '%.60s': expected a "
-                                       "number, latest, or a stage that one is in",
+                                       "number, latest, or a stage that has a version",
                          ref->name, word);
 }
 
@@ -176,7 +176,7 @@ enum err_code model_find_version(struct look *look,
     int64_t latest = find_latest(out->model, "latest");
     return latest != 0
                ? err_set(err, ERR_USAGE,
-                         "which version of '%.90s'? The latest is %.90s/%lld",
+                         "specify a version of '%.90s'; the latest is %.90s/%lld",
                          out->name, out->name, (long long)latest)
                : err_set(err, ERR_NOTFOUND, "'%.100s' has no version", out->name);
 }
@@ -221,7 +221,7 @@ enum err_code model_check_unused(struct look *look,
     return code == ERR_OK && served
                ? err_set(err, ERR_USAGE,
                          "'%.100s' is in use: it has an alias, or is in Staging or "
-                         "Production; take that away first",
+                         "Production; remove the alias or change the stage first",
                          text)
                : code;
 }

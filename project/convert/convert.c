@@ -67,11 +67,11 @@ const char *config_format_name(struct str text)
     }
     switch (detect_format(root)) {
     case CONFIG_WANDB:
-        return "a sweep of W&B";
+        return "a W&B sweep configuration";
     case CONFIG_NNI_SPACE:
-        return "a search space of NNI";
+        return "an NNI search space";
     case CONFIG_NNI:
-        return "an experiment of NNI";
+        return "an NNI experiment";
     case CONFIG_NONE:
         return NULL;
     }
@@ -110,8 +110,8 @@ static enum err_code convert_experiment(const char *path,
         space = other;
     }
     if (space->kind != YAML_MAP) {
-        return err_set(err, ERR_INVALID, "%s: its search space is no map of parameters",
-                       path);
+        return err_set(err, ERR_INVALID,
+                       "%s: the search space is not a mapping of parameters", path);
     }
     convert_nni(space, config, draft, warnings);
     return ERR_OK;
@@ -137,11 +137,13 @@ static enum err_code convert(const char *path,
     case CONFIG_NNI:
         return convert_experiment(path, root, draft, warnings, err);
     case CONFIG_NONE:
-        return err_set(
-            err, ERR_INVALID,
-            "%s is neither a sweep of W&B nor a search space or experiment of NNI%s",
-            path,
-            node_get(root, "sweep") != NULL ? ": it is a sweep file already" : "");
+        return err_set(err, ERR_INVALID,
+                       "%s is not a W&B sweep configuration, an NNI search space or an "
+                       "NNI experiment%s",
+                       path,
+                       node_get(root, "sweep") != NULL
+                           ? ": it is already a winnow sweep file"
+                           : "");
     }
     UNREACHABLE();
 }

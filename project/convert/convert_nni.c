@@ -77,7 +77,7 @@ static const char *put_range(struct nni *n,
         }
     }
     strbuf_adds(out, "{float: [0, 1]}");
-    return DRAFT_CHECK "its _type is not known, give its range";
+    return DRAFT_CHECK "unknown _type; specify the range";
 }
 
 /* A choice that is a nested space is represented by its _name. */
@@ -203,8 +203,9 @@ static void add_command(struct nni *n)
     if (command == NULL) {
         draft_add_template(draft, "python");
         draft_add_template(draft, "FILL_IN");
-        vec_push(&draft->command_notes,
-                 DRAFT_CHECK "a search space names no program. Replace FILL_IN.");
+        vec_push(
+            &draft->command_notes, DRAFT_CHECK
+            "an NNI search space has no command. Replace FILL_IN with your program.");
     } else if (strpbrk(command, "|&;<>()$`\\\"'")
                != NULL) { /* NNI runs it by a shell */
         draft_add_template(draft, "bash");
@@ -220,10 +221,10 @@ static void add_command(struct nni *n)
             }
         }
     }
-    vec_push(&draft->command_notes,
-             "NNI's programs ask nni.get_next_parameter() for their parameters. Here "
-             "they are "
-             "options, and stand in the JSON file that $WINNOW_PARAMS names.");
+    vec_push(
+        &draft->command_notes,
+        "Replace nni.get_next_parameter() in the program: winnow passes the parameters "
+        "as command-line options, and in the JSON file at $WINNOW_PARAMS.");
     arguments_write(&n->arguments, ARGUMENT_OPTIONS, draft);
 }
 
@@ -240,7 +241,8 @@ static void add_tuner(struct nni *n)
         draft_add_key(n->draft, "search",
                       n->grid ? "{sampler: grid}" : "{sampler: random}", "");
     } else if (strcasecmp(name, "TPE") != 0) {
-        warn_unsupported(n, "tuner", "`auto` searches instead");
+        warn_unsupported(n, "tuner",
+                         "not supported; the `auto` sampler is used instead");
     }
     const struct yaml_node *assessor = node_get(n->config, "assessor");
     const char *stops =
@@ -251,7 +253,8 @@ static void add_tuner(struct nni *n)
         draft_add_key(n->draft, "stop", median ? "{pruner: median}" : "{pruner: auto}",
                       "");
         if (!median) {
-            warn_unsupported(n, "assessor", "`auto` stops poor trials instead");
+            warn_unsupported(n, "assessor",
+                             "not supported; the `auto` pruner is used instead");
         }
     }
 }
@@ -268,7 +271,7 @@ static void add_limits(struct nni *n)
     struct strbuf AUTO_STRBUF run = STRBUF_INIT(1000);
     if (trials == NULL && time == NULL) {
         draft_add_key(n->draft, "budget", "{trials: 100}",
-                      "NNI goes on until it is stopped");
+                      "added; the NNI configuration has no limit");
     } else {
         draft_add_key(
             n->draft, "budget",
@@ -306,9 +309,9 @@ static void add_project(struct nni *n)
         node_text(node_get(node_get(n->config, "trainingService"), "platform"),
                   node_text(node_get(n->config, "trainingServicePlatform"), "local"));
     if (strcmp(service, "local") != 0) {
-        warn_unsupported(
-            n, "trainingService",
-            "start `winnow agent` on its machines, see docs/guides/cluster.md");
+        warn_unsupported(n, "trainingService",
+                         "not converted; run `winnow agent` on those machines, see "
+                         "docs/guides/cluster.md");
     }
 }
 
@@ -324,8 +327,8 @@ void convert_nni(const struct yaml_node *space,
     add_project(&n);
     add_command(&n);
     add_limits(&n);
-    vec_push(&draft->objective_notes, DRAFT_CHECK
-             "the metric that the program prints. nni.report_final_result has no name "
-             "for it and is not seen.");
+    vec_push(&draft->objective_notes,
+             DRAFT_CHECK "set the name of the metric that the program prints. winnow "
+                         "does not receive values passed to nni.report_final_result.");
     vec_fini(&n.arguments.list);
 }

@@ -114,12 +114,12 @@ put_distribution(struct wandb *w, const struct yaml_node *node, struct strbuf *o
             set_bounds(&distribution, distributions[i].bounds, node);
             const char *differs = distribution_print(&distribution, out);
             return distributions[i].bounds == BOUNDS_BETA
-                       ? "a beta distribution: searched evenly"
+                       ? "beta distribution replaced by a uniform range"
                        : differs;
         }
     }
     strbuf_adds(out, "{float: [0, 1]}");
-    return DRAFT_CHECK "its distribution is not known, give its range";
+    return DRAFT_CHECK "unknown distribution; specify the range";
 }
 
 static bool is_boolean(const struct yaml_node *values)
@@ -165,7 +165,7 @@ add_parameter(struct wandb *w, const char *name, const struct yaml_node *node)
         differs = put_distribution(w, node, &range);
     }
     if (node_get(node, "probabilities") != NULL) {
-        differs = "`probabilities`: all values are as likely at first";
+        differs = "`probabilities` is ignored; values start equally likely";
     }
     argument.param = draft_add_param(w->draft, str_from(name), strbuf_cstr(&range),
                                      differs != NULL ? differs : "");
@@ -187,9 +187,9 @@ static void add_all(struct wandb *w, const char *prefix, const struct yaml_node 
             continue;
         }
         char *AUTO_FREE below = mem_printf("%s.", name);
-        warn_unsupported(
-            w, name,
-            "W&B passes its parameters as one dict, here each is an option of its own");
+        warn_unsupported(w, name,
+                         "W&B passes nested parameters as one dict; winnow passes each "
+                         "as a separate option");
         add_all(w, below, inner);
     }
 }
@@ -223,7 +223,7 @@ static void add_macro(struct wandb *w, struct str name, struct str program)
     } else {
         draft_add_word(draft, name);
         warn_unsupported(w, draft_keep(draft, "${%.*s}", STR_ARG(name)),
-                         "no such macro is known");
+                         "unknown macro");
     }
 }
 
@@ -247,8 +247,8 @@ static void add_command(struct wandb *w)
         command = NULL;
     }
     if (node_get(w->root, "program") == NULL && command == NULL) {
-        vec_push(&w->draft->command_notes,
-                 DRAFT_CHECK "the file names no program. Replace FILL_IN.");
+        vec_push(&w->draft->command_notes, DRAFT_CHECK
+                 "the W&B configuration has no program. Replace FILL_IN with yours.");
     }
     for (size_t i = 0; command == NULL && i < ARRAY_LEN(standard); i++) {
         add_command_word(w, str_from(standard[i]), program);
@@ -286,7 +286,8 @@ static void add_method(struct wandb *w)
         draft_add_key(w->draft, "search",
                       w->grid ? "{sampler: grid}" : "{sampler: random}", "");
     } else if (strcmp(method, "bayes") != 0) {
-        warn_unsupported(w, "method", "not known, `auto` searches instead");
+        warn_unsupported(w, "method",
+                         "not supported; the `auto` sampler is used instead");
     }
 }
 
@@ -312,8 +313,9 @@ static void add_stop(struct wandb *w)
                              max > min ? numbers[2] : ""),
                   "");
     if (strcmp(node_text(node_get(stop, "type"), "hyperband"), "hyperband") != 0) {
-        warn_unsupported(w, "early_terminate",
-                         "this type is not known, `asha` stops instead");
+        warn_unsupported(
+            w, "early_terminate",
+            "this type is not supported; the `asha` pruner is used instead");
     }
 }
 
@@ -333,7 +335,7 @@ static void add_budget(struct wandb *w)
     if (budget.len > 0) {
         draft_add_key(w->draft, "budget",
                       draft_keep(w->draft, "{%s}", strbuf_cstr(&budget)),
-                      open ? "W&B goes on until it is stopped" : "");
+                      open ? "added; the W&B configuration has no run_cap" : "");
     }
 }
 
@@ -344,16 +346,16 @@ static void add_metric(struct wandb *w)
     const char *goal = node_text(node_get(metric, "goal"), "minimize");
     w->draft->goal = strcmp(goal, "maximize") == 0 ? "max" : "min";
     if (name == NULL) {
-        vec_push(&w->draft->objective_notes, DRAFT_CHECK
-                 "the file names no metric: which is to be optimised, min or max?");
+        vec_push(&w->draft->objective_notes,
+                 DRAFT_CHECK "the W&B configuration has no metric. Set the metric and "
+                             "its goal (min or max).");
         return;
     }
     w->draft->metric = draft_keep(w->draft, "%s", name);
     vec_push(&w->draft->objective_notes,
              draft_keep(w->draft,
-                        "The program has to print it, as %s=0.5: "
-                        "what it only gives to wandb.log is "
-                        "not seen.",
+                        "The program must print the metric, as in %s=0.5. winnow does "
+                        "not receive values passed to wandb.log.",
                         name));
 }
 
@@ -371,16 +373,17 @@ static void warn_of_unused_keys(struct wandb *w)
             known = known || strcmp(used[k], key) == 0;
         }
         if (!known) {
-            warn_unsupported(w, key, "has no counterpart");
+            warn_unsupported(w, key, "ignored; winnow has no equivalent");
         }
     }
     const struct yaml_node *metric = node_get(w->root, "metric");
     if (node_get(metric, "impute") != NULL
         || node_get(metric, "impute_while_running") != NULL) {
-        warn_unsupported(w, "metric.impute", "failed trials have no value");
+        warn_unsupported(w, "metric.impute", "ignored; failed trials have no value");
     }
     if (node_get(node_get(w->root, "early_terminate"), "strict") != NULL) {
-        warn_unsupported(w, "early_terminate.strict", "has no counterpart");
+        warn_unsupported(w, "early_terminate.strict",
+                         "ignored; winnow has no equivalent");
     }
 }
 

@@ -172,7 +172,8 @@ static enum err_code choose_path(struct follow_up *next, struct err *err)
     if (strcmp(next->path, "-") != 0 && fsx_exists(next->path)
         && !next->config->force) {
         return err_set(err, ERR_EXISTS,
-                       "'%s' exists: -o FILE writes another one, --force replaces it",
+                       "'%s' already exists: use -o FILE to write another file, or "
+                       "--force to replace it",
                        next->path);
     }
     return ERR_OK;
@@ -305,7 +306,7 @@ static void change_param(struct follow_up *next, size_t p)
     }
     if (change_alters_range(change) && try_space(next, p + 1, &parse_error) != ERR_OK) {
         strbuf_adds(&note,
-                    "unchanged, because another range would not fit this file: ");
+                    "unchanged, because the new range would make this file invalid: ");
         printable_add(str_from(reason_of(&parse_error)), "", &note);
         *change = change_dropped(change);
     } else {
@@ -333,7 +334,7 @@ static void note_space(struct follow_up *next, const struct err *parse_error)
             next->spec->more_len > 0 ? " in the first objective" : "");
     } else {
         strbuf_adds(&note,
-                    "no guesses, because the best trial does not fit this file: ");
+                    "no guesses, because the best trial is not valid in this file: ");
         printable_add(str_from(reason_of(parse_error)), "", &note);
         strbuf_addc(&note, '\n');
     }
@@ -344,10 +345,12 @@ static void note_space(struct follow_up *next, const struct err *parse_error)
             RANGES_TRIALS_MIN, name, results);
     } else if (mixes_programs(next)) {
         strbuf_adds(
-            &note, "nothing is narrowed or fixed: the results are of several programs");
+            &note,
+            "nothing is narrowed or fixed: the program was changed during the sweep");
     } else if (results_len(next->spec) > 1) {
-        strbuf_adds(&note, "nothing is narrowed: the best trade-off between several "
-                           "results may lie anywhere");
+        strbuf_adds(&note,
+                    "nothing is narrowed: with several objectives or constraints, the "
+                    "best trade-off may be anywhere in the space");
     }
     add_note(next, "space", strbuf_cstr(&note));
 }
@@ -438,9 +441,9 @@ static void import_results(struct follow_up *next)
         AUTO_FREE char *note =
             mem_printf(related ? "earlier results: the best points of %s run first; "
                                  "remove this to run in another home"
-                               : "earlier results: those of %s count; remove this if "
-                                 "the program or its data "
-                                 "has changed, or to run in another home",
+                               : "earlier results: the sampler learns from the trials "
+                                 "of %s; remove this if the program or its data has "
+                                 "changed, or to run in another home",
                        json_text(next->sweep, "name"));
         add_note(next, "import", note);
     }

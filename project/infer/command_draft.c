@@ -193,10 +193,10 @@ static void write_setting(struct writer *w, const struct setting *setting)
     if (choice.kind == RANGE_SEARCH && w->only_known && !choice.known
         && !setting->given) {
         const char *range = value.len > 0 ? strbuf_cstr(&value) : "";
-        choice =
-            (struct range_choice){ .kind = RANGE_SKIP,
-                                   .why = draft_keep(w->draft, "one of many options %s",
-                                                     range) };
+        choice = (struct range_choice){
+            .kind = RANGE_SKIP,
+            .why = draft_keep(w->draft, "too many options to search all %s", range)
+        };
     }
     if (choice.kind == RANGE_SEARCH && setting->many) {
         if (write_many(w, setting)) {
@@ -209,8 +209,9 @@ static void write_setting(struct writer *w, const struct setting *setting)
     if (choice.kind == RANGE_SEARCH && setting->form == FORM_SWITCH
         && setting->off == NULL && draft_is_taken(w->draft, name)) {
         /* {--name} finds its parameter by name. */
-        choice = (struct range_choice){ .kind = RANGE_SKIP,
-                                        .why = "another parameter has its name" };
+        choice =
+            (struct range_choice){ .kind = RANGE_SKIP,
+                                   .why = "its name collides with another parameter" };
     }
     if (choice.kind == RANGE_SEARCH) {
         write_one(w, setting, strbuf_cstr(&value));

@@ -90,7 +90,7 @@ static const char *put_steps(const struct distribution *distribution,
         (void)snprintf(more, sizeof more, ", step: %s", text);
     }
     put_range(kind, low, high, more, out);
-    return log ? "searched evenly in steps, not by orders of magnitude" : NULL;
+    return log ? "searched in linear steps, not on a log scale" : NULL;
 }
 
 static const char *put_plain(const struct distribution *distribution,
@@ -109,7 +109,7 @@ static const char *put_plain(const struct distribution *distribution,
                   out);
     }
     return distribution->grid && !distribution->integer
-               ? "the grid has ten values of it"
+               ? "the grid uses ten values of this range"
                : NULL;
 }
 
@@ -131,7 +131,7 @@ const char *distribution_print(const struct distribution *distribution,
     const char *differs =
         bounds.step > 0 ? put_steps(&bounds, out) : put_plain(&bounds, out);
     return bounds.kind != distribution->kind
-               ? "a bell curve: searched evenly within three standard deviations"
+               ? "normal distribution replaced by mean ± 3 standard deviations"
                : differs;
 }
 
@@ -228,5 +228,5 @@ choices_print(const struct yaml_node *const *items, size_t len, struct strbuf *o
     strbuf_adds(out, range ? "]}" : "]");
     bool twice = unique.len < len;
     vec_fini(&unique);
-    return twice ? "a value that stood there twice is as likely as the others" : NULL;
+    return twice ? "duplicates removed; all values are equally likely" : NULL;
 }

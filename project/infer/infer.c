@@ -73,15 +73,15 @@ static void warn_no_help(struct init *init, enum err_code code)
 {
     const char *command = typed(init);
     const char *instead = init->settings.list.len > 0
-                              ? "; its source tells its options instead"
+                              ? "; the options were read from its source instead"
                           : init->program.words[init->program.len] != NULL
-                              ? "; the values that you gave are searched"
+                              ? "; searching around the values in your command"
                               : "";
     struct str line = str_head(last_line(strbuf_str(&init->help)), 200);
     if (code == ERR_TIMEOUT) {
-        init->warn(
-            "'%s --help' printed no help and was ended after 30 s: it seems to train%s",
-            command, instead);
+        init->warn("'%s --help' printed no help and was killed after 30 s, probably "
+                   "because it started training%s",
+                   command, instead);
     } else if (code != ERR_OK) {
         init->warn("'%s --help' failed%s%.*s%s", command, line.len > 0 ? ": " : "",
                    STR_ARG(line), instead);
@@ -125,10 +125,10 @@ static enum err_code inspect_program(struct init *init, struct err *err)
     struct str source = strbuf_str(&init->source);
     init->objective = source_objective(source);
     if (program_is_script(&init->program) && !source_takes_options(source)) {
-        init->warn(
-            "'%s' does not read its command line, so it was not started: let it take "
-            "its hyperparameters as options, or from the variables WINNOW_PARAM_…",
-            typed(init));
+        init->warn("'%s' does not read its command line, so it was not started: change "
+                   "it to read its hyperparameters from options or from the "
+                   "WINNOW_PARAM_… environment variables",
+                   typed(init));
         return ERR_OK;
     }
     enum err_code code =
@@ -145,10 +145,10 @@ static enum err_code inspect_program(struct init *init, struct err *err)
         read_help(init, code);
     }
     if (init->usage.command && init->usage.words_len == 0) {
-        return err_set(err, ERR_USAGE,
-                       "'%s' has several commands, name one of them as well (its "
-                       "--help lists them)",
-                       typed(init));
+        return err_set(
+            err, ERR_USAGE,
+            "'%s' has subcommands: add one to the command (its --help lists them)",
+            typed(init));
     }
     if (init->settings.list.len == 0) {
         source_read(source, &init->settings);
@@ -196,12 +196,11 @@ static enum err_code draft_program(struct init *init, struct err *err)
         strbuf_addf(&positionals, "%s%.*s", i == 0 ? ", which takes " : " ",
                     STR_ARG(init->usage.words[i]));
     }
-    return err_set(
-        err, ERR_INVALID,
-        "found no hyperparameter of '%s'%s: give those to search with usual values, as "
-        "in winnow init %s %s",
-        typed(init), strbuf_cstr(&positionals), typed(init),
-        positionals.len > 0 ? "0.1" : "--lr 0.1");
+    return err_set(err, ERR_INVALID,
+                   "found no hyperparameter of '%s'%s: add the ones to search with "
+                   "typical values, as in winnow init %s %s",
+                   typed(init), strbuf_cstr(&positionals), typed(init),
+                   positionals.len > 0 ? "0.1" : "--lr 0.1");
 }
 
 /* ---- MLproject ---- */
@@ -279,8 +278,8 @@ static void draft_objective(struct init *init)
     const char *note = NULL;
     if (objective->metric[0] == '\0') {
         note = DRAFT_CHECK
-            "the metric to optimise, and whether its goal is min or max. `winnow plan "
-            "FILE --try` runs one trial and shows all metrics that it prints.";
+            "set the metric to optimise and its goal (min or max). `winnow plan FILE "
+            "--try` runs one trial and shows all metrics that it prints.";
     } else {
         draft->metric = draft_keep(draft, "%s", objective->metric);
         draft->goal = objective->max ? "max" : "min";
@@ -301,18 +300,18 @@ static void draft_rest(struct init *init)
     const struct draft_row rest[] = {
         { .name = "stop",
           .value = "{pruner: auto}",
-          .note = "ends poor trials early, which saves a sixth of the compute" },
+          .note = "stops poor trials early, which saves about a sixth of the compute" },
         { .name = "budget",
           .value = "{trials: 60}",
-          .note = "about the compute of 50 whole trainings" },
+          .note = "costs about as much as 50 full training runs" },
     };
     const char *file = strcmp(init->file, "-") == 0 ? "FILE" : init->file;
     vec_push(&draft->title,
              draft_keep(draft, "Made by `winnow init %s`.", typed(init)));
-    vec_push(&draft->title,
-             draft_keep(draft,
-                        "`winnow plan %s` checks it, `winnow run %s` starts the sweep.",
-                        file, file));
+    vec_push(&draft->title, draft_keep(draft,
+                                       "Check this file with `winnow plan %s`, and "
+                                       "start the sweep with `winnow run %s`.",
+                                       file, file));
     draft_objective(init);
     for (size_t i = 0; i < ARRAY_LEN(rest); i++) {
         vec_push(&draft->after_space, rest[i]);

@@ -61,35 +61,35 @@ static const struct {
       "only_check_args|pdb|pdb_post_mortem|profile_file|run_with_\\w+|"
       "use_cprofile_\\w+|hydra_\\w+)_$|^_$",
       NULL },
-    { "_(?:seed|random_state|rng)_$", "the same for all trials, so that they compare" },
+    { "_(?:seed|random_state|rng)_$", "fixed, so that trials are comparable" },
     { "^_(?:(?:n|num|max|total|num_train|train|training)_)?(?:epochs?|iterations?|"
       "iters?|rounds?|boost_rounds?|timesteps|updates)_$|_epochs_$|"
       "^_(?:max|total|num|train|training|num_train|num_training)_steps_$",
-      "how long a trial trains; early stopping ends poor ones" },
+      "training length; early stopping prunes poor trials" },
     { "_(?:test|eval|val|valid|validation|predict)_(?:batch_size|bs|batch)_$",
-      "changes nothing that is learned" },
+      "does not affect training" },
     { "_(?:test|val|valid|validation|holdout|dev|train)_(?:size|fraction|frac|ratio|"
       "split|"
       "share|pct|percent)_$|_(?:cv|folds?|kfolds?|nfolds?|splits|scoring|metrics?|"
       "subset)_$|"
       "_on_(?:val|valid|validation|test)_$",
       "changes the evaluation, so results would not be comparable" },
-    { "_(?:n|num|nb)_(?:classes|class|labels|outputs)_$", "is determined by the data" },
+    { "_(?:n|num|nb)_(?:classes|class|labels|outputs)_$", "determined by the data" },
     { "_(?:paths?|dir|directory|files?|filename|folder|data|datasets?|root|output|out|"
       "input|checkpoints?|ckpt|resume|resume_from|cache|url|uri|pretrained|weights|"
       "model_name_or_path|tokenizer_name|logdir|output_dir)_$",
-      "names files" },
+      "a file or directory" },
     { "_(?:devices?|gpus?|cuda|accel|accelerator|tpu|cpu|mps|rank|world_size|nodes|"
       "port|host|workers|threads?|nthreads?|njobs|jobs|n_jobs|processes|nproc\\w*|"
       "fp16|bf16|tf32|amp|precision|half|compile|backend|distributed|pin_memory|"
       "prefetch\\w*|master)_",
-      "how it runs, not what it learns" },
+      "a hardware or runtime setting" },
     { "_(?:verbose|verbosity|quiet|silent|debug|logs?|logging|logger|print|progress|"
       "plot|wandb|tensorboard|mlflow|interval|freq|frequency|every|report|tracking|"
       "notes?|tags?|dry_run|demo|eval|evaluate|visuali[sz]e|save|load|restore|push|"
       "overwrite)_|_(?:run|exp|experiment|project|model|entity)_name_$|"
       "^_(?:v|q|name|project|entity|experiment|test|predict|do_\\w+)_$",
-      "what it does beside, not what it learns" },
+      "a logging, output or mode setting" },
 };
 
 static bool
@@ -109,7 +109,7 @@ is_skipped(const struct setting *setting, const char *name, struct range_choice 
             return true;
         }
     }
-    *out = (struct range_choice){ .kind = RANGE_SKIP, .why = "names files" };
+    *out = (struct range_choice){ .kind = RANGE_SKIP, .why = "a file or directory" };
     return path;
 }
 
@@ -387,7 +387,7 @@ static void put_boolean(const struct setting *setting, struct strbuf *out)
     strbuf_adds(out, python ? "[\"False\", \"True\"]" : "[false, true]");
 }
 
-/* A ignored list is one value: half, same and double of one that holds sizes. */
+/* For a list of sizes, the choices are the list halved, unchanged and doubled. */
 static bool put_list(struct str default_value, struct strbuf *out)
 {
     bool bare =
@@ -432,10 +432,10 @@ struct range_choice search_range_choose(const struct setting *setting,
         return choice; /* see search_range_for_number */
     }
     if (setting->no_effect && setting->off == NULL) {
-        return skip("has no effect: it sets what is the default");
+        return skip("has no effect: it sets the default value");
     }
     if (setting->always_true) {
-        return skip("type=bool takes every word for true, `False` too");
+        return skip("type=bool parses every value as true, even `False`");
     }
     if (setting->form == FORM_SWITCH && setting->off != NULL) {
         strbuf_addf(value, "[%s, %s]", setting->flag, setting->off);
@@ -452,14 +452,15 @@ struct range_choice search_range_choose(const struct setting *setting,
         if (finds("^\\[|^[0-9]+(?:,[0-9]+)+$", default_value)) {
             return put_list(default_value, value)
                        ? choice
-                       : skip("a list whose range is not told");
+                       : skip("a list with an unknown range");
         }
         if (text) {
-            return skip("which other words it takes is not told");
+            return skip("a string with unknown choices");
         }
         if (!put_number(setting, name, default_value, value)) {
-            return skip(default_value.len > 0 ? "its default tells no range"
-                                              : "neither default nor range is told");
+            return skip(default_value.len > 0
+                            ? "no range can be inferred from its default"
+                            : "no known default or range");
         }
     }
     return choice;

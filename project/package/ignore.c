@@ -110,14 +110,14 @@ static const char *check_set(struct str pattern, size_t *at)
             return NULL;
         }
         if (pattern.ptr[i] == '[' && i + 1 < pattern.len && pattern.ptr[i + 1] == ':') {
-            return "classes such as [:alpha:] are not known here";
+            return "character classes such as [:alpha:] are not supported";
         }
         if (pattern.ptr[i] == '/') {
             break;
         }
         i += pattern.ptr[i] == '\\' ? 1 : 0;
     }
-    return "'[' without ']'; write '\\[' for the byte itself";
+    return "'[' without ']'; write '\\[' for a literal bracket";
 }
 
 static const char *check_pattern(struct str pattern)

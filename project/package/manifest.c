@@ -44,7 +44,8 @@ static enum err_code open_tar(const char *tar, struct archive **out, struct err 
     if (archive_read_support_format_tar(archive) != ARCHIVE_OK
         || archive_read_open_filename(archive, tar, READ_BYTES) != ARCHIVE_OK) {
         archive_read_free(archive);
-        return err_set(err, ERR_CORRUPT, "'%s' is no package", show_path(tar).text);
+        return err_set(err, ERR_CORRUPT, "'%s' is not a project package",
+                       show_path(tar).text);
     }
     *out = archive;
     return ERR_OK;

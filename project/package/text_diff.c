@@ -36,7 +36,7 @@ run_diff(const char *was, const char *is, struct strbuf *out, struct err *err)
     AUTO_STRBUF struct strbuf written = STRBUF_INIT(out->max);
     enum err_code code = command_run(&command, &written, err);
     if (code == ERR_OK && written.toobig) {
-        return err_set(err, ERR_TOOBIG, "the texts differ in too much");
+        return err_set(err, ERR_TOOBIG, "the diff is too large");
     }
     if (code == ERR_OK && written.len > 0) {
         strbuf_add_str(out, hunks(strbuf_str(&written)));

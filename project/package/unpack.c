@@ -141,7 +141,7 @@ static enum err_code make_file(struct unpacker *u,
     AUTO_FD int fd = openat(place->folder, place->name,
                             O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0) {
-        return errno == EEXIST ? refuse(u, path, "is there twice")
+        return errno == EEXIST ? refuse(u, path, "appears twice")
                                : err_set_errno(u->err, errno, "cannot create '%s'",
                                                show_path(path).text);
     }
@@ -160,10 +160,10 @@ static enum err_code make_link(struct unpacker *u,
                                const char *target)
 {
     if (target == NULL || target[0] == '\0' || target[0] == '/') {
-        return refuse(u, path, "is a link out of the folder");
+        return refuse(u, path, "is a link that points outside the archive");
     }
     if (symlinkat(target, place->folder, place->name) != 0) {
-        return errno == EEXIST ? refuse(u, path, "is there twice")
+        return errno == EEXIST ? refuse(u, path, "appears twice")
                                : err_set_errno(u->err, errno, "cannot link '%s'",
                                                show_path(path).text);
     }
@@ -183,14 +183,15 @@ static enum err_code make_hard_link(struct unpacker *u,
     const char *problem = unpack_clean_path(target, &clean);
     if (problem != NULL || clean[0] == '\0'
         || unpack_open_place(u->root, clean, NULL, &from, NULL) != ERR_OK) {
-        return refuse(u, path, "is a hard link to what is not in the archive");
+        return refuse(u, path, "is a hard link to a file that is not in the archive");
     }
     bool done = fstatat(from.folder, from.name, &st, AT_SYMLINK_NOFOLLOW) == 0
                 && S_ISREG(st.st_mode)
                 && linkat(from.folder, from.name, place->folder, place->name, 0) == 0;
     unpack_place_close(&from);
-    return done ? ERR_OK
-                : refuse(u, path, "is a hard link to what is not in the archive");
+    return done
+               ? ERR_OK
+               : refuse(u, path, "is a hard link to a file that is not in the archive");
 }
 
 static enum err_code
@@ -204,7 +205,7 @@ make_folder(struct unpacker *u, const char *path, const struct place *place)
     int why = errno;
     if (why == EEXIST
         && fstatat(place->folder, place->name, &st, AT_SYMLINK_NOFOLLOW) == 0) {
-        return S_ISDIR(st.st_mode) ? ERR_OK : refuse(u, path, "is there twice");
+        return S_ISDIR(st.st_mode) ? ERR_OK : refuse(u, path, "appears twice");
     }
     return err_set_errno(u->err, why, "cannot make folder '%s'", show_path(path).text);
 }
@@ -226,7 +227,7 @@ static enum err_code make_entry(struct unpacker *u,
     case AE_IFLNK:
         return make_link(u, path, place, archive_entry_symlink(entry));
     default:
-        return refuse(u, path, "is neither file, folder nor link");
+        return refuse(u, path, "is not a regular file, directory or link");
     }
 }
 
@@ -242,7 +243,7 @@ static enum err_code take_entry(struct unpacker *u, struct archive_entry *entry)
     if (path[0] == '\0') { /* "./", the folder itself */
         return archive_entry_filetype(entry) == AE_IFDIR
                    ? ERR_OK
-                   : refuse(u, name, "is no name for a file");
+                   : refuse(u, name, "is not a valid file name");
     }
     struct place place;
     size_t before = u->folders.all.len;
@@ -282,7 +283,8 @@ static enum err_code check_links(struct unpacker *u)
 {
     for (size_t i = 0; i < u->links.all.len; i++) {
         if (!link_stays(u->root, u->links.all.ptr[i])) {
-            return refuse(u, u->links.all.ptr[i], "is a link out of the folder");
+            return refuse(u, u->links.all.ptr[i],
+                          "is a link that points outside the archive");
         }
     }
     return ERR_OK;

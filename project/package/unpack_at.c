@@ -45,7 +45,7 @@ const char *unpack_clean_path(const char *path, char **clean_out)
         depth++;
     }
     if (clean.toobig || depth > PACKAGE_DEPTH_MAX) {
-        return "lies too deep";
+        return "is nested too deeply";
     }
     *clean_out = strbuf_take(&clean);
     return NULL;
@@ -82,7 +82,8 @@ enum err_code unpack_open_place(int root,
         int next = enter(here, name, made != NULL, &fresh);
         if (next < 0) {
             return errno == ENOTDIR || errno == ELOOP
-                       ? err_set(err, ERR_INVALID, "'%s' lies below '%s', no folder",
+                       ? err_set(err, ERR_INVALID,
+                                 "'%s' is below '%s', which is not a directory",
                                  show_path_in(path, 60).text,
                                  show_path_in(way, 60).text)
                        : err_set_errno(err, errno, "cannot open folder '%s'",

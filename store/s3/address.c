@@ -24,8 +24,8 @@ static enum err_code check_bucket(struct str bucket, struct err *err)
     }
     return good ? ERR_OK
                 : err_set(err, ERR_INVALID,
-                          "'%.*s' is no name of a bucket: these have 3 to 63 letters, "
-                          "digits, dots and hyphens",
+                          "'%.*s' is not a valid bucket name: expected 3 to 63 "
+                          "letters, digits, dots and hyphens",
                           (int)(bucket.len < 80 ? bucket.len : 80),
                           bucket.len > 0 ? bucket.ptr : "");
 }
@@ -36,20 +36,19 @@ static enum err_code check_prefix(struct str prefix, struct err *err)
     struct str part;
     if (prefix.len > BUCKET_PREFIX_BYTES_MAX || !str_is_utf8(prefix)) {
         return err_set(err, ERR_INVALID,
-                       "the prefix in a bucket is UTF-8 and has at most %d bytes",
+                       "the S3 prefix must be UTF-8 and at most %d bytes long",
                        BUCKET_PREFIX_BYTES_MAX);
     }
     for (size_t i = 0; i < prefix.len; i++) {
         if ((unsigned char)prefix.ptr[i] < 0x20 || prefix.ptr[i] == 0x7f) {
             return err_set(err, ERR_INVALID,
-                           "the prefix in a bucket has a control character");
+                           "the S3 prefix contains a control character");
         }
     }
     while (prefix.len > 0 && str_split_next(&rest, '/', &part)) {
         if (part.len == 0 || str_eq_c(part, ".") || str_eq_c(part, "..")) {
             return err_set(err, ERR_INVALID,
-                           "the prefix in a bucket has an empty part, or one that is "
-                           "'.' or '..'");
+                           "the S3 prefix has an empty, '.' or '..' component");
         }
     }
     return ERR_OK;

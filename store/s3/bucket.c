@@ -76,7 +76,9 @@ bucket_try(struct bucket *bucket, const char *folder, const char *home, struct e
     enum err_code code = bucket_ask(bucket->link, &put, err);
     code = code == ERR_OK ? bucket_ask(bucket->link, &get, err) : code;
     return code == ERR_OK && !str_eq(strbuf_str(&back), str_from(text))
-               ? err_set(err, ERR_INVALID, "what was written there reads differently")
+               ? err_set(err, ERR_INVALID,
+                         "a test object written to the bucket was read back with "
+                         "different content")
                : code;
 }
 
@@ -118,7 +120,8 @@ enum err_code bucket_read(struct bucket *bucket,
     }
     enum err_code code = bucket_ask(bucket->link, &call, err);
     return code == ERR_OK && out->len - before != limit
-               ? err_set(err, ERR_CORRUPT, "the file has another size in the bucket")
+               ? err_set(err, ERR_CORRUPT,
+                         "the object in the bucket does not have the expected size")
                : code;
 }
 

@@ -241,7 +241,7 @@ enum err_code aws_credentials_update(struct aws_credentials *credentials,
     return refuse_any(last_resorts, profile, err) != ERR_OK
                ? ERR_DENIED
                : err_set(err, ERR_DENIED,
-                         "no keys for the bucket: set AWS_ACCESS_KEY_ID and "
+                         "no credentials for the bucket: set AWS_ACCESS_KEY_ID and "
                          "AWS_SECRET_ACCESS_KEY, or write them to ~/.aws/credentials "
                          "(instance roles are not supported)");
 }

@@ -79,11 +79,10 @@ static enum err_code try_new(const char *home,
     }
     bucket_close(bucket);
     if (code == ERR_NOTFOUND) {
-        return err_set(
-            err, ERR_STATE,
-            "%zu files of this home are in %.60s, but not at the server that "
-            "AWS_ENDPOINT_URL names now",
-            files, address);
+        return err_set(err, ERR_STATE,
+                       "%zu files of this home are in %.60s, but not on the server "
+                       "that is now configured: check AWS_ENDPOINT_URL",
+                       files, address);
     }
     return code == ERR_OK ? offloaded_set_address(home, address, server, err) : code;
 }
@@ -111,8 +110,8 @@ enum err_code bucket_choose(const char *home,
     offloaded_each(home, count, &files);
     if (now != NULL && !same && files > 0) {
         return err_set(err, ERR_STATE,
-                       "%zu files of this home are in %.100s: winnow offload --undo "
-                       "brings them back first",
+                       "%zu files of this home are in %.100s: download them with "
+                       "winnow offload --undo before changing the bucket",
                        files, now);
     }
     return try_new(home, home_id, text, server, files, err);
@@ -132,7 +131,8 @@ enum err_code bucket_fetch(struct bucket_source *source,
 {
     struct offloaded offloaded;
     if (!offloaded_find(source->home, piece->hash, &offloaded)) {
-        return err_set(err, ERR_NOTFOUND, "the file's bytes are not here (yet)");
+        return err_set(err, ERR_NOTFOUND,
+                       "the file's content is not stored in this home (yet)");
     }
     const struct bucket_file file = { .folder = offloaded.folder, .hash = piece->hash };
     uint64_t left = piece->offset < offloaded.size ? offloaded.size - piece->offset : 0;

@@ -137,7 +137,7 @@ void offload_rest(const char *home, bool quiet, warn_fn *warn)
         if (waiting == 0) {
             warn("warning: %s", err.msg);
         } else {
-            warn("%llu files wait for the bucket: %s; winnow offload moves them",
+            warn("%llu files are not yet uploaded: %s; run winnow offload to retry",
                  (unsigned long long)waiting, err.msg);
         }
     }

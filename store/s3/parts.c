@@ -87,7 +87,7 @@ static enum err_code hash_range(const struct bucket *bucket,
     while (from < end) {
         size_t want = end - from < CHUNK_BYTES ? (size_t)(end - from) : CHUNK_BYTES;
         if (bucket->stop != NULL && atomic_load(bucket->stop)) {
-            return err_set(err, ERR_CLOSED, "it was stopped");
+            return err_set(err, ERR_CLOSED, "the upload was cancelled");
         }
         ssize_t n = pread(file->fd, bytes, want, (off_t)from);
         if (n == 0 || (n < 0 && errno != EINTR)) {
@@ -154,7 +154,8 @@ static enum err_code begin(struct bucket *bucket,
     }
     bucket_escape(bucket_element(strbuf_str(&answer), "UploadId"), false, &id);
     if (id.len == 0) {
-        return err_set(err, ERR_INVALID, "the server gives no id for a large file");
+        return err_set(err, ERR_INVALID,
+                       "the server returned no UploadId for a multipart upload");
     }
     AUTO_FREE char *line = mem_printf("%s %s\n", key, strbuf_cstr(&id));
     code = fsx_write_atomic(file->notes, line, strlen(line), 0600, err);
@@ -184,7 +185,8 @@ static enum err_code send_part(struct bucket *bucket,
                                 .len = left < parts->bytes ? left : parts->bytes };
     enum err_code code = bucket_ask(bucket->link, &call, err);
     if (code == ERR_OK && call.etag[0] == '\0') {
-        code = err_set(err, ERR_INVALID, "the server gives no tag for a part");
+        code = err_set(err, ERR_INVALID,
+                       "the server returned no ETag for a part of a multipart upload");
     }
     if (code == ERR_OK) {
         AUTO_FREE char *line = mem_printf("%s\n", call.etag);
@@ -231,9 +233,10 @@ enum err_code bucket_put_parts(struct bucket *bucket,
         unlink(file->notes);
     }
     /* The server has forgotten the upload, or had it whole before the answer came. */
-    return code == ERR_NOTFOUND
-               ? err_set(err, ERR_AGAIN, "the upload of a large file begins anew")
-               : code;
+    return code == ERR_NOTFOUND ? err_set(
+               err, ERR_AGAIN,
+               "the server no longer has the multipart upload, so it restarts")
+                                : code;
 }
 
 enum err_code bucket_give_up(struct bucket *bucket, const char *notes, struct err *err)

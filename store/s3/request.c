@@ -80,13 +80,13 @@ enum err_code bucket_link_open(const char *bucket,
     const curl_version_info_data *version = lib.version(CURLVERSION_NOW);
     if (version->version_num < VERSION_MIN) {
         return err_set(err, ERR_INVALID,
-                       "libcurl %s cannot sign for buckets: 7.87 or newer is needed, "
-                       "as the portable archive has it",
+                       "libcurl %s cannot sign S3 requests: install 7.87 or newer, or "
+                       "use winnow's portable archive, which includes it",
                        version->version);
     }
     CURL *curl = lib.init();
     if (curl == NULL) {
-        return err_set(err, ERR_INVALID, "libcurl does not work");
+        return err_set(err, ERR_INVALID, "cannot initialise libcurl");
     }
     struct bucket_link *link = mem_alloc(sizeof *link);
     *link = (struct bucket_link){ .lib = lib,
@@ -295,24 +295,26 @@ static enum err_code explain(const struct exchange *exchange,
         return err_set_errno(err, exchange->errnum, "cannot read the file");
     }
     if (exchange->timed_out) {
-        return err_set(err, ERR_TIMEOUT, "'%s' does not answer: timed out after %d s",
+        return err_set(err, ERR_TIMEOUT, "no response from '%s': timed out after %d s",
                        endpoint, (int)(exchange->timeout_ms / MS_PER_S));
     }
     if (done == CURLE_ABORTED_BY_CALLBACK) {
-        return err_set(err, ERR_CLOSED, "it was stopped");
+        return err_set(err, ERR_CLOSED, "the request was cancelled");
     }
     if (done == CURLE_PEER_FAILED_VERIFICATION || done == CURLE_SSL_CACERT_BADFILE) {
-        return err_set(err, ERR_INVALID,
-                       "%s (AWS_CA_BUNDLE names the file with the authority of '%s')",
-                       text, endpoint);
+        return err_set(
+            err, ERR_INVALID,
+            "%s (set AWS_CA_BUNDLE to a file with the CA certificate of '%s')", text,
+            endpoint);
     }
     if (done == CURLE_SSL_CONNECT_ERROR && strstr(text, "wrong version") != NULL) {
-        return err_set(err, ERR_INVALID, "'%s' speaks http, not https", endpoint);
+        return err_set(err, ERR_INVALID, "'%s' uses http, not https", endpoint);
     }
     if (done == CURLE_WRITE_ERROR) {
-        return err_set(err, ERR_TOOBIG, "'%s' sends more than was asked for", endpoint);
+        return err_set(err, ERR_TOOBIG, "'%s' sent more data than was requested",
+                       endpoint);
     }
-    return err_set(err, ERR_CLOSED, "'%s' does not answer: %s", endpoint, text);
+    return err_set(err, ERR_CLOSED, "no response from '%s': %s", endpoint, text);
 }
 
 static struct curl_slist *headers_of(const struct bucket_link *link,

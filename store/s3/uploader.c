@@ -194,7 +194,8 @@ move_file(struct mover *mover, const char *folder, const char *hex, struct err *
         code = upload(mover, &file, status.st_ctim, err);
     }
     if (code == ERR_OK && let_go(mover, path, hex, file.size) != ERR_OK) {
-        code = err_set(err, ERR_STATE, "cannot note that a file is in the bucket");
+        code = err_set(err, ERR_STATE,
+                       "cannot record in the home that a file was uploaded");
     }
     if (code == ERR_OK) {
         mover->files++;
@@ -326,7 +327,7 @@ upload_all(struct mover *mover, struct err *skipped, struct err *err)
         }
         for (size_t k = 0; k < names.items.len && code == ERR_OK; k++) {
             code = is_stopped(mover)
-                       ? err_set(err, ERR_CLOSED, "it was stopped")
+                       ? err_set(err, ERR_CLOSED, "the upload was cancelled")
                        : move_file(mover, folder, names.items.ptr[k], err);
             if (concerns_one_file(code)) {
                 err_set(skipped, code, "%.12s…: %s", names.items.ptr[k], err->msg);

@@ -108,7 +108,7 @@ def over_http(lab):
         raise AssertionError("who gave it?")
     except urllib.error.HTTPError as error:
         equal(error.code, 503)
-        assert "does not answer" in json.load(error)["message"]
+        assert "no response from" in json.load(error)["message"]
     server.start()
     delete = urllib.request.Request(urllib.parse.quote(place, "/:="), method="DELETE")
     urllib.request.urlopen(delete).read()
@@ -126,13 +126,13 @@ def bucket_away(lab):
     lab.write("s.yaml", sweep("away", "head -c 700000 /dev/urandom >$WINNOW_ARTIFACTS/m;"
                                       "echo v=1", trials=3))
     lab.winnow("submit", "s.yaml", "--follow")
-    coordinator.wait_err("bucket_away reason=.*does not answer.*waiting_files=1")
+    coordinator.wait_err("bucket_away reason=.*no response from.*waiting_files=1")
     # Any of the three may have come first, so all are looked at, not one a name.
     wait_for("a refusal", lambda: "refused" in [f["state"] for f in lab.json("artifacts", "last")])
     checks = {check["check"]: check for check in lab.json("doctor")}
     equal(checks["bucket"]["status"], "warn")
     assert "1 files wait" in checks["bucket"]["detail"], checks["bucket"]
-    assert "who holds this home is moving 1 files" in lab.winnow("offload").err
+    assert "the running coordinator is uploading 1 files" in lab.winnow("offload").err
     server.start()
     coordinator.wait_err("bucket_ok")
     wait_moved(lab, files=3)
@@ -239,7 +239,7 @@ def other_server(lab):
     lab.env["AWS_ENDPOINT_URL"] = other.env()["AWS_ENDPOINT_URL"]
     equal(lab.winnow("artifacts", "last/0", "--to", "-").out, "x")
     told = lab.winnow("offload", ADDRESS, status=1).err
-    assert "1 files of this home are in" in told and "not at the server" in told, told
+    assert "1 files of this home are in" in told and "not on the server" in told, told
     other.objects.update(server.objects)
     server.stop()
     lab.winnow("offload", ADDRESS)
@@ -258,21 +258,21 @@ def wrong(lab):
         result = lab.winnow("offload", address, status=None, env=env)
         assert result.status == status and words in result.err, f"{words!r} not in {result}"
         assert not os.path.exists(os.path.join(lab.home, "bucket", "address"))
-    says("the secret does not belong to the key", AWS_SECRET_ACCESS_KEY="other")
-    says("the server does not know the key 'AKIAOTHER'", AWS_ACCESS_KEY_ID="AKIAOTHER")
-    says("no keys for the bucket", AWS_ACCESS_KEY_ID="")
+    says("the secret key does not match the access key", AWS_SECRET_ACCESS_KEY="other")
+    says("does not recognise the access key 'AKIAOTHER'", AWS_ACCESS_KEY_ID="AKIAOTHER")
+    says("no credentials for the bucket", AWS_ACCESS_KEY_ID="")
     says("there is no profile 'lab'", AWS_ACCESS_KEY_ID="", AWS_PROFILE="lab")
-    says("there is no bucket 'nobody.has.it'", "s3://nobody.has.it/x", 2)
+    says("bucket 'nobody.has.it' does not exist", "s3://nobody.has.it/x", 2)
     says("expected s3://BUCKET/PREFIX", "lab/x", 2)
-    says("no name of a bucket", "s3://l/x", 2)
-    says("has an empty part", "s3://lab/x//y", 2)
-    says("speaks http, not https", status=2,
+    says("not a valid bucket name", "s3://l/x", 2)
+    says("has an empty, '.' or '..' component", "s3://lab/x//y", 2)
+    says("uses http, not https", status=2,
          AWS_ENDPOINT_URL=f"https://127.0.0.1:{server.port}")
     says("expected http://HOST:PORT", status=2, AWS_ENDPOINT_URL=f"127.0.0.1:{server.port}")
     server.region = "eu-west-1"
     says("is in region 'eu-west-1': set AWS_REGION=eu-west-1", status=2)
     server.clock_s = 3600
-    says("the clocks here and at")
+    says("the clocks of this machine and")
     server.clock_s = 0
     # Keys of files, and the region from there.
     lab.write("credentials", "[lab]\naws_access_key_id = " + server.env()["AWS_ACCESS_KEY_ID"]
@@ -407,7 +407,7 @@ def undo_skips_bad_objects(lab):
     server.objects[keys[b"a"]] = b"?"
     del server.objects[keys[b"d"]]
     err = lab.winnow("offload", "--undo", status=1).err
-    assert all(text in err for text in ("u/0 a (", "u/0 d (", "brought back 2 files")), err
+    assert all(text in err for text in ("u/0 a (", "u/0 d (", "downloaded 2 files")), err
     equal(sorted(waiting(lab)), sorted([sha(b"b"), sha(b"c")]))
     server.objects.update({keys[data]: data for data in (b"a", b"d")})
     lab.winnow("offload", "--undo")

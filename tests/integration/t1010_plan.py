@@ -133,7 +133,7 @@ def nothing_is_made(lab):
 
 def errors(lab):
     lab.fails("plan", "missing.yaml", says="missing.yaml")
-    lab.fails("plan", lab.folder, says="is a folder")
+    lab.fails("plan", lab.folder, says="is a directory")
     path = lab.write("sweep.yaml", grid("g").replace("objective:", "objectiv:"))
     lab.fails("plan", path, says=["sweep.yaml:4:1: ", "objectiv", "objective"])
     path = lab.write("sweep.yaml", "sweep: 1\nname: [\n")

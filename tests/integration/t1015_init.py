@@ -56,7 +56,7 @@ def places_to_fill_in(lab):
 def files_are_kept(lab):
     lab.write("train.py", SCRIPT.format(more=""))
     lab.write("sweep.yaml", "mine")
-    lab.fails("init", "python3", "train.py", says=["'sweep.yaml' is there already", "--force"])
+    lab.fails("init", "python3", "train.py", says=["'sweep.yaml' already exists", "--force"])
     equal(lab.read("sweep.yaml"), "mine")
     out = lab.winnow("init", "-o", "-", "python3", "train.py").out
     assert "lr: {float: [0.001, 1], scale: log, guess: 0.1}" in out, out
@@ -69,7 +69,7 @@ def program_that_does_not_run(lab):
     """Without its packages the source has to tell the options."""
     lab.write("train.py", SCRIPT.format(more=", no_such_module"))
     result = lab.winnow("init", "-o", "-", "python3", "train.py")
-    assert "No module named 'no_such_module'; its source tells" in result.err, str(result)
+    assert "No module named 'no_such_module'; the options were read from its source" in result.err
     assert "--lr={lr}" in result.out and "[adam, sgd]" in result.out, str(result)
 
 
@@ -114,9 +114,10 @@ def wandb(lab):
     lab.write("wandb.yaml", WANDB)
     lab.write("train.py", "")
     for verb in ("plan", "run"):
-        lab.fails(verb, "wandb.yaml", says=["a sweep of W&B", "winnow convert wandb.yaml"])
+        lab.fails(verb, "wandb.yaml", says=["a W&B sweep", "winnow convert wandb.yaml"])
     result = lab.winnow("convert", "wandb.yaml")
-    assert "bell: a bell curve" in result.err and "# - bell: a bell curve" in result.out
+    assert "bell: normal distribution" in result.err, result
+    assert "# - bell: normal distribution" in result.out, result
     plan = lab.json("plan", lab.write("new.yaml", result.out))
     for text in ("goal: max", "sampler: random", "pruner: asha, min: 3", "max: 27"):
         assert text in plan["file"], plan["file"]
@@ -141,7 +142,7 @@ NNI = """{
 
 def nni(lab):
     lab.write("search_space.json", NNI)
-    lab.fails("plan", "search_space.json", says=["a search space of NNI", "winnow convert"])
+    lab.fails("plan", "search_space.json", says=["an NNI search space", "winnow convert"])
     lab.write("config.yml", "searchSpaceFile: search_space.json\ntrialCommand: python3 mnist.py\n"
               "maxTrialNumber: 7\ntuner: {name: Random, classArgs: {optimize_mode: minimize}}\n")
     lab.write("mnist.py", "")
@@ -153,7 +154,7 @@ def nni(lab):
             equal("layer.conv.kernel" in point, point["layer"] == "conv")
         assert {point["layer"] for point in points} == {"none", "conv"}, points
     lab.fails("convert", "mnist.py", says="empty document")
-    lab.fails("convert", "new.yaml", says="it is a sweep file already")
+    lab.fails("convert", "new.yaml", says="it is already a winnow sweep file")
 
 
 main(program, places_to_fill_in, files_are_kept, program_that_does_not_run,

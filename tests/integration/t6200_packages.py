@@ -232,7 +232,7 @@ def from_git(lab):
     submit("../source, subdir: deep")
     equal(sorted(packed(lab)), ["er", "er/sweep.yaml", "er/train.sh"])
     for fields, says in (("../source, rev: nope", "no revision 'nope' there"),
-                         ("../source, subdir: no", "it has no folder 'no'"),
+                         ("../source, subdir: no", "it has no directory 'no'"),
                          ("../nowhere", "nowhere")):
         failed = submit(fields, status=None)
         assert failed.status != 0 and failed.err.count("\n") == 1, failed
@@ -264,10 +264,10 @@ def from_archive(lab):
         hashes.add(lab.json("show", "last")["project"])
     equal(len(hashes), 1)
     lone = lab.write("a.yaml", SWEEP.format(name="lone", more="project: {archive: p.zip}"))
-    assert "folder 'top': write" in lab.winnow("plan", lone).err
+    assert "directory 'top'; to run" in lab.winnow("plan", lone).err
     lone = lab.write("a.yaml", SWEEP.format(name="lone", more="project: {archive: p.zip}")
                      .replace("command:", "tags: {}\n#"))
-    assert "folder 'top': write" in lab.winnow("plan", lone, status=2).err
+    assert "directory 'top'; to run" in lab.winnow("plan", lone, status=2).err
     lab.write("broken.zip", "no archive")
     more = "project: {archive: broken.zip}"
     lab.fails("submit", lab.write("a.yaml", SWEEP.format(name="a", more=more)), status=None,
@@ -292,7 +292,7 @@ def looked_at(lab):
     lab.write("old/train.sh", "may be changed")
     lab.winnow("run", project(lab, "project: {package: false}", name="none"),
                "--home", lab.path("second"))
-    lab.fails("project", "none", "--home", lab.path("second"), says="has no package")
+    lab.fails("project", "none", "--home", lab.path("second"), says="was not packaged")
 
 
 def collected(lab):

@@ -119,7 +119,7 @@ def links(lab):
     publish(lab, repository(lab, "foreign", {"train.sh": "echo x=1\n",
                                              ".winnowignore": "MLproject\n"}), "foreign.git")
     refused = run(lab, "foreign", f"http://{at}/foreign.git", status=None)
-    assert refused.status != 0 and "leads out" in refused.err, refused
+    assert refused.status != 0 and "points outside" in refused.err, refused
 
 
 def kept(lab, word):
@@ -197,7 +197,7 @@ def another_owner(lab):
     for name in (".", ".git"):
         os.chown(os.path.join(top, name), 65534, 65534)
     said = lab.winnow("run", "-q", f"{top}/sub/sweep.yaml").err
-    assert f"git tells no commit of '{top}', which belongs to user " in said, said
+    assert f"cannot record the git commit of '{top}', which belongs to user " in said, said
     assert "mlflow.source.git.commit" not in lab.json("show")["tags"]
     lab.write("gitconfig", f"[safe]\ndirectory = {top}\n")
     result = lab.winnow("run", "--new", "-q", f"{top}/sub/sweep.yaml")

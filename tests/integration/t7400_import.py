@@ -169,10 +169,10 @@ def broken_runs(lab, folder):
     os.symlink(lab.folder, os.path.join(place, "1"))
     lab.write("meta.yaml", "name: outside")
     done = lab.winnow("import", "--mlflow", place, status=1)
-    assert f"{'0' * 32} is left out: it has no meta.yaml" in done.err, done.err
-    assert "1 is left out: it is a link that leads elsewhere" in done.err, done.err
+    assert f"{'0' * 32} was skipped: it has no meta.yaml" in done.err, done.err
+    assert "1 was skipped: it is a symbolic link that points outside" in done.err, done.err
     for name in ("parent", "child", "gone"):
-        assert f"run {names[name]} is left out: " in done.err, done.err
+        assert f"run {names[name]} was skipped: " in done.err, done.err
     for name in ("leak", "root", "pipe"):
         assert f"file '{name}' of" in done.err, done.err
     listed = lab.json("runs")
@@ -181,18 +181,18 @@ def broken_runs(lab, folder):
           ["model/weights.txt"])
     os.symlink(secret, os.path.join(alone, "params", "leak"))
     done = lab.winnow("import", "--mlflow", place, status=1)
-    assert "leads elsewhere" in done.err and "hunter2" not in json.dumps(lab.json("runs"))
+    assert "points outside" in done.err and "hunter2" not in json.dumps(lab.json("runs"))
 
 
 def wrong_places(lab, db):
     fails = lambda *args, **kw: lab.fails("import", "--mlflow", *args, **kw)
-    fails(lab.path("nowhere"), says="nothing at")
+    fails(lab.path("nowhere"), says="no MLflow store at")
     os.makedirs(lab.path("empty"))
-    fails(lab.path("empty"), says="no folder of MLflow")
+    fails(lab.path("empty"), says="not an MLflow directory")
     fails(os.path.dirname(db), says=f"did you mean '{db}'?")
-    fails(lab.write("text", "hello" * 1000), status=1, says="no database of MLflow")
+    fails(lab.write("text", "hello" * 1000), status=1, says="not an MLflow database")
     sqlite3.connect(lab.path("other.db")).execute("CREATE TABLE t (x)")
-    fails(lab.path("other.db"), says="no database of MLflow")
+    fails(lab.path("other.db"), says="not an MLflow database")
     with sqlite3.connect(lab.path("view.db")) as view:
         for table in ("experiments", "metrics", "params", "tags", "latest_metrics"):
             view.execute(f"CREATE TABLE {table} (x)")
@@ -200,7 +200,7 @@ def wrong_places(lab, db):
                      " SELECT i FROM n) SELECT i FROM n")
     fails(lab.path("view.db"), says="no table 'runs'")
     fails(db, "--experiment", "visoin", says="no experiment 'visoin'")
-    fails(db, "--artifacts", lab.path("nowhere"), says="no folder")
+    fails(db, "--artifacts", lab.path("nowhere"), says="no directory")
     fails(db, "--connect", "tcp://127.0.0.1:1", says="--home")
     lab.fails("import", says="--mlflow")
     shutil.copy(db, lab.path("cut.db"))
@@ -351,17 +351,18 @@ def hostile_servers(lab):
     def on(wanted, said):
         return lambda path, answer: said(answer) if path.endswith(wanted) else answer
 
-    ends("page", "no server of MLflow", lambda path, answer: b"<html>Hello</html>", 2)
+    ends("page", "not an MLflow server", lambda path, answer: b"<html>Hello</html>", 2)
     ends("deep", "nested deeper", on("runs/search", lambda _: b"[" * 100000), 2)
     ends("circle", "does not end", on("runs/search", lambda a: {**a, "next_page_token": "0"}), 2)
     ends("empty", "does not end",
          on("experiments/search", lambda _: {"next_page_token": str(time.monotonic_ns())}), 2)
-    ends("error", "the server says 500", on("runs/search", lambda _: 500))
-    found = ends("history", "left out: the server says 404", on("get-history", lambda _: 404))
+    ends("error", "server returned HTTP 500", on("runs/search", lambda _: 500))
+    found = ends("history", "skipped: the MLflow server returned HTTP 404",
+                 on("get-history", lambda _: 404))
     equal({run["status"] for run in found}, {"SCHEDULED"})
     listed = {"files": [{"path": "../../secret", "file_size": 3}, {"path": "/etc/passwd"},
                         {"path": "", "is_dir": True}, {"path": 7}, {"is_dir": True}]}
-    found = ends("files", "names a file that is not in it", on("artifacts/list", lambda _: listed))
+    found = ends("files", "outside the artifact directory", on("artifacts/list", lambda _: listed))
     equal([lab.json("artifacts", run["run_id"]) for run in found], [[]] * len(found))
     ends("names", "32 hexadecimal digits", on("runs/search", lambda a: {
         "runs": [{"info": {**run["info"], "run_id": "../" + run["info"]["run_id"]}, "data": []}

@@ -31,7 +31,7 @@ def registers(lab):
     """A model is made with its first version; nothing is made on an error."""
     lab.fails("models", "add", "digits", "last", says=["'last' is a sweep"])
     lab.fails("models", "add", "digits", "last/0", "nothing", says=["no artifact 'nothing'"])
-    lab.fails("models", "add", "digits", "last/2", says=["which file or folder"])
+    lab.fails("models", "add", "digits", "last/2", says=["add the model's path"])
     lab.fails("models", "add", "a/b", "last/0", says=["cannot contain '/'"])
     equal(lab.json("models"), [])
     equal(lab.winnow("models", "add", "digits", "last/0", "-m", "small").out, "digits/1 added\n")
@@ -53,7 +53,7 @@ def names_and_stages(lab):
     equal({n: v["stage"] for n, v in versions(lab).items()}, {1: "Archived", 2: "Production"})
     equal(lab.json("models", "show", "models:/digits/Production")["version"], 2)
     lab.fails("models", "stage", "digits/1", "Prod", says=["Production"])
-    lab.fails("models", "stage", "digits", "Staging", says=["The latest is digits/2"])
+    lab.fails("models", "stage", "digits", "Staging", says=["the latest is digits/2"])
     lab.fails("models", "rm", "digits", says=["is in use"])
     lab.fails("models", "rm", "digits/1", says=["is in use"])
     lab.winnow("models", "alias", "digits", "--unset", "old", "--unset", "champion")
@@ -106,9 +106,9 @@ def says_who(lab, client):
 def words(lab):
     lab.fails("models", "delete", "digits", says=["did you mean 'rm'"])
     lab.fails("models", "digits", says=["winnow models show digits"])
-    lab.fails("models", "rm", "digits", "--filter", "x", says=["takes no --filter"])
+    lab.fails("models", "rm", "digits", "--filter", "x", says=["does not accept --filter"])
     lab.fails("models", "tag", "digits", "team", says=["expected KEY=VALUE"])
-    lab.fails("models", "tag", "digits", says=["nothing to set"])
+    lab.fails("models", "tag", "digits", says=["nothing to change"])
 
 
 def main():

@@ -99,7 +99,7 @@ def keeps_models(lab, client, run):
     client.post("model-versions/create", name="mö d", source=source, run_id=run)
     client.post("registered-models/alias", name="mö d", alias="best", version="1")
     told = lab.winnow("export", "--mlflow", "out", status=1)
-    assert "without ..: MLflow allows no such name" in told.err, told
+    assert "skipped ..: MLflow does not allow this name" in told.err, told
     version = meta(lab.path("out", "models", "mö d", "version-1"))
     equal(version["source"],
           f"file://{os.path.realpath(lab.path('out'))}/1/{run}/artifacts/sub%20dir")
@@ -129,7 +129,7 @@ def leaves_out_what_cannot_be(lab, client):
     client.post("runs/log-batch", run_id=run, params=[{"key": "a", "value": "1"},
                                                       {"key": "a/b", "value": "2"}])
     told = lab.winnow("export", run, "--mlflow", "clash", status=1)
-    assert f"run {run}: without params/a" in told.err, told
+    assert f"run {run}: skipped params/a" in told.err, told
     equal(len(files(lab.path("clash", "1", run, "params"))), 1)
 
 
@@ -141,7 +141,7 @@ def leaves_out_damaged_files(lab, run):
     with open(path, "wb") as file:
         file.write(b"other")
     told = lab.winnow("export", run, "--mlflow", "damaged", status=1)
-    assert f"{run}: without sub dir/&: the stored file is damaged" in told.err, told
+    assert f"{run}: skipped sub dir/&: the stored file is damaged" in told.err, told
     equal(files(lab.path("damaged", "1", run, "artifacts")), {})
     with open(path, "wb") as file:
         file.write(b"bytes")
@@ -158,7 +158,7 @@ def renews(lab, client, run):
     for one in (run, other):
         client.post("runs/set-tag", run_id=one, key="mark", value="new")
     told = lab.winnow("export", "--mlflow", "out")
-    assert "1 run was changed in 'out'" in told.err, told
+    assert "1 run was modified in 'out'" in told.err, told
     equal([open(mark).read() for mark in marks], ["mine", "new"])
     with open(lab.path("out", "1", "tags", "mlflow.note.content"), "w") as file:
         file.write("mine")
@@ -175,7 +175,7 @@ def renews(lab, client, run):
 def spoils_nothing(lab):
     """Folders of others, links that lead away, wrong words: an error, and nothing made."""
     lab.write("mine/file", "x")
-    lab.fails("export", "--mlflow", "mine", says=["holds something else"])
+    lab.fails("export", "--mlflow", "mine", says=["contains other files"])
     equal(files(lab.path("mine")), {"file": "x"})
     lab.fails("export", "--mlflow", "new", "--filter", "nonsense")
     lab.fails("export", "nobody", "--mlflow", "new")
@@ -208,7 +208,7 @@ def survives_a_kill(lab):
     top = lab.path(folder, "0")
     assert not os.path.exists(os.path.join(top, "meta.yaml"))
     told = lab.winnow("export", "many", "--mlflow", folder)
-    assert ", 0 were there" not in told.err, told
+    assert ", 0 unchanged" not in told.err, told
     assert lab.read(folder + "/.winnow-export").endswith("\nwhole\n")
     runs = [name for name in os.listdir(top) if len(name) == 32]
     equal(len(runs), 257)

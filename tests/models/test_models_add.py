@@ -101,7 +101,7 @@ def what_is_missing(lab):
           "flavors: {command: {run: ./score, rows: json}}")
     equal(refused.err.splitlines()[1:], ["winnow: './model' has no file MLmodel"])
     lab.fails("models", "add", "new", "./nothing", says=["no model at './nothing'"])
-    lab.fails("models", "add", "new", "./model", "model", says=["whole address"])
+    lab.fails("models", "add", "new", "./model", "model", says=["complete path or URI"])
     lab.write("model/MLmodel", BROKEN)
     lab.fails("models", "add", "new", "./model", says=["MLmodel:"])
     equal(lab.json("models"), [])
@@ -114,11 +114,11 @@ def both(lab):
     lab.winnow("run", lab.write("sweep.yaml", grid("made", x=1, y=2, script=script)), "--quiet")
     lab.write("made/0/MLmodel", MLMODEL)
     taken = lab.winnow("models", "add", "new", "made/0")
-    assert "the folder of that name is ./made/0" in taken.err, taken
+    assert "the directory of that name, specify ./made/0" in taken.err, taken
     equal(lab.json("models", "show", "new/1")["run"], "made/0")
     lab.winnow("models", "add", "new", "./made/0")
     assert "run" not in lab.json("models", "show", "new/2")
-    lab.fails("models", "add", "new", "made", says=["is a sweep", "or the folder, as ./made"])
+    lab.fails("models", "add", "new", "made", says=["is a sweep", "or the directory, as ./made"])
 
 
 def serves(lab):

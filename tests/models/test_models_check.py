@@ -92,8 +92,8 @@ def told(lab):
     equal(shown["result"], "passed: accuracy > 0.9; rejected == 0")
     equal((shown["data"], shown["metrics"]["rows"]), ("rows.csv", 20))
     asked = lab.winnow("models", "request", "sizes/3", "Production").out
-    equal(asked, "sizes/3 waits for approval of Production\n"
-                 "its check on rows.csv failed: f1 > 0.99\n")
+    equal(asked, "sizes/3 awaits approval for Production\n"
+                 "last check on rows.csv failed: f1 > 0.99\n")
     assert "failed: f1 > 0.99" in lab.winnow("models", "show", "sizes").out
     assert "failed: f1" in lab.winnow("models", "approve", "sizes/3", "Production").out
     _, url = lab.tracking()

@@ -67,11 +67,10 @@ static void sizes_are_powers_of_two(void **state)
 static void what_is_no_hyperparameter_stays(void **state)
 {
     UNUSED(state);
-    static const char files[] = "- names files";
-    static const char runs[] = "- how it runs, not what it learns";
-    static const char says[] = "- what it does beside, not what it learns";
-    static const char long_[] =
-        "- how long a trial trains; early stopping ends poor ones";
+    static const char files[] = "- a file or directory";
+    static const char runs[] = "- a hardware or runtime setting";
+    static const char says[] = "- a logging, output or mode setting";
+    static const char long_[] = "- training length; early stopping prunes poor trials";
     expect("--data-dir", SETTING_ANY, NULL, files);
     expect("--vocabulary", SETTING_ANY, "data/words.txt", files);
     expect("--num-workers", SETTING_INT, "4", runs);
@@ -79,11 +78,9 @@ static void what_is_no_hyperparameter_stays(void **state)
     expect("--log-interval", SETTING_INT, "10", says);
     expect("--epochs", SETTING_INT, "14", long_);
     expect("--max_steps", SETTING_INT, "1000", long_);
-    expect("--seed", SETTING_INT, "1",
-           "- the same for all trials, so that they compare");
-    expect("--activation", SETTING_ANY, "relu",
-           "- which other words it takes is not told");
-    expect("--solver", SETTING_INT, "2", "- its default tells no range");
+    expect("--seed", SETTING_INT, "1", "- fixed, so that trials are comparable");
+    expect("--activation", SETTING_ANY, "relu", "- a string with unknown choices");
+    expect("--solver", SETTING_INT, "2", "- no range can be inferred from its default");
     expect("--help", SETTING_ANY, NULL, "");
 }
 
@@ -96,7 +93,7 @@ static void the_evaluation_is_not_searched(void **state)
     expect("--val-fraction", SETTING_FLOAT, "0.1", why);
     expect("--cv", SETTING_INT, "5", why);
     expect("--train-on-val", SETTING_BOOL, NULL, why);
-    expect("--num-classes", SETTING_INT, "10", "- is determined by the data");
+    expect("--num-classes", SETTING_INT, "10", "- determined by the data");
     expect("--min-samples-split", SETTING_INT, "2", "{int: [1, 4]}");
 }
 

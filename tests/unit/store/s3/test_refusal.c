@@ -17,12 +17,13 @@ static void says_what_it_means(void **state)
         { 404, "<Code>NoSuchKey</Code>", "", ERR_NOTFOUND,
           "the file is not in bucket 'lab'" },
         { 404, "<Code>NoSuchBucket</Code>", "", ERR_INVALID,
-          "there is no bucket 'lab'" },
-        { 403, "<Code>SignatureDoesNotMatch</Code>", "", ERR_DENIED, "the key 'AKIA'" },
+          "bucket 'lab' does not exist" },
+        { 403, "<Code>SignatureDoesNotMatch</Code>", "", ERR_DENIED,
+          "the access key 'AKIA'" },
         { 403, "<Code>RequestTimeTooSkewed</Code>", "", ERR_DENIED,
-          "at 'http://s3' differ" },
-        { 503, "<Code>SlowDown</Code>", "", ERR_AGAIN, "to slow down" },
-        { 500, "", "", ERR_AGAIN, "answers with status 500" },
+          "and 'http://s3' differ" },
+        { 503, "<Code>SlowDown</Code>", "", ERR_AGAIN, "is throttling" },
+        { 500, "", "", ERR_AGAIN, "returned HTTP 500" },
         { 400, "<Code>Odd</Code><Message>one</Message>", "", ERR_INVALID,
           "400: Odd: one" },
         { 301, "<Code>PermanentRedirect</Code>", "eu-west-1", ERR_INVALID,
@@ -31,10 +32,10 @@ static void says_what_it_means(void **state)
           ERR_INVALID, "set AWS_REGION=eu-2" },
         /* That a bucket has a region is no reason by itself. */
         { 403, "<Code>AccessDenied</Code>", "eu-west-1", ERR_DENIED,
-          "may not do this" },
+          "access denied for the access key" },
         { 400, "Client sent an HTTP request to an HTTPS server.", "", ERR_INVALID,
-          "speaks https, not http" },
-        { 400, "<Code>", "", ERR_INVALID, "status 400" },
+          "uses https, not http" },
+        { 400, "<Code>", "", ERR_INVALID, "HTTP 400" },
     };
     UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
