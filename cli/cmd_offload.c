@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cmd_offload.c – `winnow offload`: files of runs go to a bucket, or come back.
- * Knows who may do it: whoever holds the home. Does not know how files move. */
+/* cmd_offload.c – `winnow offload`: uploads a home's artifacts to an S3 bucket, or
+ * downloads them again. */
 #include "cli/io/cmd.h"
 
 #include <string.h>
@@ -18,7 +18,7 @@
 #include "store/verify/verify.h"
 
 static void
-say_sums(const char *what, const struct offload_sums *sums, const char *place)
+print_sums(const char *what, const struct offload_sums *sums, const char *place)
 {
     char size[NUM_TEXT_SIZE];
     (void)num_format_size_about(sums->bytes, size);
@@ -52,10 +52,10 @@ static void on_failed(void *ctx, const char *hash, const char *why)
     output_say("%s: %s", name, why);
 }
 
-static enum err_code bring_back(const struct store *store,
-                                const char *home,
-                                const char *address,
-                                struct err *err)
+static enum err_code download_all(const struct store *store,
+                                  const char *home,
+                                  const char *address,
+                                  struct err *err)
 {
     struct undo undo = { .home = home };
     const struct bucket_progress progress = { .fetched = on_fetched,
@@ -64,46 +64,47 @@ static enum err_code bring_back(const struct store *store,
     if (address == NULL) {
         return err_set(err, ERR_STATE, "nothing to undo: this home has no S3 bucket");
     }
-    struct err refusal = { 0 };
+    struct err rejection = { 0 };
     enum err_code code =
-        bucket_leave(home, store_home_id(store), &progress, &refusal, err);
+        bucket_leave(home, store_home_id(store), &progress, &rejection, err);
     store_reader_close(undo.reader);
-    say_sums("downloaded", &undo.sums, "to this home");
-    if (refusal.code != ERR_OK) {
+    print_sums("downloaded", &undo.sums, "to this home");
+    if (rejection.code != ERR_OK) {
         output_say("warning: objects remain in %s/%s and could not be deleted: %s",
-                   address, store_home_id(store), refusal.msg);
+                   address, store_home_id(store), rejection.msg);
     }
     return code;
 }
 
-static enum err_code move_there(const struct store *store,
+static enum err_code upload_all(const struct store *store,
                                 const struct opts *opts,
                                 const char *home,
                                 const char *address,
                                 struct err *err)
 {
     struct offload_sums sums = { .files = 0 };
-    const char *asked = opts->args_len > 0 ? opts->args[0] : address;
-    if (asked == NULL) {
+    const char *target = opts->args_len > 0 ? opts->args[0] : address;
+    if (target == NULL) {
         return err_set(err, ERR_USAGE,
                        "this home has no S3 bucket yet: specify one, as in winnow "
                        "offload s3://BUCKET/PREFIX");
     }
-    enum err_code code = bucket_choose(home, store_home_id(store), asked, err);
+    enum err_code code = bucket_choose(home, store_home_id(store), target, err);
     if (code == ERR_OK) {
         code = offload_files(home, store_home_id(store), opt_given(opts, OPT_QUIET),
                              output_say, &sums, err);
-        AUTO_FREE char *to = mem_printf("to %s", asked);
-        say_sums("moved", &sums, to);
+        AUTO_FREE char *to = mem_printf("to %s", target);
+        print_sums("moved", &sums, to);
     }
     if (code == ERR_OK) {
-        bucket_trouble_note(home, NULL);
+        bucket_set_last_error(home, NULL);
     }
     return code;
 }
 
-/* Whoever holds the home moves its files, if it has a bucket. */
-static enum err_code tell_held(const char *home, const char *address, struct err *err)
+/* A running coordinator uploads the files itself if the home has a bucket. */
+static enum err_code
+report_running(const char *home, const char *address, struct err *err)
 {
     if (address == NULL) {
         return err_set(err, ERR_LOCKED,
@@ -111,13 +112,13 @@ static enum err_code tell_held(const char *home, const char *address, struct err
                        "to let it upload the files",
                        err->msg);
     }
-    struct mover_waiting all = mover_waiting(home, MOVER_SHARES);
-    AUTO_FREE char *trouble = bucket_trouble(home);
+    struct uploader_pending all = uploader_pending(home, UPLOADER_SHARDS);
+    AUTO_FREE char *last_error = bucket_last_error(home);
     struct offload_sums sums = { .files = all.files, .bytes = all.bytes };
     AUTO_FREE char *place =
-        mem_printf("to %s%s%s", address, trouble != NULL ? "; last error: " : "",
-                   trouble != NULL ? trouble : "");
-    say_sums("the running coordinator is uploading", &sums, place);
+        mem_printf("to %s%s%s", address, last_error != NULL ? "; last error: " : "",
+                   last_error != NULL ? last_error : "");
+    print_sums("the running coordinator is uploading", &sums, place);
     return ERR_OK;
 }
 
@@ -126,9 +127,9 @@ int cmd_offload(const struct opts *opts)
     struct where where;
     struct store *store = NULL;
     struct err err = { 0 };
-    bool back = opt_given(opts, OPT_UNDO);
+    bool undo = opt_given(opts, OPT_UNDO);
     where_resolve_home(opts, &where);
-    if (back && opts->args_len > 0) {
+    if (undo && opts->args_len > 0) {
         err_set(&err, ERR_USAGE,
                 "--undo takes no bucket: it downloads all files from the home's "
                 "current bucket");
@@ -139,11 +140,11 @@ int cmd_offload(const struct opts *opts)
     }
     AUTO_FREE char *address = offloaded_address(where.home);
     enum err_code code = store_open(where.home, &store, &err);
-    if (code == ERR_LOCKED && !back) {
-        code = tell_held(where.home, address, &err);
+    if (code == ERR_LOCKED && !undo) {
+        code = report_running(where.home, address, &err);
     } else if (code == ERR_OK) {
-        code = back ? bring_back(store, where.home, address, &err)
-                    : move_there(store, opts, where.home, address, &err);
+        code = undo ? download_all(store, where.home, address, &err)
+                    : upload_all(store, opts, where.home, address, &err);
     }
     store_close(store);
     return code == ERR_OK ? 0 : output_fail(&err);

@@ -394,13 +394,13 @@ static void check_keys(struct doctor *doctor)
 static void check_bucket(struct doctor *doctor)
 {
     AUTO_FREE char *address = offloaded_address(doctor->home);
-    AUTO_FREE char *trouble = bucket_trouble(doctor->home);
+    AUTO_FREE char *last_error = bucket_last_error(doctor->home);
     if (address == NULL) {
         return;
     }
-    struct mover_waiting waiting = mover_waiting(doctor->home, MOVER_SHARES);
+    struct uploader_pending waiting = uploader_pending(doctor->home, UPLOADER_SHARDS);
     const struct err *failure = &doctor->bucket.failure;
-    const char *why = failure->code != ERR_OK ? failure->msg : trouble;
+    const char *why = failure->code != ERR_OK ? failure->msg : last_error;
     report(doctor, "bucket", why != NULL ? LEVEL_WARN : LEVEL_OK,
            "%s%s, %llu files waiting for upload%s%s", address,
            failure->code != ERR_OK ? " cannot be read" : "",

@@ -24,20 +24,20 @@
 #define WATCH_MS 500
 
 /* One share of the files. */
-struct share {
+struct shard {
     struct thread_pool_job job;
     struct offloader *owner;
     uv_timer_t timer;
-    struct mover mover;
+    struct uploader uploader;
     enum err_code code; /* of the last pass */
     struct err err;
-    struct mover_waiting waiting; /* as the thread counted it */
-    struct mover_waiting known;   /* the same for the loop, while the thread counts */
-    uint64_t pause_ms;            /* 0: the last pass was good */
-    bool kicked;                  /* while one is under way, or the next begins soon */
+    struct uploader_pending waiting; /* as the thread counted it */
+    struct uploader_pending known; /* the same for the loop, while the thread counts */
+    uint64_t pause_ms;             /* 0: the last pass was good */
+    bool kicked;                   /* while one is under way, or the next begins soon */
     /* The thread writes these two at the first stall of a pass … */
     struct err stall;
-    struct mover_waiting stall_waiting;
+    struct uploader_pending stall_waiting;
     atomic_bool stalled; /* … before it sets this; cleared when a file has moved */
     bool stall_seen;     /* the loop's copy */
 };
@@ -45,7 +45,7 @@ struct share {
 struct offloader {
     struct offloader_config config;
     struct thread_pool *thread_pool;
-    struct share shares[MOVER_SHARES];
+    struct shard shards[UPLOADER_SHARDS];
     atomic_bool stop;
     struct offloader_stats sums;
     bool reported;
@@ -54,36 +54,36 @@ struct offloader {
     void *closed_ctx;
 };
 
-static_assert(MOVER_SHARES <= THREAD_POOL_MAX, "a thread for each");
+static_assert(UPLOADER_SHARDS <= THREAD_POOL_MAX, "a thread for each");
 
 static void on_stalled(void *ctx, const char *message)
 {
-    struct share *share = ctx;
-    const char *home = share->owner->config.home;
-    if (share->stall.code == ERR_OK) {
-        err_set(&share->stall, ERR_TIMEOUT, "%s", message);
-        share->stall_waiting = mover_waiting(home, share->mover.share);
+    struct shard *shard = ctx;
+    const char *home = shard->owner->config.home;
+    if (shard->stall.code == ERR_OK) {
+        err_set(&shard->stall, ERR_TIMEOUT, "%s", message);
+        shard->stall_waiting = uploader_pending(home, shard->uploader.shard);
     }
-    bucket_trouble_note(home, message);
-    atomic_store(&share->stalled, true);
+    bucket_set_last_error(home, message);
+    atomic_store(&shard->stalled, true);
 }
 
 static void on_moved(void *ctx, uint64_t bytes)
 {
-    struct share *share = ctx;
+    struct shard *shard = ctx;
     UNUSED(bytes);
-    atomic_store(&share->stalled, false);
+    atomic_store(&shard->stalled, false);
 }
 
 static void on_run(struct thread_pool_job *job)
 {
-    struct share *share = container_of(job, struct share, job);
-    const char *home = share->owner->config.home;
-    share->code = mover_pass(&share->mover, &share->err);
-    share->waiting = (struct mover_waiting){ .files = 0 };
-    if (share->code != ERR_OK && !atomic_load(&share->owner->stop)) {
-        share->waiting = mover_waiting(home, share->mover.share);
-        bucket_trouble_note(home, share->err.msg);
+    struct shard *shard = container_of(job, struct shard, job);
+    const char *home = shard->owner->config.home;
+    shard->code = uploader_pass(&shard->uploader, &shard->err);
+    shard->waiting = (struct uploader_pending){ .files = 0 };
+    if (shard->code != ERR_OK && !atomic_load(&shard->owner->stop)) {
+        shard->waiting = uploader_pending(home, shard->uploader.shard);
+        bucket_set_last_error(home, shard->err.msg);
     }
 }
 
@@ -94,16 +94,16 @@ static void tell(struct offloader *offloader, const char *why)
     sums->waiting_files = 0;
     sums->waiting_bytes = 0;
     sums->failing = false;
-    for (unsigned i = 0; i < MOVER_SHARES; i++) {
-        const struct share *share = &offloader->shares[i];
-        sums->failing = sums->failing || share->pause_ms > 0 || share->stall_seen;
-        sums->waiting_files += share->known.files;
-        sums->waiting_bytes += share->known.bytes;
+    for (unsigned i = 0; i < UPLOADER_SHARDS; i++) {
+        const struct shard *shard = &offloader->shards[i];
+        sums->failing = sums->failing || shard->pause_ms > 0 || shard->stall_seen;
+        sums->waiting_files += shard->known.files;
+        sums->waiting_bytes += shard->known.bytes;
     }
     if (sums->failing != offloader->reported) {
         offloader->reported = sums->failing;
         if (!sums->failing) {
-            bucket_trouble_note(offloader->config.home, NULL);
+            bucket_set_last_error(offloader->config.home, NULL);
         }
         offloader->config.on_error(offloader->config.ctx, sums->failing ? why : NULL,
                                    sums->waiting_files, sums->waiting_bytes);
@@ -112,25 +112,26 @@ static void tell(struct offloader *offloader, const char *why)
 
 static void on_watch(uv_timer_t *timer)
 {
-    struct share *share = timer->data;
-    share->stall_seen = atomic_load(&share->stalled);
-    if (share->stall_seen) {
-        share->known = share->stall_waiting;
+    struct shard *shard = timer->data;
+    shard->stall_seen = atomic_load(&shard->stalled);
+    if (shard->stall_seen) {
+        shard->known = shard->stall_waiting;
     }
-    tell(share->owner, share->stall_seen ? share->stall.msg : "");
+    tell(shard->owner, shard->stall_seen ? shard->stall.msg : "");
 }
 
 static void on_done(struct thread_pool_job *job);
 
-static void begin(struct share *share)
+static void begin(struct shard *shard)
 {
-    if (thread_pool_is_free(share->owner->thread_pool, share->mover.share)) {
-        share->kicked = false;
-        share->stall.code = ERR_OK;
-        atomic_store(&share->stalled, false);
-        share->job = (struct thread_pool_job){ .run = on_run, .done = on_done };
-        thread_pool_submit(share->owner->thread_pool, share->mover.share, &share->job);
-        uv_timer_start(&share->timer, on_watch, WATCH_MS, WATCH_MS);
+    if (thread_pool_is_free(shard->owner->thread_pool, shard->uploader.shard)) {
+        shard->kicked = false;
+        shard->stall.code = ERR_OK;
+        atomic_store(&shard->stalled, false);
+        shard->job = (struct thread_pool_job){ .run = on_run, .done = on_done };
+        thread_pool_submit(shard->owner->thread_pool, shard->uploader.shard,
+                           &shard->job);
+        uv_timer_start(&shard->timer, on_watch, WATCH_MS, WATCH_MS);
     }
 }
 
@@ -141,41 +142,43 @@ static void on_timer(uv_timer_t *timer)
 
 static void on_done(struct thread_pool_job *job)
 {
-    struct share *share = container_of(job, struct share, job);
-    struct offloader *offloader = share->owner;
+    struct shard *shard = container_of(job, struct shard, job);
+    struct offloader *offloader = shard->owner;
     uint64_t next_ms = POLL_MS;
-    share->known = share->waiting;
-    share->stall_seen = false;
-    offloader->sums.files += share->mover.files;
-    offloader->sums.bytes += share->mover.bytes;
+    shard->known = shard->waiting;
+    shard->stall_seen = false;
+    offloader->sums.files += shard->uploader.files;
+    offloader->sums.bytes += shard->uploader.bytes;
     if (atomic_load(&offloader->stop)) {
         return;
     }
-    if (share->code == ERR_OK) {
-        share->pause_ms = 0;
-        next_ms = share->kicked ? RETRY_MS : POLL_MS;
+    if (shard->code == ERR_OK) {
+        shard->pause_ms = 0;
+        next_ms = shard->kicked ? RETRY_MS : POLL_MS;
     } else {
-        share->pause_ms = share->pause_ms == 0 ? PAUSE_MS : 2 * share->pause_ms;
-        share->pause_ms =
-            share->pause_ms < PAUSE_MS_MAX ? share->pause_ms : PAUSE_MS_MAX;
-        next_ms = share->kicked && !share->mover.blocked ? RETRY_MS : share->pause_ms;
+        shard->pause_ms = shard->pause_ms == 0 ? PAUSE_MS : 2 * shard->pause_ms;
+        shard->pause_ms =
+            shard->pause_ms < PAUSE_MS_MAX ? shard->pause_ms : PAUSE_MS_MAX;
+        next_ms =
+            shard->kicked && !shard->uploader.blocked ? RETRY_MS : shard->pause_ms;
     }
-    if (share->code == ERR_OK && share->stall.code != ERR_OK && !offloader->reported) {
-        bucket_trouble_note(offloader->config.home, NULL); /* over before it was seen */
+    if (shard->code == ERR_OK && shard->stall.code != ERR_OK && !offloader->reported) {
+        bucket_set_last_error(offloader->config.home,
+                              NULL); /* over before it was seen */
     }
-    tell(offloader, share->err.msg);
-    uv_timer_start(&share->timer, on_timer, next_ms, 0);
+    tell(offloader, shard->err.msg);
+    uv_timer_start(&shard->timer, on_timer, next_ms, 0);
 }
 
 void offloader_kick(struct offloader *offloader)
 {
-    for (unsigned i = 0; i < MOVER_SHARES; i++) {
-        struct share *share = &offloader->shares[i];
-        bool waits = !share->kicked && thread_pool_is_free(offloader->thread_pool, i)
-                     && !share->mover.blocked;
-        share->kicked = true;
+    for (unsigned i = 0; i < UPLOADER_SHARDS; i++) {
+        struct shard *shard = &offloader->shards[i];
+        bool waits = !shard->kicked && thread_pool_is_free(offloader->thread_pool, i)
+                     && !shard->uploader.blocked;
+        shard->kicked = true;
         if (waits) {
-            uv_timer_start(&share->timer, on_timer, RETRY_MS, 0);
+            uv_timer_start(&shard->timer, on_timer, RETRY_MS, 0);
         }
     }
 }
@@ -187,25 +190,25 @@ struct offloader *offloader_create(const struct offloader_config *config)
     offloader->thread_pool = thread_pool_create(config->loop);
     offloader->open = 1;
     atomic_init(&offloader->stop, false);
-    for (unsigned i = 0; i < MOVER_SHARES; i++) {
-        struct share *share = &offloader->shares[i];
-        share->owner = offloader;
-        share->mover = (struct mover){ .home = config->home,
-                                       .folder = config->home_id,
-                                       .share = i,
-                                       .stop = &offloader->stop,
-                                       .moved = on_moved,
-                                       .stalled = on_stalled,
-                                       .ctx = share,
-                                       .repeats = true };
-        atomic_init(&share->stalled, false);
-        int rc = uv_timer_init(config->loop, &share->timer);
+    for (unsigned i = 0; i < UPLOADER_SHARDS; i++) {
+        struct shard *shard = &offloader->shards[i];
+        shard->owner = offloader;
+        shard->uploader = (struct uploader){ .home = config->home,
+                                             .folder = config->home_id,
+                                             .shard = i,
+                                             .stop = &offloader->stop,
+                                             .moved = on_moved,
+                                             .stalled = on_stalled,
+                                             .ctx = shard,
+                                             .repeats = true };
+        atomic_init(&shard->stalled, false);
+        int rc = uv_timer_init(config->loop, &shard->timer);
         ASSERT(rc == 0);
-        share->timer.data = share;
+        shard->timer.data = shard;
         offloader->open++;
     }
-    for (unsigned i = 0; i < MOVER_SHARES; i++) {
-        begin(&offloader->shares[i]);
+    for (unsigned i = 0; i < UPLOADER_SHARDS; i++) {
+        begin(&offloader->shards[i]);
     }
     return offloader;
 }
@@ -224,8 +227,8 @@ static void part_closed(struct offloader *offloader)
     }
     void (*closed)(void *ctx) = offloader->closed;
     void *ctx = offloader->closed_ctx;
-    for (unsigned i = 0; i < MOVER_SHARES; i++) {
-        mover_fini(&offloader->shares[i].mover);
+    for (unsigned i = 0; i < UPLOADER_SHARDS; i++) {
+        uploader_fini(&offloader->shards[i].uploader);
     }
     mem_free(offloader);
     closed(ctx);
@@ -233,8 +236,8 @@ static void part_closed(struct offloader *offloader)
 
 static void on_timer_closed(uv_handle_t *handle)
 {
-    const struct share *share = handle->data;
-    part_closed(share->owner);
+    const struct shard *shard = handle->data;
+    part_closed(shard->owner);
 }
 
 static void on_threads_closed(void *ctx)
@@ -247,8 +250,8 @@ void offloader_close(struct offloader *offloader, void (*closed)(void *ctx), voi
     atomic_store(&offloader->stop, true);
     offloader->closed = closed;
     offloader->closed_ctx = ctx;
-    for (unsigned i = 0; i < MOVER_SHARES; i++) {
-        uv_close((uv_handle_t *)&offloader->shares[i].timer, on_timer_closed);
+    for (unsigned i = 0; i < UPLOADER_SHARDS; i++) {
+        uv_close((uv_handle_t *)&offloader->shards[i].timer, on_timer_closed);
     }
     thread_pool_close(offloader->thread_pool, on_threads_closed, offloader);
 }

@@ -42,7 +42,7 @@ enum err_code s3_read(struct bucket_source *source,
                       struct strbuf *out,
                       struct err *err)
 {
-    const struct bucket_piece there = { .hash = piece->hash.hex,
+    const struct bucket_range there = { .hash = piece->hash.hex,
                                         .offset = piece->offset,
                                         .limit = piece->limit };
     enum err_code code = artifact_read(source->home, piece, out, err);

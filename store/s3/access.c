@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* access.c – see access.h. Knows the names and the precedence of settings. Does not
- * know credentials or requests. */
+/* access.c – reads region, endpoint and TLS settings with the precedence of the AWS
+ * tools. */
 #include "store/s3/access.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* address.c – see address.h. Knows which names buckets have. Does not know servers. */
+/* address.c – parses S3 addresses and builds bucket URLs. */
 #include "store/s3/address.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* address.h – "s3://BUCKET/PREFIX" and how its parts stand in a URL. Pure. */
+/* address.h – S3 addresses ("s3://BUCKET/PREFIX") and their URL encoding. Pure. */
 #ifndef STORE_S3_ADDRESS_H
 #define STORE_S3_ADDRESS_H
 
@@ -8,7 +8,7 @@
 #include "base/str.h"
 #include "base/strbuf.h"
 
-/* Of a prefix; a key of S3 has 1,024, and ours end in 98. */
+/* An S3 key has at most 1,024 bytes, and winnow appends 98 to the prefix. */
 #define BUCKET_PREFIX_BYTES_MAX 900
 
 struct bucket_address {
@@ -16,22 +16,21 @@ struct bucket_address {
     char *prefix; /* without slashes at its ends; "" when there is none */
 };
 
-/* ERR_INVALID: what is wrong with it. */
+/* ERR_INVALID if the address is malformed. */
 enum err_code bucket_address_parse(const char *text,
                                    struct bucket_address *out,
                                    struct err *err) MUST_USE;
 void bucket_address_fini(struct bucket_address *address);
 #define AUTO_BUCKET_ADDRESS CLEANUP(bucket_address_fini)
-/* The same address always as the same text (mem_free). */
+/* The canonical form of the address (mem_free). */
 char *bucket_address_print(const struct bucket_address *address) MUST_USE;
 
-/* Appends text as it stands in a URL and as signatures want it: everything but
- * unreserved characters, and slashes with `path`, as %XX. */
+/* Percent-encodes text as signatures require: everything but unreserved characters
+ * and, with `path`, slashes. */
 void bucket_escape(struct str text, bool path, struct strbuf *out);
 
-/* The URL of a bucket without a slash at its end (mem_free). With an endpoint of its
- * own, and where dots in the name would not fit Amazon's certificate, the bucket is the
- * first part of the path. */
+/* The URL of a bucket without a trailing slash (mem_free). It is path-style for a
+ * custom endpoint, and for names that Amazon's certificate does not cover. */
 char *bucket_url(const char *endpoint, const char *region, const char *bucket) MUST_USE;
 
 #endif

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* bucket.c – see bucket.h. Knows keys and which request does what. Does not know how
- * requests are signed, nor which files there are. */
+/* bucket.c – puts, gets and deletes the objects of a home in an S3 bucket. */
 #include "store/s3/bucket.h"
 
 #include "base/mem.h"
@@ -17,8 +16,8 @@ enum err_code bucket_open(const char *address,
     bucket->stop = stop;
     enum err_code code = bucket_address_parse(address, &bucket->address, err);
     if (code == ERR_OK) {
-        code =
-            bucket_link_open(bucket->address.bucket, server, stop, &bucket->link, err);
+        code = bucket_connection_open(bucket->address.bucket, server, stop,
+                                      &bucket->connection, err);
     }
     if (code != ERR_OK) {
         bucket_close(bucket);
@@ -31,7 +30,7 @@ enum err_code bucket_open(const char *address,
 void bucket_close(struct bucket *bucket)
 {
     if (bucket != NULL) {
-        bucket_link_close(bucket->link);
+        bucket_connection_close(bucket->connection);
         bucket_address_fini(&bucket->address);
         mem_free(bucket);
     }
@@ -39,7 +38,7 @@ void bucket_close(struct bucket *bucket)
 
 void bucket_on_stall(struct bucket *bucket, bucket_stall_fn fn, void *ctx)
 {
-    bucket_link_on_stall(bucket->link, fn, ctx);
+    bucket_connection_on_stall(bucket->connection, fn, ctx);
 }
 
 char *bucket_key(const struct bucket *bucket, const char *folder, const char *name)
@@ -54,12 +53,14 @@ char *bucket_key(const struct bucket *bucket, const char *folder, const char *na
 enum err_code bucket_find(struct bucket *bucket, const char *folder, struct err *err)
 {
     AUTO_FREE char *key = bucket_key(bucket, folder, BUCKET_ABOUT);
-    struct bucket_call get = { .method = "GET", .key = key };
-    return bucket_ask(bucket->link, &get, err);
+    struct bucket_request get = { .method = "GET", .key = key };
+    return bucket_send(bucket->connection, &get, err);
 }
 
-enum err_code
-bucket_try(struct bucket *bucket, const char *folder, const char *home, struct err *err)
+enum err_code bucket_probe(struct bucket *bucket,
+                           const char *folder,
+                           const char *home,
+                           struct err *err)
 {
     struct blob_hash hash;
     AUTO_FREE char *key = bucket_key(bucket, folder, BUCKET_ABOUT);
@@ -69,12 +70,12 @@ bucket_try(struct bucket *bucket, const char *folder, const char *home, struct e
                    home);
     AUTO_STRBUF struct strbuf back = STRBUF_INIT(64 * (size_t)1024);
     blob_of_bytes(text, str_from(text).len, &hash);
-    struct bucket_call put = {
+    struct bucket_request put = {
         .method = "PUT", .key = key, .hash = hash.hex, .text = str_from(text)
     };
-    struct bucket_call get = { .method = "GET", .key = key, .answer = &back };
-    enum err_code code = bucket_ask(bucket->link, &put, err);
-    code = code == ERR_OK ? bucket_ask(bucket->link, &get, err) : code;
+    struct bucket_request get = { .method = "GET", .key = key, .response = &back };
+    enum err_code code = bucket_send(bucket->connection, &put, err);
+    code = code == ERR_OK ? bucket_send(bucket->connection, &get, err) : code;
     return code == ERR_OK && !str_eq(strbuf_str(&back), str_from(text))
                ? err_set(err, ERR_INVALID,
                          "a test object written to the bucket was read back with "
@@ -95,12 +96,12 @@ bucket_put(struct bucket *bucket, const struct bucket_file *file, struct err *er
         return code;
     }
     AUTO_FREE char *key = bucket_key(bucket, file->folder, file->hash);
-    struct bucket_call call = { .method = "PUT",
-                                .key = key,
-                                .hash = file->hash,
-                                .fd = file->fd,
-                                .len = file->size };
-    return bucket_ask(bucket->link, &call, err);
+    struct bucket_request request = { .method = "PUT",
+                                      .key = key,
+                                      .hash = file->hash,
+                                      .fd = file->fd,
+                                      .len = file->size };
+    return bucket_send(bucket->connection, &request, err);
 }
 
 enum err_code bucket_read(struct bucket *bucket,
@@ -112,20 +113,20 @@ enum err_code bucket_read(struct bucket *bucket,
 {
     AUTO_FREE char *key = bucket_key(bucket, file->folder, file->hash);
     size_t before = out->len;
-    struct bucket_call call = {
-        .method = "GET", .key = key, .from = offset, .limit = limit, .answer = out
+    struct bucket_request request = {
+        .method = "GET", .key = key, .from = offset, .limit = limit, .response = out
     };
     if (limit == 0) {
         return ERR_OK;
     }
-    enum err_code code = bucket_ask(bucket->link, &call, err);
+    enum err_code code = bucket_send(bucket->connection, &request, err);
     return code == ERR_OK && out->len - before != limit
                ? err_set(err, ERR_CORRUPT,
                          "the object in the bucket does not have the expected size")
                : code;
 }
 
-bool bucket_is_refusal(enum err_code code)
+bool bucket_is_rejection(enum err_code code)
 {
     return code == ERR_DENIED || code == ERR_INVALID;
 }
@@ -136,7 +137,7 @@ enum err_code bucket_remove(struct bucket *bucket,
                             struct err *err)
 {
     AUTO_FREE char *key = bucket_key(bucket, folder, hash);
-    struct bucket_call call = { .method = "DELETE", .key = key };
-    enum err_code code = bucket_ask(bucket->link, &call, err);
+    struct bucket_request request = { .method = "DELETE", .key = key };
+    enum err_code code = bucket_send(bucket->connection, &request, err);
     return code == ERR_NOTFOUND ? ERR_OK : code;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* bucket_internal.h – what bucket.c and parts.c share. */
+/* bucket_internal.h – shared by bucket.c and parts.c. */
 #ifndef STORE_S3_BUCKET_INTERNAL_H
 #define STORE_S3_BUCKET_INTERNAL_H
 
@@ -10,17 +10,17 @@
 
 struct bucket {
     struct bucket_address address;
-    struct bucket_link *link;
+    struct bucket_connection *connection;
     const atomic_bool *stop; /* may be NULL */
 };
 
-/* PREFIX/FOLDER/NAME as it stands in a URL (mem_free). */
+/* PREFIX/FOLDER/NAME, URL-encoded (mem_free). */
 char *
 bucket_key(const struct bucket *bucket, const char *folder, const char *name) MUST_USE;
 
-/* Larger files go in parts, of at least so many bytes. */
+/* Larger files use a multipart upload, with parts of at least this size. */
 #define PART_BYTES ((uint64_t)16 * 1024 * 1024)
-/* Of one file, as servers allow it. */
+/* S3's limit for one upload. */
 #define PARTS_MAX 10000
 
 /* A file's parts, and the SHA-256 of each. */

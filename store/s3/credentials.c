@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* credentials.c – see credentials.h. Knows the order of sources and the output of a
- * credential_process. A source that needs another AWS service is refused at its place
- * in that order: skipping it would sign with another identity than the AWS tools. */
+/* credentials.c – finds credentials and runs a credential_process. A source that
+ * needs another AWS service is rejected at its place in the order of sources:
+ * skipping it would sign with a different identity than the AWS tools. */
 #include "store/s3/credentials.h"
 
 #include <string.h>

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* error_response.c – see refusal.h. Knows codes of S3's errors, as Amazon and others
- * use them.
- */
+/* error_response.c – maps S3 error responses to error codes and messages. */
 #include "store/s3/error_response.h"
 
 #include <string.h>
@@ -9,22 +7,22 @@
 #include "base/mem.h"
 #include "store/s3/request.h"
 
-#define WORDS_MAX 120
+#define QUOTE_BYTES_MAX 120
 
-/* What an error code comes to. %s: one word that explains it. */
+/* The value that replaces %s in a message. */
 enum with {
     WITH_NOTHING,
     WITH_BUCKET,
     WITH_KEY,
     WITH_ENDPOINT
 };
-struct meaning {
-    const char *code, *words;
+struct known_error {
+    const char *code, *message;
     enum err_code err;
     enum with with;
 };
 
-static const struct meaning meanings[] = {
+static const struct known_error known_errors[] = {
     { "NoSuchKey", "the file is not in bucket '%s'", ERR_NOTFOUND, WITH_BUCKET },
     { "NoSuchUpload", "no such upload in bucket '%s'", ERR_NOTFOUND, WITH_BUCKET },
     { "NoSuchBucket", "bucket '%s' does not exist", ERR_INVALID, WITH_BUCKET },
@@ -59,32 +57,33 @@ static const struct meaning meanings[] = {
     { "SlowDown", "the server is throttling requests", ERR_AGAIN, WITH_NOTHING },
 };
 
-static const char *word_of(const struct bucket_refusal *refusal,
-                           const struct meaning *meaning)
+static const char *argument_of(const struct bucket_error_response *response,
+                               const struct known_error *known_error)
 {
-    return meaning->with == WITH_BUCKET     ? refusal->bucket
-           : meaning->with == WITH_KEY      ? refusal->key
-           : meaning->with == WITH_ENDPOINT ? refusal->endpoint
-                                            : "";
+    return known_error->with == WITH_BUCKET     ? response->bucket
+           : known_error->with == WITH_KEY      ? response->key
+           : known_error->with == WITH_ENDPOINT ? response->endpoint
+                                                : "";
 }
 
-/* Another region, which the answer names in one of several places. */
-static enum err_code
-other_region(const struct bucket_refusal *refusal, struct str code, struct err *err)
+/* Reports a wrong region; the response names the right one in its body or a header. */
+static enum err_code other_region(const struct bucket_error_response *response,
+                                  struct str code,
+                                  struct err *err)
 {
-    bool told = refusal->status == 301 || refusal->status == 307
-                || str_eq_c(code, "AuthorizationHeaderMalformed")
-                || str_eq_c(code, "IllegalLocationConstraintException");
-    struct str region = bucket_element(refusal->body, "Region");
+    bool redirected = response->status == 301 || response->status == 307
+                      || str_eq_c(code, "AuthorizationHeaderMalformed")
+                      || str_eq_c(code, "IllegalLocationConstraintException");
+    struct str region = bucket_element(response->body, "Region");
     if (region.len == 0) {
-        region = str_from(refusal->region);
+        region = str_from(response->region);
     }
-    if (!told || region.len == 0 || region.len > 40) {
+    if (!redirected || region.len == 0 || region.len > 40) {
         return ERR_OK;
     }
     return err_set(err, ERR_INVALID,
                    "bucket '%s' is in region '%.*s': set AWS_REGION=%.*s (%.*s)",
-                   refusal->bucket, STR_ARG(region), STR_ARG(region), STR_ARG(code));
+                   response->bucket, STR_ARG(region), STR_ARG(region), STR_ARG(code));
 }
 
 static enum err_code by_status(long status)
@@ -97,43 +96,44 @@ static enum err_code by_status(long status)
                                             : ERR_INVALID;
 }
 
-enum err_code bucket_refused(const struct bucket_refusal *refusal, struct err *err)
+enum err_code bucket_explain_error(const struct bucket_error_response *response,
+                                   struct err *err)
 {
-    struct str code = bucket_element(refusal->body, "Code");
-    enum err_code region = other_region(refusal, code, err);
+    struct str code = bucket_element(response->body, "Code");
+    enum err_code region = other_region(response, code, err);
     if (region != ERR_OK) {
         return region;
     }
-    if (refusal->key_is_fixed && str_eq_c(code, "ExpiredToken")) {
+    if (response->key_is_fixed && str_eq_c(code, "ExpiredToken")) {
         return err_set(
             err, ERR_DENIED,
             "AWS_SESSION_TOKEN has expired, and environment variables cannot "
             "be renewed: use a profile instead (ExpiredToken)");
     }
-    for (size_t i = 0; i < ARRAY_LEN(meanings); i++) {
-        const struct meaning *meaning = &meanings[i];
-        if (str_eq_c(code, meaning->code)) {
-            AUTO_FREE char *format = mem_strdup(meaning->words);
+    for (size_t i = 0; i < ARRAY_LEN(known_errors); i++) {
+        const struct known_error *known_error = &known_errors[i];
+        if (str_eq_c(code, known_error->code)) {
+            AUTO_FREE char *format = mem_strdup(known_error->message);
             char *mark = strstr(format, "%s");
             if (mark != NULL) {
                 *mark = '\0';
             }
-            return err_set(err, meaning->err, "%s%s%s (%s)", format,
-                           word_of(refusal, meaning), mark != NULL ? mark + 2 : "",
-                           meaning->code);
+            return err_set(err, known_error->err, "%s%s%s (%s)", format,
+                           argument_of(response, known_error),
+                           mark != NULL ? mark + 2 : "", known_error->code);
         }
     }
-    if (str_find(refusal->body, STR_LIT("HTTPS server")) < refusal->body.len
-        || str_find(refusal->body, STR_LIT("HTTPS port")) < refusal->body.len) {
+    if (str_find(response->body, STR_LIT("HTTPS server")) < response->body.len
+        || str_find(response->body, STR_LIT("HTTPS port")) < response->body.len) {
         return err_set(err, ERR_INVALID, "'%s' uses https, not http",
-                       refusal->endpoint);
+                       response->endpoint);
     }
-    struct str words = bucket_element(refusal->body, "Message");
-    return err_set(err, by_status(refusal->status),
-                   "'%s' returned HTTP %ld%s%.*s%s%.*s", refusal->endpoint,
-                   refusal->status, code.len > 0 ? ": " : "",
-                   (int)(code.len < WORDS_MAX ? code.len : WORDS_MAX),
-                   code.len > 0 ? code.ptr : "", words.len > 0 ? ": " : "",
-                   (int)(words.len < WORDS_MAX ? words.len : WORDS_MAX),
-                   words.len > 0 ? words.ptr : "");
+    struct str message = bucket_element(response->body, "Message");
+    return err_set(err, by_status(response->status),
+                   "'%s' returned HTTP %ld%s%.*s%s%.*s", response->endpoint,
+                   response->status, code.len > 0 ? ": " : "",
+                   (int)(code.len < QUOTE_BYTES_MAX ? code.len : QUOTE_BYTES_MAX),
+                   code.len > 0 ? code.ptr : "", message.len > 0 ? ": " : "",
+                   (int)(message.len < QUOTE_BYTES_MAX ? message.len : QUOTE_BYTES_MAX),
+                   message.len > 0 ? message.ptr : "");
 }

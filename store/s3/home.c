@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* home.c – see home.h. Knows both places of a file. Does not know when files move. */
+/* home.c – configures a home's bucket, reads and checks offloaded files, and
+ * downloads them all when the home leaves the bucket. */
 #include "store/s3/home.h"
 
 #include <string.h>
@@ -17,10 +18,10 @@
 #include "store/s3/profile.h"
 #include "store/s3/uploader.h"
 
-/* Of a file that comes back. */
-#define PIECE_BYTES ((size_t)8 * 1024 * 1024)
+/* Size of one download request. */
+#define CHUNK_BYTES ((size_t)8 * 1024 * 1024)
 
-static void count(void *ctx, const char *hex, const struct offloaded *offloaded)
+static void count_file(void *ctx, const char *hex, const struct offloaded *offloaded)
 {
     size_t *files = ctx;
     UNUSED(hex);
@@ -39,7 +40,8 @@ enum err_code bucket_of_home(const char *home,
                            : bucket_open(address, server, stop, out, err);
 }
 
-/* What a home is to remember of the server that the settings name now (mem_free). */
+/* The configured server as a home records it: "REGION" or "REGION ENDPOINT"
+ * (mem_free). */
 static enum err_code server_now(char **out, struct err *err)
 {
     AUTO_AWS_PROFILE struct aws_profile profile = { .name = NULL };
@@ -54,7 +56,7 @@ static enum err_code server_now(char **out, struct err *err)
     return code;
 }
 
-/* Whether both have the same address; one that names none means the one before. */
+/* Whether the endpoints are equal; without one, the previous endpoint applies. */
 static bool is_same_server(const char *now, const char *before)
 {
     const char *a = strchr(now, ' ');
@@ -62,7 +64,7 @@ static bool is_same_server(const char *now, const char *before)
     return a == NULL || (b != NULL && strcmp(a, b) == 0);
 }
 
-/* `files` of the home are there, they say. */
+/* Tests a bucket and records it. `files` is the number that the home has offloaded. */
 static enum err_code try_new(const char *home,
                              const char *home_id,
                              const char *address,
@@ -75,7 +77,7 @@ static enum err_code try_new(const char *home,
     if (code == ERR_OK && files > 0) {
         code = bucket_find(bucket, home_id, err);
     } else if (code == ERR_OK) {
-        code = bucket_try(bucket, home_id, home, err);
+        code = bucket_probe(bucket, home_id, home, err);
     }
     bucket_close(bucket);
     if (code == ERR_NOTFOUND) {
@@ -107,7 +109,7 @@ enum err_code bucket_choose(const char *home,
     if (same && is_same_server(server, before)) {
         return ERR_OK;
     }
-    offloaded_each(home, count, &files);
+    offloaded_each(home, count_file, &files);
     if (now != NULL && !same && files > 0) {
         return err_set(err, ERR_STATE,
                        "%zu files of this home are in %.100s: download them with "
@@ -125,36 +127,36 @@ static enum err_code need_bucket(struct bucket_source *source, struct err *err)
 }
 
 enum err_code bucket_fetch(struct bucket_source *source,
-                           const struct bucket_piece *piece,
+                           const struct bucket_range *range,
                            struct strbuf *out,
                            struct err *err)
 {
     struct offloaded offloaded;
-    if (!offloaded_find(source->home, piece->hash, &offloaded)) {
+    if (!offloaded_find(source->home, range->hash, &offloaded)) {
         return err_set(err, ERR_NOTFOUND,
                        "the file's content is not stored in this home (yet)");
     }
-    const struct bucket_file file = { .folder = offloaded.folder, .hash = piece->hash };
-    uint64_t left = piece->offset < offloaded.size ? offloaded.size - piece->offset : 0;
-    size_t len = left < piece->limit ? (size_t)left : piece->limit;
+    const struct bucket_file file = { .folder = offloaded.folder, .hash = range->hash };
+    uint64_t left = range->offset < offloaded.size ? offloaded.size - range->offset : 0;
+    size_t len = left < range->limit ? (size_t)left : range->limit;
     enum err_code code = need_bucket(source, err);
     return code == ERR_OK
-               ? bucket_read(source->bucket, &file, piece->offset, len, out, err)
+               ? bucket_read(source->bucket, &file, range->offset, len, out, err)
                : code;
 }
 
 static enum err_code
 check_object(struct bucket_source *source, const char *hash, struct err *err)
 {
-    AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(PIECE_BYTES);
+    AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(CHUNK_BYTES);
     struct offloaded offloaded = { .size = 0 };
     struct blob_hash found;
     bool large =
-        offloaded_find(source->home, hash, &offloaded) && offloaded.size > PIECE_BYTES;
-    const struct bucket_piece piece = { .hash = hash,
+        offloaded_find(source->home, hash, &offloaded) && offloaded.size > CHUNK_BYTES;
+    const struct bucket_range range = { .hash = hash,
                                         .offset = large ? offloaded.size - 1 : 0,
-                                        .limit = PIECE_BYTES };
-    enum err_code code = bucket_fetch(source, &piece, &bytes, err);
+                                        .limit = CHUNK_BYTES };
+    enum err_code code = bucket_fetch(source, &range, &bytes, err);
     if (code != ERR_OK || large) {
         return code;
     }
@@ -191,19 +193,19 @@ void bucket_check_server(struct bucket_checker *checker, const char *home_id)
     }
 }
 
-/* ---- back again ---- */
+/* ---- leaving the bucket ---- */
 
-struct back {
+struct downloads {
     VEC(struct blob_hash) files;
 };
 
-static void note_file(void *ctx, const char *hex, const struct offloaded *offloaded)
+static void collect_file(void *ctx, const char *hex, const struct offloaded *offloaded)
 {
-    struct back *back = ctx;
+    struct downloads *downloads = ctx;
     struct blob_hash hash;
     UNUSED(offloaded);
     if (blob_hash_parse(str_from(hex), &hash)) {
-        vec_push(&back->files, hash);
+        vec_push(&downloads->files, hash);
     }
 }
 
@@ -212,25 +214,25 @@ static enum err_code fill_part(struct bucket_source *source,
                                struct blob_part *part,
                                struct err *err)
 {
-    AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(PIECE_BYTES);
+    AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(CHUNK_BYTES);
     enum err_code code = ERR_OK;
     do {
-        const struct bucket_piece piece = { .hash = hash->hex,
+        const struct bucket_range range = { .hash = hash->hex,
                                             .offset = blob_part_have(part),
-                                            .limit = PIECE_BYTES };
+                                            .limit = CHUNK_BYTES };
         strbuf_reset(&bytes);
-        code = bucket_fetch(source, &piece, &bytes, err);
+        code = bucket_fetch(source, &range, &bytes, err);
         if (code == ERR_OK && bytes.len > 0) {
-            code = blob_part_write(part, piece.offset, bytes.ptr, bytes.len, err);
+            code = blob_part_write(part, range.offset, bytes.ptr, bytes.len, err);
         }
     } while (code == ERR_OK && bytes.len > 0);
     return code == ERR_OK ? blob_part_finish(part, err) : code;
 }
 
-static enum err_code bring_back(struct bucket_source *source,
-                                const struct blob_hash *hash,
-                                uint64_t size,
-                                struct err *err)
+static enum err_code download_file(struct bucket_source *source,
+                                   const struct blob_hash *hash,
+                                   uint64_t size,
+                                   struct err *err)
 {
     struct blob_part *part = NULL;
     AUTO_FREE char *dir = fsx_path_join(source->home, "artifacts");
@@ -242,17 +244,17 @@ static enum err_code bring_back(struct bucket_source *source,
     return code == ERR_EXISTS ? ERR_OK : code;
 }
 
-/* A refusal is only noted: it must not keep the files from coming back. */
+/* A rejected deletion is only recorded: it must not stop the downloads. */
 static enum err_code try_remove(struct bucket *bucket,
                                 const char *folder,
                                 const char *name,
-                                struct err *refusal,
+                                struct err *rejection,
                                 struct err *err)
 {
     struct err own = { 0 };
     enum err_code code = bucket_remove(bucket, folder, name, &own);
-    if (bucket_is_refusal(code)) {
-        *refusal = own;
+    if (bucket_is_rejection(code)) {
+        *rejection = own;
         return ERR_OK;
     }
     return code == ERR_OK ? ERR_OK : err_set(err, code, "%s", own.msg);
@@ -261,28 +263,29 @@ static enum err_code try_remove(struct bucket *bucket,
 enum err_code bucket_leave(const char *home,
                            const char *home_id,
                            const struct bucket_progress *progress,
-                           struct err *refusal,
+                           struct err *rejection,
                            struct err *err)
 {
-    struct back back = { .files = { 0 } };
+    struct downloads downloads = { .files = { 0 } };
     struct bucket_source source = { .home = home };
     size_t failed = 0;
-    enum err_code code = mover_clear(home, home_id, refusal, err);
+    enum err_code code = uploader_clear(home, home_id, rejection, err);
     code = code == ERR_OK ? need_bucket(&source, err) : code;
-    offloaded_each(home, note_file, &back);
-    for (size_t i = 0; i < back.files.len && code == ERR_OK; i++) {
-        const struct blob_hash *hash = &back.files.ptr[i];
+    offloaded_each(home, collect_file, &downloads);
+    for (size_t i = 0; i < downloads.files.len && code == ERR_OK; i++) {
+        const struct blob_hash *hash = &downloads.files.ptr[i];
         struct offloaded offloaded = { .size = 0 };
         IGNORE_ERR(!offloaded_find(home, hash->hex, &offloaded), "it was listed");
-        code = bring_back(&source, hash, offloaded.size, err);
-        if (code == ERR_NOTFOUND || code == ERR_CORRUPT || bucket_is_refusal(code)) {
+        code = download_file(&source, hash, offloaded.size, err);
+        if (code == ERR_NOTFOUND || code == ERR_CORRUPT || bucket_is_rejection(code)) {
             progress->failed(progress->ctx, hash->hex, err->msg);
             failed++;
             code = ERR_OK;
             continue;
         }
         if (code == ERR_OK && strcmp(offloaded.folder, home_id) == 0) {
-            code = try_remove(source.bucket, offloaded.folder, hash->hex, refusal, err);
+            code =
+                try_remove(source.bucket, offloaded.folder, hash->hex, rejection, err);
         }
         if (code == ERR_OK) {
             offloaded_drop(home, hash->hex);
@@ -297,10 +300,10 @@ enum err_code bucket_leave(const char *home,
                        failed, failed == 1 ? "" : "s");
     }
     if (code == ERR_OK) {
-        code = try_remove(source.bucket, home_id, BUCKET_ABOUT, refusal, err);
+        code = try_remove(source.bucket, home_id, BUCKET_ABOUT, rejection, err);
     }
     bucket_close(source.bucket);
-    vec_fini(&back.files);
+    vec_fini(&downloads.files);
     AUTO_FREE char *dir = offloaded_dir(home);
     return code == ERR_OK ? fsx_remove_tree(dir, err) : code;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* home.h – the bucket of a home: choosing it, and reading what is there. Blocking. */
+/* home.h – configures a home's bucket and reads files from it. Blocking. */
 #ifndef STORE_S3_HOME_H
 #define STORE_S3_HOME_H
 
@@ -19,31 +19,31 @@ enum err_code bucket_of_home(const char *home,
                              struct bucket **out,
                              struct err *err) MUST_USE;
 
-/* From now on files of the home go to `address` at the server that the variables name;
- * home_id names its folder there. The address that it has already is taken without a
- * question, so that a coordinator starts while the bucket is away; another one is tried
- * first, and another server must have its files. ERR_STATE: files of the home
- * are in another bucket. Else as in request.h. */
+/* Sets the home's bucket to `address` on the configured server; home_id is its
+ * folder there. An unchanged address is accepted without a request, so that a
+ * coordinator can start during an outage. A new one is tested first, and a new
+ * server must have the home's files. ERR_STATE: files of the home are in another
+ * bucket. Other errors as in request.h. */
 enum err_code bucket_choose(const char *home,
                             const char *home_id,
                             const char *address,
                             struct err *err) MUST_USE;
 
-/* Where files of a home are read that are in its bucket. */
+/* Reads a home's offloaded files. */
 struct bucket_source {
     const char *home;        /* borrowed */
     const atomic_bool *stop; /* see bucket_open */
     struct bucket *bucket;   /* opened when it is first needed; bucket_close */
 };
-struct bucket_piece {
+struct bucket_range {
     const char *hash;
     uint64_t offset;
     size_t limit;
 };
-/* Appends up to `limit` bytes of a file from `offset` on; none: it ends there.
- * ERR_NOTFOUND: it is not there. */
+/* Appends up to `limit` bytes of a file from `offset` on, and none at its end.
+ * ERR_NOTFOUND: it is not in the bucket. */
 enum err_code bucket_fetch(struct bucket_source *source,
-                           const struct bucket_piece *piece,
+                           const struct bucket_range *range,
                            struct strbuf *out,
                            struct err *err) MUST_USE;
 
@@ -69,14 +69,14 @@ struct bucket_progress {
     void *ctx;
 };
 
-/* Brings all files back, then forgets the address. Can be repeated. The home must be
- * locked. ERR_CORRUPT: some objects are missing, damaged or refused; the others were
- * fetched, and the address is kept. If the server refuses to delete objects, they stay
- * there and *refusal says why. `err` must not be NULL. */
+/* Downloads all files, then removes the home's bucket setting. Can be repeated. The
+ * home must be locked. ERR_CORRUPT: some objects are missing, damaged or unreadable;
+ * the others were fetched, and the setting remains. If the server rejects deletions,
+ * the objects remain and *rejection has the reason. `err` must not be NULL. */
 enum err_code bucket_leave(const char *home,
                            const char *home_id,
                            const struct bucket_progress *progress,
-                           struct err *refusal,
+                           struct err *rejection,
                            struct err *err) MUST_USE;
 
 #endif

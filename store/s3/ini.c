@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ini.c – see ini.h. Does not know which sections and keys exist. */
+/* ini.c – parses the AWS configuration files, and splits commands into arguments. */
 #include "store/s3/ini.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* last_error.c – see trouble.h. Owns the file. Does not know what is tried. */
+/* last_error.c – reads and writes the last upload error of a home. */
 #include "store/s3/last_error.h"
 
 #include <string.h>
@@ -14,7 +14,7 @@ static char *path_of(const char *home)
     return mem_printf("%s/bucket/trouble", home);
 }
 
-void bucket_trouble_note(const char *home, const char *why)
+void bucket_set_last_error(const char *home, const char *why)
 {
     AUTO_FREE char *path = path_of(home);
     if (why == NULL) {
@@ -25,7 +25,7 @@ void bucket_trouble_note(const char *home, const char *why)
                "the log says it, too");
 }
 
-char *bucket_trouble(const char *home)
+char *bucket_last_error(const char *home)
 {
     AUTO_FREE char *path = path_of(home);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(ERR_MSG_SIZE);

@@ -15,8 +15,8 @@
 #include "store/s3/uploader.h"
 #include "store/store.h"
 
-#define LOOK_MS 100
-#define SAY_MS  5000
+#define POLL_MS     100
+#define PROGRESS_MS 5000
 
 struct offload {
     warn_fn *warn;
@@ -25,10 +25,10 @@ struct offload {
     atomic_bool stall_reported;
 };
 
-struct share {
+struct shard {
     pthread_t thread;
     struct offload *owner;
-    struct mover mover;
+    struct uploader uploader;
     enum err_code code;
     struct err err;
 };
@@ -48,16 +48,16 @@ static void on_stalled(void *ctx, const char *message)
     }
 }
 
-static void *move_share(void *arg)
+static void *upload_shard(void *arg)
 {
-    struct share *share = arg;
-    share->code = mover_pass(&share->mover, &share->err);
-    mover_fini(&share->mover);
-    atomic_fetch_sub(&share->owner->running, 1);
+    struct shard *shard = arg;
+    shard->code = uploader_pass(&shard->uploader, &shard->err);
+    uploader_fini(&shard->uploader);
+    atomic_fetch_sub(&shard->owner->running, 1);
     return NULL;
 }
 
-static void say(const struct offload *offload, struct mover_waiting all)
+static void report_progress(const struct offload *offload, struct uploader_pending all)
 {
     char done[NUM_TEXT_SIZE];
     char size[NUM_TEXT_SIZE];
@@ -75,37 +75,37 @@ enum err_code offload_files(const char *home,
                             struct err *err)
 {
     struct offload offload = { .warn = warn };
-    struct share shares[MOVER_SHARES];
-    struct mover_waiting all = mover_waiting(home, MOVER_SHARES);
-    struct mono next = mono_add_ms(clock_mono(), SAY_MS);
+    struct shard shards[UPLOADER_SHARDS];
+    struct uploader_pending all = uploader_pending(home, UPLOADER_SHARDS);
+    struct mono next = mono_add_ms(clock_mono(), PROGRESS_MS);
     enum err_code code = ERR_OK;
     atomic_init(&offload.files, 0);
     atomic_init(&offload.bytes, 0);
     atomic_init(&offload.stall_reported, false);
-    atomic_init(&offload.running, MOVER_SHARES);
-    for (unsigned i = 0; i < MOVER_SHARES; i++) {
-        shares[i] = (struct share){ .owner = &offload,
-                                    .mover = { .home = home,
-                                               .folder = home_id,
-                                               .share = i,
-                                               .moved = on_moved,
-                                               .stalled = on_stalled,
-                                               .ctx = &offload } };
-        int rc = pthread_create(&shares[i].thread, NULL, move_share, &shares[i]);
+    atomic_init(&offload.running, UPLOADER_SHARDS);
+    for (unsigned i = 0; i < UPLOADER_SHARDS; i++) {
+        shards[i] = (struct shard){ .owner = &offload,
+                                    .uploader = { .home = home,
+                                                  .folder = home_id,
+                                                  .shard = i,
+                                                  .moved = on_moved,
+                                                  .stalled = on_stalled,
+                                                  .ctx = &offload } };
+        int rc = pthread_create(&shards[i].thread, NULL, upload_shard, &shards[i]);
         ASSERT(rc == 0);
     }
     while (atomic_load(&offload.running) > 0) {
-        clock_sleep_ms(LOOK_MS);
+        clock_sleep_ms(POLL_MS);
         if (!quiet && mono_before(next, clock_mono())) {
-            next = mono_add_ms(next, SAY_MS);
-            say(&offload, all);
+            next = mono_add_ms(next, PROGRESS_MS);
+            report_progress(&offload, all);
         }
     }
-    for (unsigned i = 0; i < MOVER_SHARES; i++) {
-        int rc = pthread_join(shares[i].thread, NULL);
+    for (unsigned i = 0; i < UPLOADER_SHARDS; i++) {
+        int rc = pthread_join(shards[i].thread, NULL);
         ASSERT(rc == 0);
-        if (code == ERR_OK && shares[i].code != ERR_OK) {
-            code = err_set(err, shares[i].code, "%s", shares[i].err.msg);
+        if (code == ERR_OK && shards[i].code != ERR_OK) {
+            code = err_set(err, shards[i].code, "%s", shards[i].err.msg);
         }
     }
     *out = (struct offload_sums){ .files = atomic_load(&offload.files),
@@ -116,16 +116,16 @@ enum err_code offload_files(const char *home,
 void offload_rest(const char *home, bool quiet, warn_fn *warn)
 {
     AUTO_FREE char *address = offloaded_address(home);
-    struct mover_waiting all = { .files = 0 };
+    struct uploader_pending all = { .files = 0 };
     struct offload_sums sums = { .files = 0 };
     struct store *store = NULL;
     struct err err = { 0 };
     char size[NUM_TEXT_SIZE];
     if (address != NULL) {
-        all = mover_waiting(home, MOVER_SHARES);
+        all = uploader_pending(home, UPLOADER_SHARDS);
     }
     if (all.files == 0 || store_open(home, &store, NULL) != ERR_OK) {
-        return; /* whoever holds it goes on */
+        return; /* a running coordinator uploads them */
     }
     (void)num_format_size_about(all.bytes, size);
     if (!quiet) {
@@ -133,7 +133,7 @@ void offload_rest(const char *home, bool quiet, warn_fn *warn)
              (unsigned long long)all.files, size, address);
     }
     if (offload_files(home, store_home_id(store), quiet, warn, &sums, &err) != ERR_OK) {
-        uint64_t waiting = mover_waiting(home, MOVER_SHARES).files;
+        uint64_t waiting = uploader_pending(home, UPLOADER_SHARDS).files;
         if (waiting == 0) {
             warn("warning: %s", err.msg);
         } else {

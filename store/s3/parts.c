@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* parts.c – a large file, which goes in parts.
- *
- *   begin ─▶ a line of notes: KEY ID ─▶ part, a line with its tag ─▶ … ─▶ finish
- *
- * Owns the notes: whoever tries again, also after kill -9, sends only what is missing.
- * If the server does not know the upload any more, it begins anew. Knows the XML of
- * these requests. */
+/* parts.c – resumable multipart uploads. A journal file has "KEY ID" on its first
+ * line and the ETag of each uploaded part on the following ones, so a retry sends
+ * only the missing parts, also after a crash. If the server no longer has the
+ * upload, it starts again. */
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -16,16 +13,16 @@
 #include "project/package/blob.h"
 #include "store/s3/bucket_internal.h"
 
-/* Of the notes, and of the list of all parts. */
-#define NOTES_BYTES_MAX ((size_t)(PARTS_MAX + 8) * (BUCKET_ETAG_SIZE + 80))
-#define CHUNK_BYTES     ((size_t)256 * 1024)
+/* Size of the journal, and of the list of all parts. */
+#define JOURNAL_BYTES_MAX ((size_t)(PARTS_MAX + 8) * (BUCKET_ETAG_SIZE + 80))
+#define CHUNK_BYTES       ((size_t)256 * 1024)
 
-/* What the notes say. */
+/* The content of the journal. */
 struct upload {
-    char *key;          /* as in URLs; NULL: nothing is begun */
+    char *key;          /* URL-encoded; NULL: not started */
     char *id;           /* of the upload, escaped for a query */
-    size_t len;         /* parts that are there */
-    struct strbuf list; /* of these, as it ends the upload */
+    size_t len;         /* parts uploaded */
+    struct strbuf list; /* those parts as XML, to complete the upload */
 };
 
 static void upload_fini(struct upload *upload)
@@ -44,29 +41,29 @@ static void add_part(struct upload *upload, struct str tag)
                 upload->len, STR_ARG(tag));
 }
 
-/* A line that a crash has cut is none. */
-static void read_notes(const char *path, struct upload *out)
+/* Ignores a last line that a crash has truncated. */
+static void read_journal(const char *path, struct upload *out)
 {
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(NOTES_BYTES_MAX);
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(JOURNAL_BYTES_MAX);
     struct str line;
-    *out = (struct upload){ .list = STRBUF_INIT(NOTES_BYTES_MAX) };
+    *out = (struct upload){ .list = STRBUF_INIT(JOURNAL_BYTES_MAX) };
     if (fsx_read_file(path, &text, NULL) != ERR_OK) {
         return;
     }
     struct str rest = strbuf_str(&text);
     while (str_find(rest, STR_LIT("\n")) < rest.len
            && str_split_next(&rest, '\n', &line)) {
-        size_t blank = str_chr(line, ' ');
+        size_t space = str_chr(line, ' ');
         if (out->key != NULL) {
             add_part(out, line);
-        } else if (blank < line.len) {
-            out->key = mem_strndup(line.ptr, blank);
-            out->id = mem_strndup(line.ptr + blank + 1, line.len - blank - 1);
+        } else if (space < line.len) {
+            out->key = mem_strndup(line.ptr, space);
+            out->id = mem_strndup(line.ptr + space + 1, line.len - space - 1);
         }
     }
 }
 
-static enum err_code note(const char *path, const char *line, struct err *err)
+static enum err_code append_journal(const char *path, const char *line, struct err *err)
 {
     AUTO_FD int fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC | O_NOFOLLOW);
     return fd < 0 ? err_set_errno(err, errno, "cannot open '%s'", path)
@@ -108,7 +105,7 @@ enum err_code bucket_hash_parts(const struct bucket *bucket,
                                 struct bucket_parts *out,
                                 struct err *err)
 {
-    struct blob_sum *whole = blob_sum_create();
+    struct blob_sum *total = blob_sum_create();
     struct blob_hash hash;
     enum err_code code = ERR_OK;
     out->bytes = PART_BYTES;
@@ -118,7 +115,7 @@ enum err_code bucket_hash_parts(const struct bucket *bucket,
     out->len = (size_t)((file->size + out->bytes - 1) / out->bytes);
     out->hashes = mem_alloc_array(out->len, sizeof *out->hashes);
     for (size_t i = 0; i < out->len && code == ERR_OK; i++) {
-        struct blob_sum *const sums[] = { whole,
+        struct blob_sum *const sums[] = { total,
                                           out->len > 1 ? blob_sum_create() : NULL };
         uint64_t end = i + 1 < out->len ? (i + 1) * out->bytes : file->size;
         code = hash_range(bucket, file, i * out->bytes, end, sums, err);
@@ -127,8 +124,8 @@ enum err_code bucket_hash_parts(const struct bucket *bucket,
             blob_sum_destroy(sums[1]);
         }
     }
-    blob_sum_end(whole, &hash);
-    blob_sum_destroy(whole);
+    blob_sum_end(total, &hash);
+    blob_sum_destroy(total);
     return code == ERR_OK && strcmp(hash.hex, file->hash) != 0
                ? err_set(err, ERR_CORRUPT,
                          "the file has been damaged: its bytes do not match its hash")
@@ -137,28 +134,28 @@ enum err_code bucket_hash_parts(const struct bucket *bucket,
 
 /* ---- steps ---- */
 
-static enum err_code begin(struct bucket *bucket,
-                           const struct bucket_file *file,
-                           struct upload *upload,
-                           struct err *err)
+static enum err_code create_upload(struct bucket *bucket,
+                                   const struct bucket_file *file,
+                                   struct upload *upload,
+                                   struct err *err)
 {
-    AUTO_STRBUF struct strbuf answer = STRBUF_INIT(CHUNK_BYTES);
+    AUTO_STRBUF struct strbuf response = STRBUF_INIT(CHUNK_BYTES);
     AUTO_STRBUF struct strbuf id = STRBUF_INIT(CHUNK_BYTES);
     AUTO_FREE char *key = bucket_key(bucket, file->folder, file->hash);
-    struct bucket_call call = {
-        .method = "POST", .key = key, .query = "uploads=", .answer = &answer
+    struct bucket_request request = {
+        .method = "POST", .key = key, .query = "uploads=", .response = &response
     };
-    enum err_code code = bucket_ask(bucket->link, &call, err);
+    enum err_code code = bucket_send(bucket->connection, &request, err);
     if (code != ERR_OK) {
         return code;
     }
-    bucket_escape(bucket_element(strbuf_str(&answer), "UploadId"), false, &id);
+    bucket_escape(bucket_element(strbuf_str(&response), "UploadId"), false, &id);
     if (id.len == 0) {
         return err_set(err, ERR_INVALID,
                        "the server returned no UploadId for a multipart upload");
     }
     AUTO_FREE char *line = mem_printf("%s %s\n", key, strbuf_cstr(&id));
-    code = fsx_write_atomic(file->notes, line, strlen(line), 0600, err);
+    code = fsx_write_atomic(file->journal, line, strlen(line), 0600, err);
     if (code == ERR_OK) {
         upload->key = mem_take(&key);
         upload->id = strbuf_take(&id);
@@ -176,44 +173,45 @@ static enum err_code send_part(struct bucket *bucket,
     uint64_t left = file->size - from;
     AUTO_FREE char *query =
         mem_printf("partNumber=%zu&uploadId=%s", upload->len + 1, upload->id);
-    struct bucket_call call = { .method = "PUT",
-                                .key = upload->key,
-                                .query = query,
-                                .hash = parts->hashes[upload->len].hex,
-                                .fd = file->fd,
-                                .offset = from,
-                                .len = left < parts->bytes ? left : parts->bytes };
-    enum err_code code = bucket_ask(bucket->link, &call, err);
-    if (code == ERR_OK && call.etag[0] == '\0') {
+    struct bucket_request request = { .method = "PUT",
+                                      .key = upload->key,
+                                      .query = query,
+                                      .hash = parts->hashes[upload->len].hex,
+                                      .fd = file->fd,
+                                      .offset = from,
+                                      .len =
+                                          left < parts->bytes ? left : parts->bytes };
+    enum err_code code = bucket_send(bucket->connection, &request, err);
+    if (code == ERR_OK && request.etag[0] == '\0') {
         code = err_set(err, ERR_INVALID,
                        "the server returned no ETag for a part of a multipart upload");
     }
     if (code == ERR_OK) {
-        AUTO_FREE char *line = mem_printf("%s\n", call.etag);
-        add_part(upload, str_from(call.etag));
-        code = note(file->notes, line, err);
+        AUTO_FREE char *line = mem_printf("%s\n", request.etag);
+        add_part(upload, str_from(request.etag));
+        code = append_journal(file->journal, line, err);
     }
     return code;
 }
 
 static enum err_code
-finish(struct bucket *bucket, const struct upload *upload, struct err *err)
+complete_upload(struct bucket *bucket, const struct upload *upload, struct err *err)
 {
     struct blob_hash hash;
-    AUTO_STRBUF struct strbuf answer = STRBUF_INIT(CHUNK_BYTES);
+    AUTO_STRBUF struct strbuf response = STRBUF_INIT(CHUNK_BYTES);
     AUTO_FREE char *query = mem_printf("uploadId=%s", upload->id);
     AUTO_FREE char *body =
         mem_printf("<CompleteMultipartUpload>%s</CompleteMultipartUpload>",
                    strbuf_cstr(&upload->list));
     blob_of_bytes(body, strlen(body), &hash);
-    struct bucket_call call = { .method = "POST",
-                                .key = upload->key,
-                                .query = query,
-                                .hash = hash.hex,
-                                .text = str_from(body),
-                                .slow = true,
-                                .answer = &answer };
-    return bucket_ask(bucket->link, &call, err);
+    struct bucket_request request = { .method = "POST",
+                                      .key = upload->key,
+                                      .query = query,
+                                      .hash = hash.hex,
+                                      .text = str_from(body),
+                                      .slow = true,
+                                      .response = &response };
+    return bucket_send(bucket->connection, &request, err);
 }
 
 enum err_code bucket_put_parts(struct bucket *bucket,
@@ -222,37 +220,39 @@ enum err_code bucket_put_parts(struct bucket *bucket,
                                struct err *err)
 {
     AUTO_UPLOAD struct upload upload = { .key = NULL };
-    read_notes(file->notes, &upload);
+    read_journal(file->journal, &upload);
     enum err_code code =
-        upload.key == NULL ? begin(bucket, file, &upload, err) : ERR_OK;
+        upload.key == NULL ? create_upload(bucket, file, &upload, err) : ERR_OK;
     while (code == ERR_OK && upload.len < parts->len) {
         code = send_part(bucket, file, &upload, parts, err);
     }
-    code = code == ERR_OK ? finish(bucket, &upload, err) : code;
+    code = code == ERR_OK ? complete_upload(bucket, &upload, err) : code;
     if (code == ERR_OK || code == ERR_NOTFOUND) {
-        unlink(file->notes);
+        unlink(file->journal);
     }
-    /* The server has forgotten the upload, or had it whole before the answer came. */
+    /* The server has dropped the upload, or completed it although its response was
+     * lost. */
     return code == ERR_NOTFOUND ? err_set(
                err, ERR_AGAIN,
                "the server no longer has the multipart upload, so it restarts")
                                 : code;
 }
 
-enum err_code bucket_give_up(struct bucket *bucket, const char *notes, struct err *err)
+enum err_code
+bucket_abort_upload(struct bucket *bucket, const char *journal, struct err *err)
 {
     AUTO_UPLOAD struct upload upload;
-    read_notes(notes, &upload);
+    read_journal(journal, &upload);
     enum err_code code = ERR_OK;
     if (upload.key != NULL) {
         AUTO_FREE char *query = mem_printf("uploadId=%s", upload.id);
-        struct bucket_call call = { .method = "DELETE",
-                                    .key = upload.key,
-                                    .query = query };
-        code = bucket_ask(bucket->link, &call, err);
+        struct bucket_request request = { .method = "DELETE",
+                                          .key = upload.key,
+                                          .query = query };
+        code = bucket_send(bucket->connection, &request, err);
     }
     if (code == ERR_OK || code == ERR_NOTFOUND) {
-        unlink(notes);
+        unlink(journal);
         return ERR_OK;
     }
     return code;

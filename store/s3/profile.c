@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* profile.c – see profile.h. Knows where the two files are and how their sections are
- * named. Does not know what the settings mean. */
+/* profile.c – locates the two AWS configuration files and selects the sections of a
+ * profile. */
 #include "store/s3/profile.h"
 
 #include <stdlib.h>

@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* request.c – see request.h. Owns a handle of libcurl, which signs.
- *
- * Versions of libcurl differ in what they bring into the form that is signed, so
- * nothing is left to them: paths and queries are escaped and sorted, and each request
- * names the hash of its body. A body goes as an upload, since 7.88 signs posted fields
- * with a hash of its own.
- *
- * Does not know objects. */
+/* request.c – sends signed S3 requests with libcurl, detects stalls and retries.
+ * Versions of libcurl canonicalise requests differently, so nothing is left to them:
+ * paths and queries are escaped and sorted here, and each request states the hash of
+ * its body. A body is sent as an upload, because 7.88 signs posted fields with a
+ * hash of its own. */
 #include "store/s3/request.h"
 
 #include <errno.h>
@@ -37,11 +34,11 @@
 /* Before a retry; doubled each time. */
 #define RETRY_MS     ((int64_t)100)
 #define RETRY_MS_MAX ((int64_t)20000)
-/* What a server says of an error. */
-#define REFUSAL_BYTES_MAX ((size_t)16 * 1024)
-#define REGION_SIZE       64
+/* Size of an error response. */
+#define ERROR_BYTES_MAX ((size_t)16 * 1024)
+#define REGION_SIZE     64
 
-struct bucket_link {
+struct bucket_connection {
     struct libcurl lib;
     CURL *curl;
     char *bucket, *server;
@@ -53,10 +50,10 @@ struct bucket_link {
 
 /* One request under way. */
 struct exchange {
-    struct bucket_link *link;
-    struct bucket_call *call;
-    uint64_t sent;         /* bytes of the body */
-    struct strbuf refusal; /* the body of an answer that is an error */
+    struct bucket_connection *connection;
+    struct bucket_request *request;
+    uint64_t sent;            /* bytes of the body */
+    struct strbuf error_body; /* of an error response */
     char region[REGION_SIZE];
     int errnum; /* of reading the file */
     const char *endpoint;
@@ -66,11 +63,11 @@ struct exchange {
     bool reported, timed_out;
 };
 
-enum err_code bucket_link_open(const char *bucket,
-                               const char *server,
-                               const atomic_bool *stop,
-                               struct bucket_link **out,
-                               struct err *err)
+enum err_code bucket_connection_open(const char *bucket,
+                                     const char *server,
+                                     const atomic_bool *stop,
+                                     struct bucket_connection **out,
+                                     struct err *err)
 {
     struct libcurl lib;
     enum err_code code = libcurl_load(&lib, err);
@@ -88,57 +85,59 @@ enum err_code bucket_link_open(const char *bucket,
     if (curl == NULL) {
         return err_set(err, ERR_INVALID, "cannot initialise libcurl");
     }
-    struct bucket_link *link = mem_alloc(sizeof *link);
-    *link = (struct bucket_link){ .lib = lib,
-                                  .curl = curl,
-                                  .bucket = mem_strdup(bucket),
-                                  .server = mem_strdup(server),
-                                  .stop = stop };
-    *out = link;
+    struct bucket_connection *connection = mem_alloc(sizeof *connection);
+    *connection = (struct bucket_connection){ .lib = lib,
+                                              .curl = curl,
+                                              .bucket = mem_strdup(bucket),
+                                              .server = mem_strdup(server),
+                                              .stop = stop };
+    *out = connection;
     return ERR_OK;
 }
 
-void bucket_link_close(struct bucket_link *link)
+void bucket_connection_close(struct bucket_connection *connection)
 {
-    if (link != NULL) {
-        link->lib.cleanup(link->curl);
-        aws_credentials_fini(&link->credentials);
-        mem_free(link->bucket);
-        mem_free(link->server);
-        mem_free(link);
+    if (connection != NULL) {
+        connection->lib.cleanup(connection->curl);
+        aws_credentials_fini(&connection->credentials);
+        mem_free(connection->bucket);
+        mem_free(connection->server);
+        mem_free(connection);
     }
 }
 
-void bucket_link_on_stall(struct bucket_link *link, bucket_stall_fn fn, void *ctx)
+void bucket_connection_on_stall(struct bucket_connection *connection,
+                                bucket_stall_fn fn,
+                                void *ctx)
 {
-    link->stalled = fn;
-    link->stalled_ctx = ctx;
+    connection->stalled = fn;
+    connection->stalled_ctx = ctx;
 }
 
-static bool is_stopped(const struct bucket_link *link)
+static bool is_stopped(const struct bucket_connection *connection)
 {
-    return link->stop != NULL && atomic_load(link->stop);
+    return connection->stop != NULL && atomic_load(connection->stop);
 }
 
-/* ---- what libcurl calls ---- */
+/* ---- callbacks of libcurl ---- */
 
 static size_t on_read(char *bytes, size_t size, size_t len, void *ctx)
 {
     struct exchange *exchange = ctx;
-    const struct bucket_call *call = exchange->call;
-    uint64_t left = call->len - exchange->sent;
+    const struct bucket_request *request = exchange->request;
+    uint64_t left = request->len - exchange->sent;
     size_t want = size * len < left ? size * len : (size_t)left;
     if (want == 0) {
         return 0;
     }
-    if (call->text.ptr != NULL) {
-        memcpy(bytes, call->text.ptr + exchange->sent, want);
+    if (request->text.ptr != NULL) {
+        memcpy(bytes, request->text.ptr + exchange->sent, want);
         exchange->sent += want;
         return want;
     }
     ssize_t n = 0;
     do {
-        n = pread(call->fd, bytes, want, (off_t)(call->offset + exchange->sent));
+        n = pread(request->fd, bytes, want, (off_t)(request->offset + exchange->sent));
     } while (n < 0 && errno == EINTR);
     if (n <= 0) {
         exchange->errnum = n < 0 ? errno : EIO;
@@ -152,7 +151,7 @@ static size_t on_read(char *bytes, size_t size, size_t len, void *ctx)
 static int on_seek(void *ctx, curl_off_t offset, int origin)
 {
     struct exchange *exchange = ctx;
-    if (origin != SEEK_SET || offset < 0 || (uint64_t)offset > exchange->call->len) {
+    if (origin != SEEK_SET || offset < 0 || (uint64_t)offset > exchange->request->len) {
         return CURL_SEEKFUNC_FAIL;
     }
     exchange->sent = (uint64_t)offset;
@@ -163,14 +162,14 @@ static int on_seek(void *ctx, curl_off_t offset, int origin)
 static size_t on_write(char *bytes, size_t size, size_t len, void *ctx)
 {
     struct exchange *exchange = ctx;
-    struct bucket_link *link = exchange->link;
+    struct bucket_connection *connection = exchange->connection;
     long status = 0;
-    link->lib.get(link->curl, CURLINFO_RESPONSE_CODE, &status);
+    connection->lib.get(connection->curl, CURLINFO_RESPONSE_CODE, &status);
     if (status >= 300) {
-        strbuf_add(&exchange->refusal, bytes, size * len); /* as much as fits */
-    } else if (exchange->call->answer != NULL) {
-        strbuf_add(exchange->call->answer, bytes, size * len);
-        return exchange->call->answer->toobig ? 0 : size * len;
+        strbuf_add(&exchange->error_body, bytes, size * len); /* as much as fits */
+    } else if (exchange->request->response != NULL) {
+        strbuf_add(exchange->request->response, bytes, size * len);
+        return exchange->request->response->toobig ? 0 : size * len;
     }
     return size * len;
 }
@@ -196,7 +195,7 @@ static size_t on_header(char *bytes, size_t size, size_t len, void *ctx)
 {
     struct exchange *exchange = ctx;
     struct str line = str_from_n(bytes, size * len);
-    take_header(line, "etag:", exchange->call->etag, sizeof exchange->call->etag);
+    take_header(line, "etag:", exchange->request->etag, sizeof exchange->request->etag);
     take_header(line, "x-amz-bucket-region:", exchange->region,
                 sizeof exchange->region);
     return size * len;
@@ -210,7 +209,7 @@ static int on_progress(void *ctx,
                        curl_off_t sent)
 {
     struct exchange *exchange = ctx;
-    const struct bucket_link *link = exchange->link;
+    const struct bucket_connection *connection = exchange->connection;
     struct mono now = clock_mono();
     UNUSED(to_receive);
     UNUSED(to_send);
@@ -219,78 +218,82 @@ static int on_progress(void *ctx,
         exchange->moved_at = now;
     }
     int64_t silent_ms = mono_diff_ms(now, exchange->moved_at);
-    if (silent_ms >= STALL_MS && !exchange->reported && link->stalled != NULL) {
+    if (silent_ms >= STALL_MS && !exchange->reported && connection->stalled != NULL) {
         AUTO_FREE char *message =
             mem_printf("'%s' has not responded for %d s", exchange->endpoint,
                        (int)(STALL_MS / MS_PER_S));
         exchange->reported = true;
-        link->stalled(link->stalled_ctx, message);
+        connection->stalled(connection->stalled_ctx, message);
     }
     exchange->timed_out = silent_ms >= exchange->timeout_ms;
-    return exchange->timed_out || is_stopped(link) ? 1 : 0;
+    return exchange->timed_out || is_stopped(connection) ? 1 : 0;
 }
 
-/* ---- asking ---- */
+/* ---- sending ---- */
 
 static void set_callbacks(struct exchange *exchange)
 {
-    const struct bucket_link *link = exchange->link;
-    link->lib.set(link->curl, CURLOPT_WRITEFUNCTION, on_write);
-    link->lib.set(link->curl, CURLOPT_WRITEDATA, exchange);
-    link->lib.set(link->curl, CURLOPT_HEADERFUNCTION, on_header);
-    link->lib.set(link->curl, CURLOPT_HEADERDATA, exchange);
-    link->lib.set(link->curl, CURLOPT_READFUNCTION, on_read);
-    link->lib.set(link->curl, CURLOPT_READDATA, exchange);
-    link->lib.set(link->curl, CURLOPT_SEEKFUNCTION, on_seek);
-    link->lib.set(link->curl, CURLOPT_SEEKDATA, exchange);
-    link->lib.set(link->curl, CURLOPT_XFERINFOFUNCTION, on_progress);
-    link->lib.set(link->curl, CURLOPT_XFERINFODATA, exchange);
-    link->lib.set(link->curl, CURLOPT_NOPROGRESS, 0L);
+    const struct bucket_connection *connection = exchange->connection;
+    connection->lib.set(connection->curl, CURLOPT_WRITEFUNCTION, on_write);
+    connection->lib.set(connection->curl, CURLOPT_WRITEDATA, exchange);
+    connection->lib.set(connection->curl, CURLOPT_HEADERFUNCTION, on_header);
+    connection->lib.set(connection->curl, CURLOPT_HEADERDATA, exchange);
+    connection->lib.set(connection->curl, CURLOPT_READFUNCTION, on_read);
+    connection->lib.set(connection->curl, CURLOPT_READDATA, exchange);
+    connection->lib.set(connection->curl, CURLOPT_SEEKFUNCTION, on_seek);
+    connection->lib.set(connection->curl, CURLOPT_SEEKDATA, exchange);
+    connection->lib.set(connection->curl, CURLOPT_XFERINFOFUNCTION, on_progress);
+    connection->lib.set(connection->curl, CURLOPT_XFERINFODATA, exchange);
+    connection->lib.set(connection->curl, CURLOPT_NOPROGRESS, 0L);
 }
 
-static void set_access(const struct bucket_link *link,
+static void set_access(const struct bucket_connection *connection,
                        const struct bucket_access *access)
 {
     AUTO_FREE char *sign = mem_printf("aws:amz:%s:s3", access->region);
     const char *authorities = access->authorities != NULL
                                   ? access->authorities
-                                  : libcurl_authorities(&link->lib);
-    link->lib.set(link->curl, CURLOPT_AWS_SIGV4, sign);
-    link->lib.set(link->curl, CURLOPT_USERNAME, link->credentials.key);
-    link->lib.set(link->curl, CURLOPT_PASSWORD, link->credentials.secret);
+                                  : libcurl_authorities(&connection->lib);
+    connection->lib.set(connection->curl, CURLOPT_AWS_SIGV4, sign);
+    connection->lib.set(connection->curl, CURLOPT_USERNAME,
+                        connection->credentials.key);
+    connection->lib.set(connection->curl, CURLOPT_PASSWORD,
+                        connection->credentials.secret);
     if (authorities != NULL) {
-        link->lib.set(link->curl, CURLOPT_CAINFO, authorities);
+        connection->lib.set(connection->curl, CURLOPT_CAINFO, authorities);
     }
-    (void)libcurl_allow_only_http(&link->lib, link->curl);
-    link->lib.set(link->curl, CURLOPT_USERAGENT, "winnow");
-    link->lib.set(link->curl, CURLOPT_NOSIGNAL, 1L);
+    (void)libcurl_allow_only_http(&connection->lib, connection->curl);
+    connection->lib.set(connection->curl, CURLOPT_USERAGENT, "winnow");
+    connection->lib.set(connection->curl, CURLOPT_NOSIGNAL, 1L);
 }
 
-static void set_body(const struct bucket_link *link, const struct bucket_call *call)
+static void set_body(const struct bucket_connection *connection,
+                     const struct bucket_request *request)
 {
     /* Also without a body: some servers require Content-Length then. */
-    if (strcmp(call->method, "GET") != 0) {
-        link->lib.set(link->curl, CURLOPT_UPLOAD, 1L);
-        link->lib.set(link->curl, CURLOPT_INFILESIZE_LARGE, (curl_off_t)call->len);
+    if (strcmp(request->method, "GET") != 0) {
+        connection->lib.set(connection->curl, CURLOPT_UPLOAD, 1L);
+        connection->lib.set(connection->curl, CURLOPT_INFILESIZE_LARGE,
+                            (curl_off_t)request->len);
     }
-    link->lib.set(link->curl, CURLOPT_CUSTOMREQUEST, call->method);
-    if (call->limit > 0) {
+    connection->lib.set(connection->curl, CURLOPT_CUSTOMREQUEST, request->method);
+    if (request->limit > 0) {
         AUTO_FREE char *range =
-            mem_printf("%llu-%llu", (unsigned long long)call->from,
-                       (unsigned long long)(call->from + call->limit - 1));
-        link->lib.set(link->curl, CURLOPT_RANGE, range);
+            mem_printf("%llu-%llu", (unsigned long long)request->from,
+                       (unsigned long long)(request->from + request->limit - 1));
+        connection->lib.set(connection->curl, CURLOPT_RANGE, range);
     }
 }
 
-/* Why no answer came. */
+/* Explains why there was no response. */
 static enum err_code explain(const struct exchange *exchange,
                              CURLcode done,
-                             const char *words,
+                             const char *message,
                              struct err *err)
 {
-    const struct bucket_link *link = exchange->link;
+    const struct bucket_connection *connection = exchange->connection;
     const char *endpoint = exchange->endpoint;
-    const char *text = words[0] != '\0' ? words : link->lib.words(done);
+    const char *text = message[0] != '\0' ? message : connection->lib.words(done);
     if (done == CURLE_ABORTED_BY_CALLBACK && exchange->errnum != 0) {
         return err_set_errno(err, exchange->errnum, "cannot read the file");
     }
@@ -317,24 +320,24 @@ static enum err_code explain(const struct exchange *exchange,
     return err_set(err, ERR_CLOSED, "no response from '%s': %s", endpoint, text);
 }
 
-static struct curl_slist *headers_of(const struct bucket_link *link,
-                                     const struct bucket_call *call)
+static struct curl_slist *headers_of(const struct bucket_connection *connection,
+                                     const struct bucket_request *request)
 {
     AUTO_FREE char *hash =
         mem_printf("x-amz-content-sha256: %s",
-                   call->hash != NULL ? call->hash : BUCKET_HASH_EMPTY);
-    struct curl_slist *headers = link->lib.append(NULL, hash);
-    if (link->credentials.token != NULL) {
+                   request->hash != NULL ? request->hash : BUCKET_HASH_EMPTY);
+    struct curl_slist *headers = connection->lib.append(NULL, hash);
+    if (connection->credentials.token != NULL) {
         AUTO_FREE char *token =
-            mem_printf("x-amz-security-token: %s", link->credentials.token);
-        headers = link->lib.append(headers, token);
+            mem_printf("x-amz-security-token: %s", connection->credentials.token);
+        headers = connection->lib.append(headers, token);
     }
     return headers;
 }
 
 /* A server that closes early must not end the process, which may be one whose output
  * is a pipe: there the signal keeps its meaning. */
-static CURLcode perform_quietly(const struct bucket_link *link)
+static CURLcode perform_quietly(const struct bucket_connection *connection)
 {
     const struct timespec now = { .tv_sec = 0 };
     sigset_t pipes;
@@ -345,7 +348,7 @@ static CURLcode perform_quietly(const struct bucket_link *link)
     sigpending(&pending);
     bool was_pending = sigismember(&pending, SIGPIPE) == 1;
     pthread_sigmask(SIG_BLOCK, &pipes, &before);
-    CURLcode done = link->lib.perform(link->curl);
+    CURLcode done = connection->lib.perform(connection->curl);
     if (!was_pending) {
         IGNORE_ERR(sigtimedwait(&pipes, NULL, &now), "there is none as a rule");
     }
@@ -358,50 +361,53 @@ static CURLcode perform_quietly(const struct bucket_link *link)
 static enum err_code
 check_response(const struct exchange *exchange, long status, struct err *err)
 {
-    const struct bucket_call *call = exchange->call;
-    const struct aws_credentials *credentials = &exchange->link->credentials;
-    struct bucket_refusal refusal = { .status = status,
-                                      .body = strbuf_str(&exchange->refusal),
-                                      .region = exchange->region,
-                                      .bucket = exchange->link->bucket,
-                                      .endpoint = exchange->endpoint,
-                                      .key = credentials->key,
-                                      .key_is_fixed = credentials->from_environment };
-    if (status < 300 && call->answer != NULL && strcmp(call->method, "POST") == 0) {
-        refusal.body = strbuf_str(call->answer);
+    const struct bucket_request *request = exchange->request;
+    const struct aws_credentials *credentials = &exchange->connection->credentials;
+    struct bucket_error_response error = { .status = status,
+                                           .body = strbuf_str(&exchange->error_body),
+                                           .region = exchange->region,
+                                           .bucket = exchange->connection->bucket,
+                                           .endpoint = exchange->endpoint,
+                                           .key = credentials->key,
+                                           .key_is_fixed =
+                                               credentials->from_environment };
+    if (status < 300 && request->response != NULL
+        && strcmp(request->method, "POST") == 0) {
+        error.body = strbuf_str(request->response);
     }
-    return status < 300 && bucket_element(refusal.body, "Code").len == 0
+    return status < 300 && bucket_element(error.body, "Code").len == 0
                ? ERR_OK
-               : bucket_refused(&refusal, err);
+               : bucket_explain_error(&error, err);
 }
 
 static enum err_code
 perform(struct exchange *exchange, const struct bucket_access *access, struct err *err)
 {
-    struct bucket_link *link = exchange->link;
-    const struct bucket_call *call = exchange->call;
-    char words[CURL_ERROR_SIZE] = "";
+    struct bucket_connection *connection = exchange->connection;
+    const struct bucket_request *request = exchange->request;
+    char message[CURL_ERROR_SIZE] = "";
     long status = 0;
-    AUTO_FREE char *base = bucket_access_url(access, link->bucket);
-    AUTO_FREE char *url = mem_printf(
-        "%s%s%s%s%s", base, call->key[0] != '\0' ? "/" : "", call->key,
-        call->query != NULL ? "?" : "", call->query != NULL ? call->query : "");
-    struct curl_slist *headers = headers_of(link, call);
+    AUTO_FREE char *base = bucket_access_url(access, connection->bucket);
+    AUTO_FREE char *url =
+        mem_printf("%s%s%s%s%s", base, request->key[0] != '\0' ? "/" : "", request->key,
+                   request->query != NULL ? "?" : "",
+                   request->query != NULL ? request->query : "");
+    struct curl_slist *headers = headers_of(connection, request);
     exchange->endpoint = access->endpoint != NULL ? access->endpoint : base;
     exchange->moved_at = clock_mono();
-    link->lib.reset(link->curl);
-    link->lib.set(link->curl, CURLOPT_URL, url);
-    link->lib.set(link->curl, CURLOPT_HTTPHEADER, headers);
-    link->lib.set(link->curl, CURLOPT_ERRORBUFFER, words);
+    connection->lib.reset(connection->curl);
+    connection->lib.set(connection->curl, CURLOPT_URL, url);
+    connection->lib.set(connection->curl, CURLOPT_HTTPHEADER, headers);
+    connection->lib.set(connection->curl, CURLOPT_ERRORBUFFER, message);
     set_callbacks(exchange);
-    set_access(link, access);
-    set_body(link, call);
-    CURLcode done = perform_quietly(link);
-    link->lib.get(link->curl, CURLINFO_RESPONSE_CODE, &status);
-    link->lib.free_list(headers);
+    set_access(connection, access);
+    set_body(connection, request);
+    CURLcode done = perform_quietly(connection);
+    connection->lib.get(connection->curl, CURLINFO_RESPONSE_CODE, &status);
+    connection->lib.free_list(headers);
     /* It may refuse a body and close before it has it all. */
-    return done != CURLE_OK && (status < 300 || exchange->refusal.len == 0)
-               ? explain(exchange, done, words, err)
+    return done != CURLE_OK && (status < 300 || exchange->error_body.len == 0)
+               ? explain(exchange, done, message, err)
                : check_response(exchange, status, err);
 }
 
@@ -417,59 +423,60 @@ struct attempts {
 };
 
 /* Settings and credentials are read for each attempt, as they may change any time. */
-static enum err_code attempt(struct bucket_link *link,
-                             struct bucket_call *call,
+static enum err_code attempt(struct bucket_connection *connection,
+                             struct bucket_request *request,
                              struct attempts *attempts,
                              struct err *err)
 {
     AUTO_AWS_PROFILE struct aws_profile profile = { .name = NULL };
     AUTO_BUCKET_ACCESS struct bucket_access access = { .region = NULL };
-    struct exchange exchange = { .link = link,
-                                 .call = call,
-                                 .refusal = STRBUF_INIT(REFUSAL_BYTES_MAX),
+    struct exchange exchange = { .connection = connection,
+                                 .request = request,
+                                 .error_body = STRBUF_INIT(ERROR_BYTES_MAX),
                                  .timeout_ms = attempts->timeout_ms };
     enum err_code code = aws_profile_read(&profile, err);
     if (code == ERR_OK) {
-        code = bucket_access_read(&profile, link->server, &access, err);
+        code = bucket_access_read(&profile, connection->server, &access, err);
     }
     if (code == ERR_OK) {
-        code = aws_credentials_update(&link->credentials, &profile, err);
+        code = aws_credentials_update(&connection->credentials, &profile, err);
     }
     attempts->made++;
     attempts->max = access.attempts;
     attempts->sent = code == ERR_OK;
-    call->etag[0] = '\0';
+    request->etag[0] = '\0';
     code = code == ERR_OK ? perform(&exchange, &access, err) : code;
-    strbuf_fini(&exchange.refusal);
+    strbuf_fini(&exchange.error_body);
     return code;
 }
 
 /* Adds up to a quarter at random, so that threads do not retry in step. */
-static void pause_before_retry(const struct bucket_link *link, int64_t ms)
+static void pause_before_retry(const struct bucket_connection *connection, int64_t ms)
 {
     const struct timespec slice = { .tv_nsec = 20 * NS_PER_MS };
     uint8_t random = 0;
     clock_entropy(&random, sizeof random);
     struct mono end = mono_add_ms(clock_mono(), ms + ms * random / 1024);
-    while (!is_stopped(link) && mono_before(clock_mono(), end)) {
+    while (!is_stopped(connection) && mono_before(clock_mono(), end)) {
         IGNORE_ERR(nanosleep(&slice, NULL), "the clock is read again");
     }
 }
 
 /* Decides whether another attempt follows that error, and prepares it. */
-static bool prepare_retry(struct bucket_link *link,
-                          const struct bucket_call *call,
+static bool prepare_retry(struct bucket_connection *connection,
+                          const struct bucket_request *request,
                           struct attempts *attempts,
                           enum err_code code)
 {
-    if (!attempts->sent || is_stopped(link)) {
+    if (!attempts->sent || is_stopped(connection)) {
         return false;
     }
     /* Servers report expired credentials with various codes. A refused DELETE is
      * usually policy, and would run the credential_process for each object. */
-    if (code == ERR_DENIED && !attempts->renewed && !link->credentials.from_environment
-        && strcmp(call->method, "DELETE") != 0) {
-        aws_credentials_fini(&link->credentials);
+    if (code == ERR_DENIED && !attempts->renewed
+        && !connection->credentials.from_environment
+        && strcmp(request->method, "DELETE") != 0) {
+        aws_credentials_fini(&connection->credentials);
         attempts->renewed = true;
         return true;
     }
@@ -483,30 +490,31 @@ static bool prepare_retry(struct bucket_link *link,
     if (code != ERR_AGAIN && code != ERR_CLOSED) {
         return false;
     }
-    pause_before_retry(link, attempts->pause_ms);
+    pause_before_retry(connection, attempts->pause_ms);
     attempts->pause_ms =
         2 * attempts->pause_ms < RETRY_MS_MAX ? 2 * attempts->pause_ms : RETRY_MS_MAX;
     return true;
 }
 
-enum err_code
-bucket_ask(struct bucket_link *link, struct bucket_call *call, struct err *err)
+enum err_code bucket_send(struct bucket_connection *connection,
+                          struct bucket_request *request,
+                          struct err *err)
 {
-    if (call->text.ptr != NULL) {
-        call->len = call->text.len;
+    if (request->text.ptr != NULL) {
+        request->len = request->text.len;
     }
-    struct attempts attempts = { .timeout_ms = call->slow ? SLOW_STALL_MS
-                                               : call->len > SMALL_BODY_BYTES
+    struct attempts attempts = { .timeout_ms = request->slow ? SLOW_STALL_MS
+                                               : request->len > SMALL_BODY_BYTES
                                                    ? UPLOAD_STALL_MS
                                                    : STALL_MS,
                                  .pause_ms = RETRY_MS };
-    size_t before = call->answer != NULL ? call->answer->len : 0;
-    enum err_code code = attempt(link, call, &attempts, err);
-    while (code != ERR_OK && prepare_retry(link, call, &attempts, code)) {
-        if (call->answer != NULL) {
-            strbuf_truncate(call->answer, before);
+    size_t before = request->response != NULL ? request->response->len : 0;
+    enum err_code code = attempt(connection, request, &attempts, err);
+    while (code != ERR_OK && prepare_retry(connection, request, &attempts, code)) {
+        if (request->response != NULL) {
+            strbuf_truncate(request->response, before);
         }
-        code = attempt(link, call, &attempts, err);
+        code = attempt(connection, request, &attempts, err);
     }
     return code;
 }

@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* uploader.c – see mover.h. Knows the layout of HOME/artifacts and the order of steps
- * that loses nothing. Does not know runs: what has lost its last name is taken away by
- * the store, also while it is being sent.
- *
- *   sent ─▶ lock: still here? ─▶ link ─▶ unlink
- *                 └ no: to be removed there
- */
+/* uploader.c – uploads the files in HOME/artifacts and deletes unused objects. The
+ * store may delete a file while it is being sent, so after the upload its existence
+ * is checked under a lock: if it exists, it is linked to the object and then
+ * unlinked; otherwise the object is marked for deletion. */
 #include "store/s3/uploader.h"
 
 #include <errno.h>
@@ -25,36 +22,36 @@
 #include "store/s3/home.h"
 
 /* After a refused deletion, and how many more are tried before that pause. */
-#define REFUSAL_PAUSE_MS ((int64_t)60 * MS_PER_S)
-#define REFUSALS_MAX     16u
+#define REJECTION_PAUSE_MS ((int64_t)60 * MS_PER_S)
+#define REJECTIONS_MAX     16u
 
 static const char digits[] = "0123456789abcdef";
 
-static bool is_in(unsigned share, const char *hex)
+static bool is_in_shard(unsigned shard, const char *hex)
 {
     const char *at = strchr(digits, hex[0]);
     return at != NULL
-           && (share == MOVER_SHARES
-               || (unsigned)(at - digits) % MOVER_SHARES == share);
+           && (shard == UPLOADER_SHARDS
+               || (unsigned)(at - digits) % UPLOADER_SHARDS == shard);
 }
 
-static bool is_ours(const struct mover *mover, const char *hex)
+static bool is_in_own_shard(const struct uploader *uploader, const char *hex)
 {
-    return is_in(mover->share, hex);
+    return is_in_shard(uploader->shard, hex);
 }
 
-static bool is_stopped(const struct mover *mover)
+static bool is_stopped(const struct uploader *uploader)
 {
-    return mover->stop != NULL && atomic_load(mover->stop);
+    return uploader->stop != NULL && atomic_load(uploader->stop);
 }
 
-/* Where the parts of a large file are noted (mem_free). */
-static char *notes_path(const char *home, const char *hex)
+/* The journal of a multipart upload (mem_free). */
+static char *journal_path(const char *home, const char *hex)
 {
     return mem_printf("%s/bucket/parts/%s", home, hex);
 }
 
-/* ---- which files wait ---- */
+/* ---- pending files ---- */
 
 struct names {
     VEC(char *) items;
@@ -69,7 +66,7 @@ static void names_fini(struct names *names)
 }
 #define AUTO_NAMES CLEANUP(names_fini)
 
-/* Entries that are named by a hash alone, so whole files. */
+/* Lists complete files, whose names are just a hash. */
 static void list_folder(const char *path, struct names *out)
 {
     struct blob_hash hash;
@@ -86,13 +83,13 @@ static char *folder_path(const char *home, unsigned i)
     return mem_printf("%s/artifacts/%c%c", home, digits[i / 16], digits[i % 16]);
 }
 
-struct mover_waiting mover_waiting(const char *home, unsigned share)
+struct uploader_pending uploader_pending(const char *home, unsigned shard)
 {
-    struct mover_waiting waiting = { 0 };
+    struct uploader_pending waiting = { 0 };
     for (unsigned i = 0; i < 256; i++) {
         AUTO_NAMES struct names names = { .items = { 0 } };
         AUTO_FREE char *folder = folder_path(home, i);
-        if (is_in(share, &digits[i / 16])) {
+        if (is_in_shard(shard, &digits[i / 16])) {
             list_folder(folder, &names);
         }
         for (size_t k = 0; k < names.items.len; k++) {
@@ -109,72 +106,77 @@ struct mover_waiting mover_waiting(const char *home, unsigned share)
 
 /* ---- one file ---- */
 
-static enum err_code need_bucket(struct mover *mover, struct err *err)
+static enum err_code need_bucket(struct uploader *uploader, struct err *err)
 {
-    if (mover->bucket != NULL) {
+    if (uploader->bucket != NULL) {
         return ERR_OK;
     }
-    enum err_code code = bucket_of_home(mover->home, mover->stop, &mover->bucket, err);
+    enum err_code code =
+        bucket_of_home(uploader->home, uploader->stop, &uploader->bucket, err);
     if (code == ERR_OK) {
-        bucket_on_stall(mover->bucket, mover->stalled, mover->ctx);
+        bucket_on_stall(uploader->bucket, uploader->stalled, uploader->ctx);
     }
     return code;
 }
 
 /* A damaged file is not read again until it changes. */
-static enum err_code upload(struct mover *mover,
+static enum err_code upload(struct uploader *uploader,
                             const struct bucket_file *file,
                             struct timespec changed,
                             struct err *err)
 {
     struct str hex = str_from(file->hash);
-    const struct timespec *known = map_str_get(&mover->damaged, hex);
+    const struct timespec *known = map_str_get(&uploader->damaged, hex);
     enum err_code code = ERR_CORRUPT;
     if (known == NULL || known->tv_sec != changed.tv_sec
         || known->tv_nsec != changed.tv_nsec) {
-        code = bucket_put(mover->bucket, file, err);
+        code = bucket_put(uploader->bucket, file, err);
     }
     if (code != ERR_CORRUPT) {
         return code;
     }
-    mem_free(map_str_set(&mover->damaged, hex, mem_dup(&changed, sizeof changed)));
+    mem_free(map_str_set(&uploader->damaged, hex, mem_dup(&changed, sizeof changed)));
     return err_set(err, code,
                    "the file has been damaged: its bytes do not match its hash; winnow "
                    "doctor names its run");
 }
 
-/* The bytes are there: they need not be here any more. */
-static enum err_code
-let_go(const struct mover *mover, const char *path, const char *hex, uint64_t size)
+/* Records that the file is in the bucket, and removes the local copy. */
+static enum err_code remove_local_copy(const struct uploader *uploader,
+                                       const char *path,
+                                       const char *hex,
+                                       uint64_t size)
 {
     struct offloaded offloaded = { .size = size };
     struct err err = { 0 };
-    AUTO_FD int lock = offloaded_lock(mover->home);
+    AUTO_FD int lock = offloaded_lock(uploader->home);
     if (lock < 0) {
         return ERR_IO;
     }
-    memcpy(offloaded.folder, mover->folder, sizeof offloaded.folder);
-    if (offloaded_find(mover->home, hex,
+    memcpy(offloaded.folder, uploader->folder, sizeof offloaded.folder);
+    if (offloaded_find(uploader->home, hex,
                        NULL)) { /* a process ended between the steps */
         unlink(path);
         return ERR_OK;
     }
     if (access(path, F_OK) != 0) { /* no run has it any more */
-        return offloaded_put_gone(mover->home, hex, &offloaded, &err);
+        return offloaded_put_gone(uploader->home, hex, &offloaded, &err);
     }
-    enum err_code code = offloaded_put(mover->home, hex, &offloaded, &err);
+    enum err_code code = offloaded_put(uploader->home, hex, &offloaded, &err);
     if (code == ERR_OK) {
         unlink(path);
     }
     return code;
 }
 
-static enum err_code
-move_file(struct mover *mover, const char *folder, const char *hex, struct err *err)
+static enum err_code move_file(struct uploader *uploader,
+                               const char *folder,
+                               const char *hex,
+                               struct err *err)
 {
     struct stat status;
     AUTO_FREE char *path = fsx_path_join(folder, hex);
-    AUTO_FREE char *notes = notes_path(mover->home, hex);
+    AUTO_FREE char *journal = journal_path(uploader->home, hex);
     AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0 || fstat(fd, &status) != 0) {
         if (errno == ENOENT) {
@@ -183,127 +185,137 @@ move_file(struct mover *mover, const char *folder, const char *hex, struct err *
         err_set_errno(err, errno, "cannot open '%s'", path);
         return ERR_IO; /* ERR_DENIED would mean the server's refusal */
     }
-    const struct bucket_file file = { .folder = mover->folder,
+    const struct bucket_file file = { .folder = uploader->folder,
                                       .hash = hex,
                                       .fd = fd,
                                       .size = (uint64_t)status.st_size,
-                                      .notes = notes };
-    bool there = offloaded_find(mover->home, hex, NULL);
-    enum err_code code = need_bucket(mover, err);
+                                      .journal = journal };
+    bool there = offloaded_find(uploader->home, hex, NULL);
+    enum err_code code = need_bucket(uploader, err);
     if (code == ERR_OK && !there) {
-        code = upload(mover, &file, status.st_ctim, err);
+        code = upload(uploader, &file, status.st_ctim, err);
     }
-    if (code == ERR_OK && let_go(mover, path, hex, file.size) != ERR_OK) {
+    if (code == ERR_OK && remove_local_copy(uploader, path, hex, file.size) != ERR_OK) {
         code = err_set(err, ERR_STATE,
                        "cannot record in the home that a file was uploaded");
     }
     if (code == ERR_OK) {
-        mover->files++;
-        mover->bytes += file.size;
-        if (mover->moved != NULL) {
-            mover->moved(mover->ctx, file.size);
+        uploader->files++;
+        uploader->bytes += file.size;
+        if (uploader->moved != NULL) {
+            uploader->moved(uploader->ctx, file.size);
         }
     }
     return code;
 }
 
-/* ---- what nobody has any more ---- */
+/* ---- unused objects ---- */
 
-struct gone {
-    const struct mover *mover;
+struct unused {
+    const struct uploader *uploader;
     VEC(struct offloaded) places;
     struct names names;
 };
 
-static void note_gone(void *ctx, const char *hex, const struct offloaded *offloaded)
+static void
+collect_unused(void *ctx, const char *hex, const struct offloaded *offloaded)
 {
-    struct gone *gone = ctx;
-    if (is_ours(gone->mover, hex)) {
-        vec_push(&gone->places, *offloaded);
-        vec_push(&gone->names.items, mem_strdup(hex));
+    struct unused *unused = ctx;
+    if (is_in_own_shard(unused->uploader, hex)) {
+        vec_push(&unused->places, *offloaded);
+        vec_push(&unused->names.items, mem_strdup(hex));
     }
 }
 
-/* Notes a refusal, which concerns one object; other errors are passed on. */
+/* Records a rejection, which concerns one object; other errors are returned. */
 static enum err_code
-note_refusal(struct mover *mover, enum err_code code, const struct err *err)
+record_rejection(struct uploader *uploader, enum err_code code, const struct err *err)
 {
-    if (!bucket_is_refusal(code)) {
+    if (!bucket_is_rejection(code)) {
         return code;
     }
-    mover->refusal = *err;
-    mover->refusal.code = code;
+    uploader->rejection = *err;
+    uploader->rejection.code = code;
     return ERR_OK;
 }
 
-/* What another home has put there may still be wanted by that one. And the same bytes
- * may have come again: a process can end before it has removed the older link. */
-static enum err_code
-remove_object(struct mover *mover, const char *hex, const char *folder, struct err *err)
+/* Objects of other homes are never deleted. Neither is one that was uploaded again:
+ * a process can exit before it has removed the older link. */
+static enum err_code remove_object(struct uploader *uploader,
+                                   const char *hex,
+                                   const char *folder,
+                                   struct err *err)
 {
     enum err_code code = ERR_OK;
-    if (strcmp(folder, mover->folder) == 0 && !offloaded_find(mover->home, hex, NULL)) {
-        code = need_bucket(mover, err);
-        code = code == ERR_OK ? bucket_remove(mover->bucket, folder, hex, err) : code;
+    if (strcmp(folder, uploader->folder) == 0
+        && !offloaded_find(uploader->home, hex, NULL)) {
+        code = need_bucket(uploader, err);
+        code =
+            code == ERR_OK ? bucket_remove(uploader->bucket, folder, hex, err) : code;
     }
     if (code == ERR_OK) {
-        offloaded_removed(mover->home, hex);
+        offloaded_removed(uploader->home, hex);
     }
     return code;
 }
 
-static enum err_code remove_gone(struct mover *mover, struct err *err)
+static enum err_code remove_unused(struct uploader *uploader, struct err *err)
 {
-    struct gone gone = { .mover = mover };
+    struct unused unused = { .uploader = uploader };
     enum err_code code = ERR_OK;
-    size_t refusals = 0;
-    offloaded_each_gone(mover->home, note_gone, &gone);
-    for (size_t n = 0; n < gone.places.len && code == ERR_OK
-                       && (!mover->repeats || refusals < REFUSALS_MAX);
+    size_t rejections = 0;
+    offloaded_each_gone(uploader->home, collect_unused, &unused);
+    for (size_t n = 0; n < unused.places.len && code == ERR_OK
+                       && (!uploader->repeats || rejections < REJECTIONS_MAX);
          n++) {
-        size_t i = (mover->delete_from + n) % gone.places.len;
-        code = remove_object(mover, gone.names.items.ptr[i], gone.places.ptr[i].folder,
-                             err);
-        refusals += code != ERR_OK ? 1 : 0;
-        code = note_refusal(mover, code, err);
+        size_t i = (uploader->delete_from + n) % unused.places.len;
+        code = remove_object(uploader, unused.names.items.ptr[i],
+                             unused.places.ptr[i].folder, err);
+        rejections += code != ERR_OK ? 1 : 0;
+        code = record_rejection(uploader, code, err);
     }
-    mover->delete_from += refusals;
-    vec_fini(&gone.places);
-    names_fini(&gone.names);
+    uploader->delete_from += rejections;
+    vec_fini(&unused.places);
+    names_fini(&unused.names);
     return code;
 }
 
-/* Parts of files that were removed before all had been sent; `all`: of others, too. */
-static enum err_code drop_parts(struct mover *mover, bool all, struct err *err)
+/* Aborts the multipart uploads of deleted files; with `all`, of all files. */
+static enum err_code drop_parts(struct uploader *uploader, bool all, struct err *err)
 {
     AUTO_NAMES struct names names = { .items = { 0 } };
-    AUTO_FREE char *folder = mem_printf("%s/bucket/parts", mover->home);
-    AUTO_FREE char *artifacts = fsx_path_join(mover->home, "artifacts");
+    AUTO_FREE char *folder = mem_printf("%s/bucket/parts", uploader->home);
+    AUTO_FREE char *artifacts = fsx_path_join(uploader->home, "artifacts");
     enum err_code code = ERR_OK;
     list_folder(folder, &names);
     for (size_t i = 0; i < names.items.len && code == ERR_OK; i++) {
         struct blob_hash hash;
         const char *hex = names.items.ptr[i];
-        if (is_ours(mover, hex) && blob_hash_parse(str_from(hex), &hash)
+        if (is_in_own_shard(uploader, hex) && blob_hash_parse(str_from(hex), &hash)
             && (all || blob_size(artifacts, &hash, NULL, NULL) != ERR_OK)) {
-            AUTO_FREE char *notes = notes_path(mover->home, hex);
-            code = need_bucket(mover, err);
-            code = code == ERR_OK ? bucket_give_up(mover->bucket, notes, err) : code;
-            code = note_refusal(mover, code, err);
+            AUTO_FREE char *journal = journal_path(uploader->home, hex);
+            code = need_bucket(uploader, err);
+            code = code == ERR_OK ? bucket_abort_upload(uploader->bucket, journal, err)
+                                  : code;
+            code = record_rejection(uploader, code, err);
         }
     }
     return code;
 }
 
-enum err_code
-mover_clear(const char *home, const char *folder, struct err *refusal, struct err *err)
+enum err_code uploader_clear(const char *home,
+                             const char *folder,
+                             struct err *rejection,
+                             struct err *err)
 {
-    struct mover mover = { .home = home, .folder = folder, .share = MOVER_SHARES };
+    struct uploader uploader = { .home = home,
+                                 .folder = folder,
+                                 .shard = UPLOADER_SHARDS };
     struct err own = { 0 };
-    enum err_code code = remove_gone(&mover, &own);
-    code = code == ERR_OK ? drop_parts(&mover, true, &own) : code;
-    *refusal = mover.refusal;
-    mover_fini(&mover);
+    enum err_code code = remove_unused(&uploader, &own);
+    code = code == ERR_OK ? drop_parts(&uploader, true, &own) : code;
+    *rejection = uploader.rejection;
+    uploader_fini(&uploader);
     return code == ERR_OK ? ERR_OK : err_set(err, code, "%s", own.msg);
 }
 
@@ -316,19 +328,19 @@ static bool concerns_one_file(enum err_code code)
 
 /* *skipped gets the last error that concerned only one file. */
 static enum err_code
-upload_all(struct mover *mover, struct err *skipped, struct err *err)
+upload_all(struct uploader *uploader, struct err *skipped, struct err *err)
 {
     enum err_code code = ERR_OK;
     for (unsigned i = 0; i < 256 && code == ERR_OK; i++) {
         AUTO_NAMES struct names names = { .items = { 0 } };
-        AUTO_FREE char *folder = folder_path(mover->home, i);
-        if (is_ours(mover, &digits[i / 16])) {
+        AUTO_FREE char *folder = folder_path(uploader->home, i);
+        if (is_in_own_shard(uploader, &digits[i / 16])) {
             list_folder(folder, &names);
         }
         for (size_t k = 0; k < names.items.len && code == ERR_OK; k++) {
-            code = is_stopped(mover)
+            code = is_stopped(uploader)
                        ? err_set(err, ERR_CLOSED, "the upload was cancelled")
-                       : move_file(mover, folder, names.items.ptr[k], err);
+                       : move_file(uploader, folder, names.items.ptr[k], err);
             if (concerns_one_file(code)) {
                 err_set(skipped, code, "%.12s…: %s", names.items.ptr[k], err->msg);
                 code = ERR_OK;
@@ -338,51 +350,51 @@ upload_all(struct mover *mover, struct err *skipped, struct err *err)
     return code;
 }
 
-/* Gives a refusal again until the next try is due. */
-static enum err_code delete_unused(struct mover *mover, struct err *err)
+/* Returns the last rejection until the next attempt is due. */
+static enum err_code delete_unused(struct uploader *uploader, struct err *err)
 {
     enum err_code code = ERR_OK;
-    if (!mono_before(clock_mono(), mover->delete_at)) {
-        mover->refusal.code = ERR_OK;
-        code = remove_gone(mover, err);
-        code = code == ERR_OK ? drop_parts(mover, false, err) : code;
-        if (mover->refusal.code != ERR_OK) {
-            mover->delete_at = mono_add_ms(clock_mono(), REFUSAL_PAUSE_MS);
+    if (!mono_before(clock_mono(), uploader->delete_at)) {
+        uploader->rejection.code = ERR_OK;
+        code = remove_unused(uploader, err);
+        code = code == ERR_OK ? drop_parts(uploader, false, err) : code;
+        if (uploader->rejection.code != ERR_OK) {
+            uploader->delete_at = mono_add_ms(clock_mono(), REJECTION_PAUSE_MS);
         }
     }
-    if (code == ERR_OK && mover->refusal.code == ERR_OK) {
+    if (code == ERR_OK && uploader->rejection.code == ERR_OK) {
         return ERR_OK;
     }
     return err_set(err, code != ERR_OK ? code : ERR_DENIED,
                    "cannot delete unused objects (uploads continue): %s",
-                   code != ERR_OK ? err->msg : mover->refusal.msg);
+                   code != ERR_OK ? err->msg : uploader->rejection.msg);
 }
 
-enum err_code mover_pass(struct mover *mover, struct err *err)
+enum err_code uploader_pass(struct uploader *uploader, struct err *err)
 {
     struct err skipped = { 0 };
     struct err own = { 0 };
-    AUTO_FREE char *parts = mem_printf("%s/bucket/parts", mover->home);
-    mover->files = 0;
-    mover->bytes = 0;
+    AUTO_FREE char *parts = mem_printf("%s/bucket/parts", uploader->home);
+    uploader->files = 0;
+    uploader->bytes = 0;
     enum err_code code = fsx_mkdirs(parts, 0700, &own);
-    code = code == ERR_OK ? upload_all(mover, &skipped, &own) : code;
-    mover->blocked = code != ERR_OK;
-    code = code == ERR_OK ? delete_unused(mover, &own) : code;
-    if (!mover->blocked && skipped.code != ERR_OK) {
+    code = code == ERR_OK ? upload_all(uploader, &skipped, &own) : code;
+    uploader->blocked = code != ERR_OK;
+    code = code == ERR_OK ? delete_unused(uploader, &own) : code;
+    if (!uploader->blocked && skipped.code != ERR_OK) {
         return err_set(err, skipped.code, "%s", skipped.msg);
     }
     return code == ERR_OK ? ERR_OK : err_set(err, code, "%s", own.msg);
 }
 
-void mover_fini(struct mover *mover)
+void uploader_fini(struct uploader *uploader)
 {
     size_t pos = 0;
     void *changed = NULL;
-    while (map_str_next(&mover->damaged, &pos, NULL, &changed)) {
+    while (map_str_next(&uploader->damaged, &pos, NULL, &changed)) {
         mem_free(changed);
     }
-    map_str_fini(&mover->damaged);
-    bucket_close(mover->bucket);
-    mover->bucket = NULL;
+    map_str_fini(&uploader->damaged);
+    bucket_close(uploader->bucket);
+    uploader->bucket = NULL;
 }

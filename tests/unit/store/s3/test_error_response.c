@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* test_refusal.c – what servers say, in words and as codes. */
+/* test_error_response.c – what servers say, in words and as codes. */
 #include "tests/lib/test.h"
 
 #include <string.h>
@@ -40,13 +40,13 @@ static void says_what_it_means(void **state)
     UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct err err = { 0 };
-        const struct bucket_refusal refusal = { .status = cases[i].status,
-                                                .body = str_from(cases[i].body),
-                                                .region = cases[i].region,
-                                                .bucket = "lab",
-                                                .endpoint = "http://s3",
-                                                .key = "AKIA" };
-        assert_int_equal(bucket_refused(&refusal, &err), cases[i].code);
+        const struct bucket_error_response response = { .status = cases[i].status,
+                                                        .body = str_from(cases[i].body),
+                                                        .region = cases[i].region,
+                                                        .bucket = "lab",
+                                                        .endpoint = "http://s3",
+                                                        .key = "AKIA" };
+        assert_int_equal(bucket_explain_error(&response, &err), cases[i].code);
         assert_non_null(strstr(err.msg, cases[i].words));
     }
 }
