@@ -231,7 +231,7 @@ def from_git(lab):
         equal(lab.json("show", "last")["tags"]["mlflow.source.git.commit"], commit)
     submit("../source, subdir: deep")
     equal(sorted(packed(lab)), ["er", "er/sweep.yaml", "er/train.sh"])
-    for fields, says in (("../source, rev: nope", "no revision 'nope' there"),
+    for fields, says in (("../source, rev: nope", "has no revision 'nope'"),
                          ("../source, subdir: no", "it has no directory 'no'"),
                          ("../nowhere", "nowhere")):
         failed = submit(fields, status=None)

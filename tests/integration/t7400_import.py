@@ -205,7 +205,7 @@ def wrong_places(lab, db):
     lab.fails("import", says="--mlflow")
     shutil.copy(db, lab.path("cut.db"))
     os.truncate(lab.path("cut.db"), os.path.getsize(db) // 2)
-    fails(lab.path("cut.db"), status=1, says="damaged")
+    fails(lab.path("cut.db"), status=1, says="is corrupt")
 
 
 def old_schema(lab):
