@@ -141,9 +141,8 @@ static enum err_code convert(const char *path,
                        "%s is not a W&B sweep configuration, an NNI search space or an "
                        "NNI experiment%s",
                        path,
-                       node_get(root, "sweep") != NULL
-                           ? ": it is already a winnow sweep file"
-                           : "");
+                       node_get(root, "sweep") != NULL ? ": it is a sweep file already"
+                                                       : "");
     }
     UNREACHABLE();
 }

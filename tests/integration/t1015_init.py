@@ -154,7 +154,7 @@ def nni(lab):
             equal("layer.conv.kernel" in point, point["layer"] == "conv")
         assert {point["layer"] for point in points} == {"none", "conv"}, points
     lab.fails("convert", "mnist.py", says="empty document")
-    lab.fails("convert", "new.yaml", says="it is already a winnow sweep file")
+    lab.fails("convert", "new.yaml", says="it is a sweep file already")
 
 
 main(program, places_to_fill_in, files_are_kept, program_that_does_not_run,
