@@ -511,7 +511,10 @@ static enum err_code programs_find(const struct agent_config *config,
         mem_printf("%.*s/winnow-trial", (int)(slash - programs->exe), programs->exe);
     return fsx_exists(programs->helper)
                ? ERR_OK
-               : err_set(err, ERR_NOTFOUND, "no helper program '%s'", programs->helper);
+               : err_set(err, ERR_NOTFOUND,
+                         "cannot find the helper program '%s': install winnow-trial in "
+                         "the same directory as winnow",
+                         programs->helper);
 }
 
 static enum err_code resources_settle(struct agent *agent,

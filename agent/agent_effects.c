@@ -109,7 +109,8 @@ static void fx_spool_append(struct agent *agent, const struct agent_effect *effe
 static void send_report(struct agent *agent, uint8_t *data, size_t len)
 {
     if (agent->peer_counts_bytes && report_truncate(&data, &len)) {
-        log_warn("report.cut", "reason=\"the coordinator's release takes less\"");
+        log_warn("report.cut",
+                 "reason=\"the coordinator's older release has lower length limits\"");
     }
     agent_send(agent, data, len);
 }

@@ -120,9 +120,10 @@ static enum err_code hash_copy(
         blob_sum_add(sum, chunk, (size_t)n);
         code = to >= 0 ? fsx_write_all(to, chunk, (size_t)n, err) : ERR_OK;
         if (code == ERR_OK && is_cancelled(c)) {
-            code = err_set(err, ERR_CLOSED, "was not kept: the agent ends");
+            code = err_set(err, ERR_CLOSED, "was not stored: the agent is exiting");
         } else if (code == ERR_OK && to >= 0 && file->size > c->room) {
-            code = err_set(err, ERR_FULL, "does not fit in what the agent may keep");
+            code = err_set(err, ERR_FULL,
+                           "exceeds the agent's storage limit for artifacts");
         }
         if (code != ERR_OK) {
             break;
@@ -153,7 +154,7 @@ copy_once(const struct capture *c, int from, struct captured *file, struct err *
     AUTO_FD int to =
         open(file->kept, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (to < 0) {
-        return err_set_errno(err, errno, "cannot be kept");
+        return err_set_errno(err, errno, "cannot be stored");
     }
     return ioctl(to, FICLONE, from) == 0 ? hash_copy(c, to, -1, file, err)
                                          : hash_copy(c, from, to, file, err);
@@ -177,7 +178,8 @@ copy_steady(struct capture *c, int from, struct captured *file, struct err *err)
             return ERR_OK;
         }
     }
-    say(c, file->path, "went on changing while it was read: what is kept may be torn");
+    say(c, file->path,
+        "kept changing while it was read: the stored copy may be inconsistent");
     return ERR_OK;
 }
 
@@ -262,14 +264,16 @@ static void take_linked(struct tree *tree, const char *below, const char *path)
     if (fd < 0) {
         if (errno == EXDEV || errno == ELOOP) {
             leave_out(tree->capture, path,
-                      "is a link that leads outside: not followed");
+                      "is a symlink that points outside its directory: not followed");
         } else {
-            leave_out_errno(tree->capture, path, "is a link that cannot be followed");
+            leave_out_errno(tree->capture, path,
+                            "is a symlink that cannot be followed");
         }
     } else if (fstat(fd, &status) == 0 && S_ISREG(status.st_mode)) {
         file_copy(tree->capture, fd, path);
     } else {
-        leave_out(tree->capture, path, "is a link to something that is no file");
+        leave_out(tree->capture, path,
+                  "is a symlink to something other than a regular file");
     }
 }
 
@@ -350,7 +354,7 @@ take_entry(struct tree *tree, int folder, const char *name, const char *below)
     } else if (map_str_has(&c->names, str_from(path))) {
         return; /* another source had it first */
     } else if (c->files.len + tree->movable.len >= c->files_max) {
-        leave_out(c, path, "is one too many for one attempt");
+        leave_out(c, path, "exceeds the limit on the number of files per attempt");
     } else if (S_ISREG(status.st_mode)) {
         if (tree->own && status.st_nlink == 1) {
             char *copy = mem_strdup(below);
@@ -361,7 +365,7 @@ take_entry(struct tree *tree, int folder, const char *name, const char *below)
     } else if (S_ISLNK(status.st_mode)) {
         take_linked(tree, below, path);
     } else {
-        leave_out(c, path, "is no file");
+        leave_out(c, path, "is not a regular file");
     }
 }
 
@@ -370,7 +374,7 @@ static void take_folder(struct tree *tree, const char *below)
     int fd = beneath_open(tree->root, below[0] == '\0' ? "." : below, OPEN_DIR);
     AUTO_DIR struct dir dir = dir_from_fd(fd);
     if (dir.error != 0) {
-        leave_out_errno(tree->capture, below, "is a folder that cannot be read");
+        leave_out_errno(tree->capture, below, "is a directory that cannot be read");
         return;
     }
     while (dir_next(&dir) && !is_cancelled(tree->capture)
@@ -393,7 +397,7 @@ static void take_tree(struct tree *tree)
     take_movable(tree);
     if (tree->entries >= ENTRIES_MAX) {
         strbuf_addf(&tree->capture->said,
-                    "artifacts were looked for among the first %u files only\n",
+                    "only the first %u files were searched for artifacts\n",
                     ENTRIES_MAX);
     }
 }
@@ -414,7 +418,7 @@ static void finish(struct capture *c)
         qsort(c->files.ptr, c->files.len, sizeof *c->files.ptr, by_path);
     }
     if (c->left_out > SAID_MAX) {
-        strbuf_addf(&c->said, "… and %zu artifacts more were left out\n",
+        strbuf_addf(&c->said, "… and %zu more artifacts were skipped\n",
                     c->left_out - SAID_MAX);
     }
 }
@@ -445,7 +449,7 @@ void capture_matching(struct capture *capture,
 static bool has_place(struct capture *c, const char *path)
 {
     if (c->files.len >= c->files_max) {
-        leave_out(c, path, "is one too many for one attempt");
+        leave_out(c, path, "exceeds the limit on the number of files per attempt");
         return false;
     }
     return true;
@@ -465,7 +469,7 @@ void capture_open(struct capture *capture, int fd, const char *as)
         struct tree tree = { .capture = capture, .root = fd, .as = as };
         take_tree(&tree);
     } else if (!S_ISREG(status.st_mode)) {
-        leave_out(capture, as, "is no file");
+        leave_out(capture, as, "is not a regular file");
     } else if (has_place(capture, as)) {
         file_copy(capture, fd, as);
     }
@@ -475,7 +479,7 @@ void capture_open(struct capture *capture, int fd, const char *as)
 void capture_own(struct capture *capture, const char *path, const char *as)
 {
     if (has_place(capture, as) && !file_move(capture, AT_FDCWD, path, as)) {
-        leave_out_errno(capture, as, "cannot be kept");
+        leave_out_errno(capture, as, "cannot be stored");
     }
 }
 

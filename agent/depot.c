@@ -152,7 +152,7 @@ static enum err_code move(const char *path, const char *to, struct err *err)
             return ERR_OK;
         }
     }
-    return err_set_errno(err, errno, "cannot be kept");
+    return err_set_errno(err, errno, "cannot be stored");
 }
 
 enum err_code depot_add(struct depot *depot,

@@ -138,7 +138,7 @@ static void on_timer(uv_timer_t *timer)
         const struct open_question *question = value;
         if (!question->asked
             && mono_diff_ms(now, question->since) >= FORWARD_PATIENCE_MS) {
-            end_saying(forwards, number, ERR_AGAIN, "the coordinator is away");
+            end_saying(forwards, number, ERR_AGAIN, "the coordinator is unreachable");
         }
     }
     if (map_u64_len(&forwards->open) == 0) {
@@ -157,7 +157,7 @@ void forward_ask(struct forwards *forwards, const struct forward_question *what)
     map_u64_set(&forwards->open, number, question);
     forwards->bytes += strlen(what->args);
     if (forwards->closed != NULL) {
-        end_saying(forwards, number, ERR_CLOSED, "the agent is closing");
+        end_saying(forwards, number, ERR_CLOSED, "the agent is shutting down");
         return;
     }
     if (map_u64_len(&forwards->open) > OPEN_MAX || forwards->bytes > OPEN_BYTES_MAX) {
@@ -187,7 +187,7 @@ void forwards_on_reply(struct forwards *forwards, const struct Winnow__Reply *re
     enum err_code code =
         reply->code < ERR_NR ? (enum err_code)reply->code : ERR_INTERNAL;
     if (code == ERR_OK && question->answer.toobig) {
-        end_saying(forwards, reply->id, ERR_TOOBIG, "the answer is too large");
+        end_saying(forwards, reply->id, ERR_TOOBIG, "the response is too large");
     } else {
         end(forwards, reply->id, code);
     }
@@ -206,7 +206,8 @@ void forwards_on_peer_down(struct forwards *forwards)
             forwards->asked--;
             strbuf_reset(&question->answer);
         } else if (question->asked) {
-            end_saying(forwards, number, ERR_AGAIN, "the coordinator went away");
+            end_saying(forwards, number, ERR_AGAIN,
+                       "the connection to the coordinator was lost");
         }
     }
 }
@@ -240,7 +241,7 @@ void forwards_close(struct forwards *forwards, void (*closed)(void *), void *ctx
     forwards->closed = closed;
     forwards->closed_ctx = ctx;
     while (map_u64_next(&forwards->open, &pos, &number, NULL)) {
-        end_saying(forwards, number, ERR_CLOSED, "the agent is closing");
+        end_saying(forwards, number, ERR_CLOSED, "the agent is shutting down");
     }
     uv_close((uv_handle_t *)&forwards->timer, on_closed);
 }

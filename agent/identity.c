@@ -110,7 +110,7 @@ identity_read(const char *path, struct identity *identity, struct err *err)
     struct str id;
     uint64_t boot = 0;
     if (!str_split_next(&rest, ' ', &id) || num_parse_u64(rest, &boot) != ERR_OK) {
-        return err_set(err, ERR_INVALID, "'%s' is damaged: expected 'ID BOOT'", path);
+        return err_set(err, ERR_INVALID, "'%s' is corrupt: expected 'ID BOOT'", path);
     }
     identity->agent_id = mem_strndup(id.ptr, id.len);
     identity->boot = boot;
@@ -189,9 +189,10 @@ static enum err_code identity_renew(const char *work_dir,
         identity->agent_id = key_name != NULL ? id_of_key(key_name) : id_of_host(host);
     }
     if (!agent_id_is_valid(identity->agent_id)) {
-        return err_set(err, ERR_INVALID,
-                       "'%s' is no agent id: expected letters, digits, '.', '_', '-'",
-                       identity->agent_id);
+        return err_set(
+            err, ERR_INVALID,
+            "'%s' is not a valid agent id: expected letters, digits, '.', '_', '-'",
+            identity->agent_id);
     }
     identity->boot++;
     code = identity_set_id(work_dir, identity->agent_id, identity->boot, err);

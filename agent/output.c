@@ -41,8 +41,8 @@
 
 /* What is said of a program that holds its output back. */
 #define BUFFERING_ADVICE                                                               \
-    "early stopping and progress come too late; let it flush its output after each "   \
-    "line, see \"Output that comes late\" in docs/reference/metrics.md"
+    "this delays early stopping and progress; make the program flush its output "      \
+    "after each line (see docs/reference/metrics.md)"
 
 /* Without a coordinator the log must outlive the agent by itself. */
 static void log_write(struct trial *trial, const char *bytes, size_t n)
@@ -366,10 +366,10 @@ static void tell_held_until_end(struct trial *trial)
         if (buffer_detect_until_end(&trial->outputs[i].held, now_ms)) {
             char span[NUM_TEXT_SIZE];
             times_format_span(now_ms, span);
-            AUTO_FREE char *what = mem_printf(
-                "all values of '%s' came at the program's end, after %s, so they stood "
-                "in a buffer",
-                trial->outputs[i].held.name, span);
+            AUTO_FREE char *what =
+                mem_printf("all values of '%s' arrived when the program exited, after "
+                           "%s, so its output was buffered",
+                           trial->outputs[i].held.name, span);
             warn_buffering(trial, what);
         }
     }

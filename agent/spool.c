@@ -201,7 +201,8 @@ enum err_code spool_open(const char *path,
     if (fstat(fd, &status) == 0 && (uint64_t)status.st_size > spool->size) {
         *torn_out = (uint64_t)status.st_size - spool->size;
         if (ftruncate(fd, (off_t)spool->size) != 0) {
-            enum err_code code = err_set_errno(err, errno, "cannot cut '%s'", path);
+            enum err_code code =
+                err_set_errno(err, errno, "cannot truncate '%s'", path);
             spool_close(spool);
             return code;
         }

@@ -159,7 +159,7 @@ static void put(struct tracking *tracking,
         "%s/body-%llu", depot_new_dir(trial->agent->depot), (unsigned long long)ticket);
     if (http_request_file(request, &from) < 0 || rename(from, body) != 0) {
         tracking_refuse(tracking, ticket, ERR_AGAIN,
-                        "the agent has no room for the file");
+                        "the agent has no space for the file");
         return;
     }
     struct arrival *arrival = mem_alloc(sizeof *arrival);

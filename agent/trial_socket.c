@@ -70,7 +70,7 @@ log_metric(struct trial *trial, const struct request *r, struct strbuf *reply)
     struct str step_text = r->field[HELPER_FIELD_STEP];
     int64_t step = 0;
     if (!metric_name_is_valid(name)) {
-        reply_error(reply, "not a metric's name:", name);
+        reply_error(reply, "invalid metric name:", name);
     } else if (num_parse_f64_ext(r->field[HELPER_FIELD_VALUE], &point.value)
                != ERR_OK) {
         reply_error(reply, "not a number:", r->field[HELPER_FIELD_VALUE]);
@@ -126,7 +126,7 @@ static void on_taken(void *ctx, uint64_t ticket, const char *why)
 static void log_artifact(struct trial *trial, struct request *r, struct strbuf *reply)
 {
     if (r->fd < 0) {
-        strbuf_adds(reply, "error: the file did not come with the request");
+        strbuf_adds(reply, "error: the request contains no file");
         return;
     }
     struct taking_waiter waiter = { .taken = on_taken, .ctx = r->client };
@@ -159,7 +159,7 @@ static void answer(struct agent *agent, struct request *r, struct strbuf *reply)
                    STR_ARG(r->field[HELPER_FIELD_ATTEMPT]));
     struct trial *trial = map_str_get(&agent->by_name, str_from(name));
     if (trial == NULL) {
-        strbuf_adds(reply, "error: no such attempt runs here");
+        strbuf_adds(reply, "error: this attempt is not running on this agent");
     } else if (str_eq_c(r->field[HELPER_FIELD_VERB], "should-stop")) {
         trial->told = trial->stopping;
         strbuf_adds(reply, trial->stopping ? "stop" : "go");
@@ -276,7 +276,8 @@ static enum err_code path_in_temp_dir(struct agent *agent, struct err *err)
                   && fsx_is_dir(runtime);
     char *dir = mem_printf("%s/winnow-XXXXXX", usable ? runtime : "/tmp");
     if (mkdtemp(dir) == NULL) {
-        enum err_code code = err_set_errno(err, errno, "cannot make folder '%s'", dir);
+        enum err_code code =
+            err_set_errno(err, errno, "cannot create directory '%s'", dir);
         mem_free(dir);
         return code;
     }
@@ -294,7 +295,7 @@ static enum err_code listener_open(struct agent *agent, struct err *err)
     unlink(agent->socket_path);
     int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0) {
-        return err_set_errno(err, errno, "cannot make a socket");
+        return err_set_errno(err, errno, "cannot create a socket");
     }
     agent->listener = (struct poll_source){ .fd = fd, .fn = on_listener };
     if (bind(fd, (const struct sockaddr *)&address, sizeof address) != 0
@@ -335,7 +336,7 @@ enum err_code trial_socket_renew(struct agent *agent, struct err *err)
     }
     if (dir != NULL && mkdir(dir, 0700) != 0
         && (lstat(dir, &status) != 0 || status.st_uid != geteuid())) {
-        return err_set(err, ERR_DENIED, "cannot make directory '%s' again", dir);
+        return err_set(err, ERR_DENIED, "cannot recreate directory '%s'", dir);
     }
     if (agent->listener.fd >= 0) {
         poller_remove(agent->poller, &agent->listener);

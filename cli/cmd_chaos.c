@@ -82,7 +82,7 @@ static enum err_code make_temporary(char **out, struct err *err)
     AUTO_FREE char *made = fsx_path_join(tmp != NULL && tmp[0] != '\0' ? tmp : "/tmp",
                                          "winnow-chaos-XXXXXX");
     if (mkdtemp(made) == NULL) {
-        return err_set_errno(err, errno, "cannot make the folder '%s'", made);
+        return err_set_errno(err, errno, "cannot create directory '%s'", made);
     }
     return fsx_real_path(made, out, err);
 }
@@ -95,7 +95,8 @@ static enum err_code make_home(const char *given, char **out, struct err *err)
     }
     if (fsx_exists(given)) {
         return err_set(err, ERR_EXISTS,
-                       "'%s' exists: chaos breaks things, so it wants a new home",
+                       "'%s' exists: chaos injects faults, so pass a --home that does "
+                       "not exist yet",
                        given);
     }
     enum err_code code = fsx_mkdirs(given, 0700, err);
@@ -111,8 +112,8 @@ make_places(const struct opts *opts, struct places *places, struct err *err)
         && (num_parse_size_bytes(str_from(full), &bytes_max) != ERR_OK
             || !opt_given(opts, OPT_HOME))) {
         return err_set(err, ERR_USAGE,
-                       "--full-disk is '%s', expected a size with its unit, as 64MiB, "
-                       "beside --home on a file system of its own",
+                       "--full-disk is '%s', expected a size with a unit, such as "
+                       "64MiB, together with a --home on a dedicated file system",
                        full);
     }
     enum err_code code = fsx_real_path("/proc/self/exe", &places->exe, err);
@@ -192,7 +193,8 @@ static void verdict_lines(const struct chaos_config *config,
         strbuf_addf(out, "violated: %s\n", line);
     }
     if (report->failure != NULL) {
-        strbuf_adds(out, "chaos: the trials fail by themselves, so the sweep paused: ");
+        strbuf_adds(out, "chaos: the sweep paused because its trials fail regardless "
+                         "of the injected faults: ");
         output_clean(report->failure, out);
         strbuf_addc(out, '\n');
     }
@@ -233,7 +235,7 @@ static int give_verdict(const struct chaos_config *config,
                    config->full_disk ? config->folder : "");
     }
     if (report->kills < config->kills && report->failure == NULL) {
-        output_say("the sweep was over after %u of %u kills: give it more trials",
+        output_say("the sweep finished after only %u of %u kills: give it more trials",
                    (unsigned)report->kills, (unsigned)config->kills);
     }
     int status = output_flush_as(&out, format);
@@ -276,7 +278,7 @@ read_options(const struct opts *opts, struct chaos_config *config, struct err *e
     config->seed = seed;
     opt_u32(&r, OPT_AGENTS, 1, &config->agents);
     if (r.code == ERR_OK && config->agents > AGENTS_CHAOS_MAX) {
-        return err_set(err, ERR_USAGE, "--agents is %u, at most %d are started here",
+        return err_set(err, ERR_USAGE, "--agents is %u, expected at most %d",
                        (unsigned)config->agents, AGENTS_CHAOS_MAX);
     }
     opt_u32(&r, OPT_SLOTS, 1, &config->slots);

@@ -16,8 +16,8 @@ query_endpoint(const struct where *where, json_t **out, struct err *err)
     enum err_code code = where_request(where, "ping", NULL, out, err);
     if (code == ERR_CLOSED) {
         return err_set(err, ERR_CLOSED,
-                       "no coordinator holds '%s': start it with `winnow coordinator "
-                       "--invite`",
+                       "no coordinator is running in '%s': start one with `winnow "
+                       "coordinator --invite`",
                        where->home);
     }
     if (code != ERR_OK) {
@@ -26,15 +26,14 @@ query_endpoint(const struct where *where, json_t **out, struct err *err)
     struct json_reader r = json_reader(*out, err);
     json_read_opt_bool(&r, "keys", &keys);
     if (json_text(*out, "listen")[0] == '\0') {
-        return err_set(
-            err, ERR_STATE,
-            "this coordinator is of an older version, or listens on no port: "
-            "start it again with --invite");
+        return err_set(err, ERR_STATE,
+                       "this coordinator is an older version or has no TCP port: "
+                       "restart it with --invite");
     }
     return keys ? ERR_OK
                 : err_set(err, ERR_STATE,
-                          "this coordinator uses no keys, so that only this machine "
-                          "reaches it: start it again with --invite");
+                          "this coordinator runs without authentication, so only this "
+                          "machine can reach it: restart it with --invite");
 }
 
 int cmd_invite(const struct opts *opts)

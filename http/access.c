@@ -143,12 +143,11 @@ static const struct {
     [ACCESS_OTHER_USER] = { "other_user", "only the user who started this coordinator "
                                           "may use it without a token: " CURE },
     [ACCESS_FOREIGN_NAME] = { "foreign_name",
-                              "without a token this coordinator answers "
-                              "only as localhost or 127.0.0.1: use such "
-                              "an address, or " CURE },
-    [ACCESS_FOREIGN_PAGE] = { "foreign_page",
-                              "without a token this coordinator takes "
-                              "nothing from pages of other sites: " CURE },
+                              "without a token this coordinator accepts only the host "
+                              "names localhost and 127.0.0.1: use one of them, "
+                              "or " CURE },
+    [ACCESS_FOREIGN_PAGE] = { "foreign_page", "without a token this coordinator "
+                                              "rejects cross-origin requests: " CURE },
     /* MLflow's words. */
     [ACCESS_NOT_JSON] = { "not_json",
                           "Bad Request. Content-Type must be 'application/json'." },

@@ -49,7 +49,7 @@ static enum err_code parse_body(struct str body, json_t **out, struct err *err)
         return code;
     }
     if (!json_is_object(value)) {
-        return err_set(err, ERR_INVALID, "the body is no JSON object");
+        return err_set(err, ERR_INVALID, "the body is not a JSON object");
     }
     *out = json_incref(value);
     return ERR_OK;

@@ -27,9 +27,10 @@ address_split(const char *listen, char **host_out, char **port_out, struct err *
     uint64_t port = 0;
     if (colon == NULL || colon == listen
         || num_parse_u64(str_from(colon + 1), &port) != ERR_OK || port > 65535) {
-        return err_set(err, ERR_INVALID,
-                       "cannot listen on '%s': expected HOST:PORT, as 127.0.0.1:5000",
-                       listen);
+        return err_set(
+            err, ERR_INVALID,
+            "cannot listen on '%s': expected HOST:PORT, such as 127.0.0.1:5000",
+            listen);
     }
     size_t len = (size_t)(colon - listen);
     bool bracketed = len > 2 && listen[0] == '[' && listen[len - 1] == ']';
@@ -62,7 +63,7 @@ address_of(int fd, char **address_out, bool *is_local_out, struct err *err)
         || getnameinfo((struct sockaddr *)&address, len, host, sizeof host, port,
                        sizeof port, NI_NUMERICHOST | NI_NUMERICSERV)
                != 0) {
-        return err_set_errno(err, errno, "cannot tell the address of a socket");
+        return err_set_errno(err, errno, "cannot get the address of a socket");
     }
     *address_out =
         mem_printf(address.ss_family == AF_INET6 ? "[%s]:%s" : "%s:%s", host, port);
@@ -77,7 +78,7 @@ listen_on(const struct addrinfo *info, const char *name, int *fd_out, struct err
     AUTO_FD int fd = socket(info->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK,
                             info->ai_protocol);
     if (fd < 0) {
-        return err_set_errno(err, errno, "cannot make a socket");
+        return err_set_errno(err, errno, "cannot create a socket");
     }
     IGNORE_ERR(setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on),
                "then a restart waits for old connections");

@@ -104,7 +104,8 @@ static enum err_code file_open(struct http_request *request, struct err *err)
     }
     int reason = errno;
     mem_free(mem_take(&request->file_path));
-    return err_set_errno(err, reason, "cannot make a file in '%s'", request->plan.dir);
+    return err_set_errno(err, reason, "cannot create a file in '%s'",
+                         request->plan.dir);
 }
 
 /* Looked at when the body ends. */
@@ -177,8 +178,9 @@ inflate_body(const struct strbuf *body, struct strbuf *out, struct err *err)
     if (out->toobig) {
         return err_set(err, ERR_TOOBIG, "the body is larger than %zu bytes", out->max);
     }
-    return rc == Z_STREAM_END ? ERR_OK
-                              : err_set(err, ERR_INVALID, "the body is no whole gzip");
+    return rc == Z_STREAM_END
+               ? ERR_OK
+               : err_set(err, ERR_INVALID, "the gzip body is truncated or corrupt");
 }
 
 static void decode(struct http_request *request)
@@ -190,7 +192,7 @@ static void decode(struct http_request *request)
     }
     if (strcmp(encoding, "gzip") != 0) {
         IGNORE_ERR(err_set(&request->body_err, ERR_UNSUPPORTED,
-                           "bodies encoded as '%.32s' are not understood", encoding),
+                           "unsupported Content-Encoding '%.32s'", encoding),
                    "looked at by the caller");
         return;
     }

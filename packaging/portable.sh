@@ -11,7 +11,7 @@ tools=$folder/tools
 triplet=x86_64-conda-linux-gnu
 
 if ! command -v micromamba >/dev/null 2>&1; then
-    echo "micromamba is missing: https://mamba.readthedocs.io says how to get it" >&2
+    echo "micromamba is missing: see https://mamba.readthedocs.io to install it" >&2
     exit 1
 fi
 # Nothing here needs ICU, which would double the size.
@@ -68,7 +68,7 @@ for terminal in xterm xterm-256color xterm-direct screen screen-256color tmux tm
         cp -L "$file" "$letter/"
     done
 done
-# What they are, and under which licences they are given on.
+# The bundled packages and their licences.
 value() { sed -n "s/^ *\"$1\": \"\(.*\)\",*$/\1/p" "$2" | head -1; }
 for file in "$tools"/conda-meta/*.json; do
     for library in "$tree"/lib/*.so*; do

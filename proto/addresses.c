@@ -106,12 +106,11 @@ addresses_find(const char *endpoint, const char *address, char **out, struct err
         return read_address(address, port, out, err);
     }
     if (transport_endpoint_is_local(endpoint)) {
-        return err_set(
-            err, ERR_INVALID,
-            "other machines do not reach '%s': let the coordinator --listen "
-            "'tcp://*:5570', or say with `winnow invite --address` what leads "
-            "to it",
-            endpoint);
+        return err_set(err, ERR_INVALID,
+                       "other machines cannot reach '%s': start the coordinator with "
+                       "--listen 'tcp://*:5570', or pass an address that forwards to "
+                       "it to `winnow invite --address`",
+                       endpoint);
     }
     bool v6 = strncmp(endpoint, "tcp://[::]:", 11) == 0;
     if (!v6 && strncmp(endpoint, "tcp://0.0.0.0:", 14) != 0) {
@@ -127,7 +126,8 @@ addresses_find(const char *endpoint, const char *address, char **out, struct err
     }
     if (text.len == 0) {
         return err_set(err, ERR_INVALID,
-                       "this machine has no address for others: give --address");
+                       "found no address at which other machines can reach this one: "
+                       "pass --address");
     }
     *out = mem_printf("%.*s%s", (int)text.len - 1, text.ptr, port);
     return ERR_OK;

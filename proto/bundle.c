@@ -86,7 +86,7 @@ enum err_code bundle_read_header(FILE *file, const char *home_id, struct err *er
     AUTO_FREE char *found = mem_alloc(len);
     enum err_code code = read_bytes(file, found, len, err);
     if (code == ERR_OK && memcmp(found, expected, len) != 0) {
-        return err_set(err, ERR_CORRUPT, "it is not a bundle of this home");
+        return err_set(err, ERR_CORRUPT, "it is not a bundle for this home");
     }
     return code;
 }

@@ -248,9 +248,10 @@ static enum err_code check_version(uint32_t version, struct err *err)
     if (major == CODEC_VERSION_MAJOR && near) {
         return ERR_OK;
     }
-    return err_set(err, ERR_VERSION,
-                   "the peer speaks protocol version %u.%u, this winnow %u.%u", major,
-                   minor, CODEC_VERSION_MAJOR, CODEC_VERSION_MINOR);
+    return err_set(
+        err, ERR_VERSION,
+        "the peer speaks protocol version %u.%u, but this winnow speaks %u.%u", major,
+        minor, CODEC_VERSION_MAJOR, CODEC_VERSION_MINOR);
 }
 
 static enum err_code check_row(const struct codec_decoder *decoder,

@@ -83,11 +83,10 @@ host_listen_address(const char *endpoint, char **address_out, struct err *err)
     struct addrinfo *list = NULL;
     int rc = getaddrinfo(name, NULL, &hints, &list);
     if (rc != 0) {
-        return err_set(
-            err, ERR_INVALID,
-            "cannot listen on '%s': no address of '%s' is known (%s); expected "
-            "an address or interface of this machine, or * for all",
-            endpoint, name, gai_strerror(rc));
+        return err_set(err, ERR_INVALID,
+                       "cannot listen on '%s': cannot resolve '%s' (%s); expected an "
+                       "address or interface of this machine, or * for all",
+                       endpoint, name, gai_strerror(rc));
     }
     AUTO_FREE char *address = choose(endpoint, list);
     freeaddrinfo(list);

@@ -107,8 +107,12 @@ invite_write(const char *keys_dir, const struct invite *invite, struct err *err)
     AUTO_FREE char *path = invite_path(keys_dir, invite->id);
     wall_format_iso((struct wall){ invite->ends_ms }, until);
     AUTO_FREE char *text =
-        mem_printf("# lets agents join until %s; remove this file to end it now\n"
-                   "public %s\nmade_ms %lld\nends_ms %lld\nuses %llu\nused %llu\n",
+        mem_printf("# lets agents join until %s; remove this file to revoke the token\n"
+                   "public %s\n"
+                   "made_ms %lld\n"
+                   "ends_ms %lld\n"
+                   "uses %llu\n"
+                   "used %llu\n",
                    until, invite->public_key, (long long)invite->made_ms,
                    (long long)invite->ends_ms, (unsigned long long)invite->uses,
                    (unsigned long long)invite->used);
@@ -168,28 +172,28 @@ static enum err_code check(const struct invite *invite,
                            int64_t now_ms,
                            struct err *err)
 {
-    static const char remedy[] = "`winnow invite` at the coordinator prints a new one";
+    static const char remedy[] =
+        "run `winnow invite` on the coordinator's machine for a new token";
     char text[NUM_TEXT_SIZE];
     if (now_ms + CLOCK_MS < invite->made_ms) {
         times_format_span(invite->made_ms - now_ms, text);
-        return err_set(
-            err, ERR_DENIED,
-            "the clock of the coordinator's machine is %s behind the time at "
-            "which this token was made: set it, or %s",
-            text, remedy);
+        return err_set(err, ERR_DENIED,
+                       "the clock of the coordinator's machine is %s behind this "
+                       "token's creation time: correct the clock, or %s",
+                       text, remedy);
     }
     if (now_ms >= invite->ends_ms) {
         AUTO_STRBUF struct strbuf clock = STRBUF_INIT(ERR_MSG_SIZE);
         wall_format_iso((struct wall){ invite->ends_ms }, text);
         add_clock_note(invite, applicant, now_ms, &clock);
-        return err_set(err, ERR_DENIED, "this token ended at %.16s UTC%s: %s", text,
+        return err_set(err, ERR_DENIED, "this token expired at %.16s UTC%s: %s", text,
                        strbuf_cstr(&clock), remedy);
     }
     if (invite->used >= invite->uses) {
-        return err_set(err, ERR_DENIED,
-                       "this token is used up: it let %llu agent%s join, its limit; %s",
-                       (unsigned long long)invite->used, invite->used == 1 ? "" : "s",
-                       remedy);
+        return err_set(
+            err, ERR_DENIED,
+            "this token is used up: it reached its limit of %llu agent%s; %s",
+            (unsigned long long)invite->used, invite->used == 1 ? "" : "s", remedy);
     }
     return ERR_OK;
 }
@@ -205,7 +209,7 @@ enum err_code invites_admit(const char *keys_dir,
     char digits[7];
     AUTO_FREE char *path = invite_path(keys_dir, id);
     if (!zmq_curve_text_is_key(applicant->public_key)) {
-        return err_set(err, ERR_INVALID, "what wants to join has no key");
+        return err_set(err, ERR_INVALID, "the join request has no valid public key");
     }
     hash_text(applicant->public_key, digits, sizeof digits);
     if (keys_name_free(keys_dir, applicant->name, digits, applicant->public_key,
@@ -214,7 +218,7 @@ enum err_code invites_admit(const char *keys_dir,
         return ERR_OK;
     }
     if (!invite_read(path, &invite)) {
-        return err_set(err, ERR_DENIED, "this token was taken back");
+        return err_set(err, ERR_DENIED, "this token was revoked");
     }
     enum err_code code = check(&invite, applicant, now_ms, err);
     if (code == ERR_OK) {

@@ -94,12 +94,12 @@ enum err_code join_token_parse(struct str text, struct join_token *out, struct e
     size_t expected = chars_expected(text);
     if (expected == 0) {
         return err_set(err, ERR_INVALID,
-                       "this is no token to join with: `winnow invite` at the "
-                       "coordinator prints one");
+                       "this is not a join token: run `winnow invite` on the "
+                       "coordinator's machine to get one");
     }
     if (text.len < expected) {
         return err_set(err, ERR_INVALID,
-                       "the token is cut: it has %zu of %zu characters", text.len,
+                       "the token is truncated: it has %zu of %zu characters", text.len,
                        expected);
     }
     size_t len = text.len == expected ? decode(text, bytes, sizeof bytes) : 0;
@@ -108,8 +108,7 @@ enum err_code join_token_parse(struct str text, struct join_token *out, struct e
     }
     if (len <= ADDRESSES_AT + SUM_BYTES
         || memcmp(sum, bytes + len - SUM_BYTES, SUM_BYTES) != 0) {
-        return err_set(err, ERR_INVALID,
-                       "the token is mistyped: copy the whole word again");
+        return err_set(err, ERR_INVALID, "the token is mistyped: copy it again");
     }
     *out = (struct join_token){ .addresses = "" };
     memcpy(out->secret, bytes + HEAD_BYTES, JOIN_SECRET_BYTES);

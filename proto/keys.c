@@ -46,8 +46,8 @@ enum err_code keys_name_check(const char *name, struct err *err)
     }
     if (!ok) {
         return err_set(err, ERR_INVALID,
-                       "'%.40s' cannot name a key: expected up to %d letters, digits, "
-                       "'.', '_' or '-', the first a letter or digit",
+                       "'%.40s' is not a valid key name: expected up to %d letters, "
+                       "digits, '.', '_' or '-', starting with a letter or digit",
                        name, NAME_BYTES_MAX);
     }
     if (strcmp(name, COORDINATOR) == 0) {
@@ -92,7 +92,7 @@ keys_load_coordinator(const char *dir, struct keys_coordinator *out, struct err 
         code = corrupt(err, path, "is an agent's key, not the coordinator's");
     } else if (file.secret_key[0] == '\0'
                || !zmq_curve_is_pair(file.public_key, file.secret_key)) {
-        code = corrupt(err, path, "does not hold a pair of keys");
+        code = corrupt(err, path, "does not contain a key pair");
     } else {
         memcpy(out->public_key, file.public_key, sizeof out->public_key);
         memcpy(out->secret_key, file.secret_key, sizeof out->secret_key);
@@ -112,7 +112,7 @@ enum err_code keys_load_agent(const char *path, struct keys_agent *out, struct e
         code = corrupt(err, path, "is not an agent's key (NAME.key made by keygen)");
     } else if (file.secret_key[0] == '\0'
                || !zmq_curve_is_pair(file.public_key, file.secret_key)) {
-        code = corrupt(err, path, "does not hold a pair of keys");
+        code = corrupt(err, path, "does not contain a key pair");
     } else {
         code = keys_name_check(file.name, err);
     }
@@ -194,8 +194,7 @@ static enum err_code make_agent(const char *key_path_,
     }
     if (code == ERR_OK) {
         code = write_public(pub_path,
-                            "this file lets the key's holder connect; remove it to "
-                            "turn the holder away",
+                            "this file authorizes the key; remove it to revoke access",
                             &file, err);
     }
     /* Neither was there before: no half of a pair stays, not even one that was written
@@ -347,8 +346,7 @@ keys_admit(const char *dir, const char *name, const char *public_key, struct err
     enum err_code code = fsx_mkdirs(agents, 0700, err);
     return code == ERR_OK
                ? write_public(path,
-                              "joined with a token; remove this file to turn "
-                              "the holder away",
+                              "joined with a token; remove this file to revoke access",
                               &file, err)
                : code;
 }

@@ -49,7 +49,7 @@ static const char *parse_line(struct keys_file *file, struct str line)
         return "expected name, public, secret or coordinator";
     }
     if (slot[0] != '\0') {
-        return "the word occurs twice";
+        return "the field occurs twice";
     }
     bool is_name = slot == file->name;
     size_t max = is_name ? NAME_BYTES_MAX : KEYS_TEXT_SIZE - 1;

@@ -438,7 +438,7 @@ static enum err_code open_socket(const char *name,
     memcpy(address_out->sun_path + 1, name, len);
     *len_out = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + len);
     *fd_out = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    return *fd_out >= 0 ? ERR_OK : err_set_errno(err, errno, "cannot make a socket");
+    return *fd_out >= 0 ? ERR_OK : err_set_errno(err, errno, "cannot create a socket");
 }
 
 enum err_code transport_unix_listen(const struct transport_unix_config *config,
@@ -483,8 +483,8 @@ enum err_code transport_unix_connect(const struct transport_unix_config *config,
     }
     if (connect(fd, (const struct sockaddr *)&address, len) != 0
         || !is_of_this_user(fd)) {
-        return err_set(err, ERR_CLOSED, "nobody listens as '%s' on this machine",
-                       config->name);
+        return err_set(err, ERR_CLOSED,
+                       "no process is listening as '%s' on this machine", config->name);
     }
     struct unix_transport *unix_socket = unix_create(config);
     struct unix_end *end = end_create(unix_socket);

@@ -64,7 +64,7 @@ long_ipc_address(struct zmq_end *end, const char *path, struct err *err)
     AUTO_FREE char *dir = mem_strndup(path, (size_t)(slash - path));
     end->dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (end->dir_fd < 0) {
-        return err_set_errno(err, errno, "cannot open folder '%s'", dir);
+        return err_set_errno(err, errno, "cannot open directory '%s'", dir);
     }
     end->address = mem_printf("ipc:///proc/self/fd/%d%s", end->dir_fd, slash);
     return ERR_OK;
@@ -90,9 +90,10 @@ static enum err_code make_address(struct zmq_end *end, struct err *err)
     struct str text = str_from(end->endpoint);
     bool ipc = str_starts(text, scheme);
     if (!ipc && !str_starts(text, STR_LIT("tcp://"))) {
-        return err_set(err, ERR_INVALID,
-                       "'%s' is no endpoint: expected tcp://HOST:PORT or ipc://PATH",
-                       end->endpoint);
+        return err_set(
+            err, ERR_INVALID,
+            "'%s' is not an endpoint: expected tcp://HOST:PORT or ipc://PATH",
+            end->endpoint);
     }
     if (!ipc && !has_port(text)) {
         return err_set(err, ERR_INVALID, "'%s' has no valid port: expected 1 to 65535",

@@ -125,19 +125,19 @@ static void on_refused(struct zmq_dealer *dealer, const struct zmq_event *event)
     if (event->type == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH
         && event->value == ZMQ_ZAP_FULL_CODE) {
         zmq_end_trouble(end, ERR_CLOSED, "the coordinator at",
-                        " has no room for more connections; its log says more");
+                        " has reached its connection limit; see its log");
     } else if (event->type == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH) {
-        zmq_end_trouble(end, ERR_DENIED, "the coordinator at",
-                        dealer->guest
-                            ? " does not know this token: it was taken back, or ended "
-                              "a month ago"
-                            : " does not know this key: is NAME.pub in its "
-                              "keys/agents?");
+        zmq_end_trouble(
+            end, ERR_DENIED, "the coordinator at",
+            dealer->guest
+                ? " rejected this token: it was revoked, or expired over a month ago"
+                : " rejected this key: is NAME.pub in its keys/agents?");
     } else if (event->value == ZMQ_PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH) {
-        zmq_end_trouble(end, ERR_INVALID, "the coordinator at",
-                        " and this program do not both use keys");
+        zmq_end_trouble(
+            end, ERR_INVALID, "the coordinator at",
+            " and this program disagree on authentication: only one of them uses keys");
     } else {
-        zmq_end_trouble(end, ERR_INVALID, "no winnow coordinator answers at", "");
+        zmq_end_trouble(end, ERR_INVALID, "no winnow coordinator responds at", "");
     }
     retry_later(dealer);
 }
@@ -150,12 +150,12 @@ static void on_broken(struct zmq_dealer *dealer)
     if (dealer->broken < BROKEN_HANDSHAKES_MAX) {
         return;
     }
-    zmq_end_trouble(
-        &dealer->end, ERR_DENIED, "the connection to",
-        dealer->guest ? " is closed by the other side: it is not the coordinator that "
-                        "made this token"
-                      : " is closed by the other side: wrong coordinator key or none, "
-                        "or not a winnow coordinator");
+    zmq_end_trouble(&dealer->end, ERR_DENIED, "the connection to",
+                    dealer->guest
+                        ? " was closed by the peer: it is not the coordinator that "
+                          "issued this token"
+                        : " was closed by the peer: the coordinator key is wrong or "
+                          "missing, or the peer is not a winnow coordinator");
     retry_later(dealer);
 }
 
@@ -163,7 +163,7 @@ static void tell_closed(struct zmq_dealer *dealer, const char *tail)
 {
     if (!dealer->told_closed) {
         dealer->told_closed = true;
-        zmq_end_trouble(&dealer->end, ERR_CLOSED, "nobody answers at", tail);
+        zmq_end_trouble(&dealer->end, ERR_CLOSED, "no response from", tail);
     }
 }
 
@@ -197,8 +197,8 @@ static void on_looked_up(uv_getaddrinfo_t *lookup, int status, struct addrinfo *
         return;
     }
     if (status != 0) {
-        AUTO_FREE char *tail = mem_printf(": no address of '%s' is known (%s)",
-                                          dealer->host, uv_strerror(status));
+        AUTO_FREE char *tail =
+            mem_printf(": cannot resolve '%s' (%s)", dealer->host, uv_strerror(status));
         tell_closed(dealer, tail);
     } else if (other) {
         change_family(dealer);

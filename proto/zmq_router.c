@@ -367,9 +367,9 @@ static bool router_read_event(void *ctx)
         const char *why = event.value == ZMQ_PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH
                               ? ": keys are used on one side only"
                           : event.value == ZMQ_PROTOCOL_ERROR_ZMTP_CRYPTOGRAPHIC
-                              ? ": its coordinator key is not ours"
-                              : ": it is no winnow agent or client";
-        zmq_end_trouble(&router->end, ERR_INVALID, "turned away a connection to", why);
+                              ? ": the client has the key of another coordinator"
+                              : ": the peer is not a winnow agent or client";
+        zmq_end_trouble(&router->end, ERR_INVALID, "rejected a connection to", why);
     }
     return true;
 }

@@ -105,7 +105,7 @@ refuse(const struct zmq_zap *zap, const struct zap_request *request, const char 
     }
     struct str address = request_text(request, ZAP_FRAME_ADDRESS);
     AUTO_FREE char *text =
-        mem_printf("turned away a connection from %.*s: key '%s' is not admitted",
+        mem_printf("rejected a connection from %.*s: key '%s' is not authorized",
                    STR_ARG(address), key);
     zap->t->cb.trouble(zap->t->ctx, ERR_DENIED, text);
 }
@@ -150,8 +150,8 @@ static bool has_room(struct zmq_zap *zap)
     if (!told && zap->t->cb.trouble != NULL && !zap->t->closing) {
         zap->told_full = now;
         AUTO_FREE char *text = mem_printf(
-            "no room for more connections: this process may have %llu files "
-            "open; raise it (ulimit -Hn, LimitNOFILE= of a unit) and restart",
+            "too many connections for this process's limit of %llu open files; raise "
+            "it (ulimit -Hn, or LimitNOFILE= in a systemd unit) and restart",
             (unsigned long long)limit);
         zap->t->cb.trouble(zap->t->ctx, ERR_AGAIN, text);
     }

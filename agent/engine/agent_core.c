@@ -183,8 +183,8 @@ static void home_change(struct agent_core *core, const char *home_id)
 {
     if (map_u64_len(&core->by_key) > 0) {
         core_note(core,
-                  "coordinator serves another home: %zu attempts of '%s' stopped and "
-                  "forgotten",
+                  "the coordinator now serves another home: stopped and discarded %zu "
+                  "attempts of home '%s'",
                   map_u64_len(&core->by_key),
                   core->home_id != NULL ? core->home_id : "unknown");
         attempts_each(core, attempt_forget);

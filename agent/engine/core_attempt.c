@@ -426,7 +426,7 @@ static bool start_again(struct agent_core *core,
     core_arm(core, attempt);
     if (!core->full_told) {
         core->full_told = true;
-        core_note(core, "%s; what is to start waits for space", ev->cause);
+        core_note(core, "%s; new trials wait for free disk space", ev->cause);
     }
     return true;
 }
@@ -575,7 +575,9 @@ void attempt_on_timer(struct agent_core *core, struct attempt *attempt)
         }
         if (attempt->state == ATTEMPT_ENDED && list_is_empty(&attempt->reports)
             && attempt->log_rewinds > AGENT_LOG_REWINDS_MAX) {
-            core_note(core, "log of %s attempt %u was never acknowledged: given up",
+            core_note(core,
+                      "the coordinator never acknowledged the log of %s attempt %u: no "
+                      "longer sending it",
                       attempt->run_id.hex, attempt->key.attempt);
             attempt_remove(core, attempt);
             return;

@@ -125,8 +125,10 @@ static void blob_done(struct agent_core *core, struct blob *blob)
 static void blob_hold(struct agent_core *core, struct blob *blob, const char *why)
 {
     if (list_is_empty(&core->blobs_held)) {
-        core_note(core, "files wait here, the coordinator has no room for them: %s",
-                  why != NULL ? why : "no reason given");
+        core_note(
+            core,
+            "files stay on this agent until the coordinator has space for them: %s",
+            why != NULL ? why : "no reason given");
         core->held_until = core_in(core, AGENT_BLOB_HELD_MS);
     }
     blob_close(core, blob);
@@ -174,7 +176,8 @@ static void on_blob_have(struct agent_core *core, const struct msg_blob_have *ev
     } else {
         blob_progress(core, blob, ev);
         if (blob->damaged >= AGENT_BLOB_DAMAGED_MAX) {
-            core_note(core, "file %s is damaged here: given up", blob->hash);
+            core_note(core, "file %s is corrupt on this agent and will not be uploaded",
+                      blob->hash);
             blob_done(core, blob);
         }
     }

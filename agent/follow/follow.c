@@ -347,11 +347,11 @@ static bool is_own(struct follow *follow, const struct source *source, const cha
     }
     if (!follow->doubts) {
         follow->doubts = true;
-        metric_names_remark(follow->config.names,
-                            mem_printf("'%s' is not read: other trials write to '%s' "
-                                       "too, and nothing tells whose it is; put "
-                                       "$WINNOW_TRIAL into the path",
-                                       path, source->text));
+        metric_names_remark(
+            follow->config.names,
+            mem_printf("'%s' is not read: other trials also write to '%s', so the file "
+                       "cannot be attributed to one; put $WINNOW_TRIAL into the path",
+                       path, source->text));
     }
     return false;
 }
@@ -707,11 +707,12 @@ enum err_code follow_begin(struct follower *follower,
         enum err_code code =
             shared == NULL
                 ? ERR_OK
-                : err_set(err, ERR_AGAIN,
-                          "trials run one after another, because all write their "
-                          "metrics to '%s': put $WINNOW_TRIAL into that path and the "
-                          "program's, or set project: {copy: true}",
-                          shared->text);
+                : err_set(
+                    err, ERR_AGAIN,
+                    "trials run one after another, because all write their metrics to "
+                    "'%s': put $WINNOW_TRIAL into that path, in both the sweep file "
+                    "and the program, or set project: {copy: true}",
+                    shared->text);
         follow_free(follow);
         return code;
     }

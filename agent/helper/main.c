@@ -21,17 +21,16 @@
 #define MAIN_FD_DIGITS_MAX 6
 
 static const char help[] =
-    "winnow-trial starts trials for the winnow agent, which runs it by itself; there "
-    "is\n"
-    "no use for it by hand.\n"
-    "\n"
-    "usage: winnow-trial --serve FD   take orders on a SOCK_SEQPACKET socket\n"
+    "winnow-trial starts trials for the winnow agent. The agent runs it "
+    "automatically;\n"
+    "you do not need to run it yourself.\n\n"
+    "usage: winnow-trial --serve FD   serve requests on a SOCK_SEQPACKET socket\n"
     "       winnow-trial --version    print the version of its protocol\n"
     "       winnow-trial --container GRACE_MS NAME PROGRAM ARGS…\n"
-    "                                 run a container's client, end the container with "
-    "it\n"
+    "                                 run a container client and stop the container "
+    "with it\n"
     "       winnow log, winnow should-stop\n"
-    "                                 when called by a link named `winnow`\n";
+    "                                 when called through a link named `winnow`\n";
 
 static int fd_parse(const char *text)
 {

@@ -41,33 +41,28 @@ static const char help_log[] =
     "usage: winnow log metric NAME VALUE [--step N]\n"
     "       winnow log param NAME VALUE\n"
     "       winnow log tag NAME VALUE\n"
-    "       winnow log artifact PATH [--as NAME]\n"
-    "\n"
-    "Reports from inside a trial to its run. VALUE of a metric is a number, also nan "
-    "or\n"
-    "inf; without --step the points of a name are counted from 0. A negative VALUE\n"
-    "needs no special care; `--` ends the options.\n"
-    "\n"
-    "An artifact is a file, or a folder with everything in it, kept as it is now: "
-    "PATH\n"
-    "may change once the command has ended. It is called like PATH, or like its last\n"
-    "part if PATH is absolute or leads out of the working directory.\n"
-    "\n"
-    "Exit status: 0 recorded, 1 refused, 2 bad usage or not inside a trial.\n";
+    "       winnow log artifact PATH [--as NAME]\n\n"
+    "Logs to the current trial's run. A metric's VALUE is a number, nan or inf. "
+    "Without\n"
+    "--step, the points of each metric are numbered from 0. A negative VALUE needs no\n"
+    "escaping; `--` ends the options.\n\n"
+    "An artifact is a file or a whole directory. It is copied immediately, so PATH "
+    "may\n"
+    "change once the command returns. Its default name is PATH, or the last component\n"
+    "of PATH if PATH is absolute or outside the working directory.\n\n"
+    "Exit status: 0 recorded, 1 rejected, 2 bad usage or not inside a trial.\n";
 
 static const char help_should_stop[] =
-    "usage: winnow should-stop\n"
-    "\n"
-    "Asks from inside a trial whether it should end early.\n"
-    "\n"
-    "Exit status: 0 stop, 1 go on, 2 bad usage, not inside a trial, or no answer.\n";
+    "usage: winnow should-stop\n\n"
+    "Checks, from inside a trial, whether the trial should stop early.\n\n"
+    "Exit status: 0 stop, 1 continue, 2 bad usage, not inside a trial, or no "
+    "response.\n";
 
 static const char help_all[] =
     "usage: winnow log metric|param|tag|artifact ...\n"
-    "       winnow should-stop\n"
-    "\n"
-    "These verbs report from inside a trial; see `winnow log --help`. All other verbs\n"
-    "need the winnow program itself, which WINNOW_EXE would name.\n";
+    "       winnow should-stop\n\n"
+    "These commands run inside a trial; see `winnow log --help`. All other commands\n"
+    "need the full winnow program: set WINNOW_EXE to its path.\n";
 
 /* One parsed `log` command; all borrowed from argv. */
 struct log_args {
@@ -185,8 +180,7 @@ static int log_args_check(const struct log_args *args)
                            args->words[1], args->words[2]);
     }
     if (args->step != NULL && !is_int64(args->step)) {
-        return usage_error("log metric: step is '%s', expected a whole number",
-                           args->step);
+        return usage_error("log metric: step is '%s', expected an integer", args->step);
     }
     return 0;
 }
@@ -312,12 +306,13 @@ static int agent_ask(const char **fields, int attached, char *reply)
     }
     ssize_t n = exchange(path, request, bytes, attached, reply);
     if (n < 0 && (errno == EAGAIN || errno == EINPROGRESS)) {
-        return usage_error("%s: no answer from the agent within %u s", verb,
+        return usage_error("%s: no response from the agent within %u s", verb,
                            HELPER_REPLY_MS_MAX / 1000);
     }
     if (n <= 0) {
         return usage_error("%s: cannot reach the agent at '%s': %s", verb, path,
-                           n == 0 ? "closed without an answer" : strerror(errno));
+                           n == 0 ? "connection closed without a response"
+                                  : strerror(errno));
     }
     reply[n] = '\0';
     return 0;
@@ -327,7 +322,7 @@ static int reply_unexpected(const char *verb, const char *reply, int status)
 {
     const char *text = strncmp(reply, "error: ", 7) == 0 ? reply + 7 : NULL;
     if (text == NULL) {
-        return usage_error("%s: unexpected answer '%.80s'", verb, reply);
+        return usage_error("%s: unexpected response '%.80s'", verb, reply);
     }
     (void)usage_error("%s: %s", verb, text);
     return status;
@@ -462,7 +457,7 @@ static int real_program(int argc, char **argv)
     if (wants_help) {
         return help_print(help_all);
     }
-    return usage_error("'%s' needs the winnow program, and %s does not name it", verb,
+    return usage_error("'%s' needs the full winnow program: set %s to its path", verb,
                        HELPER_ENV_EXE);
 }
 

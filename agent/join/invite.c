@@ -63,9 +63,9 @@ invite_print(const struct invite_request *request, struct strbuf *out, struct er
         AUTO_FREE char *word = join_token_print(&token);
         num_format_duration_ms(invite.ends_ms - now_ms, span);
         strbuf_addf(out, "winnow agent --join %s\n", word);
-        request->warn(
-            "for %s this line starts agents on machines that reach %s, up to %llu",
-            span, addresses, (unsigned long long)invite.uses);
+        request->warn("this token is valid for %s; run the command on machines that "
+                      "can reach %s (at most %llu agents)",
+                      span, addresses, (unsigned long long)invite.uses);
     }
     return code;
 }

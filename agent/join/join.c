@@ -104,7 +104,7 @@ static enum err_code
 join_anywhere(struct attempt *attempt, bool *retryable, struct err *err)
 {
     AUTO_STRBUF struct strbuf errors = STRBUF_INIT(ERRORS_BYTES_MAX);
-    enum err_code code = err_set(err, ERR_INVALID, "the token names no address");
+    enum err_code code = err_set(err, ERR_INVALID, "the token contains no address");
     *retryable = false;
     for (size_t i = 0;; i++) {
         AUTO_FREE char *endpoint = endpoint_at(attempt, i);
@@ -135,14 +135,16 @@ static enum err_code join_with_retries(struct attempt *attempt, struct err *err)
             return code;
         }
         if (!retryable) {
-            return err_set(err, code, "no coordinator lets this agent join");
+            return err_set(err, code,
+                           "cannot join: no address in the token accepted this agent");
         }
         if (try_ms > 0 && mono_diff_ms(clock_mono(), began) >= try_ms) {
-            return err_set(err, ERR_TIMEOUT, "no coordinator answered in time");
+            return err_set(err, ERR_TIMEOUT,
+                           "cannot join: timed out waiting for the coordinator");
         }
         if (!attempt->warned) {
             attempt->config->warn(
-                "trying on; --connect tcp://HOST:PORT names another address");
+                "retrying; to use another address, pass --connect tcp://HOST:PORT");
         }
         attempt->warned = true;
         nanosleep(&(struct timespec){ .tv_sec = RETRY_S }, NULL);

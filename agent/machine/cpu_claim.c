@@ -146,12 +146,13 @@ static enum err_code can_claim(const struct resources_found *found, struct err *
                        CPUS_PER_AGENT_MAX);
     }
     if (found->cpus > allowed) {
-        return err_set(err, ERR_STATE, "%u CPUs are offered and %u are there",
+        return err_set(err, ERR_STATE,
+                       "the agent offers %u CPUs, but only %u are available",
                        found->cpus, allowed);
     }
     if (found->cpus < allowed && found->cpus_by != RESOURCES_BY_OPTION) {
         return err_set(err, ERR_STATE,
-                       "this agent has the time of %u CPUs, but none for itself",
+                       "this agent has a quota of %u CPUs, but no dedicated ones",
                        found->cpus);
     }
     return ERR_OK;
@@ -181,7 +182,8 @@ enum err_code cpu_claim_take(const struct resources_found *found,
     }
     size_t free_cpus = out->len;
     cpu_claim_release(out);
-    return err_set(err, ERR_LOCKED, "other agents bind theirs to all CPUs but %zu",
+    return err_set(err, ERR_LOCKED,
+                   "other agents have pinned their trials to all but %zu CPUs",
                    free_cpus);
 }
 

@@ -61,8 +61,8 @@ gpus_parse(const char *text, const char *what, struct gpus *out, struct err *err
     while (!empty && str_split_next(&rest, ',', &part)) {
         if (!gpu_add(&found, str_trim(part))) {
             return err_set(err, ERR_USAGE,
-                           "%s is '%s', expected device indexes from 0 to %d or UUIDs "
-                           "with commas between, each once, as 0,1",
+                           "%s is '%s', expected distinct device indexes from 0 to %d "
+                           "or UUIDs, separated by commas, such as 0,1",
                            what, text, GPUS_PER_AGENT_MAX - 1);
         }
     }

@@ -145,20 +145,21 @@ static enum err_code children_enable(struct groups *groups, struct err *err)
     AUTO_STRBUF struct strbuf buf = STRBUF_INIT(TEXT_BYTES_MAX);
     if (!word_in(file_read(groups->dir, "cgroup.controllers", &buf), "memory")) {
         return err_set(err, ERR_UNSUPPORTED,
-                       "the memory controller is not handed to '%s'", groups->dir);
+                       "the memory controller is not delegated to cgroup '%s'",
+                       groups->dir);
     }
     if (word_in(file_read(groups->dir, "cgroup.subtree_control", &buf), "memory")) {
         return ERR_OK; /* the root, which may have both */
     }
     AUTO_FREE char *self = group_dir(groups, "self");
     if (mkdir(self, 0755) != 0 && errno != EEXIST) {
-        return err_set_errno(err, errno, "cannot make the control group '%s'", self);
+        return err_set_errno(err, errno, "cannot create cgroup '%s'", self);
     }
     enum err_code code = file_write(self, "cgroup.procs", "0", err);
     if (code == ERR_OK) {
         code = file_write(groups->dir, "cgroup.subtree_control", "+memory", err);
         if (code != ERR_OK && errno == EBUSY) {
-            err_set(err, code, "other processes are in the control group '%s' too",
+            err_set(err, code, "cgroup '%s' is shared with other processes",
                     groups->dir);
         }
     }
@@ -188,7 +189,7 @@ static struct groups *groups_open_as(int version, const char *name, struct err *
 {
     AUTO_FREE char *dir = own_dir(version == 2 ? "" : "memory");
     if (dir == NULL) {
-        err_set(err, ERR_NOTFOUND, "there are no control groups for memory");
+        err_set(err, ERR_NOTFOUND, "no memory cgroup is available");
         return NULL;
     }
     struct groups *groups = mem_alloc(sizeof *groups);
@@ -272,7 +273,7 @@ enum err_code groups_make(struct groups *groups,
     AUTO_FREE char *dir = group_dir(groups, attempt);
     AUTO_FREE char *procs = fsx_path_join(dir, "cgroup.procs");
     if (mkdir(dir, 0755) != 0 && errno != EEXIST) {
-        return err_set_errno(err, errno, "cannot make the control group '%s'", dir);
+        return err_set_errno(err, errno, "cannot create cgroup '%s'", dir);
     }
     enum err_code code = limit_write(groups->version, dir, memory_bytes, err);
     int fd = code == ERR_OK ? open(procs, O_WRONLY | O_CLOEXEC) : -1;

@@ -200,8 +200,8 @@ enum err_code nodes_find(const char *said, struct nodes *out, struct err *err)
         bool bad = list.bad || list.len == 0;
         take(&list, out);
         return bad ? err_set(err, ERR_USAGE,
-                             "--nodes is '%s', expected names of at most %d machines, "
-                             "as a,b or n[1-4]",
+                             "--nodes is '%s', expected at most %d host names, such as "
+                             "a,b or n[1-4]",
                              said, NODES_PER_AGENT_MAX)
                    : ERR_OK;
     }

@@ -16,16 +16,16 @@
 
 /* Who says how much there is. X(SUFFIX, "for people") */
 #define RESOURCE_SOURCES(X)                                                            \
-    X(MACHINE, "this machine's")                                                       \
-    X(AFFINITY, "those this process may run on")                                       \
-    X(CGROUP, "the limit of its control group")                                        \
-    X(SLURM, "its Slurm allocation")                                                   \
-    X(PBS, "its PBS job")                                                              \
-    X(LSF, "its LSF job")                                                              \
-    X(SGE, "its Grid Engine job")                                                      \
-    X(DEVICES, "those this process may open")                                          \
-    X(VARIABLE, "as its environment says")                                             \
-    X(OPTION, "as asked for")
+    X(MACHINE, "whole machine")                                                        \
+    X(AFFINITY, "CPU affinity")                                                        \
+    X(CGROUP, "cgroup limit")                                                          \
+    X(SLURM, "Slurm allocation")                                                       \
+    X(PBS, "PBS job")                                                                  \
+    X(LSF, "LSF job")                                                                  \
+    X(SGE, "Grid Engine job")                                                          \
+    X(DEVICES, "accessible devices")                                                   \
+    X(VARIABLE, "from the environment")                                                \
+    X(OPTION, "as requested")
 #define RESOURCE_SOURCE_ENUM(suffix, text) RESOURCES_BY_##suffix,
 enum resource_source {
     RESOURCE_SOURCES(RESOURCE_SOURCE_ENUM) RESOURCES_BY_NR

@@ -147,11 +147,10 @@ static bool is_cut(struct reading *reading, struct str name)
             && !names->has_cut) {
             names->has_cut = true;
             metric_names_remark(
-                names,
-                mem_printf("'%.*s' is not read, since its name is cut: give it a "
-                           "shorter one, or log it to a file and read that "
-                           "(`metrics: [{csv: …}]`)",
-                           STR_ARG(name)));
+                names, mem_printf("'%.*s' is not read because the program truncated "
+                                  "its name: use a shorter name, or log it to a file "
+                                  "and read that (`metrics: [{csv: …}]`)",
+                                  STR_ARG(name)));
         }
     }
     return cut < name.len;

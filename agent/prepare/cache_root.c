@@ -42,12 +42,13 @@ static enum err_code check_root(const char *root, struct err *err)
     AUTO_FREE char *part = existing_part(root);
     if (stat(root, &status) == 0 && status.st_uid != geteuid()) {
         return err_set(err, ERR_DENIED,
-                       "the cache '%s' belongs to another user (%u, we are %u): agents "
-                       "of different users need one each, see --cache",
+                       "the cache '%s' belongs to another user (uid %u, not %u): give "
+                       "each user a separate directory with --cache",
                        root, (unsigned)status.st_uid, (unsigned)geteuid());
     }
     if (!fsx_is_dir(part) || access(part, W_OK | X_OK) != 0) {
-        return err_set(err, ERR_DENIED, "cannot write the cache '%s': see --cache",
+        return err_set(err, ERR_DENIED,
+                       "cannot write the cache '%s' (choose another with --cache)",
                        root);
     }
     return ERR_OK;

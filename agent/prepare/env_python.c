@@ -183,7 +183,7 @@ static void settle(struct env_work *work)
 {
     struct err err = { 0 };
     if (work->second_best != NULL) {
-        prepare_say(work->prep, "python %s is asked for, %s is here and will do",
+        prepare_say(work->prep, "python %s was requested; using the compatible %s",
                     work->recipe.version, work->second_best_note);
         take(work, work->second_best, work->second_best_note);
         return;

@@ -448,7 +448,7 @@ static void cache_look(struct env_work *work)
             on_ready(work);
             return;
         }
-        prepare_say(work->prep, "the environment in %s is damaged and built anew",
+        prepare_say(work->prep, "the environment in %s is corrupt; rebuilding it",
                     work->entry.dir);
         cache_spoil(&work->entry);
         prepare_wake(work->prep, 0, on_wake);

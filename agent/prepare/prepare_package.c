@@ -103,8 +103,7 @@ static void fail(struct package_work *work, enum err_code code, const struct err
         return;
     }
     if (work->full_ns == 0) {
-        prepare_say(work->prep, "%s; what nobody uses is removed from the cache",
-                    err->msg);
+        prepare_say(work->prep, "%s; removing unused entries from the cache", err->msg);
         work->full_ns = now.ns;
     }
     work->err = (struct err){ 0 };
@@ -178,7 +177,7 @@ static void after_check(struct package_work *work)
         finish(work, ERR_OK, &err);
         return;
     }
-    prepare_say(work->prep, "the project in '%s' was changed: it is fetched again",
+    prepare_say(work->prep, "the project in '%s' was modified; fetching it again",
                 work->entry.dir);
     cache_spoil(&work->entry);
     on_retry(work->prep);
@@ -225,7 +224,7 @@ static void after_unpack(struct package_work *work)
     int64_t took_ms = mono_diff_ms(clock_mono(), (struct mono){ work->began_ns });
     num_format_size_about(work->received, size);
     prepare_say(work->prep,
-                "the project is there: %s fetched in %" PRId64 ".%" PRId64 " s", size,
+                "the project is ready: %s fetched in %" PRId64 ".%" PRId64 " s", size,
                 took_ms / 1000, took_ms % 1000 / 100);
     cache_trim(preparer->loop, preparer->cache_dir, preparer->cache_bytes_max);
     work->damaged = false;
@@ -261,9 +260,9 @@ static void on_look(struct preparation *prep)
         work->said_ns = now.ns;
         num_format_size_about(fetch_have(work->fetch), have);
         num_format_size_about(prep->sweep->package_bytes, all);
-        prepare_say(prep, "%s of %s are there%s", have, all,
+        prepare_say(prep, "%s of %s fetched%s", have, all,
                     prep->preparer->ops->is_away(prep->preparer->ctx)
-                        ? "; the coordinator is away"
+                        ? "; the coordinator is unreachable"
                         : "");
     }
     prepare_wake(prep, LOOK_MS, on_look);
@@ -311,8 +310,8 @@ static void look(struct package_work *work)
         if (!work->waited) {
             prepare_say(prep,
                         work->damaged
-                            ? "waiting for the programs that use it to end"
-                            : "another agent of this machine fetches the project");
+                            ? "waiting for the programs that use it to exit"
+                            : "another agent on this machine is fetching the project");
         }
         work->waited = true;
         prepare_wake(prep, RETRY_MS, on_retry);

@@ -25,9 +25,10 @@ static enum err_code request(const struct opts *opts,
                              struct err *err)
 {
     struct where where;
-    enum err_code code = where_ask_running(
-        opts, verb, args,
-        "it has no pools: start it with winnow coordinator --share DIR", out, err);
+    enum err_code code = where_ask_running(opts, verb, args,
+                                           "it has no pools: start "
+                                           "one with winnow coordinator --share DIR",
+                                           out, err);
     where_resolve(opts, &where);
     AUTO_FREE char *job =
         code == ERR_CLOSED ? wait_reason_coordinator_job(&where) : NULL;
@@ -127,7 +128,7 @@ static int dry_run(const char *text)
     }
     vec_push(&args, NULL);
     execv(program, args.ptr);
-    IGNORE_ERR(err_set_errno(&err, errno, "'%s' cannot be run", program), "told below");
+    IGNORE_ERR(err_set_errno(&err, errno, "cannot run '%s'", program), "told below");
     return output_fail(&err);
 }
 
@@ -156,7 +157,7 @@ static int add(const struct opts *opts)
         return output_fail(&err);
     }
     pool_warn_idle_gpus(NULL, text, output_say);
-    output_say("jobs are asked for when trials wait; `winnow pool` shows them");
+    output_say("jobs are submitted when trials are waiting; `winnow pool` lists them");
     return 0;
 }
 
@@ -188,8 +189,9 @@ int cmd_pool(const struct opts *opts)
         }
     }
     const char *nearest = str_nearest(str_from(opts->args[0]), verbs, ARRAY_LEN(verbs));
-    output_say("pool: '%s' is none of add, start, stop and remove%s%s%s", opts->args[0],
-               nearest != NULL ? "; did you mean '" : "",
-               nearest != NULL ? nearest : "", nearest != NULL ? "'?" : "");
+    output_say(
+        "pool: unknown subcommand '%s', expected add, start, stop or remove%s%s%s",
+        opts->args[0], nearest != NULL ? "; did you mean '" : "",
+        nearest != NULL ? nearest : "", nearest != NULL ? "'?" : "");
     return err_exit_status(ERR_USAGE);
 }

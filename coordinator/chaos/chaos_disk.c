@@ -44,15 +44,14 @@ enum err_code chaos_disk_check(const char *home,
     struct stat status;
     struct statvfs disk;
     if (stat(home, &status) != 0 || statvfs(home, &disk) != 0) {
-        return err_set_errno(err, errno, "cannot look at '%s'", home);
+        return err_set_errno(err, errno, "cannot stat '%s'", home);
     }
     for (size_t i = 0; i < ARRAY_LEN(spared); i++) {
         if (shares(&status, spared[i])) {
-            return err_set(
-                err, ERR_USAGE,
-                "--full-disk: '%s' is on the file system of %s, expected one "
-                "of its own that may be filled",
-                home, spared[i]);
+            return err_set(err, ERR_USAGE,
+                           "--full-disk: '%s' is on the file system of %s, expected a "
+                           "dedicated one that may be filled",
+                           home, spared[i]);
         }
     }
     uint64_t bytes = (uint64_t)disk.f_blocks * disk.f_frsize;
@@ -72,7 +71,8 @@ chaos_ballast_create(const char *home, struct chaos_ballast **out, struct err *e
     self->path = fsx_path_join(home, BALLAST_NAME);
     self->fd = open(self->path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (self->fd < 0) {
-        enum err_code code = err_set_errno(err, errno, "cannot make '%s'", self->path);
+        enum err_code code =
+            err_set_errno(err, errno, "cannot create '%s'", self->path);
         chaos_ballast_destroy(self);
         return code;
     }

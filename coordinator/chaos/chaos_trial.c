@@ -235,7 +235,7 @@ static int run(struct recorder *self, char **argv)
     int error[2] = { -1, -1 };
     pid_t pid = 0;
     if (!make_pipe(out) || !make_pipe(error)) {
-        self->warn("no pipes for the trial");
+        self->warn("cannot create pipes for the trial");
         return NOT_STARTED;
     }
     self->pipes[0] = out[0];
@@ -256,7 +256,8 @@ chaos_trial_run(char **argv, warn_fn *warn, int *status_out, struct err *err)
 {
     struct recorder self = { .warn = warn, .fd = -1, .pipes = { -1, -1 } };
     if (argv == NULL || variable(CHAOS_RECORD_ENV)[0] == '\0') {
-        return err_set(err, ERR_USAGE, "chaos-trial: only `winnow chaos` starts it");
+        return err_set(err, ERR_USAGE,
+                       "chaos-trial is an internal command of `winnow chaos`");
     }
     enum err_code code = record_open(&self.fd, err);
     if (code != ERR_OK) {

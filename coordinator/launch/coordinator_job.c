@@ -100,10 +100,9 @@ enum err_code coordinator_job_describe(const struct pool_spec *pool,
     struct split_words given = { .list = { 0 } };
     size_t at = 0;
     if (pool->time_ms == 0 && strcmp(pool->kind, "slurm") != 0) {
-        return err_set(
-            err, ERR_USAGE,
-            "the coordinator's job must know its time limit: pass --time, or "
-            "--coordinator here");
+        return err_set(err, ERR_USAGE,
+                       "the coordinator's job needs a time limit: pass --time, or run "
+                       "it on this machine with --coordinator here");
     }
     if (args != NULL && split_command(str_from(args), &given, &at, err) != ERR_OK) {
         split_words_fini(&given);
@@ -173,7 +172,8 @@ static enum err_code call_init(struct call *call,
     const struct pool_spec *pool = call->pool;
     bool is_path = strchr(pool->kind, '/') != NULL;
     if (!is_path && programs == NULL) {
-        return err_set(err, ERR_NOTFOUND, "the programs for pools are not installed");
+        return err_set(err, ERR_NOTFOUND,
+                       "the pool programs (share/winnow/pools) are not installed");
     }
     const char *const in_directory[] = { "/bin/sh", "-c", "cd \"$0\" && exec \"$@\"",
                                          launch->directory };

@@ -66,7 +66,9 @@ bool local_pool_end(struct local_pool *pool,
         coordinator_pool(coordinator, &all);
     }
     if (jobs > 0 && now_ms - pool->since_ms > END_MS_MAX) {
-        warn("%zu jobs are still at the site; their agents end by themselves", jobs);
+        warn("%zu jobs are still in the batch system; their agents will exit "
+             "automatically",
+             jobs);
         return true;
     }
     return jobs == 0;

@@ -1,4 +1,4 @@
-# Completion of winnow for bash. The program itself says what may stand at the cursor.
+# Completion of winnow for bash. The candidates come from winnow itself.
 _winnow()
 {
     local line=${COMP_LINE:0:COMP_POINT} words current word about
@@ -15,9 +15,9 @@ _winnow()
         *) COMPREPLY+=("$word") ;;
         esac
     done < <("${words[0]}" complete "${words[@]:1}" 2>/dev/null)
-    # More is typed behind these.
+    # No space after an option that takes a value.
     [[ ${#COMPREPLY[@]} == 1 && ${COMPREPLY[0]} == *= ]] && compopt -o nospace
-    # bash itself keeps what stands before the last of these signs.
+    # bash completes only the text after the last '=' or ':'.
     if [[ $current == *[=:]* && $COMP_WORDBREAKS == *[=:]* ]]; then
         local kept=${current%"${current##*[=:]}"}
         COMPREPLY=("${COMPREPLY[@]#"$kept"}")

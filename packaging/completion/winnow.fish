@@ -1,4 +1,4 @@
-# Completion of winnow for fish. The program itself says what may stand at the cursor.
+# Completion of winnow for fish. The candidates come from winnow itself.
 function __winnow_complete
     set -l words (commandline -opc) (commandline -ct)
     set -l found ($words[1] complete $words[2..-1] 2>/dev/null)

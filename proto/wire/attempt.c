@@ -34,7 +34,7 @@ wire_read_log(const Winnow__Log *from, struct msg_log *out, struct err *err)
                              .data = from->data.data,
                              .len = from->data.len };
     if (from->offset > INT64_MAX - from->data.len) {
-        return err_set(err, ERR_INVALID, "a log cannot be that long");
+        return err_set(err, ERR_INVALID, "log offset out of range");
     }
     return wire_key_read(from->key, &out->key, err);
 }
@@ -76,7 +76,7 @@ wire_read_assign(const Winnow__Assign *from, struct msg_assign *out, struct err 
         return code;
     }
     if (from->run_id == NULL || !run_id_is_valid(from->run_id)) {
-        return err_set(err, ERR_INVALID, "no run is called that");
+        return err_set(err, ERR_INVALID, "invalid run id");
     }
     memcpy(out->run_id.hex, from->run_id, sizeof out->run_id.hex);
     return wire_key_read(from->key, &out->key, err);
@@ -219,13 +219,13 @@ enum err_code wire_read_limits(struct wire_memory *memory,
                                struct err *err)
 {
     if (from->metric == NULL || from->n_limits > LIMITS_MAX) {
-        return err_set(err, ERR_INVALID, "limits of no metric, or too many");
+        return err_set(err, ERR_INVALID, "limits without a metric, or too many limits");
     }
     vec_reset(&memory->limits);
     for (size_t i = 0; i < from->n_limits; i++) {
         struct limit limit;
         if (!limit_read(from->limits[i], &limit)) {
-            return err_set(err, ERR_INVALID, "limit %zu cannot be", i);
+            return err_set(err, ERR_INVALID, "limit %zu is invalid", i);
         }
         vec_push(&memory->limits, limit);
     }

@@ -29,7 +29,7 @@ enum err_code wire_read_blob_get(const Winnow__BlobGet *from,
                                   .window = from->window };
     return wire_is_hash(from->hash) && from->offset <= INT64_MAX && from->window != 0
                ? ERR_OK
-               : err_set(err, ERR_INVALID, "no such piece can be");
+               : err_set(err, ERR_INVALID, "invalid file chunk");
 }
 
 /* ---- and gets it ---- */
@@ -94,7 +94,7 @@ enum err_code wire_read_blob_put(const Winnow__BlobPut *from,
                                   .len = from->data.len };
     return wire_is_hash(from->hash) && from->size <= INT64_MAX
                ? ERR_OK
-               : err_set(err, ERR_INVALID, "no such file can be");
+               : err_set(err, ERR_INVALID, "invalid file hash or size");
 }
 
 /* ---- and hears how much is there ---- */
@@ -125,6 +125,7 @@ enum err_code wire_read_blob_have(const Winnow__BlobHave *from,
                                    .resend = from->resend != 0,
                                    .refused = (enum err_code)from->refused,
                                    .text = from->text };
-    return from->hash != NULL ? ERR_OK
-                              : err_set(err, ERR_INVALID, "an answer about no file");
+    return from->hash != NULL
+               ? ERR_OK
+               : err_set(err, ERR_INVALID, "invalid file hash in a response");
 }

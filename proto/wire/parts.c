@@ -57,7 +57,7 @@ wire_key_read(const Winnow__AttemptKey *from, struct attempt_key *out, struct er
         return err_set(err, ERR_INVALID, "the attempt is missing");
     }
     if (from->sweep == 0 || from->attempt == 0 || from->trial > TRIALS_MAX) {
-        return err_set(err, ERR_INVALID, "no attempt is called %u/%u/%u", from->sweep,
+        return err_set(err, ERR_INVALID, "invalid attempt %u/%u/%u", from->sweep,
                        from->trial, from->attempt);
     }
     *out = (struct attempt_key){ .sweep = from->sweep,
@@ -83,8 +83,8 @@ wire_gpus_read(const uint32_t *gpus, size_t len, uint64_t *mask_out, struct err 
     uint64_t mask = 0;
     for (size_t i = 0; i < len; i++) {
         if (gpus[i] >= GPUS_PER_AGENT_MAX) {
-            return err_set(err, ERR_INVALID, "device %u: indexes go to %d", gpus[i],
-                           GPUS_PER_AGENT_MAX - 1);
+            return err_set(err, ERR_INVALID, "device %u: the highest index is %d",
+                           gpus[i], GPUS_PER_AGENT_MAX - 1);
         }
         mask |= (uint64_t)1 << gpus[i];
     }

@@ -96,7 +96,7 @@ wire_read_drop(const Winnow__Drop *from, struct msg_drop *out, struct err *err)
                               .len = from->n_trials };
     if (from->sweep_id == NULL || !run_id_is_valid(from->sweep_id)
         || (from->path != NULL && from->path[0] != '/')) {
-        return err_set(err, ERR_INVALID, "no folder for checkpoints is called that");
+        return err_set(err, ERR_INVALID, "invalid name of a checkpoint directory");
     }
     memcpy(out->sweep_id.hex, from->sweep_id, sizeof out->sweep_id.hex);
     return ERR_OK;

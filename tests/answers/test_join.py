@@ -96,18 +96,18 @@ def refused(lab):
     """Each cause by its name, at the agent; what the coordinator decides also in its log."""
     coordinator, endpoint = serve(lab)
     token = invite(lab, endpoint)
-    for bad, says in ((token[:-5], "is cut"), (token[:-5] + "AAAAA", "mistyped"),
-                      ("lab.key", "no token")):
+    for bad, says in ((token[:-5], "is truncated"), (token[:-5] + "AAAAA", "mistyped"),
+                      ("lab.key", "not a join token")):
         lab.fails("agent", "--join", bad, says=says)
     short = invite(lab, endpoint, "--for", "1ms")
-    lab.fails("agent", "--join", short, status=1, says=["this token ended at", "winnow invite"])
-    coordinator.wait_err("join_refused .*ended at")
+    lab.fails("agent", "--join", short, status=1, says=["this token expired at", "winnow invite"])
+    coordinator.wait_err("join_refused .*expired at")
     taken_back = invite(lab, endpoint)
     shutil.rmtree(lab.path("home", "keys", "invites"))
     agent = join(lab, "back", taken_back)
     equal(agent.wait(), 1)
-    assert "does not know this token" in agent.err(), agent.err()
-    coordinator.wait_err("connection_refused .*is not admitted")
+    assert "rejected this token" in agent.err(), agent.err()
+    coordinator.wait_err("connection_refused .*is not authorized")
     equal(agents(lab), [])
     # Another coordinator has the address now.
     equal(coordinator.end(), 0)
@@ -115,7 +115,7 @@ def refused(lab):
     serve(lab, endpoint)
     agent = join(lab, "other", token)
     equal(agent.wait(), 1)
-    assert "not the coordinator that made this token" in agent.err(), agent.err()
+    assert "not the coordinator that issued this token" in agent.err(), agent.err()
 
 
 def unreachable(lab):
@@ -125,11 +125,11 @@ def unreachable(lab):
     unknown = token_of(lab.winnow("invite", "--address", NO_HOST).out)
     equal(coordinator.end(), 0)
     agent = join(lab, "a", token)
-    agent.wait_err(f"nobody answers at '{endpoint}'")
-    agent.wait_err("trying on")
+    agent.wait_err(f"no response from '{endpoint}'")
+    agent.wait_err("retrying")
     nowhere = join(lab, "b", unknown, "--idle-exit", "1s")
     equal(nowhere.wait(), 1)
-    assert "no address of" in nowhere.err(), nowhere.err()
+    assert "cannot resolve" in nowhere.err(), nowhere.err()
     serve(lab, endpoint)
     agent.wait_err("connected to")
     elsewhere = join(lab, "c", unknown, "--connect", endpoint)
@@ -159,8 +159,8 @@ def too_many_files(lab):
         silent.append(socket.create_connection(("127.0.0.1", port)))
         wait_for("it to be accepted", lambda: len(os.listdir(files)) > before)
     agent = join(lab, "a", token)
-    agent.wait_err("has no room for more connections")
-    coordinator.wait_err("connection_refused .*100 files open")
+    agent.wait_err("has reached its connection limit")
+    coordinator.wait_err("connection_refused .*100 open files")
     for connection in silent:
         connection.close()
     agent.wait_err("connected to")
@@ -169,10 +169,10 @@ def too_many_files(lab):
 def loopback(lab):
     lab.fails("invite", status=1, says="winnow coordinator --invite")
     coordinator, _ = lab.coordinator()
-    lab.fails("invite", status=1, says="uses no keys")
+    lab.fails("invite", status=1, says="without authentication")
     equal(coordinator.end(), 0)
     serve(lab)
-    lab.fails("invite", says=["other machines do not reach", "--address"])
+    lab.fails("invite", says=["other machines cannot reach", "--address"])
     lab.fails("invite", "--address", "a b", says="expected HOST or HOST:PORT")
 
 

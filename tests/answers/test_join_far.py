@@ -17,7 +17,7 @@ def two_lines(lab):
     line = coordinator.wait_out(r"(?m)^winnow (agent --join \S+)$").group(1)
     agent = lab.start(*line.split(), "--slots", "1", within=here.within)
     agent.wait_err(f"connected to tcp://{address}:5570 as ")
-    assert "nobody answers" not in agent.err(), agent.err()
+    assert "no response from" not in agent.err(), agent.err()
     lab.winnow("submit", lab.write("s.yaml", grid("g", 2, 2)), "--follow")
     equal(lab.counts()["finished"], 4)
     equal((agent.end(), coordinator.end()), (0, 0))

@@ -139,7 +139,7 @@ def failing_program(lab):
     shutil.rmtree(lab.path("c"))
     said = lab.winnow("chaos", lab.path("sweep.yaml"), "--kills", "0", status=1).out
     equal(len(said.splitlines()), 1, said)
-    assert "the trials fail by themselves" in said, said
+    assert "its trials fail regardless" in said, said
 
 
 def blamed_program(lab):
@@ -156,11 +156,11 @@ def bad_input(lab):
     equal(os.listdir(lab.path("there")), [])
     lab.fails("chaos", lab.path("s.yaml"), "--agents", "0", says="--agents")
     lab.fails("chaos", lab.path("s.yaml"), "--full-disk", "9 apples", says="--full-disk")
-    lab.fails("chaos", lab.path("s.yaml"), "--full-disk", "64MiB", says="beside --home")
+    lab.fails("chaos", lab.path("s.yaml"), "--full-disk", "64MiB", says="with a --home")
     lab.fails("chaos", lab.path("s.yaml"), "--full-disk", "9999TiB", "--home",
-              lab.path("full"), says=["file system of", "expected one of its own"])
+              lab.path("full"), says=["file system of", "expected a dedicated one"])
     assert not os.path.exists(lab.path("full"))
-    lab.fails("chaos-trial", "--", "true", says="only `winnow chaos`")
+    lab.fails("chaos-trial", "--", "true", says="command of `winnow chaos`")
 
 
 main(clean, partitions, direct, lost_point, invented_point,

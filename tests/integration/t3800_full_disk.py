@@ -114,7 +114,7 @@ def agent(lab):
     disk.fill()
     lab.winnow("submit", lab.write("sweep.yaml",
                                    grid("g", 2, 6, script(lab))))
-    agent.wait_err("No space left on device; what is to start waits for space")
+    agent.wait_err("No space left on device; new trials wait for free disk space")
     wait_for("two that prepare", lambda: [t["phase"] for t in lab.json(
         "trials", "last", "--state", "running")][:2] == ["preparing"] * 2)
     disk.make_space()

@@ -97,7 +97,8 @@ def hostile_names(lab):
     lab.winnow("run", "s.yaml")
     equal(sorted(here(lab, "last/0")), ["-rf", "a b", "grün"])
     log = lab.winnow("logs", "last/0").out
-    for words in ["artifact 'link' is a link that leads outside", "'pipe' is no file",
+    for words in ["artifact 'link' is a symlink that points outside",
+                  "'pipe' is not a regular file",
                   "not UTF-8", "'two?lines' has a control character",
                   "'/abs' has a name that leads elsewhere", "'zero' is no file"]:
         assert words in log, f"{words!r} not in\n{log}"

@@ -26,8 +26,8 @@ def slurm(lab):
     coordinator, endpoint = lab.coordinator()
     there = ["--connect", endpoint]
     node = agent(lab, endpoint, "node", env=SLURM)
-    node.wait_err(r"offers 1 slot, 1 cpu \(its Slurm allocation\), 256MiB of memory "
-                  r"\(its Slurm allocation\), 2 gpus \(its Slurm allocation\)")
+    node.wait_err(r"offers 1 slot, 1 cpu \(Slurm allocation\), 256MiB of memory "
+                  r"\(Slurm allocation\), 2 gpus \(Slurm allocation\)")
     node.wait_err("connected to")
     lab.winnow("submit", lab.write("big.yaml", grid("big", 1, 1, more="").replace(
         "grace: 1s", "grace: 1s, resources: {memory: 300MiB, gpus: 3}")), *there)

@@ -149,7 +149,7 @@ def held_back(lab):
     lab.write("held.py", HELD_BACK)
     run = lab.winnow("run", lab.write("s.yaml", grid("held", 2, 1, "python3 held.py")),
                      "--slots", "2")
-    equal(run.err.count("all values of 'value' came at the program's end"), 1, run)
+    equal(run.err.count("all values of 'value' arrived when the program exited"), 1, run)
     for number in (0, 1):
         last = lab.winnow("logs", f"last/{number}").out.splitlines()[-2:]
         equal(last[0], "value=31")

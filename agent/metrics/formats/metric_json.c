@@ -339,8 +339,7 @@ static bool read_document(struct metric_json *json,
     } else if (str_chr(text, '\n') + 1 < text.len && sink->file != NULL
                && !json->told) {
         json->told = true;
-        metric_names_remark(sink->names,
-                            mem_printf("%s: JSON that cannot be read", sink->file));
+        metric_names_remark(sink->names, mem_printf("%s: invalid JSON", sink->file));
     }
     return document != NULL;
 }

@@ -341,9 +341,9 @@ static void emit_points(struct metric_rows *rows,
             pair.value = (double)NAN;
             add_remark(rows, column, sink,
                        cell->is == CELL_AMBIGUOUS
-                           ? "counts as NaN where a comma may be a decimal one or "
-                             "part thousands"
-                           : "counts as NaN where it is no number");
+                           ? "counts as NaN where a comma could be a decimal or a "
+                             "thousands separator"
+                           : "counts as NaN where it is not a number");
         }
         vec_push(&sink->names->pairs, pair);
     }
@@ -510,7 +510,7 @@ void metric_rows_finish(struct metric_rows *rows, const struct metric_sink *sink
         scan_set_step(&scan, column->end_step);
         emit_points(rows, &scan, sink);
         vec_reset(&rows->cells);
-        add_remark(rows, column, sink, "counts as NaN: it is empty at the end");
+        add_remark(rows, column, sink, "counts as NaN: its last cell is empty");
     }
     if (rows->own_folds != NULL) {
         fold_curves_emit(rows->own_folds, sink);

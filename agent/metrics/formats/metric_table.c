@@ -166,9 +166,9 @@ static void read_names(struct metric_table *table,
                                         ? metric_rows_column(table->rows, cell)
                                         : NULL;
         if (column != NULL && drop_duplicate(table, column)) {
-            metric_names_remark(names, mem_printf("neither of two columns called '%s' "
-                                                  "is read",
-                                                  row_column_name(column)));
+            metric_names_remark(
+                names, mem_printf("two columns are named '%s', so neither is read",
+                                  row_column_name(column)));
             column = NULL;
         }
         vec_push(&table->columns, ((struct table_column){ .to = column }));
@@ -477,9 +477,10 @@ void metric_table_finish(struct metric_table *table, const struct metric_sink *s
         }
     }
     if (!table->named && table->any && last > 0 && !table->words.ptr[last - 1].muted) {
-        metric_names_remark(sink->names,
-                            mem_printf("%s: no row of numbers under a line of names",
-                                       sink->file != NULL ? sink->file : "a table"));
+        metric_names_remark(
+            sink->names,
+            mem_printf("%s: found no header line followed by a row of numbers",
+                       sink->file != NULL ? sink->file : "a table"));
     }
     emit_unclear(table, sink);
     waiting_reset(table->words.ptr, &table->words.len);

@@ -41,10 +41,10 @@ static void warn_ambiguous(struct line_scan *scan, struct str number)
 {
     if (!scan->names->has_unclear) {
         scan->names->has_unclear = true;
-        metric_names_remark(
-            scan->names, mem_printf("'%.*s' is not read as a metric: its comma may be "
-                                    "a decimal one or part thousands",
-                                    STR_ARG(number)));
+        metric_names_remark(scan->names,
+                            mem_printf("'%.*s' is not read as a metric: its comma "
+                                       "could be a decimal or a thousands separator",
+                                       STR_ARG(number)));
     }
 }
 

@@ -123,7 +123,7 @@ static void test_bad_identities(void **state)
     tmpdir_write(&dir, "identity", "garbage");
     assert_code(identity_open(dir.path, NULL, "h", false, &identity, &err),
                 ERR_INVALID);
-    assert_non_null(strstr(err.msg, "identity' is damaged"));
+    assert_non_null(strstr(err.msg, "identity' is corrupt"));
 }
 
 /* Packs env and reads it as an agent does. */

@@ -125,7 +125,7 @@ static void test_users_have_one_each(void **state)
     }
     AUTO_FREE char *none = NULL;
     assert_code(cache_root_choose(root, "/", &none, &err), ERR_DENIED);
-    assert_non_null(strstr(err.msg, "belongs to another user (12345, we are "));
+    assert_non_null(strstr(err.msg, "belongs to another user (uid 12345, not "));
 
     /* One that nobody asked for is replaced. */
     assert_int_equal(setenv("XDG_CACHE_HOME", tmpdir_path(&dir, "a/b"), 1), 0);

@@ -113,7 +113,7 @@ static void test_follows_links_that_stay_inside_only(void **state)
     assert_false(has(&scene, "abs"));
     assert_int_equal(scene.capture.files.len, 3);
     assert_int_equal(scene.capture.left_out, 4);
-    assert_said(&scene, "artifact 'out' is a link that leads outside");
+    assert_said(&scene, "artifact 'out' is a symlink that points outside");
     scene_fini(&scene);
 }
 
@@ -129,7 +129,7 @@ static void test_leaves_out_what_is_no_file(void **state)
     take(&scene);
     assert_int_equal(scene.capture.files.len, 1);
     assert_int_equal(scene.capture.left_out, 3);
-    assert_said(&scene, "artifact 'pipe' is no file");
+    assert_said(&scene, "artifact 'pipe' is not a regular file");
     assert_said(&scene, "not UTF-8");
     assert_said(&scene, "'line?break' has a control character");
     scene_fini(&scene);
@@ -162,7 +162,7 @@ static void test_no_more_than_there_is_room_for(void **state)
     capture_open(&scene.capture, fd, "big"); /* must be copied */
     close(fd);
     assert_int_equal(scene.capture.files.len, 0);
-    assert_said(&scene, "does not fit");
+    assert_said(&scene, "exceeds the agent's storage limit");
     scene_fini(&scene);
 }
 
@@ -194,7 +194,7 @@ static void test_counts_what_it_does_not_list(void **state)
         assert_int_equal(mkfifo(tmpdir_path(&scene.dir, name), 0600), 0);
     }
     take(&scene);
-    assert_said(&scene, "and 10 artifacts more were left out");
+    assert_said(&scene, "and 10 more artifacts were skipped");
     scene_fini(&scene);
 }
 
@@ -232,7 +232,7 @@ static void test_ends_soon_when_cancelled(void **state)
     capture_open(&scene.capture, fd, "a");
     close(fd);
     assert_int_equal(scene.capture.files.len, 0);
-    assert_said(&scene, "the agent ends");
+    assert_said(&scene, "the agent is exiting");
     scene_fini(&scene);
 }
 

@@ -84,7 +84,7 @@ static void test_agents_of_one_machine(void **state)
     cpu_claim_release(&one);
     struct resources_found more = offer("0-7", 5, RESOURCES_BY_OPTION);
     assert_code(cpu_claim_take(&more, &three, &err), ERR_LOCKED);
-    assert_non_null(strstr(err.msg, "all CPUs but 4"));
+    assert_non_null(strstr(err.msg, "all but 4 CPUs"));
     assert_int_equal(three.len, 0);
     assert_ok(cpu_claim_take(&half, &three, &err), &err); /* nothing stayed taken */
     cpu_claim_release(&two);
@@ -101,7 +101,7 @@ static void test_what_cannot_be_claimed(void **state)
     assert_code(cpu_claim_take(&quota, &claim, &err), ERR_STATE);
     struct resources_found many = offer("0-7", 16, RESOURCES_BY_OPTION);
     assert_code(cpu_claim_take(&many, &claim, &err), ERR_STATE);
-    assert_non_null(strstr(err.msg, "16 CPUs are offered and 8 are there"));
+    assert_non_null(strstr(err.msg, "offers 16 CPUs, but only 8 are available"));
     struct resources_found none = { .cpus = 2000 };
     assert_code(cpu_claim_take(&none, &claim, &err), ERR_UNSUPPORTED);
     cpu_claim_release(&claim);

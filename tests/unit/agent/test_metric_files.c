@@ -167,7 +167,7 @@ static void no_older_value_takes_the_place_of_the_last(void **state)
     rig_open(&rig, METRIC_FILE_TABLE, "loss");
     feed(&rig, STR_LIT("epoch,loss\n1,0.9\n2,diverged\n3,diverged\n"));
     AUTO_FREE char *remark = metric_names_take_remark(rig.names);
-    assert_string_equal(remark, "log: 'loss' counts as NaN where it is no number");
+    assert_string_equal(remark, "log: 'loss' counts as NaN where it is not a number");
     assert_null(metric_names_take_remark(rig.names));
     rig_close(&rig);
 }

@@ -118,7 +118,7 @@ static void test_a_changed_tree_is_fetched_again(void **state)
     cluster_agent_start(cluster);
     cluster_sweep(cluster, "sh ./run.sh", "");
     const struct told *told = cluster_run(cluster, 1);
-    assert_says(told, "was changed: it is fetched again");
+    assert_says(told, "was modified; fetching it again");
     assert_says(told, "here is the project\n");
     assert_int_equal(cluster->given, cluster->project_bytes);
 }

@@ -242,7 +242,7 @@ static void test_some_devices_only(void **state)
     assert_int_equal(found.gpus.len, 1);
     assert_string_equal(found.gpus.names[0], "0");
     resources_print_gpus(&found, &text);
-    assert_string_equal(strbuf_cstr(&text), "1 gpu (those this process may open)");
+    assert_string_equal(strbuf_cstr(&text), "1 gpu (accessible devices)");
 
     put(&machine, "/dev/nvidia5", "");
     look(&machine, job, &found);
@@ -323,7 +323,7 @@ static void test_options_win_and_all_is_told(void **state)
     machine_init(&machine, "0");
     look(&machine, NULL, &found);
     resources_print_cpus(&found, &text);
-    assert_string_equal(strbuf_cstr(&text), "1 cpu (those this process may run on)");
+    assert_string_equal(strbuf_cstr(&text), "1 cpu (CPU affinity)");
     struct resources_wanted wanted = { .cpus = 3,
                                        .memory_bytes = 1536 * MIB,
                                        .gpus = "GPU-a,GPU-b" };
@@ -335,8 +335,8 @@ static void test_options_win_and_all_is_told(void **state)
     strbuf_adds(&text, ", ");
     resources_print_gpus(&found, &text);
     assert_string_equal(strbuf_cstr(&text),
-                        "3 cpus (as asked for), 1.5GiB of memory (as asked for), "
-                        "2 gpus (as asked for)");
+                        "3 cpus (as requested), 1.5GiB of memory (as requested), "
+                        "2 gpus (as requested)");
     wanted.gpus = "first";
     assert_code(resources_override(&found, &wanted, &err), ERR_USAGE);
     tmpdir_fini(&machine.dir);

@@ -204,7 +204,7 @@ static void refusals_are_shown(void **state)
     assert_string_equal(outcome.out, "winnow: log: no such run\n");
     assert_int_equal(outcome.status, 1);
     winnow_ask(*state, args, "nonsense", request, &outcome);
-    assert_string_equal(outcome.out, "winnow: log: unexpected answer 'nonsense'\n");
+    assert_string_equal(outcome.out, "winnow: log: unexpected response 'nonsense'\n");
     assert_int_equal(outcome.status, 2);
 }
 
@@ -247,9 +247,9 @@ static void bad_usage_gives_one_error(void **state)
         { { "log", "metric", "a", "1e999" },
           "log metric: value of 'a' is '1e999', expected a number" },
         { { "log", "metric", "a", "1", "--step", "1.5" },
-          "log metric: step is '1.5', expected a whole number" },
+          "log metric: step is '1.5', expected an integer" },
         { { "log", "metric", "a", "1", "--step", "9223372036854775808" },
-          "log metric: step is '9223372036854775808', expected a whole number" },
+          "log metric: step is '9223372036854775808', expected an integer" },
         { { "log", "metric", "a", "1", "--step" }, "log: --step needs a number" },
         { { "log", "metric", "a", "1", "--stop=1" }, "log: unknown option '--stop=1'" },
         { { "log", "tag", "a", "b", "--step=1" },
@@ -260,7 +260,7 @@ static void bad_usage_gives_one_error(void **state)
           "log tag: --as is for artifacts only" },
         { { "should-stop", "now" }, "should-stop: unexpected argument 'now'" },
         { { "best" },
-          "'best' needs the winnow program, and WINNOW_EXE does not name it" },
+          "'best' needs the full winnow program: set WINNOW_EXE to its path" },
     };
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct outcome outcome;

@@ -55,7 +55,7 @@ static void test_address_to_listen_on(void **state)
     AUTO_FREE char *none = NULL;
     assert_code(host_listen_address("tcp://nobody.invalid:5570", &none, &err),
                 ERR_INVALID);
-    assert_non_null(strstr(err.msg, "no address of 'nobody.invalid' is known"));
+    assert_non_null(strstr(err.msg, "cannot resolve 'nobody.invalid'"));
 }
 
 int main(void)

@@ -66,7 +66,7 @@ static void test_damaged_tokens(void **state)
     AUTO_FREE char *longer = mem_printf("%sAA", text);
     size_t len = strlen(text);
     for (size_t n = 0; n < len; n++) {
-        expect_refused(text, n, n < 4 ? "no token" : "is cut");
+        expect_refused(text, n, n < 4 ? "not a join token" : "is truncated");
     }
     expect_refused(longer, len + 2, "mistyped");
     for (size_t i = 0; i < len; i++) {
@@ -75,8 +75,8 @@ static void test_damaged_tokens(void **state)
         expect_refused(text, len, i < 4 ? "" : "mistyped");
         text[i] = before;
     }
-    expect_refused("node7.key", 9, "no token");
-    expect_refused("wP__", 4, "no token");
+    expect_refused("node7.key", 9, "not a join token");
+    expect_refused("wP__", 4, "not a join token");
 }
 
 struct hall {
@@ -161,7 +161,7 @@ static void test_time(void **state)
     hall_init(&hall, 2);
     new_key(key);
     assert_code(hall_join(&hall, key, "a", 2000000, name, &err), ERR_DENIED);
-    assert_non_null(strstr(err.msg, "ended at 1970-01-01T00:33 UTC"));
+    assert_non_null(strstr(err.msg, "expired at 1970-01-01T00:33 UTC"));
     assert_non_null(strstr(err.msg, "is 10m00s behind"));
     assert_code(hall_join(&hall, key, "a", 9000000, name, &err), ERR_DENIED);
     assert_null(strstr(err.msg, "behind"));

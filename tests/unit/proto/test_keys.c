@@ -137,11 +137,11 @@ static void test_malformed_files(void **state)
         { "\n# nothing\n", "is not an agent's key" },
         { "# c\nsekret x\n", "line 2: expected name, public, secret or coordinator" },
         { "name\n", "line 1: the value has a wrong length" },
-        { "name a\nname b\n", "line 2: the word occurs twice" },
+        { "name a\nname b\n", "line 2: the field occurs twice" },
         { "public short\n", "line 1: the value is not a key" },
         { "public \"234567890123456789012345678901234567890\n", "is not a key" },
         { "name a\ncoordinator rq:rM>}U?@Lns47E1%kR.o@n%FcmmsL/@{H8]yf7\n",
-          "does not hold a pair" },
+          "does not contain a key pair" },
     };
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);

@@ -86,7 +86,7 @@ static void test_unknown_key(void **state)
     connect_with(&net, &client, &stranger);
     net_until(&net, client.troubles > 0 && server.troubles > 0);
     assert_int_equal(client.trouble, ERR_DENIED);
-    assert_non_null(strstr(client.trouble_text, "does not know this key"));
+    assert_non_null(strstr(client.trouble_text, "rejected this key"));
     assert_non_null(strstr(client.trouble_text, net.endpoint));
     assert_int_equal(server.trouble, ERR_DENIED);
     assert_non_null(strstr(server.trouble_text, "127.0.0.1"));
@@ -133,7 +133,7 @@ static void test_client_without_keys(void **state)
     connect_with(&net, &client, NULL);
     net_until(&net, client.troubles > 0 && server.troubles > 0);
     assert_int_equal(client.trouble, ERR_INVALID);
-    assert_non_null(strstr(client.trouble_text, "do not both use keys"));
+    assert_non_null(strstr(client.trouble_text, "only one of them uses keys"));
     assert_int_equal(server.trouble, ERR_INVALID);
     assert_int_equal(server.ups, 0);
     assert_int_equal(client.ups, 0);
@@ -177,7 +177,7 @@ static void test_wrong_coordinator_key(void **state)
     connect_with(&net, &client, &keys);
     net_until(&net, client.troubles > 0);
     assert_int_equal(client.trouble, ERR_DENIED);
-    assert_non_null(strstr(client.trouble_text, "wrong coordinator key or none"));
+    assert_non_null(strstr(client.trouble_text, "coordinator key is wrong or missing"));
     assert_int_equal(client.ups, 0);
     assert_int_equal(server.ups, 0);
     assert_serves(&net, &server);
@@ -301,7 +301,7 @@ static void test_nobody_there(void **state)
     net_connect(&net, &client, NULL);
     net_until(&net, client.troubles > 0);
     assert_int_equal(client.trouble, ERR_CLOSED);
-    assert_non_null(strstr(client.trouble_text, "nobody answers at 'tcp://127.0.0.1:"));
+    assert_non_null(strstr(client.trouble_text, "no response from 'tcp://127.0.0.1:"));
     uint64_t start = uv_hrtime();
     net_listen(&net, &server, 0);
     net_until(&net, client.peer != 0);
