@@ -295,7 +295,7 @@ static void silence_ends_at_a_deadline(void **state)
     struct outcome outcome;
     winnow_run(*state, args, &outcome); /* connected by the backlog, never answered */
     assert_string_equal(outcome.out,
-                        "winnow: should-stop: no answer from the agent within 5 s\n");
+                        "winnow: should-stop: no response from the agent within 5 s\n");
     assert_int_equal(outcome.status, 2);
 }
 
