@@ -100,7 +100,7 @@ def hostile_names(lab):
     for words in ["artifact 'link' is a symlink that points outside",
                   "'pipe' is not a regular file",
                   "not UTF-8", "'two?lines' has a control character",
-                  "'/abs' has a name that leads elsewhere", "'zero' is no file"]:
+                  "'/abs' has a name that leads elsewhere", "'zero' is not a regular file"]:
         assert words in log, f"{words!r} not in\n{log}"
 
 

@@ -153,7 +153,7 @@ def held_back(lab):
     for number in (0, 1):
         last = lab.winnow("logs", f"last/{number}").out.splitlines()[-2:]
         equal(last[0], "value=31")
-        assert last[1].startswith("winnow: all values of 'value' came"), last
+        assert last[1].startswith("winnow: all values of 'value' arrived"), last
 
 
 def unclear_numbers(lab):
