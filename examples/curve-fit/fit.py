@@ -29,4 +29,4 @@ for epoch in range(1, 28):
         weights = [w + v for w, v in zip(weights, speed)]
     loss = sum((sum(w * x ** k for k, w in enumerate(weights)) - y) ** 2 for x, y in points) / 96
     print(f"loss={loss:.6f} step={epoch}", flush=True)
-    time.sleep(0.02)  # stands for a longer training, so that there is time to stop it
+    time.sleep(0.02)  # simulates a longer training, so that there is time to prune it

@@ -3,7 +3,7 @@ name: few-terms
 command: python3 fit.py {lr} 0.8 16 {terms}
 objectives:
   - {metric: loss, goal: min}
-  - {metric: terms, goal: min}    # the simpler curve, where it fits as well
+  - {metric: terms, goal: min}    # prefer fewer terms for the same loss
 space:
   lr:    {float: [0.02, 0.3], scale: log}
   terms: {int: [1, 8]}

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* embed.c – a program that tunes a function of its own with winnow's samplers.
+/* embed.c – optimises a function with winnow's sampler library.
  *
  * usage: embed [SAMPLER]      (random, qmc, tpe, …)
  *
- * Four trials are open at a time, as if four machines worked on them; some are stopped
- * early. Only samplers/sampler.h is needed. */
+ * Four trials run concurrently, as if on four machines, and some are pruned.
+ * Only samplers/sampler.h is needed. */
 #include "samplers/sampler.h"
 
 #include <math.h>

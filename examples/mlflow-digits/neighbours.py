@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The digit that most of the k nearest images show."""
+"""Classifies digits by k nearest neighbours."""
 
 import argparse
 import collections

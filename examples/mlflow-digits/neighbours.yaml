@@ -1,4 +1,4 @@
-# Another entry point of the same project, and of the same environment.
+# A second entry point of the same project; it reuses the environment.
 # winnow run examples/mlflow-digits/neighbours.yaml
 sweep: 1
 name: mlflow-neighbours

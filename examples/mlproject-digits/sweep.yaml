@@ -1,4 +1,4 @@
-# A packaged project: the command comes from the MLproject file beside this one.
+# A packaged project: the command comes from the MLproject file in this directory.
 # winnow run examples/mlproject-digits/sweep.yaml
 sweep: 1
 name: mlproject-digits

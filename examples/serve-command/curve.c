@@ -2,7 +2,7 @@
 /* curve.c – a model in C, without any library.
  *
  *   curve fit RATE TERMS   fits a polynomial to points and writes the file `weights`
- *   curve score            answers rows with it: a line in, a line out */
+ *   curve score            prints one prediction for each input line */
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -63,8 +63,8 @@ static int fit(double rate, long terms)
     return fclose(file) != 0;
 }
 
-/* Rows come in blocks, as they were asked together. To answer a block at once, and not
- * line by line, costs half as much. */
+/* The rows of a batch arrive together. Writing their predictions together instead of
+ * line by line halves the cost. */
 static int answer(const double *weights, long terms)
 {
     static char rows[1 << 16];

@@ -6,5 +6,5 @@ space:
   rate:  {float: [0.001, 0.1], scale: log}
   terms: {int: [1, 8]}
 budget: {trials: 20}
-project: {copy: true}                   # each trial compiles and writes in a folder of its own
-model: {path: model, register: curve}   # the best trial's becomes a version
+project: {copy: true}                   # each trial builds in its own directory
+model: {path: model, register: curve}   # register the best trial's model

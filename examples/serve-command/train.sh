@@ -1,5 +1,5 @@
 #!/bin/sh
-# train.sh RATE TERMS – leaves the model in the folder model/.
+# train.sh RATE TERMS – trains a model and writes it to model/.
 set -eu
 cc -O2 -o curve curve.c
 ./curve fit "$1" "$2"

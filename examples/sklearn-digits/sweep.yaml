@@ -1,4 +1,4 @@
-# A scikit-learn script that knows nothing of winnow, on the UCI handwritten digits.
+# An unmodified scikit-learn script on the UCI handwritten digits.
 # winnow run examples/sklearn-digits/sweep.yaml
 sweep: 1
 name: sklearn-digits
@@ -13,7 +13,7 @@ space:
   alpha:  {float: [1e-6, 0.1], scale: log}
   batch:  [16, 32, 64, 128]
 search: {seed: 7}
-stop: {pruner: asha, min: 4, eta: 3}   # a third of the trials go on at iterations 4, 12 and 36
+stop: {pruner: asha, min: 4, eta: 3}   # a third of the trials continue at iterations 4, 12 and 36
 budget: {trials: 30}
 metrics:
   - {preset: sklearn}          # `Iteration 7, loss = 0.25` and `Validation score: 0.91`

@@ -14,8 +14,8 @@ space:
   colsample_bytree: {float: [0.3, 1], step: 0.1}
   lambda:           {float: [0.1, 10], scale: log}
 search: {seed: 9}
-stop: {pruner: asha, min: 3, eta: 3}   # a third of the trials go on at rounds 3, 9, 27 and 81
+stop: {pruner: asha, min: 3, eta: 3}   # a third of the trials continue at rounds 3, 9, 27 and 81
 budget: {trials: 48}
 metrics:
-  - {preset: xgboost}          # one line a round: val-merror and val-mlogloss
+  - {preset: xgboost}          # one line per round: val-merror and val-mlogloss
 tags: {data: digits, program: xgboost}

@@ -1,4 +1,4 @@
-// Walks to the bottom of a round bowl; steps of 0.5 are just long enough to do it at once.
+// Gradient descent on a quadratic; a learning rate of 0.5 reaches the minimum in one step.
 #include <cstdio>
 #include <cstring>
 #include <string>

@@ -1,4 +1,4 @@
-# Fits a polynomial of the degree given to noisy points of a cubic, and tests it between them.
+# Fits a polynomial of the given degree to noisy samples of a cubic and tests it on other points.
 degree <- as.integer(commandArgs(trailingOnly = TRUE)[1])
 cubic <- function(x) x^3 - 2 * x
 x <- seq(-2, 2, length.out = 21)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""All that pip asks of a build backend, for a package of one module."""
+"""A minimal build backend for a package with one module."""
 
 import zipfile
 
