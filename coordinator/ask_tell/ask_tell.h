@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ask_tell.h – a sweep whose trials somebody else evaluates: one JSON object in, one
- * out (docs/reference/samplers.md).
+ * out (docs/commands.md).
  *
  * To the engine the one who asks is an agent that works on demand: an ask is an
  * attempt wanted, a report its points, a tell its end. So budgets, samplers, early

@@ -12,7 +12,7 @@
  *   was committed. Bytes that the old holder appends later are never read.
  *
  * Clocks and caches only decide when a takeover is attempted, never whether it is safe.
- * docs/guides/shared-home.md has the reasons for each file system. */
+ * docs/internals/journal.md has the reasons for each file system. */
 #ifndef STORE_JOURNAL_LEASE_H
 #define STORE_JOURNAL_LEASE_H
 
