@@ -8,6 +8,10 @@ add_test(NAME tidy_tree COMMAND Python3::Interpreter
   "${CMAKE_CURRENT_SOURCE_DIR}/tree.py" "${PROJECT_SOURCE_DIR}")
 add_test(NAME tidy_self_test COMMAND Python3::Interpreter
   "${CMAKE_CURRENT_SOURCE_DIR}/tree.py" --self-test "${CMAKE_CURRENT_SOURCE_DIR}/bad")
+add_test(NAME tidy_links COMMAND Python3::Interpreter
+  "${CMAKE_CURRENT_SOURCE_DIR}/links.py" "${PROJECT_SOURCE_DIR}")
+add_test(NAME tidy_links_self_test COMMAND Python3::Interpreter
+  "${CMAKE_CURRENT_SOURCE_DIR}/links.py" --self-test)
 add_test(NAME tidy_format COMMAND
   "${CMAKE_CURRENT_SOURCE_DIR}/format.sh" "${PROJECT_SOURCE_DIR}")
 set_tests_properties(tidy_format PROPERTIES SKIP_RETURN_CODE 77)
@@ -60,5 +64,5 @@ set_tests_properties(tidy_symbol_clash_self_test PROPERTIES
 
 set_tests_properties(
   tidy_tree tidy_self_test tidy_format tidy_pure_symbols tidy_symbol_clash
-  tidy_pure_symbols_self_test tidy_symbol_clash_self_test
+  tidy_pure_symbols_self_test tidy_symbol_clash_self_test tidy_links tidy_links_self_test
   PROPERTIES LABELS tidy)
