@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Files of runs on their way to a real server of S3, which is killed and started over and
-over, and so is the coordinator; see bench/README.md.
+"""Uploads artifacts to a real S3 server while the server and the coordinator are repeatedly killed
+and restarted; see bench/README.md.
 
 usage: bench/bucket.py [BUILD_DIR] [--trials N] [--file-kb N] [--large-mb N] [--every-ms MS]
                        [--rounds N] [--folder DIR]
 
-Needs the program `minio` (conda-forge: minio-server) on PATH. Exits with 1 when a file is
-missing, damaged or there twice.
+Needs `minio` (conda-forge: minio-server) on PATH. Exits with status 1 if a file is missing,
+corrupt or duplicated.
 """
 import argparse
 import hashlib
@@ -39,7 +39,7 @@ head -c $size /dev/urandom >"$WINNOW_ARTIFACTS/epoch=3-val_loss=0.25.ckpt"; echo
 
 
 class Minio:
-    """A server with a bucket, whose data outlives it."""
+    """An S3 server with one bucket, whose data survives restarts."""
 
     def __init__(self, folder: str) -> None:
         self.folder = folder
@@ -74,7 +74,7 @@ class Minio:
         self.process.wait()
 
     def objects(self) -> list[str]:
-        """Names of all files there; MinIO keeps each in a folder of that name."""
+        """Names of all objects; MinIO stores each in a directory of that name."""
         return [name for _, folders, _ in os.walk(os.path.join(self.data, BUCKET))
                 for name in folders if re.fullmatch("[0-9a-f]{64}", name)]
 
@@ -124,7 +124,7 @@ class Cluster:
 
 
 def check(cluster: Cluster, minio: Minio) -> list[str]:
-    """Lines of what is wrong."""
+    """Returns one line per problem found."""
     wrong = []
     hashes = {str(file["hash"]) for file in cluster.files()}
     if sorted(minio.objects()) != sorted(hashes):

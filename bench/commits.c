@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* commits.c – how long a commit takes: batches of points through the coordinator's
- * store thread, each given when the one before is on disk, from there and back again to
- * the loop. Prints counts and milliseconds as JSON.
+/* commits.c – measures commit latency. Sends batches of points to the coordinator's
+ * store thread, each after the previous one is on disk, and times the round trip from
+ * the event loop. Prints counts and milliseconds as JSON.
  *
- * usage: bench_commits HOME SECONDS POINTS_A_COMMIT
- */
+ * usage: bench_commits HOME SECONDS POINTS_A_COMMIT */
 #include <stdio.h>
 #include <stdlib.h>
 #include <uv.h>

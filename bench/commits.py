@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Measures how long commits take, by turns with other builds; see bench/README.md.
+"""Measures commit latency, alternating between builds; see bench/README.md.
 
 usage: bench/commits.py BUILD_DIR... [--seconds N] [--rounds N] [--points N...] [--folder DIR]
 """
@@ -25,12 +25,12 @@ def measure(build: str, points: int, seconds: int, folder: str | None) -> dict[s
 def main() -> None:
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("builds", nargs="+", metavar="BUILD_DIR")
-    parser.add_argument("--seconds", type=int, default=5, help="of each measurement")
-    parser.add_argument("--rounds", type=int, default=5, help="of which the median is shown")
-    parser.add_argument("--folder", help="where homes are made (default: TMPDIR)")
+    parser.add_argument("--seconds", type=int, default=5, help="duration of each measurement")
+    parser.add_argument("--rounds", type=int, default=5, help="the median round is shown")
+    parser.add_argument("--folder", help="directory for homes (default: TMPDIR)")
     parser.add_argument("--points", type=int, nargs="+", default=[1, 100, 10000], help="a commit")
     args = parser.parse_args()
-    print("| build | points a commit | points/s | p50 ms | p99 | p99.9 | max |\n"
+    print("| build | points per commit | points/s | p50 ms | p99 | p99.9 | max |\n"
           "| --- | --- | --- | --- | --- | --- | --- |")
     for points in args.points:
         found: dict[str, list[dict[str, float]]] = {build: [] for build in args.builds}

@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""How many trials fail, and how good the best is, where a part of the space always fails.
+"""Measures failed trials and search quality when a region of the space always fails.
 
 usage: failing.py BUILD [--seeds N (40)] [--trials N (100)] [--sampler NAME (auto)]
 
-Each kind of failing part is searched with `winnow ask-tell`, one trial at a time. Prints
-a table in Markdown: the median and the most failed trials over the seeds, and how far the
-best value is from the best one that does not fail.
+Searches each problem sequentially with `winnow ask-tell`. Prints a Markdown table with the median
+and maximum number of failed trials over the seeds, and the gap to the best value outside the
+failing region.
 """
 import argparse
 import json
@@ -26,7 +26,7 @@ Kind = Tuple[str, str, Callable[[Params], Any],
 
 
 def off(params: Params, **places: float) -> float:
-    """Sum of squared distances from these places."""
+    """Sum of squared distances from the given coordinates."""
     return float(sum((params[name] - place) ** 2 for name, place in places.items()))
 
 
@@ -77,7 +77,7 @@ KINDS: Dict[str, Kind] = {
 
 
 def search(program: str, path: str, kind: Kind, trials: int) -> Tuple[int, float]:
-    """(failed trials, how far the best value is from the best possible) of one seed."""
+    """Returns (failed trials, gap to the best possible value) for one seed."""
     _, goal, value, fails, best = kind
     study = subprocess.Popen([program, "ask-tell", path], stdin=subprocess.PIPE,
                              stdout=subprocess.PIPE, text=True)
@@ -113,7 +113,7 @@ def main() -> int:
     parser.add_argument("--sampler", default="auto")
     args = parser.parse_args()
     program = os.path.join(args.build, "winnow")
-    print("| what fails | failed trials | the most | gap | the largest |")
+    print("| failing region | failed trials, median | maximum | gap, median | maximum |")
     print("| --- | --- | --- | --- | --- |")
     with tempfile.TemporaryDirectory() as folder:
         path = os.path.join(folder, "sweep.yaml")

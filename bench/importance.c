@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* importance.c – how long `winnow importance` computes for sweeps of several sizes, in
- * CPU time and without reading the store. The objective has ten parameters that count,
- * a tenth of the parameters are choices.
+/* importance.c – measures the CPU time of `winnow importance` for sweeps of several
+ * sizes, excluding reading the store. Ten parameters affect the objective, and a tenth
+ * of the parameters are categorical.
  *
- * usage: bench_importance [ROUNDS]
- */
+ * usage: bench_importance [ROUNDS] */
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>

@@ -5,7 +5,7 @@ sampler and pruner. Sweeps run through `winnow ask-tell`, and are analysed after
 
 Seed k runs problem k modulo the number of problems, so each row of the first table covers all of
 them. Exits with status 1 if the dominant parameter is first in fewer than 9 of 10 sweeps of a row,
-or if a parameter without effect is announced."""
+or if a parameter without effect is reported."""
 
 import argparse
 import itertools
@@ -71,7 +71,7 @@ def run_trial(sweep: Sweep, call: Callable[..., Any], rng: random.Random) -> Non
 
 
 def run_sweep(winnow: str, sweep: Sweep, root: Path) -> None:
-    """Leaves a home for each of SIZES."""
+    """Creates one home for each of SIZES."""
     stop: dict[str, Any] = {"pruner": sweep.pruner}
     if sweep.pruner == "asha":
         stop["min"] = sweep.problem.step
@@ -115,7 +115,7 @@ def score(winnow: str, sweep: Sweep, trials: int, root: Path, truth: dict[str, f
 
 
 def print_row(title: str, scores: list[Score]) -> bool:
-    """Returns whether the row meets the goal."""
+    """Prints a row and returns whether it passes."""
     ranked = [one for one in scores if one.first is not None]
     first = sum(bool(one.first) for one in ranked)
     false = sum(one.false for one in scores)
@@ -127,8 +127,8 @@ def print_row(title: str, scores: list[Score]) -> bool:
 
 
 def print_tables(scores: list[Score], problems: list[Problem]) -> bool:
-    head = ("| {} | dominant first | in the headline | false announcements | error "
-            "| intervals hold |\n" + "| --- " * 6 + "|")
+    head = ("| {} | ranked first | reported | false positives | error "
+            "| coverage |\n" + "| --- " * 6 + "|")
     print(head.format("sampler, pruner, trials"))
     good = [print_row(", ".join(map(str, key)), [
         one for one in scores if (one.sweep.sampler, one.sweep.pruner, one.trials) == key])

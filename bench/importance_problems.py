@@ -146,7 +146,7 @@ PROBLEMS = [
 
 
 def value_at(about: dict[str, Any], place: float) -> Any:
-    """The value at a place in [0, 1) of the scale on which a parameter is drawn."""
+    """Maps a position in [0, 1) to a value on the parameter's scale."""
     if "choice" in about:
         return about["choice"][int(place * len(about["choice"]))]
     low, high = about.get("float") or (about["int"][0] - 0.5, about["int"][1] + 0.5)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* lines.c – how many lines a second the reader of metrics takes. It is compiled against
- * the libraries of each build by bench/lines.py, also against those of the first
- * release, where the header had another place.
+/* lines.c – measures the metric parser in lines per second. bench/lines.py compiles it
+ * against the libraries of each build, including the first release, whose header has a
+ * different path.
  *
- * usage: lines SECONDS, the lines on stdin */
+ * usage: lines SECONDS, with the lines on stdin */
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Lines a second that the reader of metrics takes, by turns with other builds; see bench/README.md.
+"""Measures the metric parser in lines per second, alternating between builds; see bench/README.md.
 
 usage: bench/lines.py BUILD_DIR... [--seconds S] [--rounds N]
 
@@ -50,8 +50,8 @@ def lines_per_second(program: str, line: str, seconds: float) -> float:
 def main() -> None:
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("builds", nargs="+", metavar="BUILD_DIR")
-    parser.add_argument("--seconds", type=float, default=0.5, help="of each measurement")
-    parser.add_argument("--rounds", type=int, default=7, help="of which the median is shown")
+    parser.add_argument("--seconds", type=float, default=0.5, help="duration of each measurement")
+    parser.add_argument("--rounds", type=int, default=7, help="the median round is shown")
     args = parser.parse_args()
     with tempfile.TemporaryDirectory() as place:
         programs = [os.path.join(place, str(i)) for i in range(len(args.builds))]

@@ -1,17 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* many_agents.c – agents without processes, which all connect with one key.
+/* many_agents.c – simulated agents (tests/lib/fake_agent.h) that connect with one
+ * shared key.
  *
- * Prints a line when it is ready, and connects after a line on stdin. Each agent gets
- * one trial and keeps it; when all have one, it prints the milliseconds since. After a
- * second line all agents finish their trial, and each further one immediately. At the
- * end of the input they disconnect.
+ * Prints a line when ready, and connects after reading a line from stdin. Each agent
+ * receives one trial and holds it; when all have one, the elapsed milliseconds are
+ * printed. After a second line, the agents finish that trial and each later one
+ * immediately. They disconnect at the end of the input.
  *
- * Owns: connections and agents. Knows: that a ZeroMQ context has 1,023 sockets, of
- * which a connection takes three. Does not know: what an agent says
- * (tests/lib/fake_agent.h).
+ * A ZeroMQ context is limited to 1,023 sockets, and a connection uses three.
  *
- * usage: bench_many_agents ENDPOINT KEY FIRST COUNT
- */
+ * usage: bench_many_agents ENDPOINT KEY FIRST COUNT */
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>

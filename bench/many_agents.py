@@ -27,7 +27,7 @@ RATIO_MAX = 1.5
 
 
 class Result(NamedTuple):
-    """Of one round; all but the first are per agent."""
+    """Results of one round; all but the first are per agent."""
 
     connect_s: float
     connect_cpu_ms: float
@@ -36,7 +36,7 @@ class Result(NamedTuple):
 
 
 class Crowd(Bench):
-    """One coordinator with a sweep that has a trial for everybody."""
+    """A coordinator with a sweep that has trials for every agent."""
 
     def serve(self, trials: int) -> None:
         self.home = self.new("home")
@@ -111,10 +111,10 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
     parser.add_argument("build", nargs="?", default="build")
     parser.add_argument("--agents", default="100,1000,10000", help="counts, comma-separated")
-    parser.add_argument("--processes", type=int, default=10, help="that play them")
+    parser.add_argument("--processes", type=int, default=10, help="processes that simulate agents")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--perf", help="file for the coordinator's profile")
-    parser.add_argument("--folder", help="for homes (default: TMPDIR)")
+    parser.add_argument("--folder", help="directory for homes (default: TMPDIR)")
     args = parser.parse_args()
     totals = []
     print(f"| agents | all connected after | CPU per agent: connecting | {TRIALS_PER_AGENT} trials "
@@ -128,7 +128,7 @@ def main() -> int:
               f"| {median.trials_cpu_ms:.2f} ms | {totals[-1]:.2f} ms "
               f"| {median.memory_kib:.0f} KiB |", flush=True)
     ratio = max(totals) / min(totals)
-    print(f"\nCPU per agent, highest / lowest: {ratio:.2f} (goal: at most {RATIO_MAX})")
+    print(f"\nCPU per agent, highest / lowest: {ratio:.2f} (limit: {RATIO_MAX})")
     return 0 if ratio <= RATIO_MAX else 1
 
 

@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""How good the chosen point truly is when results are noisy, beside Optuna's best trial.
+"""Compares methods of selecting the best point from noisy results, including Optuna's best trial.
 
 usage: bench/noise.py BUILD [--seeds N] [--first SEED] [--runs N]
 
-Each way has as many runs of the program. The noise has a tenth of the function's range as
-its standard deviation. Optuna must be importable."""
+Every method gets the same number of runs. The standard deviation of the noise is a tenth of the
+function's range. Needs Optuna.
+"""
 import argparse
 import json
 import math
@@ -52,7 +53,7 @@ TRUE: dict[str, Callable[[float, float, float], float]] = {
 
 
 class Sweep:
-    """One of winnow's, in a folder of its own."""
+    """A winnow sweep in its own directory."""
 
     def __init__(self, program: str, name: str, seed: int, trials: int,
                  repeats: str = "1") -> None:
@@ -78,7 +79,7 @@ class Sweep:
                               stderr=subprocess.DEVNULL).stdout
 
     def use_up(self, runs: int, most: int) -> "Sweep":
-        """More trials, until that many runs are over."""
+        """Adds trials until the given number of runs has finished."""
         while True:
             rows = json.loads(self.ask("trials", "last", "-q", "-o", "json"))
             left = runs - sum(row.get("runs", 1) for row in rows)
@@ -89,7 +90,7 @@ class Sweep:
             self.ask("resume", "last", "-q")
 
     def choice(self, *words: str) -> float:
-        """The true value of the point that these words name."""
+        """Returns the true value of the point that the given command selects."""
         answer = json.loads(self.ask(words[0], "last", *words[1:], "-q", "-o", "json"))
         params = (answer[0] if isinstance(answer, list) else answer)["params"]
         return TRUE[self.name](params["a"], params["b"], params["c"])
@@ -110,7 +111,7 @@ def optuna_best(name: str, seed: int, runs: int) -> float:
 
 
 def ways(program: str, name: str, seed: int, runs: int) -> dict[str, float]:
-    """The true value that each of them ends with."""
+    """Returns the true value of the point that each method selects."""
     plain = Sweep(program, name, seed, runs)
     again = Sweep(program, name, seed, runs - CONFIRMED)
     always = Sweep(program, name, seed, runs // 4, "4")

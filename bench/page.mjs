@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 // SPDX-License-Identifier: Apache-2.0
-// How fast the web page answers, and what it costs, with few and many trials; see bench/README.md.
+// Measures the web page's latency, memory and CPU use on small and large sweeps; see bench/README.md.
 //
 // usage: bench/page.mjs [BUILD_DIR] [--trials N,...] [--only size,points,live,tasks] [--home DIR]
 import { execFileSync, spawn } from "node:child_process";

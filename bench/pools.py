@@ -1,16 +1,16 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""`winnow run FILE --pool slurm` while the site takes jobs away, and beside a job array of
-the same work; see bench/README.md.
+"""Tests `winnow run FILE --pool slurm` while jobs are cancelled, requeued and preempted, and
+compares its overhead with a job array; see bench/README.md.
 
 usage: bench/pools.py [BUILD_DIR] [--trials N] [--jobs N] [--short-trials N]
                       [--partition NAME] [--urgent NAME] [--lose COMMAND] [--folder DIR]
 
-What it expects of the site is in bench/slurm.py. --lose is a shell command that makes a
-node fail, such as `pkill -9 -f 'slurmd -N n2'`; without it none does.
+bench/slurm.py lists the cluster requirements. --lose is an optional shell command that makes a
+node fail, such as `pkill -9 -f 'slurmd -N n2'`.
 
-Exits with 1 when a trial did not end exactly once with the value of a whole run, or when a
-job is left a minute after the end.
+Exits with status 1 unless every trial finishes exactly once with the value of an uninterrupted
+run, and no job remains a minute after the sweep.
 """
 import argparse
 import json
@@ -43,7 +43,7 @@ class Pools(Bench):
         self.chance = random.Random(1)
 
     def jobs(self, *words: str) -> list[str]:
-        """Ids of jobs that pools have at the site, the first name first."""
+        """Returns the ids of the Slurm jobs that pools submitted."""
         listed = slurm("squeue", "-h", "-o", "%i %j", *words).splitlines()
         return [line.split()[0] for line in listed if " winnow-" in line]
 
@@ -67,13 +67,13 @@ class Pools(Bench):
     # ---- jobs that are taken away ----
 
     def preempt(self, job: str) -> None:
-        """Asks for the job's whole node."""
+        """Preempts the job by requesting its whole node."""
         node = slurm("squeue", "-h", "-j", job, "-o", "%N")
         slurm("sbatch", "--parsable", "--exclusive", "--partition", self.args.urgent,
               "--nodelist", node, "--output", "/dev/null", "--wrap", "sleep 3")
 
     def disturb(self) -> None:
-        """Jobs that run, one after the other, whenever a tenth more trials have ended."""
+        """Disrupts one running job each time another tenth of the trials has finished."""
         def ended() -> int:
             return sum(trial["state"] == "finished" for trial in self.listed("slurm"))
         acts = [("cancel", lambda job: slurm("scancel", job)),
@@ -119,7 +119,7 @@ class Pools(Bench):
     # ---- beside a job array ----
 
     def overhead(self) -> None:
-        """Time of the slots that was not spent in the work, for each trial or task."""
+        """Slot time not spent on the work, per trial or array task."""
         trials, seconds, jobs = int(self.args.short_trials), 1.0, int(self.args.jobs)
 
         def spent(took: float) -> float:
@@ -138,7 +138,7 @@ class Pools(Bench):
                                        "--limit", str(trials)))
         first = min(trial["start_time"] for trial in shown)
         last = max(trial["end_time"] for trial in shown)
-        print(f"{trials} trials of {seconds} s, {jobs} at once, overhead each: array "
+        print(f"{trials} trials of {seconds} s, {jobs} at a time, overhead: array "
               f"{1000 * peer:.0f} ms; winnow {1000 * whole_run:.0f} ms with submission and end, "
               f"{1000 * spent((last - first) / 1000):.0f} ms from first to last")
 
@@ -150,8 +150,8 @@ def main() -> int:
     parser.add_argument("--jobs", type=int, default=8)
     parser.add_argument("--short-trials", type=int, default=400)
     parser.add_argument("--partition", default="low")
-    parser.add_argument("--urgent", default="high", help="its jobs preempt the others")
-    parser.add_argument("--lose", default="", help="makes a node fail")
+    parser.add_argument("--urgent", default="high", help="partition that preempts the agents")
+    parser.add_argument("--lose", default="", help="shell command that makes a node fail")
     parser.add_argument("--folder", help="shared with the nodes (default: TMPDIR)")
     bench = Pools(parser.parse_args())
     try:

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""What things cost at 1, 10 and 100 times the size, in CPU time and memory; see
-bench/README.md.
+"""Measures CPU time and memory at 1, 10 and 100 times the size; see bench/README.md.
 
 usage: bench/scale.py [BUILD_DIR] [--only NAME,...] [--folder DIR]
 """
@@ -38,7 +37,8 @@ search: {sampler: random}
 
 class Scale(Bench):
     def served(self, home: str | None = None) -> tuple[Process, str, str, str]:
-        """A coordinator with HTTP: process, home, endpoint of agents, base of URLs."""
+        """Starts a coordinator with HTTP. Returns its process, home, agent endpoint and base
+        URL."""
         home = home or self.new("home")
         proc = self.start("coordinator", "--home", home, "--listen", "tcp://127.0.0.1:*",
                           "--http", "127.0.0.1:0", stdout=subprocess.PIPE)
@@ -56,8 +56,8 @@ class Scale(Bench):
             return answered
 
     def sweeps(self) -> None:
-        """Many running sweeps, one load: what a trial costs the coordinator. `mixed`: every
-        second sweep needs a CPU for each trial."""
+        """Coordinator CPU per trial when the same load is spread over many sweeps. With
+        `mixed`, every second sweep requires a CPU per trial."""
         for kind, total in (("random", 20000), ("mixed", 20000), ("tpe", 1000)):
             for count in (1, 10, 100, 1000):
                 proc, _, endpoint, url = self.served()
@@ -68,12 +68,12 @@ class Scale(Bench):
                 before = cpu_ns(proc.pid)
                 self.peer("bench_generator", endpoint, 64, 1, 1, 1, total)
                 used = cpu_ns(proc.pid) - before
-                self.row("CPU a trial, %s, sweeps running" % kind, count,
+                self.row("CPU per trial, %s, sweeps running" % kind, count,
                          "%.1f us" % (used / 1e3 / total))
                 self.stop(proc)
 
     def used(self, *words: str) -> tuple[float, float]:
-        """CPU seconds and greatest memory in MiB of one command."""
+        """CPU seconds and peak memory in MiB of one command."""
         pid = os.posix_spawn(self.program("winnow"), ["winnow", *words], os.environ,
                              file_actions=[(os.POSIX_SPAWN_OPEN, 1, os.devnull,
                                             os.O_WRONLY, 0)])
@@ -82,7 +82,7 @@ class Scale(Bench):
         return usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024
 
     def answers(self) -> None:
-        """Eight clients ask for all runs at once."""
+        """Eight clients concurrently request all runs."""
         for count in (1000, 10000, 100000):
             home = self.new("runs")
             self.peer("bench_runs", home, count, 1000)
@@ -98,7 +98,7 @@ class Scale(Bench):
             self.stop(proc)
 
     def points(self) -> None:
-        """All points of one metric, from the home and through its coordinator."""
+        """Reads all points of one metric, directly and through the coordinator."""
         for count in (10000, 100000, 1000000):
             proc, home, endpoint, url = self.served()
             text = SWEEP.format(name="s", cpus=0, sampler="random")
@@ -110,7 +110,7 @@ class Scale(Bench):
             self.stop(proc)
 
     def trial(self) -> None:
-        """What is said of one trial among many, with nobody to ask."""
+        """Explains one trial of a large sweep, without a coordinator."""
         for count in (300, 3000, 30000):
             home = self.new("told")
             sweep = self.write_sweep(ASKED)
@@ -135,7 +135,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("build", nargs="?", default="build")
     parser.add_argument("--only", default=",".join(MEASUREMENTS))
-    parser.add_argument("--folder", help="where homes are made (default: TMPDIR)")
+    parser.add_argument("--folder", help="directory for homes (default: TMPDIR)")
     args = parser.parse_args()
     bench = Scale(args.build, 1, args.folder)
     try:

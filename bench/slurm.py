@@ -7,17 +7,17 @@ usage: bench/slurm.py [BUILD_DIR] [--rounds N] [--trials N] [--agents N] [--slot
                       [--checkpoint shared|local] [--partition NAME] [--urgent NAME]
                       [--listen ADDRESS] [--folder DIR]
 
-What it expects of the site:
-- sbatch, squeue, scancel and scontrol on PATH, for a user who may requeue own jobs;
+Cluster requirements:
+- sbatch, squeue, scancel and scontrol on PATH, and permission to requeue your own jobs;
 - a partition for the agents (--partition, `low`) and one whose jobs preempt them
-  (--urgent, `high`) with PreemptMode=REQUEUE; `--urgent ''` leaves preemption out;
-- nodes that nobody else uses, one for each agent;
-- a folder that is the same one on this machine and on the nodes (--folder), with BUILD_DIR
-  and python3 there too, and an address of this machine that they reach (--listen).
-The defaults suit a cluster whose nodes are all this machine.
+  (--urgent, `high`) with PreemptMode=REQUEUE; `--urgent ''` skips preemption;
+- one otherwise unused node per agent;
+- a directory shared by this machine and the nodes (--folder), BUILD_DIR and python3 on the
+  nodes, and an address of this machine that they can reach (--listen).
+The defaults suit a cluster whose nodes all run on this machine.
 
-Exits with 1 when a trial did not end exactly once with the value of a whole run, or when a
-job was not disturbed as planned.
+Exits with status 1 unless every trial finishes exactly once with the value of an uninterrupted
+run, and every job is disrupted as planned.
 """
 import argparse
 import collections
@@ -74,8 +74,8 @@ exec {winnow} agent --connect {endpoint} --key {key} --slots {slots} --cache {ca
 """
 
 DEADLINE_S = 600  # of a round, and of whatever the site is asked for
-COUNTED = {"whole": "whole trials", "attempts": "attempts", "interrupted": "interrupted",
-           "resumed": "resumed", "repeated": "steps done again"}
+COUNTED = {"whole": "correct trials", "attempts": "attempts", "interrupted": "interrupted",
+           "resumed": "resumed", "repeated": "repeated steps"}
 
 
 def whole(n: int) -> int:
@@ -97,7 +97,7 @@ def wait_for(what: str, done: Callable[[], bool]) -> None:
 
 
 class Agents:
-    """A job array; each task is an agent with a node of its own."""
+    """A job array; each task is an agent on its own node."""
 
     def __init__(self, script: str, folder: str, args: argparse.Namespace) -> None:
         self.folder, self.args = folder, args
@@ -126,7 +126,7 @@ class Agents:
         slurm("scontrol", "requeue", self.task(number))
 
     def preempt(self, number: int) -> None:
-        """Asks for the very node of the task, because another one may be free."""
+        """Requests the task's own node, because another node may be free."""
         node = slurm("squeue", "-h", "-j", self.task(number), "-o", "%N")
         script = os.path.join(self.folder, "urgent.sh")
         with open(script, "w") as out:
@@ -134,7 +134,7 @@ class Agents:
         self.jobs.append(self.submit(self.args.urgent, script, "--nodelist", node))
 
     def close(self) -> None:
-        """Until the nodes are free for the next round."""
+        """Waits until the nodes are free for the next round."""
         slurm("scancel", *self.jobs)
         wait_for("the end of the jobs",
                  lambda: not slurm("squeue", "-h", "-j", ",".join(self.jobs)))
@@ -155,7 +155,7 @@ class Round(Bench):
         return path
 
     def serve(self) -> str:
-        """A coordinator that asks for a key, as one that others can reach does."""
+        """A coordinator that requires a key, as it would on a real network."""
         self.key = subprocess.run(
             [self.program("winnow"), "keygen", "nodes", "--home", self.home], check=True,
             stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True).stdout.strip()
@@ -199,7 +199,7 @@ class Round(Bench):
     # ---- what happens to the jobs ----
 
     def disturb(self, agents: Agents) -> None:
-        """One job after the other, each within a second after a tenth more has ended."""
+        """Disrupts one job within a second of each further tenth of the trials finishing."""
         count: int = self.args.agents
         tenth: int = self.args.trials // 10
         wait_for("agents that run", lambda: agents.running() == count)
@@ -220,7 +220,7 @@ class Round(Bench):
     # ---- the audit ----
 
     def audit_steps(self, number: int) -> None:
-        """A step is reported when it has been saved, so none needs to be done again."""
+        """A step is reported after its checkpoint is saved, so none should be repeated."""
         points = json.loads(self.winnow("metrics", f"slurm/{number}", "total", "--attempt", "all",
                                         "--home", self.home, "-o", "json"))
         repeated = len(points) - len({point["step"] for point in points})
@@ -229,7 +229,7 @@ class Round(Bench):
             self.wrong.append(f"trial {number} did {repeated} steps again")
 
     def audit_trial(self, trial: Json) -> None:
-        """Its attempts are counted, and whatever is not as in a whole run is noted."""
+        """Counts a trial's attempts and records any difference from an uninterrupted run."""
         shown = json.loads(self.winnow("show", f"slurm/{trial['number']}", "--home", self.home,
                                        "-o", "json"))
         attempts = shown["attempts_list"]
@@ -288,11 +288,11 @@ def main() -> int:
     parser.add_argument("build", nargs="?", default="build")
     parser.add_argument("--rounds", type=int, default=10)
     parser.add_argument("--trials", type=int, default=60)
-    parser.add_argument("--agents", type=int, default=4, help="one a node, at least 3")
-    parser.add_argument("--slots", type=int, default=2, help="of each agent")
+    parser.add_argument("--agents", type=int, default=4, help="one per node, at least 3")
+    parser.add_argument("--slots", type=int, default=2, help="slots per agent")
     parser.add_argument("--checkpoint", choices=("shared", "local"), default="shared")
-    parser.add_argument("--partition", default="low", help="of the agents")
-    parser.add_argument("--urgent", default="high", help="its jobs preempt agents; '': none")
+    parser.add_argument("--partition", default="low", help="partition for the agents")
+    parser.add_argument("--urgent", default="high", help="preempting partition; '' for none")
     parser.add_argument("--listen", default="127.0.0.1", help="address that nodes reach")
     parser.add_argument("--folder", help="shared with the nodes (default: TMPDIR)")
     args = parser.parse_args()

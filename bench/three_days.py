@@ -1,17 +1,16 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""A long sweep on an HPC cluster, compressed: one command, then nobody types anything. See
-bench/README.md.
+"""Simulates a long, unattended sweep on an HPC cluster in compressed time; see bench/README.md.
 
 usage: bench/three_days.py [BUILD_DIR] [--trials N] [--long-steps N] [--kills N] [--keep]
 
-Starts a private Slurm whose jobs last one minute, with a limit on submitted jobs. The login
-node and each compute node mount the project by sshfs. The coordinator is killed again and
-again, and once its next job waits in the queue for longer than agents wait for it. Needs root
-and the packages sshfs, openssh-server, slurmctld, slurmd and slurm-client.
+Starts a private Slurm with one-minute jobs and a limit on submitted jobs. The login node and each
+compute node mount the project with sshfs. The coordinator is killed repeatedly, and once its next
+job stays queued for longer than the agents wait. Needs root and the packages sshfs,
+openssh-server, slurmctld, slurmd and slurm-client.
 
-Exits with 1 unless every trial finished once with the value of a whole run, every step ran
-once, and no job is left.
+Exits with status 1 unless every trial finished once with the value of an uninterrupted run, every
+step ran once, and no job remains.
 """
 import argparse
 import collections
@@ -136,7 +135,7 @@ class Site:
                    "--http", "none", "--detach")
 
     def coordinators(self) -> list[tuple[str, str]]:
-        """Process id and node of each one so far."""
+        """Process id and node of each coordinator so far."""
         with open(os.path.join(self.nodes.exported, ".winnow", "coordinator.log")) as log:
             return re.findall(r'process="process (\d+) on (\w+)"', log.read())
 
@@ -152,7 +151,7 @@ class Site:
         return True
 
     def disturb(self) -> int:
-        """Until no job is left; gives the number of kills."""
+        """Runs until no job remains, and returns the number of kills."""
         chance = random.Random(1)
         kills, due, end = 0, time.monotonic() + 30, time.monotonic() + DEADLINE_S
         while self.slurm.jobs() and time.monotonic() < end:
@@ -200,7 +199,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
     parser.add_argument("build", nargs="?", default="build")
     parser.add_argument("--trials", type=int, default=100)
-    parser.add_argument("--long-steps", type=int, default=620, help="of a second each")
+    parser.add_argument("--long-steps", type=int, default=620, help="steps of one second each")
     parser.add_argument("--kills", type=int, default=12)
     parser.add_argument("--keep", action="store_true", help="leave the directory for inspection")
     args = parser.parse_args()

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""What each verb that reads costs until its first page stands, among many trials; see
+"""Measures each read-only command on a large sweep, up to its first page of output; see
 bench/README.md.
 
 usage: bench/verbs.py [BUILD_DIR] [--trials N] [--home DIR] [--only WORDS] [--rounds N]
@@ -86,7 +86,7 @@ report big --out /dev/null
 
 
 def cut(line: str) -> list[str]:
-    """The words of a line, without their quotes."""
+    """Splits a line into arguments and removes their quotes."""
     return [word.strip("'") for word in re.findall(r"'[^']*'|\S+", line)]
 
 
@@ -94,7 +94,7 @@ class Verbs(Bench):
     home: str
 
     def make(self, home: str, trials: int) -> None:
-        """Two sweeps whose trials nobody ran."""
+        """Creates two sweeps of simulated trials."""
         self.home = home
         if os.path.exists(home):
             return
@@ -117,8 +117,8 @@ class Verbs(Bench):
         return proc, re.findall(r"tcp://[^\s,]+", ready)[0]
 
     def once(self, words: list[str]) -> tuple[float, float, int]:
-        """CPU time in ms, greatest memory in MiB, exit status, at a terminal whose reader
-        leaves after the first page."""
+        """Returns CPU time in ms, peak memory in MiB and exit status, on a terminal that is
+        closed after the first page."""
         terminal, side = pty.openpty()
         termios.tcsetwinsize(side, (PAGE, 120))
         env = {**os.environ, "TERM": "xterm", "PAGER": "head -n %d" % PAGE}
@@ -141,7 +141,7 @@ class Verbs(Bench):
     def measure(self, only: str, program: str) -> None:
         places = [["--home", self.home]]
         proc, endpoint = None, ""
-        print("| verb | CPU, home | memory | CPU, `--connect` | of it the coordinator |")
+        print("| command | CPU, home | memory | CPU, `--connect` | coordinator's share |")
         print("| --- | --- | --- | --- | --- |")
         rows = [line for line in VERBS.strip().splitlines() if re.search(only, line)]
         found = {line: [self.best(line, places[0], None)] for line in rows}
@@ -158,7 +158,7 @@ class Verbs(Bench):
 
     def best(self, line: str, place: list[str], server: int | None
              ) -> tuple[float, float, float, int]:
-        """Of some rounds the quickest: what else runs here disturbs."""
+        """Returns the fastest of several rounds, to reduce noise from other processes."""
         rounds = []
         words = cut(line)
         # Words to complete end at the cursor.
@@ -175,10 +175,10 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("build", nargs="?", default="build")
     parser.add_argument("--trials", type=int, default=100000)
-    parser.add_argument("--home", help="made there once, and stays")
+    parser.add_argument("--home", help="created on first use and kept")
     parser.add_argument("--only", default="", help="a regular expression")
     parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--coordinator", default="winnow", help="another program that serves")
+    parser.add_argument("--coordinator", default="winnow", help="program to run as coordinator")
     args = parser.parse_args()
     bench = Verbs(args.build, args.rounds, tempfile.gettempdir())
     try:

@@ -1,16 +1,15 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Volume that winnow's samplers and Optuna's reach with several objectives.
+"""Compares the hypervolume of winnow's and Optuna's samplers on multi-objective problems.
 
 usage: compare.py BUILD [--samplers tpe,optuna-tpe,optuna-nsga2] [--problems A,B,…]
                   [--seeds A..B (1..10)] [--trials N (500)] [--outstanding N (1)]
                   [--save FILE] [--kept FILE]
 
-A sampler is one of winnow, with options as in tpe:gamma=0.2, or optuna-tpe, optuna-nsga2
-or optuna-random, for which Optuna must be installed; the problem `trees` needs xgboost
-and scikit-learn. BUILD holds libwinnow.so. --save adds results to a file and takes from
-it those that it has; --kept keeps those of `trees`. bench/README.md describes problems
-and figures.
+A sampler is one of winnow's, optionally with options (tpe:gamma=0.2), or optuna-tpe, optuna-nsga2
+or optuna-random, which need Optuna. The problem `trees` needs xgboost and scikit-learn. BUILD
+contains libwinnow.so. --save adds results to a file and reuses those already in it; --kept caches
+the evaluations of `trees`. See bench/README.md.
 """
 import argparse
 import ctypes
@@ -39,7 +38,7 @@ def area(points: List[Tuple[float, float]], reference: Sequence[float]) -> float
 
 
 def volume(values: List[Sequence[float]], reference: Sequence[float]) -> float:
-    """Of two or three objectives."""
+    """Hypervolume for two or three objectives."""
     if len(reference) == 2:
         return area([(v[0], v[1]) for v in values], reference)
     total, below = 0.0, sorted(values, key=lambda v: v[2])
@@ -58,7 +57,7 @@ class Err(ctypes.Structure):
 
 
 class Winnow:
-    """A study of samplers/sampler.h."""
+    """Wraps a study from samplers/sampler.h."""
 
     def __init__(self, build: str, sampler: str, seed: int, problem: Problem) -> None:
         self.lib = ctypes.CDLL(os.path.join(build, "samplers", "libwinnow.so"))
@@ -126,7 +125,7 @@ class Optuna:
 
 def run(args: argparse.Namespace, sampler: str, problem: Problem, seed: int
         ) -> Dict[str, float]:
-    """{number of trials: volume}."""
+    """Returns {number of trials: hypervolume}."""
     study: Any = (Optuna(sampler, seed, problem) if sampler.startswith("optuna-")
                   else Winnow(args.build, sampler, seed, problem))
     values: List[Sequence[float]] = []
@@ -146,7 +145,7 @@ def run(args: argparse.Namespace, sampler: str, problem: Problem, seed: int
 # ---- the table ----
 
 def better(ours: Sequence[float], theirs: Sequence[float]) -> float:
-    """Chance that a run of ours reaches more than one of theirs, ties half."""
+    """Probability that one of our runs beats one of theirs; ties count as half."""
     return sum((a > b) + (a == b) / 2 for a in ours for b in theirs) / (
         len(ours) * len(theirs))
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Problems with several objectives, all minimised: four from textbooks, two with mixed
+"""Multi-objective problems, all minimised: four standard test functions, two with mixed
 parameters, and the tuning of a real model (trees.py)."""
 import math
 from typing import Any, Callable, Dict, List, NamedTuple, Optional, Sequence, Tuple
@@ -8,7 +8,7 @@ Point = Dict[str, Any]
 
 
 class Param(NamedTuple):
-    """As a sweep file has it; `when` names a choice and the value that it must have."""
+    """A parameter as in a sweep file; `when` names a choice and its required value."""
     name: str
     kind: str                          # float, int or choice
     of: Sequence[Any]                  # [low, high], or the choices
@@ -57,8 +57,8 @@ def dtlz2(point: Point) -> Sequence[float]:
 # ---- mixed ----
 
 def network(point: Point) -> Sequence[float]:
-    """Error and milliseconds of a network that is made up: more units help less and less,
-    the best learning rate falls with their number, and one optimiser wants momentum."""
+    """Error and milliseconds of a synthetic network. More units have diminishing returns and
+    lower the best learning rate, and one optimiser benefits from momentum."""
     units = point["layers"] * point["width"]
     best = -2.5 - 0.4 * math.log10(units / 100)
     if point["optimizer"] == "sgd":
@@ -77,8 +77,8 @@ def network(point: Point) -> Sequence[float]:
 
 
 def solver(point: Point) -> Sequence[float]:
-    """Seconds and digits lost of a solver that is made up: each method is the best one
-    for a part of the front."""
+    """Seconds and lost digits of a synthetic solver. Each method is best for a part of the
+    Pareto front."""
     tolerance = -math.log10(point["tolerance"])
     blocks = abs(math.log2(point["block"]) - 6) * 0.15
     if point["method"] == "direct":

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tuning xgboost for error and size: handwritten digits of scikit-learn, two folds. A
-point's results are kept in a file, since each takes a part of a second."""
+"""Tunes xgboost for error and size on scikit-learn's handwritten digits, with two folds.
+Results are cached in a file, because each takes a fraction of a second."""
 import importlib
 import json
 import math
@@ -22,7 +22,7 @@ PARAMS = [
 
 
 class Trees:
-    """Gives (share of digits not recognised, log10 of the leaves)."""
+    """Returns (error rate, log10 of the number of leaves)."""
 
     def __init__(self, kept: str) -> None:
         numpy = importlib.import_module("numpy")

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* forecast.c – how often what was forecast of more trials came true.
- * Owns the books of that. Knows when a search is asked. Does not know how a forecast is
- * made (analysis/forecast.c). */
+/* forecast.c – compares the forecasts of analysis/forecast.c with the actual gain from
+ * more trials. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -138,8 +137,8 @@ static void print(const char *name, const struct books *books)
 void bench_forecast(const struct bench *bench)
 {
     struct books all = { 0 };
-    printf("%-32s %6s %9s %9s %9s %9s %9s\n", bench->label, "told", "held", "better",
-           "said", "noise", "bound");
+    printf("%-32s %6s %9s %9s %9s %9s %9s\n", bench->label, "count", "covered",
+           "improved", "predicted", "noise", "bound");
     for (size_t i = 0; i < bench->problems.len; i++) {
         const struct problem *problem = &bench->problems.all[i];
         struct books books = { 0 };

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* made.c – functions drawn by a number.
- * Owns how one is put together. Does not know samplers.
+/* made.c – generates a test function from a number.
  *
- * The numbers of a space, each as its place in its range, are taken as distances from a
- * drawn place, mixed by a rotation in half of the functions, stretched, and given to a
- * shape. Wrong choices cost something and move the best place of the numbers. In
- * branched spaces the first choice has parameters of its own. At last the value may be
- * bent or cut into terraces. The best place is always a point of the space, so the
- * least value is exactly 0. */
+ * Each numeric parameter is normalised to its range and shifted by a random optimum.
+ * The resulting vector is rotated (in half of the functions), stretched, and passed to
+ * a base shape. Wrong categorical choices add a penalty and move the numeric optimum.
+ * In branched spaces, the first categorical parameter has conditional parameters.
+ * Finally, the value may be warped or terraced. The optimum is always a point of the
+ * space, so the minimum is exactly 0. */
 #include "bench/samplers/made.h"
 
 #include <math.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* made.h – functions drawn by a number: as many problems as wanted that no sampler was
- * chosen on. All are minimised, and 0 is their least value. */
+/* made.h – test functions generated from a number: an unlimited supply of problems that
+ * no sampler was tuned on. All are minimised, and their minimum is 0. */
 #ifndef BENCH_SAMPLERS_MADE_H
 #define BENCH_SAMPLERS_MADE_H
 

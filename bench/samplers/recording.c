@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* recording.c – reads recorded trainings, and gives the training at any point.
+/* recording.c – reads recorded trainings, and interpolates them at any point.
  *
  * Between the points of a grid the mean curve is interpolated multilinearly, in
  * logarithms, and so are the deviations of one random seed at each corner. No model is

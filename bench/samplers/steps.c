@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* steps.c – best values found for so much work, when trials are trainings that report
- * step by step and may be stopped.
- * Owns the curves of a run. Knows how a training gets to its value, and the contract
- * of rules. Does not know any rule or sampler.
+/* steps.c – measures the best value found within a budget of steps, when trials report
+ * intermediate values and may be pruned.
  *
- * A training has BENCH_STEPS steps and ends at the value of the problem. Until then it
- * lies above that, by up to the problem's range, and comes down at a speed of its own,
- * so curves cross; a little noise is on top. One trial runs at a time. Only trials that
- * ran to their end count as found. */
+ * A simulated training has BENCH_STEPS steps and converges to the problem's value. It
+ * starts above that value by up to the problem's range and descends at its own speed,
+ * with a little noise, so curves cross. Trials run sequentially, and only completed
+ * trials count as results. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>

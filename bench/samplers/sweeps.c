@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sweeps.c – sweeps as users run them: few noisy trials, several at once, on a
+/* sweeps.c – sweeps as users run them: few noisy trials, run concurrently on a
  * simulated clock, perhaps with early stopping, guesses or a related sweep.
  *
  * A sweep is scored by the true value of the trial that looked best. Without --stop it

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What protocol.py asks the models of make_models.py."""
+"""The requests that protocol.py sends to the models of make_models.py."""
 
 import json
 from typing import Any, NamedTuple
@@ -9,7 +9,7 @@ CSV = "text/csv"
 
 
 class Case(NamedTuple):
-    """One request. `meant` says why winnow's answer is another one on purpose."""
+    """One request. `meant` explains an intentional difference in winnow's response."""
 
     model: str
     name: str
@@ -21,7 +21,7 @@ class Case(NamedTuple):
 
 
 def ask(model: str, name: str, body: Any, kind: str | None = JSON, meant: str = "") -> Case:
-    """body: bytes as they are; else what becomes JSON."""
+    """A bytes body is sent unchanged; anything else is encoded as JSON."""
     return Case(model, name, body if isinstance(body, bytes) else json.dumps(body).encode(),
                 kind, meant)
 
@@ -37,7 +37,7 @@ EXACT = "a number that its column cannot hold is refused"
 
 
 def forms(model: str) -> list[Case]:
-    """Bodies for a model of iris flowers with named columns."""
+    """Request bodies for an iris model with named columns."""
     columns = {name: [value] for name, value in ROW.items()}
     return [
         ask(model, "split", {"dataframe_split": SPLIT}),
@@ -63,7 +63,7 @@ def forms(model: str) -> list[Case]:
 
 
 def faults(model: str) -> list[Case]:
-    """Bad input for the same."""
+    """Invalid input for the iris model."""
     return [
         ask(model, "no JSON", b"hello"),
         ask(model, "half a body", b'{"dataframe_split": {"columns": ["sl", "sw'),
@@ -106,7 +106,7 @@ def faults(model: str) -> list[Case]:
 
 
 def cell(column: str, value: Any, form: str = "dataframe_records", meant: str = "") -> Case:
-    """What one value becomes on its way to the model."""
+    """A case that checks how one input value is converted for the model."""
     text = json.dumps(value)
     return ask("tells", f"{column[0]}: {text} in {form}", {form: [{"n": 1, column: value}]},
                meant=meant)

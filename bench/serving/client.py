@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Asks a server with MLflow's own client for it and prints the answer as JSON:
-client.py MODEL PORT, with a Python that has mlflow."""
+"""Queries a server with MLflow's scoring client and prints the response as JSON.
+
+usage: client.py MODEL PORT, with a Python that has mlflow
+"""
 # The libraries are not there when types are checked.
 # mypy: disable-error-code="import"
 

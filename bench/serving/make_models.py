@@ -30,7 +30,7 @@ NOTHING: list[str] = []  # packages of a model that needs none but mlflow
 
 
 class Adds(PythonModel):
-    """Parameters beside the data, and a table as answer."""
+    """Takes inference parameters and returns a table."""
 
     def predict(self, context: Any, model_input: Any, params: Any = None) -> Any:
         out = model_input["x"] * 2.5 + (params or {}).get("add", 0.0)
@@ -45,7 +45,7 @@ class Upper(PythonModel):
 
 
 class Tells(PythonModel):
-    """What arrives in each column."""
+    """Reports the input received in each column."""
 
     def predict(self, context: Any, model_input: Any, params: Any = None) -> Any:
         return [{name: f"{type(value).__name__} {value}" for name, value in row.items()}
@@ -53,7 +53,7 @@ class Tells(PythonModel):
 
 
 class Returns(PythonModel):
-    """Each kind of value that a model may return, by the name in the first row."""
+    """Returns the type of value that the first row names."""
 
     def predict(self, context: Any, model_input: Any, params: Any = None) -> Any:
         what = model_input["what"].iloc[0]
@@ -91,7 +91,7 @@ class Chats(ChatModel):
 
 
 def table(**kinds: DataType) -> ModelSignature:
-    """A signature of columns; names that end with _o are optional."""
+    """A column-based signature; names ending in _o are optional."""
     return ModelSignature(Schema([ColSpec(kind, name, required=not name.endswith("_o"))
                                   for name, kind in kinds.items()]))
 

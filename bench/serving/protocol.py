@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Asks `mlflow models serve` and `winnow serve` the same and prints where they differ. The
-models are folders that make_models.py's models were downloaded to:
+"""Sends the same requests to `mlflow models serve` and `winnow serve`, and prints the differences.
+DIR contains the downloaded models of make_models.py:
 
 bench/serving/protocol.py build --python ENV/bin/python --models DIR
 bench/serving/protocol.py build … --saved tests/golden/serving.json
 
-The second asks only winnow, and takes MLflow's answers from the file; --save writes it."""
+The second form queries only winnow and reads MLflow's responses from the file, which --save
+writes.
+"""
 
 import argparse
 import collections
@@ -29,7 +31,7 @@ def refuse(word: str) -> Any:
 
 
 def value(answer: servers.Answer, strict: bool) -> Any:
-    """What a client makes of the answer. strict: as parsers other than Python's do."""
+    """Parses a response as a client would; `strict` imitates parsers other than Python's."""
     kind = answer.kind.partition(";")[0] if answer.body else ""
     if kind != "application/json":
         return answer.status, kind
@@ -52,7 +54,7 @@ def collect(port: int, asked: list[cases.Case]) -> Answers:
 
 
 def with_client(python: str, model: str, port: int) -> None:
-    """What MLflow's own client makes of the answers."""
+    """Queries the server with MLflow's own client."""
     told = subprocess.run([python, os.path.join(os.path.dirname(__file__), "client.py"), model,
                            str(port)], capture_output=True, text=True, check=False,
                           env={**os.environ, **servers.QUIET})
@@ -61,7 +63,7 @@ def with_client(python: str, model: str, port: int) -> None:
 
 
 def treat_badly(program: servers.Program, port: int, limited: bool) -> None:
-    """Nothing may have to start again."""
+    """Sends oversized and incomplete requests; no process may restart."""
     before = set(program.processes())
     for name, ask in (rough.ALL | ({"1 GB": rough.gigabyte} if limited else {})).items():
         print(f"    {name}: {ask(port)}", flush=True)
@@ -71,7 +73,7 @@ def treat_badly(program: servers.Program, port: int, limited: bool) -> None:
 
 
 def without_trace(answer: servers.Answer) -> str:
-    """An error without the stack of calls, which names the machine's folders."""
+    """Removes an error's stack trace, which contains local paths."""
     text = answer.body.decode()
     if answer.status < 400 or not text.startswith("{"):
         return text
@@ -80,7 +82,7 @@ def without_trace(answer: servers.Answer) -> str:
 
 
 def save(path: str, version: str, asked: list[cases.Case], answers: Answers, models: str) -> None:
-    """For tests: what was asked, with the models' own descriptions."""
+    """Saves the cases and the models' MLmodel files, for tests."""
     described = {}
     for model in sorted({case.model for case in asked}):
         with open(os.path.join(models, model, "MLmodel"), encoding="utf-8") as file:
@@ -112,7 +114,7 @@ def short(answer: servers.Answer) -> str:
 
 
 def compare(asked: list[cases.Case], theirs: Answers, ours: Answers) -> int:
-    """The number of differences that nobody meant."""
+    """Returns the number of unintended differences."""
     count = collections.Counter[str]()
     for case in asked:
         key = case.model, case.name
@@ -141,10 +143,10 @@ def main() -> int:
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("build")
     parser.add_argument("--python", required=True, help="a Python that has mlflow")
-    parser.add_argument("--models", required=True, help="a folder with a folder for each model")
+    parser.add_argument("--models", required=True, help="directory with one directory per model")
     parser.add_argument("--only", nargs="*", help="these models")
-    parser.add_argument("--save", help="ask MLflow only, and write its answers")
-    parser.add_argument("--saved", help="take MLflow's answers from this file")
+    parser.add_argument("--save", help="query only MLflow and save its responses")
+    parser.add_argument("--saved", help="read MLflow's responses from this file")
     args = parser.parse_args()
 
     asked = [case for case in cases.all_cases() if not args.only or case.model in args.only]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Requests that are very large, come in pieces, or stop half-way, for a model of iris flowers."""
+"""Oversized, chunked and truncated requests for an iris model."""
 
 import json
 import socket
@@ -24,7 +24,7 @@ def many_rows(port: int) -> str:
 
 
 def raw(port: int, *parts: bytes, wait: bool = True) -> str:
-    """The first line of the answer; wait: or hang up instead."""
+    """Returns the first line of the response; with wait=False, disconnects instead."""
     with socket.create_connection(("127.0.0.1", port), timeout=60) as link:
         for part in parts:
             link.sendall(part)
@@ -44,7 +44,7 @@ def half(port: int) -> str:
 
 
 def hang_up(port: int) -> str:
-    """With a whole question, before its answer."""
+    """Disconnects after a complete request, before the response."""
     return raw(port, HEAD + b"Content-Length: %d\r\n\r\n" % len(BODY) + BODY, wait=False)
 
 

@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Scores a table with a model in C while half of the agents are killed half-way and, later,
-`winnow score` itself. Then looks whether each row stands in the output once, in order and with
-its own answer. Needs gcc: bench/serving/score.py build"""
+"""Scores a table with a C model while half of the agents, and later `winnow score` itself, are
+killed. Checks that the output has each row once, in order and with the correct prediction.
+
+usage: bench/serving/score.py build (needs gcc)
+"""
 
 import argparse
 import contextlib
@@ -76,7 +78,7 @@ class Lab:
                                  "--replicas", "4", "--quiet"])
 
     def wait_written(self, share: float) -> None:
-        """Until the output has about that share of its rows."""
+        """Waits until about that fraction of the rows has been written."""
         part = self.path("out.csv.part")
         wanted = share * 1.3 * os.path.getsize(self.path("rows.csv"))
         while not os.path.exists(part) or os.path.getsize(part) < wanted:

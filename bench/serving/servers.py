@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`mlflow models serve` and `winnow serve`, started alike, with what they take from the
-machine."""
+"""Starts `mlflow models serve` and `winnow serve` in the same way, and measures their resource
+use."""
 
 import contextlib
 import http.client
@@ -29,7 +29,7 @@ def free_port() -> int:
 
 def ask(port: int, method: str, path: str, body: bytes = b"", kind: str | None = None,
         timeout: float = 120) -> Answer:
-    """On a connection of its own."""
+    """Sends a request on a new connection."""
     connection = http.client.HTTPConnection("127.0.0.1", port, timeout=timeout)
     try:
         connection.request(method, path, body if method == "POST" else None,
@@ -41,7 +41,7 @@ def ask(port: int, method: str, path: str, body: bytes = b"", kind: str | None =
 
 
 class Program:
-    """A program of this machine with all that it started."""
+    """A local process and its descendants."""
 
     def __init__(self, name: str, command: list[str], log: str,
                  env: dict[str, str] | None = None) -> None:
@@ -52,7 +52,7 @@ class Program:
                                             env={**os.environ, **QUIET, **(env or {})})
 
     def wait_for(self, port: int, path: str, seconds: float = 180) -> None:
-        """Until it answers with 200."""
+        """Waits for a response with status 200."""
         end = time.monotonic() + seconds
         while time.monotonic() < end:
             if self.process.poll() is not None:
@@ -64,7 +64,7 @@ class Program:
         raise SystemExit(f"{self.name} does not answer, see {self.log}")
 
     def processes(self) -> Iterator[int]:
-        """Itself and what came from it."""
+        """The process and its descendants."""
         children: dict[int, list[int]] = {}
         for name in filter(str.isdigit, os.listdir("/proc")):
             with contextlib.suppress(OSError), \
@@ -78,7 +78,7 @@ class Program:
             waiting += children.get(pid, [])
 
     def cpu_s(self) -> float:
-        """Time that all threads have run."""
+        """Total CPU time of all threads."""
         total = 0
         for pid in self.processes():
             with contextlib.suppress(OSError):
@@ -88,7 +88,7 @@ class Program:
         return total / 1e9
 
     def memory_mib(self) -> float:
-        """What is shared by several is counted once."""
+        """Memory shared by several processes is counted once."""
         total = 0
         for pid in self.processes():
             with contextlib.suppress(OSError), \
@@ -109,7 +109,7 @@ class Program:
 @contextlib.contextmanager
 def mlflow_serve(python: str, model: str, log: str, registry: str = "",
                  more: tuple[str, ...] = ()) -> Iterator[tuple[Program, int]]:
-    """python: the program, in whose environment mlflow is installed."""
+    """python: the interpreter of an environment that has mlflow."""
     port = free_port()
     # else it makes a database in the current folder
     database = f"sqlite:///{os.path.dirname(os.path.abspath(log))}/mlflow.db"

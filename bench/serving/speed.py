@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Requests a second, latencies, CPU time and memory of `mlflow models serve` and `winnow serve`
-with the same model, in turns; then a model in C beside the bare HTTP server that it answers
-through. Needs the packages wrk and gcc:
+"""Compares the throughput, latency, CPU time and memory of `mlflow models serve` and `winnow
+serve` on the same model, alternating between them. Also compares a C model with the bare HTTP
+server. Needs wrk and gcc:
 
-bench/serving/speed.py build --python ENV/bin/python --model DIR/iris-sklearn"""
+bench/serving/speed.py build --python ENV/bin/python --model DIR/iris-sklearn
+"""
 
 import argparse
 import contextlib
@@ -37,7 +38,7 @@ end
 
 
 class Load(NamedTuple):
-    """Of one run of wrk. Times in milliseconds."""
+    """Results of one wrk run. Times are in milliseconds."""
 
     rate: float
     p50: float
@@ -46,7 +47,7 @@ class Load(NamedTuple):
 
 
 class Subject(NamedTuple):
-    """A server that is there, and what it is asked."""
+    """A running server and the request to send to it."""
 
     program: servers.Program
     port: int
@@ -75,7 +76,7 @@ def load(subject: Subject, connections: int, seconds: int) -> Load:
 
 @contextlib.contextmanager
 def subjects(args: argparse.Namespace, folder: str) -> Iterator[dict[str, Subject]]:
-    """All of them, started one after the other."""
+    """Starts all servers, one at a time."""
     def log(name: str) -> str:
         return os.path.join(folder, name + ".log")
 
@@ -114,9 +115,9 @@ def main() -> None:
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("build")
     parser.add_argument("--python", required=True, help="a Python that has mlflow")
-    parser.add_argument("--model", required=True, help="folder of the model iris-sklearn")
+    parser.add_argument("--model", required=True, help="directory of the model iris-sklearn")
     parser.add_argument("--replicas", type=int, default=1, help="Python workers (default 1)")
-    parser.add_argument("--seconds", type=int, default=4, help="of each load (default 4)")
+    parser.add_argument("--seconds", type=int, default=4, help="duration of a round (default 4)")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--no-mlflow", action="store_true", help="only winnow")
     args = parser.parse_args()
@@ -127,7 +128,7 @@ def main() -> None:
         for name, subject in found.items():
             load(subject, 1, 1)  # every thread and buffer is there
             print(f"| {name} | {subject.start_s:.2f} s | {subject.program.memory_mib():.0f} MiB |")
-        print("\n| connections | server | requests/s | p50 | p99 | CPU a request |\n"
+        print("\n| connections | server | requests/s | p50 | p99 | CPU per request |\n"
               "| --- | --- | --- | --- | --- | --- |")
         for connections in (1, 4, 16, 64):
             loads: dict[str, list[Load]] = {name: [] for name in found}

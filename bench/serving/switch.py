@@ -1,7 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Moves an alias back and forth under load while workers and agents are killed, and looks
-whether every request gets its own answer, once: bench/serving/switch.py build"""
+"""Moves an alias back and forth under load while workers and agents are killed, and checks that
+every request gets exactly one correct response.
+
+usage: bench/serving/switch.py build
+"""
 
 import argparse
 import collections
@@ -33,7 +36,7 @@ with open("ASKED", "a", 1) as asked:
 
 
 class Clients:
-    """Connections that ask without a pause, each question with a number of its own."""
+    """Connections that send requests continuously, each with a unique number."""
 
     def __init__(self, port: int, number: int) -> None:
         self.port = port
@@ -124,7 +127,7 @@ class Lab:
         self.run("models", "alias", f"switched/{version}", "champion")
 
     def kill_agent(self) -> None:
-        """Another takes its place."""
+        """Kills an agent and starts a replacement."""
         agent = self.agents.pop(0)
         agent.process.kill()
         self.killed += 1
@@ -132,7 +135,7 @@ class Lab:
         self.agents.append(self.agent())
 
     def kill_model(self, chance: random.Random) -> None:
-        """One process of a model or of its worker, which came from an agent of ours."""
+        """Kills one model or worker process that one of our agents started."""
         found = []
         for agent in self.agents:
             found += [pid for pid in agent.processes() if pid != agent.process.pid]
@@ -142,7 +145,7 @@ class Lab:
                 self.killed += 1
 
     def asked_again(self) -> int:
-        """Questions that a model got twice, because the first one ended with them."""
+        """Requests that were retried because the first model process died."""
         with open(self.asked, encoding="ascii") as file:
             counts = collections.Counter(file)
         return sum(count > 1 for count in counts.values())
@@ -154,7 +157,7 @@ def main() -> int:
     parser.add_argument("--moves", type=int, default=20)
     parser.add_argument("--connections", type=int, default=8)
     parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--keep", help="a new folder for all files, which stays")
+    parser.add_argument("--keep", help="keep all files in this new directory")
     args = parser.parse_args()
     chance = random.Random(args.seed)
 

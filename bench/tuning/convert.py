@@ -32,7 +32,7 @@ def network(training: Training) -> Dict[str, Any]:
 
 
 def coordinate(kind: str, values: List[Any], value: Any) -> float:
-    """`values` are the parameter's distinct ones, in order."""
+    """`values` are the parameter's distinct values, in order."""
     if kind in ("ordinal", "cat"):
         return values.index(value)
     low, high, here = ((math.log(v) if kind == "log" else float(v))
@@ -57,7 +57,7 @@ def convert(path: Path, space: Space, run: Callable[[Training], Dict[str, Any]])
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("curves", type=Path, help="the directory with curves-*.jsonl")
-    parser.add_argument("directory", type=Path, help="of the recordings")
+    parser.add_argument("directory", type=Path, help="output directory for the recordings")
     args = parser.parse_args()
     for name, space, run in (("deberta-mnli", DEBERTA, deberta), ("mlp-digits", NETWORK, network)):
         text = convert(args.curves / f"curves-{name}.jsonl", space, run)

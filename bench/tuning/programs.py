@@ -95,7 +95,7 @@ def network(data: Data, p: Point) -> Any:
 
 
 def rate(p: Point, done: float) -> float:
-    """The learning rate when that share of the training is done."""
+    """The learning rate after the given fraction of the training."""
     warmup = p.get("warmup", 0.1)
     decay = {"constant": 1.0, "cosine": (1 + math.cos(math.pi * done)) / 2,
              "step": 0.1 ** (int(done >= 0.5) + int(done >= 0.75))}[p["schedule"]]

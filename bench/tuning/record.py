@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Records the trainings of programs.py on their whole grids, for bench_tuning.
+"""Records the trainings of programs.py on their whole grids, for sweeps.py.
 
 Writes DIR/NAME.json: {"families": [{"name", "params", "runs"}]}, where runs[r][seed] is
 {"step": […], "value": […], "seconds": CPU time}, null stands for a value that is not
