@@ -282,11 +282,11 @@ static void test_versions(void **state)
     assert_ok(DECODE(V10 HEARTBEAT, &err), &err);
     assert_ok(DECODE("\x08\x82\x80\x04" HEARTBEAT, &err), &err);          /* 1.2 */
     assert_code(DECODE("\x08\x83\x80\x04" HEARTBEAT, &err), ERR_VERSION); /* 1.3 */
-    assert_string_equal(err.msg,
-                        "the peer speaks protocol version 1.3, this winnow 1.1");
+    assert_string_equal(
+        err.msg, "the peer speaks protocol version 1.3, but this winnow speaks 1.1");
     assert_code(DECODE("\x08\x80\x80\x08" HEARTBEAT, &err), ERR_VERSION); /* 2.0 */
-    assert_string_equal(err.msg,
-                        "the peer speaks protocol version 2.0, this winnow 1.1");
+    assert_string_equal(
+        err.msg, "the peer speaks protocol version 2.0, but this winnow speaks 1.1");
     assert_code(DECODE("\x08\x00" HEARTBEAT, &err), ERR_VERSION);
     /* The version is looked at before everything that another one may have changed. */
     assert_code(DECODE("\x08\x80\x80\x08\xa2\x06\x01\xff", &err), ERR_VERSION);
