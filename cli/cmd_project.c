@@ -14,7 +14,8 @@
 
 static const struct output_column columns[] = { { "path", "path", OUTPUT_TEXT },
                                                 { "size", "size", OUTPUT_SIZE },
-                                                { "executable", "executable", OUTPUT_TEXT },
+                                                { "executable", "executable",
+                                                  OUTPUT_TEXT },
                                                 { "target", "link to", OUTPUT_TEXT },
                                                 { "hash", "hash", OUTPUT_ID } };
 

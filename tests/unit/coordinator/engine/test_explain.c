@@ -131,7 +131,8 @@ static void test_over(void **state)
              "winnow edit s --set budget.time=DURATION, or start a new sweep: winnow "
              "run" });
     EXPECT(&rig, "s", 0,
-           { EXPLAIN_NOT_RETRIED, "a cancelled trial is not retried", "winnow retry s 0" });
+           { EXPLAIN_NOT_RETRIED, "a cancelled trial is not retried",
+             "winnow retry s 0" });
     rig_fini(&rig);
 }
 
