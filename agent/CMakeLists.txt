@@ -11,7 +11,7 @@ target_link_libraries(agent_core PUBLIC core base PRIVATE tensorboard_gen)
 
 add_module(agent . batch follow machine prepare process)
 target_link_libraries(agent PUBLIC agent_core proto_wire packages http base_sys PkgConfig::uv
-  PRIVATE flush_bytes ${CMAKE_DL_LIBS})
+  PRIVATE flush_bytes PkgConfig::zlib ${CMAKE_DL_LIBS})
 # Started by the library at run time.
 add_dependencies(agent winnow-trial)
 

@@ -23,6 +23,7 @@
 #include "agent/usage.h"
 #include "agent/wire.h"
 #include "base/limits.h"
+#include "base/owned.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
@@ -382,10 +383,7 @@ static void agent_free(struct agent *agent)
     while (map_u64_next(&agent->sweeps, &pos, NULL, &value)) {
         sweep_file_unref(value);
     }
-    for (size_t i = 0; i < agent->failures.len; i++) {
-        mem_free(agent->failures.ptr[i].cause);
-    }
-    vec_fini(&agent->failures);
+    vec_free_members(&agent->failures, cause);
     vec_fini(&agent->lost);
     map_u64_fini(&agent->sweeps);
     map_u64_fini(&agent->trials);

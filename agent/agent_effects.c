@@ -6,7 +6,6 @@
  * again, limits) deal with it. */
 #include "agent/agent_internal.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -16,6 +15,7 @@
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
+#include "base/sys/read_at.h"
 #include "proto/wire/attempt.h"
 #include "proto/wire/files.h"
 #include "proto/wire/report.h"
@@ -141,11 +141,7 @@ static ssize_t old_log_read(struct agent *agent,
         attempt_name(&effect->as.log_send.run_id, effect->key.attempt);
     AUTO_FREE char *path = agent_path(agent, "logs", name);
     AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t got = -1;
-    do {
-        got = fd < 0 ? -1 : pread(fd, bytes, n, (off_t)effect->as.log_send.offset);
-    } while (fd >= 0 && got < 0 && errno == EINTR);
-    return got;
+    return fd < 0 ? -1 : read_some_at(fd, bytes, n, effect->as.log_send.offset);
 }
 
 static void fx_log_send(struct agent *agent, const struct agent_effect *effect)

@@ -25,6 +25,7 @@
 #include "base/glob.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/str.h"
 #include "base/sys/beneath.h"
 #include "base/sys/dir.h"
@@ -501,10 +502,7 @@ void capture_init(struct capture *capture,
 
 void capture_fini(struct capture *capture)
 {
-    for (size_t i = 0; i < capture->files.len; i++) {
-        captured_fini(&capture->files.ptr[i]);
-    }
-    vec_fini(&capture->files);
+    vec_fini_all(&capture->files, captured_fini);
     map_str_fini(&capture->names);
     strbuf_fini(&capture->said);
 }

@@ -8,7 +8,6 @@
 #define AGENT_CAPTURE_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <time.h>

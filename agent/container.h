@@ -3,8 +3,6 @@
 #ifndef AGENT_CONTAINER_H
 #define AGENT_CONTAINER_H
 
-#include <stdint.h>
-
 #include "agent/prepare/environment.h"
 #include "agent/trial_env.h"
 #include "base/compiler.h"

@@ -16,9 +16,11 @@
 
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/str.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/sys/read_at.h"
 
 #define NEW_NAME "new"
 /* Part of the disk's free space that is left to others: one in so many. */
@@ -110,12 +112,7 @@ enum err_code depot_renew(struct depot *depot, struct err *err)
 void depot_close(struct depot *depot)
 {
     if (depot != NULL) {
-        size_t pos = 0;
-        void *file = NULL;
-        while (map_str_next(&depot->files, &pos, NULL, &file)) {
-            mem_free(file);
-        }
-        map_str_fini(&depot->files);
+        map_str_destroy_all(&depot->files, mem_free);
         mem_free(depot->dir);
         mem_free(depot->new_dir);
         mem_free(depot);
@@ -178,11 +175,7 @@ ssize_t depot_read(const struct depot *depot,
 {
     AUTO_FREE char *path = blob_path(depot->dir, hash);
     AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t got = -1;
-    do {
-        got = fd < 0 ? -1 : pread(fd, bytes, n, (off_t)offset);
-    } while (fd >= 0 && got < 0 && errno == EINTR);
-    return got;
+    return fd < 0 ? -1 : read_some_at(fd, bytes, n, offset);
 }
 
 int depot_file(const struct depot *depot, const struct blob_hash *hash)

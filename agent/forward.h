@@ -11,7 +11,6 @@
 #define AGENT_FORWARD_H
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 
 #include "base/compiler.h"

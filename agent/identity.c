@@ -41,7 +41,8 @@ static bool id_char(char c)
            || c == '.' || c == '_' || c == '-';
 }
 
-int agent_id_is_valid(const char *agent_id)
+/* True for 1 to 128 bytes of [A-Za-z0-9._-], not beginning with '.'. */
+static int agent_id_is_valid(const char *agent_id)
 {
     size_t len = strlen(agent_id);
     if (len == 0 || len > NAME_BYTES_MAX || agent_id[0] == '.') {

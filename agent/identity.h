@@ -74,7 +74,4 @@ enum err_code identity_set_id(const char *work_dir,
 enum err_code
 identity_set_home(const char *work_dir, const char *home_id, struct err *err) MUST_USE;
 
-/* True for 1 to 128 bytes of [A-Za-z0-9._-], not beginning with '.'. */
-int agent_id_is_valid(const char *agent_id);
-
 #endif

@@ -24,7 +24,6 @@
 #include "base/num.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "base/sys/log.h"
 
 /* Reads a callback may do, and reads at the end of an attempt (more than a pipe holds).
  */

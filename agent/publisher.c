@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "agent/agent_internal.h"
+#include "base/owned.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
@@ -242,12 +243,7 @@ static bool has_unpublished(const struct publisher *publisher)
 
 static void log_marks_clear(struct publisher *publisher)
 {
-    size_t pos = 0;
-    void *mark = NULL;
-    while (map_u64_next(&publisher->log_marks, &pos, NULL, &mark)) {
-        mem_free(mark);
-    }
-    map_u64_fini(&publisher->log_marks);
+    map_u64_destroy_all(&publisher->log_marks, mem_free);
     map_u64_init(&publisher->log_marks);
 }
 

@@ -10,10 +10,12 @@
 #include "agent/agent_internal.h"
 #include "agent/capture.h"
 #include "base/json.h"
+#include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
+#include "base/text.h"
 
 #define MARKER_SUFFIX ".running"
 
@@ -73,28 +75,13 @@ void recovery_unmark(struct trial *trial)
     }
 }
 
-static int64_t number_of(const json_t *marker, const char *key)
-{
-    return json_integer_value(json_object_get(marker, key));
-}
-
-static const char *text_or_empty(const json_t *value)
-{
-    return json_is_string(value) ? json_string_value(value) : "";
-}
-
-static const char *text_of(const json_t *marker, const char *key)
-{
-    return text_or_empty(json_object_get(marker, key));
-}
-
 static json_t *marker_read(const char *path)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
     AUTO_JSON json_t *marker = NULL;
     bool valid = fsx_read_file(path, &text, NULL) == ERR_OK
                  && json_parse(text.ptr, text.len, &marker, NULL) == ERR_OK
-                 && run_id_is_valid(text_of(marker, "run_id"));
+                 && run_id_is_valid(json_text(marker, "run_id"));
     return valid ? json_incref(marker) : NULL;
 }
 
@@ -112,16 +99,16 @@ static void capture_run(uv_work_t *work)
     size_t len = json_array_size(list);
     AUTO_FREE const char **patterns = mem_alloc_array(len, sizeof *patterns);
     for (size_t i = 0; i < len; i++) {
-        patterns[i] = text_or_empty(json_array_get(list, i));
+        patterns[i] = text_or(json_string_value(json_array_get(list, i)), "");
     }
     struct capture_filter filter = {
         .patterns = patterns,
         .patterns_len = len,
-        .since = { .tv_sec = number_of(marker, "since_s"),
-                   .tv_nsec = number_of(marker, "since_ns") },
+        .since = { .tv_sec = json_int(marker, "since_s"),
+                   .tv_nsec = json_int(marker, "since_ns") },
     };
-    const char *artifacts_dir = text_of(marker, "artifacts_dir");
-    const char *work_dir = text_of(marker, "work_dir");
+    const char *artifacts_dir = json_text(marker, "artifacts_dir");
+    const char *work_dir = json_text(marker, "work_dir");
     /* Copied, not moved: this process may be interrupted too. */
     AUTO_FD int fd = open(artifacts_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd >= 0) {
@@ -142,13 +129,13 @@ static void deliver(struct recovery *recovery)
         mem_alloc_array(capture->files.len, sizeof *files);
     size_t len = artifacts_deposit(recovery->agent, capture, files);
     struct agent_recovered of = {
-        .key = { .sweep = (uint32_t)number_of(marker, "sweep"),
-                 .trial = (uint32_t)number_of(marker, "trial"),
-                 .attempt = (uint32_t)number_of(marker, "attempt") },
-        .boot = (uint64_t)number_of(marker, "boot"),
+        .key = { .sweep = (uint32_t)json_int(marker, "sweep"),
+                 .trial = (uint32_t)json_int(marker, "trial"),
+                 .attempt = (uint32_t)json_int(marker, "attempt") },
+        .boot = (uint64_t)json_int(marker, "boot"),
         .complete = recovery->complete && len == capture->files.len,
     };
-    memcpy(of.run_id.hex, text_of(marker, "run_id"), sizeof of.run_id.hex);
+    memcpy(of.run_id.hex, json_text(marker, "run_id"), sizeof of.run_id.hex);
     log_info("artifacts.recovered", "run=%s attempt=%u files=%zu complete=%s",
              of.run_id.hex, of.key.attempt, len, of.complete ? "yes" : "no");
     struct agent_event event = { .kind = AGENT_EV_FILES };

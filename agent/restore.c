@@ -3,7 +3,6 @@
  * work-dir into the core. */
 #include "agent/agent_internal.h"
 
-#include <string.h>
 #include <sys/stat.h>
 
 #include "base/sys/dir.h"

@@ -8,6 +8,7 @@
 
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/str.h"
 #include "base/vec.h"
 
@@ -24,15 +25,10 @@ struct run_files *run_files_create(void)
 
 void run_files_destroy(struct run_files *files)
 {
-    size_t pos = 0;
-    void *value = NULL;
     if (files == NULL) {
         return;
     }
-    while (map_str_next(&files->files, &pos, NULL, &value)) {
-        mem_free(value);
-    }
-    map_str_fini(&files->files);
+    map_str_destroy_all(&files->files, mem_free);
     mem_free(files);
 }
 
@@ -130,9 +126,6 @@ run_files_list(const struct run_files *files, const char *run, const char *folde
             json_push(json_object_get(answer, "files"), entry_json(entry, folder));
         }
     }
-    for (size_t i = 0; i < entries.len; i++) {
-        mem_free(entries.ptr[i].name);
-    }
-    vec_fini(&entries);
+    vec_free_members(&entries, name);
     return answer;
 }

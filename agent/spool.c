@@ -19,11 +19,13 @@
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
+#include <zlib.h>
 
 #include "base/assert.h"
 #include "base/limits.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/sys/read_at.h"
 
 #define SPOOL_MAGIC 0x50534e57u /* "WNSP" */
 /* An empty spool is cut back from this size on. */
@@ -64,63 +66,18 @@ struct spool {
     uint64_t live;          /* bytes of live records in it */
     size_t in_memory;       /* records that could not be written */
     struct map_u64 records; /* id → struct record, in order of the file */
-    uint32_t crc_table[256];
 };
 
-/* ---- crc32 (IEEE) -----------------------------------------------------------------
- */
-
-static void crc_table_fill(uint32_t table[256])
-{
-    for (uint32_t i = 0; i < 256; i++) {
-        uint32_t crc = i;
-        for (int bit = 0; bit < 8; bit++) {
-            crc = (crc & 1) != 0 ? 0xedb88320u ^ (crc >> 1) : crc >> 1;
-        }
-        table[i] = crc;
-    }
-}
-
-static uint32_t
-crc_add(const uint32_t table[256], uint32_t crc, const void *data, size_t len)
-{
-    const uint8_t *bytes = data;
-    crc = ~crc;
-    for (size_t i = 0; i < len; i++) {
-        crc = table[(crc ^ bytes[i]) & 0xff] ^ (crc >> 8);
-    }
-    return ~crc;
-}
-
-static uint32_t
-record_crc(const struct spool *spool, const struct header *header, const void *data)
+static uint32_t record_crc(const struct header *header, const void *data)
 {
     const uint8_t *bytes = (const uint8_t *)header;
-    uint32_t crc =
-        crc_add(spool->crc_table, 0, bytes + CRC_FROM, sizeof *header - CRC_FROM);
-    return crc_add(spool->crc_table, crc, data, header->len);
+    uLong crc = crc32(0, bytes + CRC_FROM, sizeof *header - CRC_FROM);
+    /* Given NULL, crc32 would return its initial value. */
+    return (uint32_t)(header->len > 0 ? crc32(crc, data, header->len) : crc);
 }
 
 /* ---- reading at start -------------------------------------------------------------
  */
-
-static bool read_at(int fd, void *buf, size_t len, uint64_t offset)
-{
-    uint8_t *at = buf;
-    while (len > 0) {
-        ssize_t n = pread(fd, at, len, (off_t)offset);
-        if (n < 0 && errno == EINTR) {
-            continue;
-        }
-        if (n <= 0) {
-            return false;
-        }
-        at += n;
-        len -= (size_t)n;
-        offset += (uint64_t)n;
-    }
-    return true;
-}
 
 static void record_add(struct spool *spool, uint64_t id, uint64_t offset, size_t len)
 {
@@ -137,7 +94,8 @@ static bool record_load(const struct spool *spool,
                         struct header *header,
                         uint8_t **data_out)
 {
-    if (!read_at(spool->fd, header, sizeof *header, offset)
+    if (read_all_at(spool->fd, header, sizeof *header, offset)
+            != (ssize_t)sizeof *header
         || header->magic != SPOOL_MAGIC || header->len > MESSAGE_BYTES_MAX) {
         return false;
     }
@@ -145,8 +103,9 @@ static bool record_load(const struct spool *spool,
     if (data == NULL) {
         return false;
     }
-    if (!read_at(spool->fd, data, header->len, offset + sizeof *header)
-        || record_crc(spool, header, data) != header->crc) {
+    if (read_all_at(spool->fd, data, header->len, offset + sizeof *header)
+            != (ssize_t)header->len
+        || record_crc(header, data) != header->crc) {
         mem_free(data);
         return false;
     }
@@ -194,7 +153,6 @@ enum err_code spool_open(const char *path,
     struct spool *spool = mem_alloc(sizeof *spool);
     spool->fd = fd;
     spool->path = mem_strdup(path);
-    crc_table_fill(spool->crc_table);
     spool_scan(spool, found, ctx);
     struct stat status;
     *torn_out = 0;
@@ -307,7 +265,7 @@ enum err_code spool_append(struct spool *spool,
                              .first_seq = meta->first_seq,
                              .last_seq = meta->last_seq };
     memcpy(header.run_id, meta->run_id.hex, sizeof header.run_id);
-    header.crc = record_crc(spool, &header, data);
+    header.crc = record_crc(&header, data);
     enum err_code code = memory_write(spool, err);
     if (code == ERR_OK) {
         code = record_write(spool->fd, spool->size, &header, data, err);

@@ -10,16 +10,17 @@
  */
 #include "agent/tracking_internal.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "agent/capture.h"
+#include "base/json_reader.h"
 #include "base/num.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 #include "core/tracking/artifact_path.h"
 #include "core/tracking/mlflow_words.h"
 #include "http/args.h"
@@ -49,8 +50,7 @@ void tracking_file_begin(const struct tracking *tracking, struct http_body_plan 
 /* {run_id, path} as the store has it. */
 static json_t *fields_of(const char *run, const char *path)
 {
-    json_t *fields = json_object();
-    json_put_str(fields, "run_id", run);
+    json_t *fields = json_object_with("run_id", run);
     json_put_str(fields, "path", path);
     return fields;
 }
@@ -110,7 +110,7 @@ static bool is_deleted(const struct strbuf *run)
         return false;
     }
     const json_t *info = json_object_get(json_object_get(said, "run"), "info");
-    const char *stage = json_string_value(json_object_get(info, "lifecycle_stage"));
+    const char *stage = json_str(info, "lifecycle_stage");
     return stage != NULL && strcmp(stage, "deleted") == 0;
 }
 
@@ -278,8 +278,7 @@ static void on_piece(void *ctx, enum err_code code, struct strbuf *answer)
 
 static void download_ask(struct download *download)
 {
-    AUTO_JSON json_t *args = json_object();
-    json_put_str(args, "hash", download->file.hash.hex);
+    AUTO_JSON json_t *args = json_object_with("hash", download->file.hash.hex);
     json_put_i64(args, "offset", (int64_t)download->offset);
     json_put_i64(args, "limit", (int64_t)PIECE_BYTES);
     struct forward_question question = { .serial = download->serial,
@@ -386,9 +385,8 @@ static void get(struct tracking *tracking,
                 const char *path)
 {
     const struct run_file *file = run_files_find(trial->files, run, path);
-    const char *slash = strrchr(path, '/');
     AUTO_ASKER struct asker *asker = asker_create(tracking, trial, ticket);
-    asker->name = mem_strdup(slash != NULL ? slash + 1 : path);
+    asker->name = mem_strdup(text_base_name(path));
     if (file != NULL) {
         send_bytes(asker, file);
         return;
@@ -423,9 +421,8 @@ static void on_listed(void *ctx, enum err_code code, struct strbuf *answer)
  * program sees what it has logged itself. Takes the asker. */
 static void list(struct asker *asker, struct trial *trial, json_t *args)
 {
-    const char *run = json_string_value(json_object_get(args, "run_id"));
-    const char *path = json_string_value(json_object_get(args, "path"));
-    path = path != NULL ? path : "";
+    const char *run = json_str(args, "run_id");
+    const char *path = json_text(args, "path");
     if (trial->agent->peer != 0
         || !mirror_takes_files(tracking_mirror(trial), str_from(run))) {
         tracking_forward(asker->tracking, trial, EP_ARTIFACT_LIST, args, on_listed,
@@ -521,7 +518,7 @@ list_place(struct tracking *tracking, struct trial *trial, struct http_request *
     uint64_t ticket = http_request_id(request);
     enum err_code code = http_args(request, &args, &err);
     if (code == ERR_OK) {
-        const char *text = json_string_value(json_object_get(args, "path"));
+        const char *text = json_str(args, "path");
         code = artifact_place_parse(text != NULL ? text : "", &place, &err);
     }
     if (code != ERR_OK) {

@@ -14,7 +14,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "agent/agent_internal.h"
@@ -26,7 +25,6 @@
 #include "base/limits.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "base/sys/log.h"
 #include "core/spec/pool_spec.h"
 #include "core/spec/results.h"
 #include "core/spec/sweep_spec.h"

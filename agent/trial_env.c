@@ -12,9 +12,11 @@
 #include "agent/container.h"
 #include "agent/helper/protocol.h"
 #include "agent/prepare/environment.h"
+#include "base/ascii.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/str.h"
+#include "base/text.h"
 #include "core/spec/sweep_spec.h"
 #include "core/value.h"
 
@@ -40,12 +42,6 @@ env_add(struct strbuf *block, uint32_t *len, const char *name, const char *v)
     (*len)++;
 }
 
-static bool env_is(const char *entry, const char *name)
-{
-    size_t len = strlen(name);
-    return strncmp(entry, name, len) == 0 && entry[len] == '=';
-}
-
 /* Variables of the agent that a trial must not inherit: those of a trial that the agent
  * itself may run in, and those that are set for each trial. */
 static bool env_is_replaced(const char *entry, const struct gpus *gpus)
@@ -61,11 +57,12 @@ static bool env_is_replaced(const char *entry, const struct gpus *gpus)
                                          "WINNOW_SEED",    "WINNOW_REPEAT",
                                          "WINNOW_ACCESS",  OUTPUTS_NAME };
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        if (env_is(entry, names[i])) {
+        if (text_has_head(entry, names[i], '=')) {
             return true;
         }
     }
-    if (env_is(entry, "MLFLOW_RUN_ID")) { /* of the process that started the agent */
+    if (text_has_head(entry, "MLFLOW_RUN_ID",
+                      '=')) { /* of the process that started the agent */
         return true;
     }
     if (gpus->len > 0 && gpus_is_variable(gpus, entry)) {
@@ -86,13 +83,13 @@ struct flushing {
 /* True for an entry that is written anew with something added. */
 static bool flushing_read(struct flushing *said, const char *entry)
 {
-    said->python = said->python || env_is(entry, "PYTHONUNBUFFERED");
+    said->python = said->python || text_has_head(entry, "PYTHONUNBUFFERED", '=');
     said->off = said->off || strcmp(entry, "WINNOW_FLUSH=0") == 0;
-    if (env_is(entry, "LD_PRELOAD")) {
+    if (text_has_head(entry, "LD_PRELOAD", '=')) {
         said->preload = entry + strlen("LD_PRELOAD=");
         return true;
     }
-    if (env_is(entry, "PERL5OPT")) {
+    if (text_has_head(entry, "PERL5OPT", '=')) {
         said->perl = entry + strlen("PERL5OPT=");
         return true;
     }
@@ -102,7 +99,7 @@ static bool flushing_read(struct flushing *said, const char *entry)
 static uint32_t threads_said_by(const char *entry)
 {
     for (uint32_t i = 0; i < ARRAY_LEN(thread_variables); i++) {
-        if (env_is(entry, thread_variables[i])) {
+        if (text_has_head(entry, thread_variables[i], '=')) {
             return i == 0 ? UINT32_MAX : (uint32_t)1 << i;
         }
     }
@@ -155,8 +152,9 @@ void trial_env_init(struct trial_env *env, const struct trial_env_config *config
     for (size_t i = 0; config->environ[i] != NULL; i++) {
         const char *entry = config->environ[i];
         /* Who names a server of his own wants his trials to log there. */
-        env->has_tracking = env->has_tracking && !env_is(entry, "MLFLOW_TRACKING_URI");
-        if (env_is(entry, "PATH")) {
+        env->has_tracking =
+            env->has_tracking && !text_has_head(entry, "MLFLOW_TRACKING_URI", '=');
+        if (text_has_head(entry, "PATH", '=')) {
             path = entry + strlen("PATH=");
         }
         env->threads_said |= threads_said_by(entry);
@@ -209,18 +207,6 @@ static void add_number(struct trial_launch *launch, const char *name, uint32_t v
     launch->envc++;
 }
 
-/* A byte of a parameter's name in the name of its variable. */
-static char env_char(char c)
-{
-    if (c >= 'a' && c <= 'z') {
-        return (char)(c - 'a' + 'A');
-    }
-    if ((c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9')) {
-        return c;
-    }
-    return '_';
-}
-
 /* WINNOW_PARAM_<NAME>=value for each active parameter. */
 static void add_params(struct trial_launch *launch, const struct trial_words *words)
 {
@@ -232,7 +218,7 @@ static void add_params(struct trial_launch *launch, const struct trial_words *wo
         }
         strbuf_adds(&launch->payload, "WINNOW_PARAM_");
         for (const char *c = space->params[i].name; *c != '\0'; c++) {
-            strbuf_addc(&launch->payload, env_char(*c));
+            strbuf_addc(&launch->payload, ascii_env_char(*c));
         }
         strbuf_addc(&launch->payload, '=');
         value_print(value, &launch->payload);

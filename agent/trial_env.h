@@ -10,7 +10,6 @@
 #include "core/ids.h"
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 
 struct environment;

@@ -11,9 +11,6 @@
  * called: the core says so. */
 #include "agent/agent_internal.h"
 
-#include <string.h>
-#include <unistd.h>
-
 #include "base/num.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"

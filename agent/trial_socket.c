@@ -9,7 +9,6 @@
  * _GNU_SOURCE for accept4. */
 #define _GNU_SOURCE
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>

@@ -51,9 +51,9 @@ struct found {
     size_t len;
 };
 
-bool condition_holds(const struct condition *condition,
-                     const struct trait *traits,
-                     size_t trial)
+static bool condition_holds(const struct condition *condition,
+                            const struct trait *traits,
+                            size_t trial)
 {
     double x = traits[condition->trait].x[trial];
     switch (condition->kind) {

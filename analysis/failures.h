@@ -32,10 +32,6 @@ struct condition {
     double value;
 };
 
-bool condition_holds(const struct condition *condition,
-                     const struct trait *traits,
-                     size_t trial);
-
 struct rule {
     struct condition conditions[2];
     size_t len;                   /* 0: no common cause seen */

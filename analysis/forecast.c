@@ -8,7 +8,6 @@
 #include "analysis/forecast.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/compiler.h"
 #include "core/spec/logscale.h"

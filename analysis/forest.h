@@ -8,7 +8,6 @@
 #define ANALYSIS_FOREST_H
 
 #include <stddef.h>
-#include <stdint.h>
 
 #include "analysis/tree.h"
 

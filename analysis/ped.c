@@ -140,7 +140,8 @@ static void density_of_numbers(struct ped_grid grid,
     }
 }
 
-void ped_density(struct ped_grid grid, const uint32_t *counts, double *out)
+/* Density over the cells of rows counted by cell. */
+static void ped_density(struct ped_grid grid, const uint32_t *counts, double *out)
 {
     double total = 0;
     double kinds = 1;

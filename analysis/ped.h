@@ -30,9 +30,6 @@ uint32_t ped_cell(const struct param *param, struct ped_grid grid, double value)
 /* Marks the best tenth of `len` values, at least two, ties all in; gives how many. */
 size_t ped_top(const double *values, size_t len, bool maximize, bool *top_out);
 
-/* Density over the cells of rows counted by cell. */
-void ped_density(struct ped_grid grid, const uint32_t *counts, double *out);
-
 struct ped {
     double importance; /* not comparable with that of other tables */
     uint32_t beaten;   /* of PED_SHUFFLES draws of as many trials at random */

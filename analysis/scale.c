@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "core/spec/logscale.h"
 
 struct item {
@@ -43,16 +44,6 @@ static void rank_items(struct scale *scale, const struct param *param)
     }
 }
 
-static double lower(double a, double b)
-{
-    return b < a ? b : a;
-}
-
-static double higher(double a, double b)
-{
-    return b > a ? b : a;
-}
-
 void scale_init(struct scale *scale,
                 const struct space *space,
                 size_t param,
@@ -72,8 +63,8 @@ void scale_init(struct scale *scale,
     if (p->kind == PARAM_CHOICE) {
         rank_items(scale, p);
     } else if (!p->log || seen[0] > 0) {
-        low = lower(low, seen[0]);
-        high = higher(high, seen[1]);
+        low = min_f64(seen[0], low);
+        high = max_f64(seen[1], high);
     }
     if (scale->levels != 0) {
         double step = p->kind == PARAM_CHOICE || p->step == 0 ? 1 : p->step;
@@ -117,7 +108,7 @@ double scale_value(const struct scale *scale, double place)
     if (scale->rank_of != NULL) {
         double rank = floor(own + 0.5);
         rank = rank < 0 ? 0 : rank;
-        return scale->by_rank[(size_t)lower(rank, (double)param->items_len - 1)];
+        return scale->by_rank[(size_t)min_f64((double)param->items_len - 1, rank)];
     }
     double value = scale->log ? logscale_exp(own) : own;
     bool inside = value >= param->low && value <= param->high;

@@ -163,7 +163,8 @@ void spread_fini(struct spread *spread)
     *spread = (struct spread){ .mean = 0 };
 }
 
-double spread_width(const struct spread *spread, size_t f, size_t piece)
+/* Share of the range that a piece has. */
+static double spread_width(const struct spread *spread, size_t f, size_t piece)
 {
     const double *edges = spread->edges + spread->starts[f];
     return spread->factors[f].choices > 0 ? 1.0 / spread->factors[f].choices

@@ -59,7 +59,4 @@ void spread_sum_steps(const double *steps,
                       size_t width,
                       double *averages_out);
 
-/* Share of the range that a piece has. */
-double spread_width(const struct spread *spread, size_t f, size_t piece);
-
 #endif

@@ -6,8 +6,8 @@
 #include "base/json.h"
 
 #include "base/assert.h"
+#include "base/bits.h"
 #include "base/limits.h"
-#include "base/mem.h"
 #include "base/num.h"
 
 #include <inttypes.h>
@@ -18,14 +18,6 @@ void json_cleanup(json_t **value)
 {
     json_decref(*value);
     *value = NULL;
-}
-
-/* jansson's object iterators want a mutable object although they change nothing. */
-static json_t *mutable(const json_t *value)
-{
-    json_t *same = NULL;
-    memcpy(&same, &value, sizeof same); /* NOLINT(bugprone-sizeof-expression) */
-    return same;
 }
 
 /* ---- parsing ---- */
@@ -308,7 +300,7 @@ static void emit_value(struct emitter *e, const json_t *value)
         ASSERT(e->depth < JSON_DEPTH_MAX);
         e->frames[e->depth++] = (struct emit_frame){
             .value = value,
-            .iter = json_is_object(value) ? json_object_iter(mutable(value)) : NULL,
+            .iter = json_is_object(value) ? json_object_iter(unconst(value)) : NULL,
         };
     }
 }
@@ -335,7 +327,7 @@ static void emit_next(struct emitter *e)
         json_emit_str(str_from(json_object_iter_key(frame->iter)), e->buf);
         strbuf_adds(e->buf, e->pretty ? ": " : ":");
         value = json_object_iter_value(frame->iter);
-        frame->iter = json_object_iter_next(mutable(frame->value), frame->iter);
+        frame->iter = json_object_iter_next(unconst(frame->value), frame->iter);
     } else {
         value = json_array_get(frame->value, frame->at);
     }

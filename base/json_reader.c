@@ -160,3 +160,59 @@ const char *json_text(const json_t *object, const char *key)
     const char *text = json_string_value(json_object_get(object, key));
     return text != NULL ? text : "";
 }
+
+const char *json_str(const json_t *object, const char *key)
+{
+    return json_string_value(json_object_get(object, key));
+}
+
+json_int_t json_int(const json_t *object, const char *key)
+{
+    return json_integer_value(json_object_get(object, key));
+}
+
+double json_num(const json_t *object, const char *key)
+{
+    return json_number_value(json_object_get(object, key));
+}
+
+bool json_flag(const json_t *object, const char *key)
+{
+    return json_is_true(json_object_get(object, key));
+}
+
+void json_put_optional(json_t *object, const char *key, const char *text)
+{
+    if (text != NULL) {
+        json_put_str(object, key, text);
+    }
+}
+
+void json_copy_member(const json_t *from, const char *key, json_t *to, const char *as)
+{
+    json_t *value = json_object_get(from, key);
+    if (value != NULL && !json_is_null(value)) {
+        json_put(to, as, json_incref(value));
+    }
+}
+
+json_t *json_object_with(const char *key, const char *text)
+{
+    json_t *object = json_object();
+    json_put_str(object, key, text);
+    return object;
+}
+
+json_t *json_pairs(json_t *object, const char *key_name, const char *value_name)
+{
+    const char *key = NULL;
+    json_t *value = NULL;
+    json_t *pairs = json_array();
+    json_object_foreach(object, key, value)
+    {
+        json_t *pair = json_object_with(key_name, key);
+        json_put(pair, value_name, json_incref(value));
+        json_push(pairs, pair);
+    }
+    return pairs;
+}

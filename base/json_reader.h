@@ -55,7 +55,21 @@ void json_read_opt_bool(struct json_reader *r, const char *key, bool *out);
 void json_read_opt_array(struct json_reader *r, const char *key, const json_t **out);
 void json_read_opt_object(struct json_reader *r, const char *key, const json_t **out);
 
-/* A text member without a reader; "" when it is no text, or `object` no object. */
+/* Members without a reader. If one is absent or of another type, or `object` is no
+ * object, the result is "", NULL, 0, 0.0 and false, in this order. */
 const char *json_text(const json_t *object, const char *key);
+const char *json_str(const json_t *object, const char *key);
+json_int_t json_int(const json_t *object, const char *key);
+double json_num(const json_t *object, const char *key);
+bool json_flag(const json_t *object, const char *key);
+
+/* As json_put_str, but does nothing if the text is NULL. */
+void json_put_optional(json_t *object, const char *key, const char *text);
+/* Sets to[as] to from[key], unless that is absent or null. */
+void json_copy_member(const json_t *from, const char *key, json_t *to, const char *as);
+/* A new object with one text member. */
+json_t *json_object_with(const char *key, const char *text);
+/* A new array with one object {key_name: key, value_name: value} for each member. */
+json_t *json_pairs(json_t *object, const char *key_name, const char *value_name);
 
 #endif

@@ -2,6 +2,7 @@
 /* json_view.c – a JSON scanner that allocates nothing. */
 #include "base/json_view.h"
 
+#include "base/ascii.h"
 #include "base/assert.h"
 #include "base/limits.h"
 
@@ -24,28 +25,11 @@ static char char_at(const struct scanner *s, size_t at)
     return (char)(at < s->text.len ? s->text.ptr[at] : '\0');
 }
 
-static bool is_space(char c)
-{
-    return c == ' ' || c == '\n' || c == '\r' || c == '\t';
-}
-
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
 static void skip_space(struct scanner *s)
 {
-    while (is_space(char_at(s, s->at))) {
+    while (ascii_is_space(char_at(s, s->at))) {
         s->at++;
     }
-}
-
-static int hex_digit(char c)
-{
-    static const char digits[] = "0123456789abcdef0123456789ABCDEF";
-    const char *found = c != '\0' ? strchr(digits, c) : NULL;
-    return found != NULL ? (int)((found - digits) % 16) : -1;
 }
 
 /* Four digits; -1: there are none. */
@@ -53,7 +37,7 @@ static int32_t hex_unit(struct str text, size_t at)
 {
     int32_t unit = 0;
     for (size_t i = at; i < at + 4; i++) {
-        int digit = i < text.len ? hex_digit(text.ptr[i]) : -1;
+        int digit = i < text.len ? ascii_hex_value(text.ptr[i]) : -1;
         if (digit < 0) {
             return -1;
         }
@@ -124,7 +108,7 @@ static const char *read_string(struct scanner *s)
 static bool read_digits(struct scanner *s)
 {
     size_t begin = s->at;
-    while (is_digit(char_at(s, s->at))) {
+    while (ascii_is_digit(char_at(s, s->at))) {
         s->at++;
     }
     return s->at > begin;
@@ -174,7 +158,7 @@ static const char *read_scalar(struct scanner *s)
     if (c == '"') {
         return read_string(s);
     }
-    if (is_digit(c) || (c == '-' && char_at(s, s->at + 1) != 'I')) {
+    if (ascii_is_digit(c) || (c == '-' && char_at(s, s->at + 1) != 'I')) {
         return read_number(s) ? NULL : "invalid JSON number";
     }
     return read_word(s);
@@ -349,7 +333,7 @@ static size_t value_end(struct str text, size_t at)
     }
     for (; at < text.len; at++) {
         c = text.ptr[at];
-        if (c == ',' || c == ']' || c == '}' || is_space(c)) {
+        if (c == ',' || c == ']' || c == '}' || ascii_is_space(c)) {
             break;
         }
     }
@@ -368,7 +352,8 @@ struct json_items json_items(struct str collection)
 static void skip_between(struct json_items *items)
 {
     while (items->at < items->text.len
-           && (is_space(items->text.ptr[items->at]) || items->text.ptr[items->at] == ','
+           && (ascii_is_space(items->text.ptr[items->at])
+               || items->text.ptr[items->at] == ','
                || items->text.ptr[items->at] == ':')) {
         items->at++;
     }
@@ -462,7 +447,7 @@ add_odd_word(char first, bool infinite, struct str infinity, struct strbuf *out)
         strbuf_adds(out, "null");
         return;
     }
-    if (first == '-' && infinity.len > 0 && is_digit(infinity.ptr[0])) {
+    if (first == '-' && infinity.len > 0 && ascii_is_digit(infinity.ptr[0])) {
         strbuf_addc(out, '-');
     }
     strbuf_add_str(out, infinity);
@@ -482,7 +467,7 @@ void json_view_copy(struct str value, struct str infinity, struct strbuf *out)
         if (c == 'N' || c == 'I' || c == '-') {
             odd = odd_word(value, at, &infinite);
         }
-        if (odd == 0 && !is_space(c)) {
+        if (odd == 0 && !ascii_is_space(c)) {
             at++;
             continue;
         }

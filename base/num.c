@@ -4,7 +4,9 @@
  * call this. The program never calls setlocale, so strtod and printf use the dot. */
 #include "base/num.h"
 
+#include "base/ascii.h"
 #include "base/assert.h"
+#include "base/text.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -20,11 +22,6 @@ enum {
     NUM_LEN_MAX = 1000
 };
 
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
 /* Digits of text from `from` on; all of them must be digits and there must be one. */
 static enum err_code parse_digits(struct str text, size_t from, uint64_t *out)
 {
@@ -34,7 +31,7 @@ static enum err_code parse_digits(struct str text, size_t from, uint64_t *out)
     uint64_t value = 0;
     bool toobig = false;
     for (size_t i = from; i < text.len; i++) {
-        if (!is_digit(text.ptr[i])) {
+        if (!ascii_is_digit(text.ptr[i])) {
             return ERR_INVALID;
         }
         uint64_t digit = (uint64_t)(text.ptr[i] - '0');
@@ -80,7 +77,7 @@ enum err_code num_parse_i64(struct str text, int64_t *out)
 static size_t digits_len(struct str text, size_t at)
 {
     size_t n = 0;
-    while (at + n < text.len && is_digit(text.ptr[at + n])) {
+    while (at + n < text.len && ascii_is_digit(text.ptr[at + n])) {
         n++;
     }
     return n;
@@ -134,20 +131,15 @@ enum err_code num_parse_f64(struct str text, double *out)
     return ERR_OK;
 }
 
-static bool word_is(struct str text, const char *word)
-{
-    return text.len == strlen(word) && strncasecmp(text.ptr, word, text.len) == 0;
-}
-
 enum err_code num_parse_f64_ext(struct str text, double *out)
 {
-    if (word_is(text, "nan")) {
+    if (str_eq_nocase_c(text, "nan")) {
         *out = (double)NAN;
         return ERR_OK;
     }
     bool has_sign = text.len > 0 && (text.ptr[0] == '-' || text.ptr[0] == '+');
     struct str word = str_sub(text, has_sign ? 1 : 0, text.len);
-    if (word_is(word, "inf") || word_is(word, "infinity")) {
+    if (str_eq_nocase_c(word, "inf") || str_eq_nocase_c(word, "infinity")) {
         *out = has_sign && text.ptr[0] == '-' ? -(double)INFINITY : (double)INFINITY;
         return ERR_OK;
     }
@@ -348,7 +340,7 @@ static uint64_t size_factor(struct str name)
     for (size_t i = 0; i < ARRAY_LEN(size_units); i++) {
         const char *unit = size_units[i].name;
         bool binary = strlen(unit) == 3;
-        if (word_is(name, unit)
+        if (str_eq_nocase_c(name, unit)
             || (binary && name.len < 3 && strncasecmp(name.ptr, unit, name.len) == 0)) {
             return size_units[i].factor;
         }

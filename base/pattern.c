@@ -15,7 +15,6 @@
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>
 #include <stdint.h>
-#include <string.h>
 
 struct group {
     uint32_t number;  /* of the capture */

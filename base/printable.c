@@ -4,22 +4,11 @@
 
 #include <string.h>
 
-#define ESCAPE       '\x1b'
-#define COLOURS_END  "\x1b[0m"
-#define REPLACEMENT  "\xef\xbf\xbd"
-#define UTF8_LEN_MAX 4
+#include "base/text.h"
 
-/* The character that the bytes stand for; they are one of UTF-8. */
-static uint32_t decode(const unsigned char *bytes, size_t len)
-{
-    static const unsigned char lead_mask[UTF8_LEN_MAX + 1] = { 0, 0x7F, 0x1F, 0x0F,
-                                                               0x07 };
-    uint32_t c = bytes[0] & lead_mask[len];
-    for (size_t i = 1; i < len; i++) {
-        c = c << 6U | (bytes[i] & 0x3FU);
-    }
-    return c;
-}
+#define ESCAPE      '\x1b'
+#define COLOURS_END "\x1b[0m"
+#define REPLACEMENT "\xef\xbf\xbd"
 
 static bool is_hidden(uint32_t c)
 {
@@ -31,7 +20,7 @@ static bool is_hidden(uint32_t c)
 static size_t next(struct str text, bool *hidden_out, uint32_t *c_out)
 {
     size_t len = str_utf8_len(text);
-    *c_out = len > 0 ? decode((const unsigned char *)text.ptr, len) : 0;
+    *c_out = len > 0 ? str_code_point(str_sub(text, 0, len)) : 0;
     *hidden_out = len > 0 && is_hidden(*c_out);
     return len;
 }

@@ -5,6 +5,7 @@
 
 #include "base/compiler.h"
 #include "base/mem.h"
+#include "base/owned.h"
 
 struct priority_set_entry {
     struct heap_node node;
@@ -14,13 +15,8 @@ struct priority_set_entry {
 
 void priority_set_fini(struct priority_set *set)
 {
-    size_t pos = 0;
-    void *entry = NULL;
     heap_fini(&set->heap);
-    while (map_u64_next(&set->entries, &pos, NULL, &entry)) {
-        mem_free(entry);
-    }
-    map_u64_fini(&set->entries);
+    map_u64_destroy_all(&set->entries, mem_free);
     set->weight = 0;
 }
 

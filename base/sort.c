@@ -64,3 +64,33 @@ double percentile_of_sorted(const double *sorted, size_t len, double percentile)
     size_t high = low + 1 < len ? low + 1 : low;
     return sorted[low] + (sorted[high] - sorted[low]) * (position - (double)low);
 }
+
+size_t lower_bound_u32(const uint32_t *sorted, size_t len, uint32_t key)
+{
+    size_t low = 0;
+    size_t high = len;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (sorted[middle] < key) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+size_t lower_bound_i64(const int64_t *sorted, size_t len, int64_t key)
+{
+    size_t low = 0;
+    size_t high = len;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (sorted[middle] < key) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}

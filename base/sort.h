@@ -16,6 +16,10 @@ void sort_i64(int64_t *values, size_t len);
 int compare_u32(const void *a, const void *b);
 int compare_i64(const void *a, const void *b);
 
+/* The index of the first of the sorted values that is not less than `key`, or len. */
+size_t lower_bound_u32(const uint32_t *sorted, size_t len, uint32_t key);
+size_t lower_bound_i64(const int64_t *sorted, size_t len, int64_t key);
+
 /* The median of len > 0 values in any order; for an even len, the mean of the two
  * middle values. */
 double median_of(const double *values, size_t len);

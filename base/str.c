@@ -4,8 +4,8 @@
  * (it names rng streams): it must never change. */
 #include "base/str.h"
 
+#include "base/ascii.h"
 #include "base/assert.h"
-#include "base/limits.h"
 
 #include <string.h>
 #include <strings.h>
@@ -41,17 +41,12 @@ bool str_ends(struct str s, struct str suffix)
            && str_eq(str_sub(s, s.len - suffix.len, suffix.len), suffix);
 }
 
-static bool is_space(char c)
-{
-    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
-}
-
 struct str str_trim(struct str s)
 {
-    while (s.len > 0 && is_space(s.ptr[s.len - 1])) {
+    while (s.len > 0 && ascii_is_space(s.ptr[s.len - 1])) {
         s.len--;
     }
-    while (s.len > 0 && is_space(s.ptr[0])) {
+    while (s.len > 0 && ascii_is_space(s.ptr[0])) {
         s.ptr++;
         s.len--;
     }

@@ -5,9 +5,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/limits.h"
-#include "base/mem.h"
-
 static size_t span_until(struct str text, const char *ends)
 {
     size_t at = 0;

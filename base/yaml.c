@@ -9,6 +9,7 @@
 #include "base/limits.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/vec.h"
 
 #include <inttypes.h>
@@ -516,10 +517,7 @@ static void builder_fini(struct builder *b)
     }
     yaml_node_free(b->root);
     map_str_fini(&b->anchors);
-    for (size_t i = 0; i < b->names.len; i++) {
-        mem_free(b->names.ptr[i]);
-    }
-    vec_fini(&b->names);
+    vec_destroy_all(&b->names, mem_free);
     for (size_t i = 0; i < b->merged.len; i++) {
         yaml_node_free(b->merged.ptr[i].key);
         yaml_node_free(b->merged.ptr[i].value);

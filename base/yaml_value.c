@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* yaml_value.c – interprets YAML nodes by the YAML 1.2 core schema, and compares them.
  */
+#include "base/ascii.h"
+#include "base/text.h"
 #include "base/yaml.h"
 
 #include "base/assert.h"
@@ -8,7 +10,6 @@
 #include "base/vec.h"
 
 #include <math.h>
-#include <string.h>
 
 const char *yaml_kind_text(enum yaml_kind kind)
 {
@@ -23,43 +24,22 @@ static struct str text_of(const struct yaml_node *node)
     return (struct str){ node->text, node->text_len };
 }
 
-static bool is_one_of(struct str text, const char *const *words, size_t words_len)
-{
-    for (size_t i = 0; i < words_len; i++) {
-        if (str_eq_c(text, words[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool is_null(struct str text)
 {
     static const char *const words[] = { "", "null", "Null", "NULL", "~" };
-    return is_one_of(text, words, ARRAY_LEN(words));
+    return str_is_one_of(text, words, ARRAY_LEN(words));
 }
 
 static bool is_true(struct str text)
 {
     static const char *const words[] = { "true", "True", "TRUE" };
-    return is_one_of(text, words, ARRAY_LEN(words));
+    return str_is_one_of(text, words, ARRAY_LEN(words));
 }
 
 static bool is_false(struct str text)
 {
     static const char *const words[] = { "false", "False", "FALSE" };
-    return is_one_of(text, words, ARRAY_LEN(words));
-}
-
-static int digit_of(char c)
-{
-    if (c >= '0' && c <= '9') {
-        return c - '0';
-    }
-    if (c >= 'a' && c <= 'f') {
-        return c - 'a' + 10;
-    }
-    return c >= 'A' && c <= 'F' ? c - 'A' + 10 : 99;
+    return str_is_one_of(text, words, ARRAY_LEN(words));
 }
 
 /* 0o17 or 0x1F, which are never negative. Digits that overflow are ERR_TOOBIG. */
@@ -72,8 +52,8 @@ static enum err_code parse_based(struct str text, int64_t *out)
     int base = hex ? 16 : 8;
     int64_t value = 0;
     for (size_t i = 2; i < text.len; i++) {
-        int digit = digit_of(text.ptr[i]);
-        if (digit >= base) {
+        int digit = ascii_hex_value(text.ptr[i]);
+        if (digit < 0 || digit >= base) {
             return ERR_INVALID;
         }
         value = num_add_sat_i64(num_mul_sat_i64(value, base), digit);
@@ -96,12 +76,13 @@ static bool parse_special(struct str text, double *out)
 {
     static const char *const nans[] = { ".nan", ".NaN", ".NAN" };
     static const char *const infs[] = { ".inf", ".Inf", ".INF" };
-    if (is_one_of(text, nans, ARRAY_LEN(nans))) {
+    if (str_is_one_of(text, nans, ARRAY_LEN(nans))) {
         *out = (double)NAN;
         return true;
     }
     bool has_sign = text.len > 0 && (text.ptr[0] == '-' || text.ptr[0] == '+');
-    if (is_one_of(str_sub(text, has_sign ? 1 : 0, text.len), infs, ARRAY_LEN(infs))) {
+    if (str_is_one_of(str_sub(text, has_sign ? 1 : 0, text.len), infs,
+                      ARRAY_LEN(infs))) {
         *out = has_sign && text.ptr[0] == '-' ? -(double)INFINITY : (double)INFINITY;
         return true;
     }

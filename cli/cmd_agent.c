@@ -17,9 +17,9 @@
 #include "agent/identity.h"
 #include "agent/join/join.h"
 #include "base/assert.h"
-#include "base/json.h"
 #include "base/mem.h"
 #include "base/sys/clock.h"
+#include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
 #include "cli/end_signals.h"
@@ -299,9 +299,7 @@ make_agent(struct work *work, const struct opts *opts, struct err *err)
     config.no_bind = offer.no_bind;
     config.usage_ms = offer.usage_ms;
     config.cache_dir = cache_dir;
-    /* Nothing in this program changes the environment after start. */
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    if (getenv(CHAOS_RECORD_ENV) != NULL) {
+    if (environ_or(CHAOS_RECORD_ENV, NULL) != NULL) {
         config.recorder = CHAOS_TRIAL_VERB;
         config.in_place = true;
     }
@@ -439,9 +437,7 @@ static const char *token_given(const struct opts *opts)
     if (opts->values[OPT_JOIN] != NULL) {
         return opts->values[OPT_JOIN];
     }
-    /* Nothing in this program changes the environment after start. */
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    const char *text = getenv("WINNOW_JOIN");
+    const char *text = environ_or("WINNOW_JOIN", NULL);
     bool other = opts->values[OPT_CONNECT] != NULL || opts->values[OPT_KEY] != NULL;
     return text != NULL && text[0] != '\0' && !other ? text : NULL;
 }
@@ -474,13 +470,6 @@ join(struct work *work, const struct opts *opts, const char *token, struct err *
     return code;
 }
 
-/* Nothing in this program changes the environment after start. */
-static const char *variable(const char *name)
-{
-    const char *text = getenv(name); // NOLINT(concurrency-mt-unsafe)
-    return text != NULL && text[0] != '\0' ? text : NULL;
-}
-
 static void use_shared(struct work *work, const char *path)
 {
     work->access_path = mem_strdup(path);
@@ -508,12 +497,12 @@ static enum err_code
 find_access(struct work *work, struct access *access, struct err *err)
 {
     AUTO_FREE char *kept = fsx_path_join(work->work_dir, JOINED_FILE);
-    const char *named = variable(ACCESS_ENV);
+    const char *named = environ_nonempty(ACCESS_ENV);
     if (named != NULL && named[0] == '/' && access_read(named, access)) {
         use_shared(work, named);
         return ERR_OK;
     }
-    if (variable("WINNOW_CONNECT") != NULL) {
+    if (environ_nonempty("WINNOW_CONNECT") != NULL) {
         return ERR_OK;
     }
     if (named != NULL) {
@@ -566,7 +555,7 @@ static enum err_code find_coordinator(struct work *work,
 static void retire_work_dir(const struct work *work)
 {
     AUTO_FREE char *task = task_find();
-    bool in_job = task != NULL || variable(JOB_ENV) != NULL;
+    bool in_job = task != NULL || environ_nonempty(JOB_ENV) != NULL;
     if (in_job && work->access_dir != NULL && work->used_dir != NULL
         && work->results != AGENT_RESULTS_HELD) {
         bool delivered = work->results == AGENT_RESULTS_DELIVERED;

@@ -7,32 +7,26 @@
 
 #include "agent/batch/task.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 
 /* Trials listed in a table cell; -o json has all of them. */
 #define TRIALS_SHOWN_MAX 8u
 
-static bool is_true(const json_t *object, const char *key)
-{
-    return json_is_true(json_object_get(object, key));
-}
-
 static bool is_running(const json_t *agent)
 {
-    return json_integer_value(json_object_get(agent, "running")) > 0;
+    return json_int(agent, "running") > 0;
 }
 
 static const char *state_of(const json_t *agent)
 {
-    if (!is_true(agent, "connected")) {
+    if (!json_flag(agent, "connected")) {
         return "away";
     }
-    if (is_true(agent, "leaving")) {
+    if (json_flag(agent, "leaving")) {
         return "leaving";
     }
-    if (is_true(agent, "drained")) {
+    if (json_flag(agent, "drained")) {
         return is_running(agent) ? "draining" : "drained";
     }
     if (json_object_get(agent, "aside") != NULL) {
@@ -44,8 +38,8 @@ static const char *state_of(const json_t *agent)
 /* A disconnected agent is listed only while it has trials or is drained. */
 static bool is_listed(const json_t *agent)
 {
-    return is_true(agent, "connected") || is_running(agent)
-           || is_true(agent, "drained");
+    return json_flag(agent, "connected") || is_running(agent)
+           || json_flag(agent, "drained");
 }
 
 static void put_trials_text(json_t *agent)
@@ -129,9 +123,9 @@ int cmd_agents(const struct opts *opts)
 
 static void print_drained(const json_t *response, struct strbuf *out)
 {
-    long long running = json_integer_value(json_object_get(response, "running"));
+    long long running = json_int(response, "running");
     output_clean(json_text(response, "agent"), out);
-    if (!is_true(response, "drained")) {
+    if (!json_flag(response, "drained")) {
         strbuf_adds(out, " accepts trials again\n");
     } else if (running == 0) {
         strbuf_adds(out, " is drained: no trials are running\n");

@@ -18,8 +18,6 @@
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "coordinator/files/artifact_files.h"
-#include "project/package/blob.h"
 
 /* As in cmd_look.c. */
 #define ANSWER_BYTES_MAX ((size_t)512 * 1024 * 1024)
@@ -117,12 +115,9 @@ static enum err_code fetch_one(struct look *look,
     if (strcmp(dir, STDOUT_NAME) == 0) {
         return look_receive(look, json_text(file, "hash"), STDOUT_FILENO, err);
     }
-    AUTO_FREE char *to =
-        by_trial
-            ? mem_printf("%s/%lld/%s", dir,
-                         (long long)json_integer_value(json_object_get(file, "trial")),
-                         path)
-            : mem_printf("%s/%s", dir, path);
+    AUTO_FREE char *to = by_trial ? mem_printf("%s/%lld/%s", dir,
+                                               (long long)json_int(file, "trial"), path)
+                                  : mem_printf("%s/%s", dir, path);
     return write_file(look, file, to, err);
 }
 

@@ -10,10 +10,12 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/str.h"
 #include "base/sys/clock.h"
+#include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "coordinator/chaos/chaos.h"
@@ -29,7 +31,7 @@
 
 /* ---- the report ---- */
 
-void chaos_report_init(struct chaos_report *report)
+static void chaos_report_init(struct chaos_report *report)
 {
     *report = (struct chaos_report){ .violations = json_array() };
 }
@@ -76,9 +78,7 @@ static void places_fini(struct places *places)
 /* A new one in the temporary folder, absolute. */
 static enum err_code make_temporary(char **out, struct err *err)
 {
-    /* Nothing in this program changes the environment after start. */
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    const char *tmp = getenv("TMPDIR");
+    const char *tmp = environ_or("TMPDIR", NULL);
     AUTO_FREE char *made = fsx_path_join(tmp != NULL && tmp[0] != '\0' ? tmp : "/tmp",
                                          "winnow-chaos-XXXXXX");
     if (mkdtemp(made) == NULL) {
@@ -163,9 +163,7 @@ static json_t *report_json(const struct chaos_config *config,
                  !clean                    ? "violated"
                  : report->failure != NULL ? "undecided"
                                            : "clean");
-    if (report->failure != NULL) {
-        json_put_str(out, "failure", report->failure);
-    }
+    json_put_optional(out, "failure", report->failure);
     json_put_i64(out, "seed", (int64_t)config->seed);
     json_put_i64(out, "kills", report->kills);
     json_put_i64(out, "stops", report->stops);

@@ -7,7 +7,6 @@
 #include "cli/io/cmd.h"
 
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/json.h"
@@ -15,7 +14,6 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "cli/tables/list.h"
 #include "cli/term/common_values.h"
 #include "cli/term/pager.h"
@@ -60,7 +58,7 @@ static enum err_code add_run(struct compare *compare, const char *text, struct e
     if (json_object_get(run, "params") == NULL) {
         return err_set(err, ERR_INVALID, "'%s' is a sweep: compare its trials", text);
     }
-    const char *name = json_string_value(json_object_get(run, "name"));
+    const char *name = json_str(run, "name");
     char *title = mem_strdup(name != NULL && name[0] != '\0' ? name : text);
     for (size_t i = 0; i < compare->len; i++) {
         if (strcmp(compare->titles[i], title) == 0) {
@@ -79,8 +77,7 @@ static enum err_code find_objective(struct compare *compare, struct err *err)
 {
     const char *before = NULL; /* the sweep that was asked about last */
     for (size_t i = 0; i < compare->len; i++) {
-        const char *id =
-            json_string_value(json_object_get(compare->runs[i], "sweep_id"));
+        const char *id = json_str(compare->runs[i], "sweep_id");
         if (id == NULL) {
             return ERR_OK;
         }
@@ -95,8 +92,8 @@ static enum err_code find_objective(struct compare *compare, struct err *err)
         if (code != ERR_OK) {
             return code;
         }
-        const char *metric = json_string_value(json_object_get(sweep, "metric"));
-        const char *goal = json_string_value(json_object_get(sweep, "goal"));
+        const char *metric = json_str(sweep, "metric");
+        const char *goal = json_str(sweep, "goal");
         bool maximize = goal != NULL && strcmp(goal, "max") == 0;
         bool same = metric != NULL
                     && (compare->metric == NULL

@@ -12,7 +12,6 @@
 
 #include "agent/join/invite.h"
 #include "base/assert.h"
-#include "base/json.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "cli/end_signals.h"

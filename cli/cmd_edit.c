@@ -44,8 +44,7 @@ static enum err_code
 show(const struct where *where, const char *ref, struct edited *edited, struct err *err)
 {
     AUTO_LOOK struct look *look = NULL;
-    AUTO_JSON json_t *args = json_object();
-    json_put_str(args, "ref", ref);
+    AUTO_JSON json_t *args = json_object_with("ref", ref);
     if (look_open(where, &look, err) != ERR_OK
         || look_query(look, "show", args, &edited->shown, err) != ERR_OK) {
         return err->code;
@@ -189,13 +188,12 @@ renew_project(const struct where *where, struct edited *edited, struct err *err)
 
 static void print_table(const json_t *answer, bool dry_run, struct strbuf *out)
 {
-    const char *status = json_string_value(json_object_get(answer, "status"));
-    const char *changed = json_string_value(json_object_get(answer, "changed"));
-    long long cancelled = json_integer_value(json_object_get(answer, "cancelled"));
-    long long queued = json_integer_value(json_object_get(answer, "queued"));
-    long long revision = json_integer_value(json_object_get(answer, "revision"));
-    strbuf_addf(out, "%s %s, ", json_string_value(json_object_get(answer, "name")),
-                json_string_value(json_object_get(answer, "state")));
+    const char *status = json_str(answer, "status");
+    const char *changed = json_str(answer, "changed");
+    long long cancelled = json_int(answer, "cancelled");
+    long long queued = json_int(answer, "queued");
+    long long revision = json_int(answer, "revision");
+    strbuf_addf(out, "%s %s, ", json_str(answer, "name"), json_str(answer, "state"));
     if (strcmp(status != NULL ? status : "", "unchanged") == 0) {
         strbuf_adds(out, "unchanged\n");
         return;
@@ -219,7 +217,7 @@ static int print_answer(const struct opts *opts,
                         bool held)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
-    const char *state = json_string_value(json_object_get(answer, "state"));
+    const char *state = json_str(answer, "state");
     if (format == OUTPUT_TABLE) {
         print_table(answer, opt_given(opts, OPT_DRY_RUN), &out);
     } else {

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
@@ -97,8 +98,8 @@ begin_pages(struct export *export, const char *of, struct pages *pages, struct e
     if (code != ERR_OK) {
         return code;
     }
-    const char *kind = json_string_value(json_object_get(found, "kind"));
-    const char *run_id = json_string_value(json_object_get(found, "run_id"));
+    const char *kind = json_str(found, "kind");
+    const char *run_id = json_str(found, "run_id");
     bool sweep = kind != NULL && strcmp(kind, "sweep") == 0;
     AUTO_FREE char *also = sweep ? NULL : mem_printf("run_id = '%s'", run_id);
     code = pages_init(pages, export->opts, also, err);

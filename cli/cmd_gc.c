@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/num.h"
 #include "base/sys/clock.h"
 #include "cli/io/output.h"
@@ -172,10 +171,9 @@ int cmd_gc(const struct opts *opts)
         output_object(answer, format, &out);
         return output_flush_as(&out, format);
     }
-    json_int_t bytes = json_integer_value(json_object_get(answer, "bytes"));
+    json_int_t bytes = json_int(answer, "bytes");
     num_format_size_about((uint64_t)bytes, size);
-    strbuf_addf(&out, "%lld files %s, %s\n",
-                (long long)json_integer_value(json_object_get(answer, "files")),
+    strbuf_addf(&out, "%lld files %s, %s\n", (long long)json_int(answer, "files"),
                 dry_run ? "would be removed" : "removed", size);
     return output_flush_as(&out, format);
 }

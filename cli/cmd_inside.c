@@ -6,14 +6,10 @@
 #include "cli/io/cmd.h"
 
 #include <errno.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "agent/process/helper_path.h"
-#include "base/limits.h"
 #include "base/mem.h"
-#include "base/strbuf.h"
-#include "base/vec.h"
 #include "cli/io/output.h"
 
 static int exec_helper(const char *verb, const struct opts *opts)

@@ -4,7 +4,6 @@
 
 #include "agent/join/invite.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 

@@ -9,7 +9,9 @@
 #include <time.h>
 
 #include "base/json.h"
+#include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/pattern.h"
 #include "base/times.h"
 #include "base/vec.h"
@@ -87,11 +89,6 @@ static enum err_code show_run(struct logs *logs, struct err *err)
 /* ---- a sweep ----------------------------------------------------------------------
  */
 
-static int64_t number_of(const json_t *object, const char *name)
-{
-    return json_integer_value(json_object_get(object, name));
-}
-
 static void shown_end(struct shown *shown)
 {
     if (shown->view != NULL) {
@@ -133,7 +130,7 @@ static json_t *ask_pieces(struct logs *logs, size_t from, size_t len)
     }
     for (size_t i = 0; i < json_array_size(list); i++) {
         json_t *piece = json_array_get(list, i);
-        size_t at = (size_t)number_of(piece, "number") - from;
+        size_t at = (size_t)json_int(piece, "number") - from;
         IGNORE_ERR(json_array_set(pieces, at, piece), "it is within the page");
     }
     return pieces;
@@ -147,9 +144,9 @@ static enum err_code show_trial(struct logs *logs,
                                 bool *moved,
                                 struct err *err)
 {
-    int64_t number = number_of(trial, "number");
-    int64_t attempts = number_of(trial, "attempts");
-    const char *state = json_string_value(json_object_get(trial, "state"));
+    int64_t number = json_int(trial, "number");
+    int64_t attempts = json_int(trial, "attempts");
+    const char *state = json_str(trial, "state");
     bool open = state != NULL
                 && (strcmp(state, "running") == 0 || strcmp(state, "queued") == 0);
     while (logs->trials.len <= (size_t)number) {
@@ -238,10 +235,7 @@ static enum err_code show_sweep(struct logs *logs, struct err *err)
             code = pause_following(logs, err);
         }
     } while (code == ERR_OK && logs->follow && !over);
-    for (size_t i = 0; i < logs->trials.len; i++) {
-        shown_end(&logs->trials.ptr[i]);
-    }
-    vec_fini(&logs->trials);
+    vec_fini_all(&logs->trials, shown_end);
     return code;
 }
 
@@ -281,7 +275,7 @@ static enum err_code show(struct logs *logs, struct err *err)
     AUTO_JSON json_t *found = NULL;
     json_put_str(args, "ref", logs->ref);
     enum err_code code = look_query(logs->look, "resolve", args, &found, err);
-    const char *kind = json_string_value(json_object_get(found, "kind"));
+    const char *kind = json_str(found, "kind");
     if (code != ERR_OK) {
         return code;
     }

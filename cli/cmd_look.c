@@ -10,7 +10,6 @@
 #include "base/json.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
-#include "base/num.h"
 #include "base/str.h"
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
@@ -178,7 +177,7 @@ static void print_list(const json_t *list,
 /* For people it is a state of its own; programs that know the states keep theirs. */
 static void show_interrupted(json_t *sweep)
 {
-    if (json_is_true(json_object_get(sweep, "interrupted"))) {
+    if (json_flag(sweep, "interrupted")) {
         AUTO_FREE char *cause =
             mem_printf("no coordinator is running; continue with winnow resume %s",
                        json_text(sweep, "name"));
@@ -281,13 +280,11 @@ int cmd_show(const struct opts *opts)
     if (opt_given(opts, OPT_REVISIONS)) {
         struct question revisions = { "revisions", NULL, revision_columns,
                                       ARRAY_LEN(revision_columns) };
-        json_t *of = json_object();
-        json_put_str(of, "sweep", arg_or_last(opts));
+        json_t *of = json_object_with("sweep", arg_or_last(opts));
         return look(opts, revisions, of);
     }
     struct question question = { "show", NULL, NULL, 0 };
-    json_t *args = json_object();
-    json_put_str(args, "ref", arg_or_last(opts));
+    json_t *args = json_object_with("ref", arg_or_last(opts));
     return look(opts, question, args);
 }
 
@@ -424,7 +421,7 @@ static void say_luck(struct look *look, const char *sweep, const json_t *best)
     }
     output_say("this result may be lucky, because similar trials did worse: trial %lld "
                "is expected to be better (--expected); check with `winnow confirm %s`",
-               (long long)json_integer_value(json_object_get(likely, "number")), sweep);
+               (long long)json_int(likely, "number"), sweep);
 }
 
 /* One trial; of several objectives those that no other beats, as a table. */
@@ -460,8 +457,7 @@ static int best_found(const struct opts *opts, const json_t *args)
 
 int cmd_best(const struct opts *opts)
 {
-    AUTO_JSON json_t *args = json_object();
-    json_put_str(args, "sweep", arg_or_last(opts));
+    AUTO_JSON json_t *args = json_object_with("sweep", arg_or_last(opts));
     if (opt_given(opts, OPT_EXPECTED)) {
         json_put_bool(args, "expected", true);
     }

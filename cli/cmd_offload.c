@@ -3,8 +3,6 @@
  * downloads them again. */
 #include "cli/io/cmd.h"
 
-#include <string.h>
-
 #include "base/mem.h"
 #include "base/num.h"
 #include "cli/io/output.h"

@@ -4,16 +4,13 @@
 #include "cli/io/cmd.h"
 
 #include "base/json.h"
+#include "base/json_reader.h"
 #include "base/limits.h"
-#include "base/mem.h"
 #include "base/num.h"
 #include "base/shell_word.h"
-#include "base/str.h"
-#include "base/times.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/plan_simulate.h"
-#include "core/spec/guess.h"
 #include "project/plan/preview.h"
 #include "project/plan/rungs.h"
 #include "project/spec_file.h"
@@ -60,13 +57,13 @@ static void add_import_lines(const struct spec_file *file,
 
 static void add_project_line(const json_t *project, struct strbuf *out)
 {
-    const char *problem = json_string_value(json_object_get(project, "problem"));
+    const char *problem = json_str(project, "problem");
     const json_t *files = json_object_get(project, "files");
     char size[NUM_TEXT_SIZE];
     if (problem != NULL) {
         strbuf_addf(out, "# project: cannot be sent to agents: %s\n", problem);
     } else if (files != NULL) {
-        json_int_t bytes = json_integer_value(json_object_get(project, "bytes"));
+        json_int_t bytes = json_int(project, "bytes");
         num_format_size_about((uint64_t)bytes, size);
         strbuf_addf(out, "# project: %lld files and directories, %s\n",
                     (long long)json_integer_value(files), size);

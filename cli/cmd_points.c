@@ -6,8 +6,8 @@
 
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
-#include "base/str.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "project/points/import.h"
@@ -147,8 +147,7 @@ static int print_enqueued(const struct opts *opts,
         output_object(answer, format, &out);
     } else {
         for (size_t i = 0; i < json_array_size(trials); i++) {
-            strbuf_addf(&out, "%s/%lld\n",
-                        json_string_value(json_object_get(answer, "name")),
+            strbuf_addf(&out, "%s/%lld\n", json_str(answer, "name"),
                         (long long)json_integer_value(json_array_get(trials, i)));
         }
     }
@@ -219,7 +218,7 @@ static int print_imported(const json_t *total, enum output_format format)
         return output_flush_as(&out, format);
     }
     AUTO_JSON json_t *details = json_array();
-    strbuf_addf(&out, "%s: ", json_string_value(json_object_get(total, "name")));
+    strbuf_addf(&out, "%s: ", json_str(total, "name"));
     import_report_print(total, &out);
     strbuf_addc(&out, '\n');
     import_report_details(total, details);
@@ -325,9 +324,9 @@ static int import_points(const struct opts *opts)
                 && read_items(opts, &where, items, total, &err) == ERR_OK
                 && import_rows(&where, opts->args[0], items, total, &err) == ERR_OK
                 && import_report_check(total, &err) == ERR_OK;
-    if (!done && import_report_count(total, "imported") > 0) {
+    if (!done && json_int(total, "imported") > 0) {
         output_say("results imported before the error: %lld",
-                   import_report_count(total, "imported"));
+                   json_int(total, "imported"));
     }
     return done ? print_imported(total, format) : output_fail(&err);
 }

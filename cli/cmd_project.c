@@ -4,6 +4,7 @@
 #include "cli/io/cmd.h"
 
 #include "base/json.h"
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
@@ -22,9 +23,9 @@ static const struct output_column columns[] = { { "path", "path", OUTPUT_TEXT },
 /* As `diff -ru` does; what is no text is one line. */
 static void print_change(const json_t *row, struct strbuf *out)
 {
-    const char *path = json_string_value(json_object_get(row, "path"));
-    const char *diff = json_string_value(json_object_get(row, "diff"));
-    strbuf_addf(out, "%s ", json_string_value(json_object_get(row, "change")));
+    const char *path = json_str(row, "path");
+    const char *diff = json_str(row, "diff");
+    strbuf_addf(out, "%s ", json_str(row, "change"));
     output_clean(path != NULL ? path : "?", out);
     strbuf_addc(out, '\n');
     struct str rest = str_from(diff);

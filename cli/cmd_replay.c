@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "base/json_reader.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "coordinator/reports/replay.h"
@@ -55,9 +56,8 @@ static void print_difference(const json_t *row, struct strbuf *out)
 {
     const json_t *trial = json_object_get(row, "trial");
     const json_t *parameter = json_object_get(row, "parameter");
-    bool is_record = strcmp(json_string_value(json_object_get(row, "what")),
-                            replay_subject_name(REPLAY_RECORD))
-                     == 0;
+    bool is_record =
+        strcmp(json_str(row, "what"), replay_subject_name(REPLAY_RECORD)) == 0;
     strbuf_adds(out, trial != NULL ? "trial " : "sweep");
     if (trial != NULL) {
         output_cell(trial, out);
@@ -96,8 +96,7 @@ static void print_json(const struct replay_summary *summary,
                        json_t *rows,
                        struct strbuf *out)
 {
-    AUTO_JSON json_t *answer = json_object();
-    json_put_str(answer, "id", run_id);
+    AUTO_JSON json_t *answer = json_object_with("id", run_id);
     json_put_i64(answer, "derived", (int64_t)summary->derived);
     json_put_i64(answer, "stops", (int64_t)summary->stops);
     json_put_i64(answer, "differences", (int64_t)summary->differences);

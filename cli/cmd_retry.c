@@ -4,6 +4,7 @@
  * (where.h). Does not know which trials can be retried. */
 #include "cli/io/cmd.h"
 
+#include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/num.h"
@@ -57,8 +58,8 @@ static enum err_code states_parse(const char *text, unsigned *states, struct err
 
 static void print_table(const json_t *answer, bool dry_run, struct strbuf *out)
 {
-    const char *name = json_string_value(json_object_get(answer, "name"));
-    const char *state = json_string_value(json_object_get(answer, "state"));
+    const char *name = json_str(answer, "name");
+    const char *state = json_str(answer, "state");
     const json_t *trials = json_object_get(answer, "trials");
     size_t len = json_array_size(trials);
     for (size_t i = 0; i < len && dry_run; i++) {
@@ -118,8 +119,7 @@ int cmd_retry(const struct opts *opts)
         return output_fail(&err);
     }
     int status = print_answer(opts, answer, format);
-    if (!held && !retry->dry_run
-        && json_integer_value(json_object_get(answer, "retried")) > 0) {
+    if (!held && !retry->dry_run && json_int(answer, "retried") > 0) {
         output_say("no coordinator is running in this home: run the trials with "
                    "`winnow resume %s`",
                    opts->args[0]);

@@ -3,23 +3,18 @@
  * Owns the ordering of the tree. Knows run_id and parent_id. Does not know sweeps. */
 #include "cli/io/cmd.h"
 
-#include <string.h>
-
 #include "base/json.h"
+#include "base/json_reader.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/str.h"
-#include "base/vec.h"
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
-#include "cli/io/where_options.h"
 #include "cli/tables/list.h"
 #include "cli/tables/run_tree.h"
 
 /* As in cmd_look.c. */
 #define ANSWER_BYTES_MAX ((size_t)512 * 1024 * 1024)
-/* Deeper nesting is shown at this indentation. */
-#define INDENT_MAX 20
 
 /* What csv begins with when there are no runs. */
 static const struct output_column run_members[] = {
@@ -67,11 +62,11 @@ static struct node *link_nodes(const json_t *runs)
     struct map_str by_id = { 0 };
     for (size_t i = 1; i <= len; i++) {
         nodes[i].run = json_array_get(runs, i - 1);
-        const char *id = json_string_value(json_object_get(nodes[i].run, "run_id"));
+        const char *id = json_str(nodes[i].run, "run_id");
         map_str_set(&by_id, str_from(id), &nodes[i]);
     }
     for (size_t i = 1; i <= len; i++) {
-        const char *id = json_string_value(json_object_get(nodes[i].run, "parent_id"));
+        const char *id = json_str(nodes[i].run, "parent_id");
         const struct node *parent = map_str_get(&by_id, str_from(id));
         size_t at = parent != NULL ? (size_t)(parent - nodes) : 0;
         nodes[i].parent = at;
@@ -86,18 +81,6 @@ static struct node *link_nodes(const json_t *runs)
     return nodes;
 }
 
-/* The run with its name indented by depth. */
-static json_t *indented(json_t *run, size_t depth)
-{
-    const char *name = json_string_value(json_object_get(run, "name"));
-    AUTO_FREE char *text =
-        mem_printf("%*s%s", (int)(2 * (depth > INDENT_MAX ? INDENT_MAX : depth)), "",
-                   name != NULL ? name : "");
-    json_t *copy = json_copy(run);
-    json_put_str(copy, "name", text);
-    return copy;
-}
-
 /* Depth first without recursion: down to the first child, else to the next sibling of
  * the nearest ancestor that has one. */
 static json_t *tree_rows(const json_t *runs)
@@ -107,7 +90,7 @@ static json_t *tree_rows(const json_t *runs)
     size_t at = nodes[0].first;
     size_t depth = 0;
     while (at != 0) {
-        json_push(rows, indented(nodes[at].run, depth));
+        json_push(rows, run_tree_indented(nodes[at].run, depth));
         if (nodes[at].first != 0) {
             at = nodes[at].first;
             depth++;
@@ -184,9 +167,7 @@ static enum err_code
 get_tree(const struct run_tree *tree, json_t **runs_out, struct err *err)
 {
     AUTO_JSON json_t *args = json_object();
-    if (tree->sweep != NULL) {
-        json_put_str(args, "sweep", tree->sweep);
-    }
+    json_put_optional(args, "sweep", tree->sweep);
     if (tree->left != UINT32_MAX) {
         json_put_i64(args, "limit", (int64_t)tree->left);
     }

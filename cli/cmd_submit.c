@@ -78,9 +78,7 @@ static enum err_code submit(const struct opts *opts,
     *total_out = sweep_spec_trials(spec);
     enum err_code code = send(opts, where, &file, spec, answer_out, err);
     if (code == ERR_OK) {
-        spec_file_report_imports(
-            &file, json_string_value(json_object_get(*answer_out, "status")),
-            output_say);
+        spec_file_report_imports(&file, json_str(*answer_out, "status"), output_say);
     }
     if (code == ERR_CLOSED && where->connect == NULL) {
         return err_set(err, code,
@@ -95,9 +93,8 @@ static enum err_code submit(const struct opts *opts,
  * it. */
 static void say_changed(const struct opts *opts, const json_t *answer)
 {
-    const char *name = json_string_value(json_object_get(answer, "name"));
-    if (json_is_true(json_object_get(answer, "project_changed"))
-        && !opt_given(opts, OPT_QUIET)) {
+    const char *name = json_str(answer, "name");
+    if (json_flag(answer, "project_changed") && !opt_given(opts, OPT_QUIET)) {
         output_say("the project has changed since sweep %s started, and the sweep "
                    "keeps using the old files; update them with `winnow edit %s FILE`, "
                    "or start a new sweep with --new",

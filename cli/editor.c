@@ -13,24 +13,16 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
+#include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 
 #define WORDS_MAX 32u
 
 extern char **environ;
 
-/* Not empty, or NULL. */
-static const char *variable(const char *name)
-{
-    /* Nothing in this program changes the environment after start. */
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    const char *value = getenv(name);
-    return value != NULL && value[0] != '\0' ? value : NULL;
-}
-
 static enum err_code write_file(const char *text, char **path_out, struct err *err)
 {
-    const char *folder = variable("TMPDIR");
+    const char *folder = environ_nonempty("TMPDIR");
     AUTO_FREE char *path =
         mem_printf("%s/winnow-edit-XXXXXX", folder != NULL ? folder : "/tmp");
     int fd = mkstemp(path);
@@ -65,8 +57,8 @@ static void split(char *command, char *path, char **argv)
 
 static enum err_code run(char *path, struct err *err)
 {
-    const char *chosen = variable("VISUAL");
-    chosen = chosen != NULL ? chosen : variable("EDITOR");
+    const char *chosen = environ_nonempty("VISUAL");
+    chosen = chosen != NULL ? chosen : environ_nonempty("EDITOR");
     AUTO_FREE char *command = mem_strdup(chosen != NULL ? chosen : "vi");
     char *argv[WORDS_MAX + 2];
     split(command, path, argv);

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/compiler.h"
+#include "base/json_reader.h"
 #include "base/num.h"
 #include "base/str.h"
 #include "cli/io/output.h"
@@ -19,32 +19,9 @@
 
 /* ---- reading the answer ---- */
 
-static const json_t *at(const json_t *object, const char *key)
-{
-    return json_object_get(object, key);
-}
-
-/* "" when absent. */
-static const char *text_at(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(at(object, key));
-    return text != NULL ? text : "";
-}
-
-/* 0 when absent. */
-static long long int_at(const json_t *object, const char *key)
-{
-    return json_integer_value(at(object, key));
-}
-
-static bool is_true(const json_t *object, const char *key)
-{
-    return json_is_true(at(object, key));
-}
-
 static bool text_is(const json_t *object, const char *key, const char *expected)
 {
-    return strcmp(text_at(object, key), expected) == 0;
+    return strcmp(json_text(object, key), expected) == 0;
 }
 
 /* ---- pieces ---- */
@@ -73,9 +50,9 @@ static void add_span(int64_t ms, struct strbuf *out)
 /* ": cause" without control characters, if there is one. */
 static void add_cause(const json_t *event, struct strbuf *out)
 {
-    if (text_at(event, "cause")[0] != '\0') {
+    if (json_text(event, "cause")[0] != '\0') {
         strbuf_adds(out, ": ");
-        output_clean(text_at(event, "cause"), out);
+        output_clean(json_text(event, "cause"), out);
     }
 }
 
@@ -87,16 +64,16 @@ static void add_label(const char *label, struct strbuf *out)
 
 static void add_reasons(const json_t *now, struct strbuf *out)
 {
-    const json_t *reasons = at(now, "reasons");
+    const json_t *reasons = json_object_get(now, "reasons");
     for (size_t i = 0; i < json_array_size(reasons); i++) {
         const json_t *reason = json_array_get(reasons, i);
         add_label(i == 0 ? "why" : "", out);
-        output_clean(text_at(reason, "text"), out);
+        output_clean(json_text(reason, "text"), out);
         strbuf_addc(out, '\n');
-        if (text_at(reason, "change")[0] != '\0') {
+        if (json_text(reason, "change")[0] != '\0') {
             add_label("", out);
             strbuf_adds(out, "  to change this: ");
-            output_clean(text_at(reason, "change"), out);
+            output_clean(json_text(reason, "change"), out);
             strbuf_addc(out, '\n');
         }
     }
@@ -105,15 +82,15 @@ static void add_reasons(const json_t *now, struct strbuf *out)
 /* What the sweep paused itself for. */
 static void add_failure(const json_t *found, struct strbuf *out)
 {
-    const json_t *failure = at(found, "failure");
+    const json_t *failure = json_object_get(found, "failure");
     if (failure != NULL) {
         add_label("failed", out);
-        strbuf_addf(out, "trial %lld: ", int_at(failure, "trial"));
-        output_clean(text_at(failure, "reason"), out);
+        strbuf_addf(out, "trial %lld: ", json_int(failure, "trial"));
+        output_clean(json_text(failure, "reason"), out);
         strbuf_addc(out, '\n');
-        if (text_at(failure, "advice")[0] != '\0') {
+        if (json_text(failure, "advice")[0] != '\0') {
             add_label("", out);
-            output_clean(text_at(failure, "advice"), out);
+            output_clean(json_text(failure, "advice"), out);
             strbuf_addc(out, '\n');
         }
     }
@@ -123,8 +100,8 @@ static void add_failure(const json_t *found, struct strbuf *out)
  * "digits/17 finished at …" */
 static void add_head(const json_t *found, struct wall wall, struct strbuf *out)
 {
-    bool interrupted = is_true(found, "interrupted"); /* since an unknown time */
-    int64_t since = interrupted ? 0 : int_at(found, "since");
+    bool interrupted = json_flag(found, "interrupted"); /* since an unknown time */
+    int64_t since = interrupted ? 0 : json_int(found, "since");
     bool ended =
         text_is(found, "state", "finished") || text_is(found, "state", "failed");
     bool was_ended = text_is(found, "state", "pruned")
@@ -134,10 +111,10 @@ static void add_head(const json_t *found, struct wall wall, struct strbuf *out)
                        : ended     ? ""
                        : was_ended ? "was "
                                    : "has been ";
-    strbuf_addf(out, "%s %s%s", text_at(found, "name"), verb,
-                interrupted ? "interrupted" : text_at(found, "state"));
-    if (text_at(found, "phase")[0] != '\0') {
-        strbuf_addf(out, " (%s)", text_at(found, "phase"));
+    strbuf_addf(out, "%s %s%s", json_text(found, "name"), verb,
+                interrupted ? "interrupted" : json_text(found, "state"));
+    if (json_text(found, "phase")[0] != '\0') {
+        strbuf_addf(out, " (%s)", json_text(found, "phase"));
     }
     if (since > 0) {
         strbuf_adds(out, ended || was_ended ? " at " : " since ");
@@ -154,22 +131,22 @@ static void add_head(const json_t *found, struct wall wall, struct strbuf *out)
 
 static void add_ended(const json_t *event, struct strbuf *out)
 {
-    strbuf_addf(out, "ended %s", text_at(event, "end"));
+    strbuf_addf(out, "ended %s", json_text(event, "end"));
     add_cause(event, out);
-    if (at(event, "value") != NULL) {
+    if (json_object_get(event, "value") != NULL) {
         strbuf_adds(out, ", value ");
-        output_cell(at(event, "value"), out);
+        output_cell(json_object_get(event, "value"), out);
     }
-    if (at(event, "points_thinned") != NULL) {
+    if (json_object_get(event, "points_thinned") != NULL) {
         strbuf_adds(out, ", ");
-        output_cell(at(event, "points_thinned"), out);
+        output_cell(json_object_get(event, "points_thinned"), out);
         strbuf_adds(out, " points dropped by the rate limit");
     }
     bool fails = text_is(event, "state", "queued") || text_is(event, "state", "failed");
-    if (fails && is_true(event, "counts")) {
+    if (fails && json_flag(event, "counts")) {
         bool exited = text_is(event, "end", "exited");
         strbuf_addf(out, "; counts against run.retry.%s",
-                    exited ? "failed" : text_at(event, "end"));
+                    exited ? "failed" : json_text(event, "end"));
     } else if (fails) {
         strbuf_adds(out, "; does not count as a retry");
     }
@@ -180,73 +157,73 @@ static void add_ended(const json_t *event, struct strbuf *out)
 
 static void add_assigned(const json_t *event, const json_t *now, struct strbuf *out)
 {
-    if (is_true(at(now, "sweep"), "ask_tell")) {
+    if (json_flag(json_object_get(now, "sweep"), "ask_tell")) {
         strbuf_adds(out, "returned by an ask request");
         return;
     }
     strbuf_adds(out, "assigned to agent '");
-    output_clean(text_at(event, "agent"), out);
+    output_clean(json_text(event, "agent"), out);
     strbuf_adds(out, "' on ");
-    output_clean(text_at(event, "host"), out);
-    if (at(event, "cause") != NULL) {
+    output_clean(json_text(event, "host"), out);
+    if (json_object_get(event, "cause") != NULL) {
         add_cause(event, out);
-    } else if (is_true(event, "prefetched")) {
+    } else if (json_flag(event, "prefetched")) {
         strbuf_adds(out,
                     ", prefetched to start when another trial of the sweep ends there");
     } else {
         strbuf_adds(out, ", which had free capacity");
     }
-    if (int_at(event, "revision") > 1) {
-        strbuf_addf(out, "; revision %lld of the file", int_at(event, "revision"));
+    if (json_int(event, "revision") > 1) {
+        strbuf_addf(out, "; revision %lld of the file", json_int(event, "revision"));
     }
 }
 
 static void add_created(const json_t *event, const json_t *now, struct strbuf *out)
 {
-    const json_t *sweep = at(now, "sweep");
-    if (is_true(event, "guess")) {
+    const json_t *sweep = json_object_get(now, "sweep");
+    if (json_flag(event, "guess")) {
         strbuf_adds(out, "created as the guess of the sweep file");
         add_cause(event, out);
-    } else if (is_true(event, "related")) {
+    } else if (json_flag(event, "related")) {
         strbuf_adds(out, "created from the best points of a related task");
         add_cause(event, out);
-    } else if (is_true(event, "enqueued")) {
-        strbuf_adds(out, is_true(event, "by_user")
+    } else if (json_flag(event, "enqueued")) {
+        strbuf_adds(out, json_flag(event, "by_user")
                              ? "created by `winnow enqueue`"
                              : "created from `enqueue` of the sweep file");
     } else {
         strbuf_addf(out, "suggested by sampler '%s', seed %lld",
-                    text_at(sweep, "sampler"), int_at(sweep, "seed"));
-        if (at(at(now, "trial"), "suggested") != NULL) {
+                    json_text(sweep, "sampler"), json_int(sweep, "seed"));
+        if (json_object_get(json_object_get(now, "trial"), "suggested") != NULL) {
             strbuf_adds(out, "; ");
-            output_clean(text_at(at(now, "trial"), "suggested"), out);
+            output_clean(json_text(json_object_get(now, "trial"), "suggested"), out);
         }
     }
 }
 
 static void add_rung(const json_t *event, struct strbuf *out)
 {
-    strbuf_addf(out, "reached rung %lld", int_at(event, "rung"));
-    if (int_at(event, "bracket") > 0) {
-        strbuf_addf(out, " of bracket %lld", int_at(event, "bracket"));
+    strbuf_addf(out, "reached rung %lld", json_int(event, "rung"));
+    if (json_int(event, "bracket") > 0) {
+        strbuf_addf(out, " of bracket %lld", json_int(event, "bracket"));
     }
-    strbuf_addf(out, " at step %lld with ", int_at(event, "step"));
-    output_cell(at(event, "value"), out);
+    strbuf_addf(out, " at step %lld with ", json_int(event, "step"));
+    output_cell(json_object_get(event, "value"), out);
 }
 
 static void add_trial_state(const json_t *event, struct strbuf *out)
 {
     bool queued = text_is(event, "state", "queued");
-    strbuf_adds(out, queued ? "queued again" : text_at(event, "state"));
-    strbuf_adds(out, queued && is_true(event, "by_user") ? " by `winnow retry`" : "");
+    strbuf_adds(out, queued ? "queued again" : json_text(event, "state"));
+    strbuf_adds(out, queued && json_flag(event, "by_user") ? " by `winnow retry`" : "");
     add_cause(event, out);
 }
 
 /* One event behind its time. */
 static void add_event(const json_t *event, const json_t *now, struct strbuf *out)
 {
-    if (at(event, "attempt") != NULL) {
-        strbuf_addf(out, "attempt %lld ", int_at(event, "attempt"));
+    if (json_object_get(event, "attempt") != NULL) {
+        strbuf_addf(out, "attempt %lld ", json_int(event, "attempt"));
     }
     if (text_is(event, "kind", "TRIAL_CREATED")) {
         add_created(event, now, out);
@@ -255,8 +232,8 @@ static void add_event(const json_t *event, const json_t *now, struct strbuf *out
     } else if (text_is(event, "kind", "ENDED")) {
         add_ended(event, out);
     } else if (text_is(event, "kind", "STARTED")) {
-        strbuf_adds(out, is_true(event, "resumed") ? "resumed from its checkpoint"
-                                                   : "started");
+        strbuf_adds(out, json_flag(event, "resumed") ? "resumed from its checkpoint"
+                                                     : "started");
         add_cause(event, out);
     } else if (text_is(event, "kind", "RUNG")) {
         add_rung(event, out);
@@ -265,14 +242,14 @@ static void add_event(const json_t *event, const json_t *now, struct strbuf *out
     } else if (text_is(event, "kind", "SWEEP_CREATED")) {
         strbuf_adds(out, "submitted");
     } else if (text_is(event, "kind", "PRIOR")) {
-        strbuf_addf(out, "%lld results imported", int_at(event, "count"));
+        strbuf_addf(out, "%lld results imported", json_int(event, "count"));
     } else if (text_is(event, "kind", "MODEL")) {
-        strbuf_adds(out, text_at(event, "cause"));
+        strbuf_adds(out, json_text(event, "cause"));
     } else if (text_is(event, "kind", "SWEEP_EDITED")) {
-        strbuf_addf(out, "edited, revision %lld", int_at(event, "revision"));
+        strbuf_addf(out, "edited, revision %lld", json_int(event, "revision"));
         add_cause(event, out);
     } else if (text_is(event, "kind", "STOP_REQUESTED")) {
-        strbuf_addf(out, "stop requested, %s", text_at(event, "stop_reason"));
+        strbuf_addf(out, "stop requested, %s", json_text(event, "stop_reason"));
         add_cause(event, out);
     } else if (text_is(event, "kind", "REQUEUED")) {
         strbuf_adds(out, "presumed lost, queued again");
@@ -283,15 +260,15 @@ static void add_event(const json_t *event, const json_t *now, struct strbuf *out
     } else if (text_is(event, "kind", "LATE_END")) {
         strbuf_adds(out, "delivered its remaining reports");
     } else {
-        const char *state = text_at(event, "state");
-        strbuf_adds(out, state[0] != '\0' ? state : text_at(event, "kind"));
+        const char *state = json_text(event, "state");
+        strbuf_adds(out, state[0] != '\0' ? state : json_text(event, "kind"));
         add_cause(event, out);
     }
 }
 
 static void add_events(const json_t *found, struct strbuf *out)
 {
-    const json_t *events = at(found, "events");
+    const json_t *events = json_object_get(found, "events");
     size_t len = json_array_size(events);
     size_t from = len > EVENTS_SHOWN ? len - EVENTS_SHOWN : 0;
     strbuf_adds(out, "\n"
@@ -302,9 +279,9 @@ static void add_events(const json_t *found, struct strbuf *out)
     for (size_t i = from; i < len; i++) {
         const json_t *event = json_array_get(events, i);
         strbuf_adds(out, "  ");
-        add_time(int_at(event, "time"), false, out);
+        add_time(json_int(event, "time"), false, out);
         strbuf_adds(out, "  ");
-        add_event(event, at(found, "now"), out);
+        add_event(event, json_object_get(found, "now"), out);
         strbuf_addc(out, '\n');
     }
 }
@@ -313,16 +290,17 @@ static void add_events(const json_t *found, struct strbuf *out)
 
 static void add_value(const json_t *found, const json_t *now, struct strbuf *out)
 {
-    const json_t *objective = at(at(now, "sweep"), "objective");
-    if (at(found, "value") == NULL) {
+    const json_t *objective =
+        json_object_get(json_object_get(now, "sweep"), "objective");
+    if (json_object_get(found, "value") == NULL) {
         return;
     }
     add_label("value", out);
-    output_cell(at(found, "value"), out);
-    strbuf_addf(out, " at step %lld: the %s", int_at(found, "step"),
-                text_at(objective, "read"));
+    output_cell(json_object_get(found, "value"), out);
+    strbuf_addf(out, " at step %lld: the %s", json_int(found, "step"),
+                json_text(objective, "read"));
     strbuf_adds(out, " of '");
-    output_clean(text_at(objective, "metric"), out);
+    output_clean(json_text(objective, "metric"), out);
     strbuf_adds(out, "' (objective.read)\n");
 }
 
@@ -334,8 +312,8 @@ static void add_retries(const json_t *trial, struct strbuf *out)
     /* Iteration takes a mutable object but does not change it. */
     json_object_foreach(json_object_get(trial, "retries"), end, retry)
     {
-        long long used = int_at(retry, "used");
-        long long limit = int_at(retry, "limit");
+        long long used = json_int(retry, "used");
+        long long limit = json_int(retry, "limit");
         if (used == 0) {
             continue;
         }
@@ -349,10 +327,10 @@ static void add_retries(const json_t *trial, struct strbuf *out)
 /* What edits and users made of it. */
 static void add_marks(const json_t *now, struct strbuf *out)
 {
-    const json_t *trial = at(now, "trial");
-    long long revision = int_at(at(trial, "attempt"), "revision");
-    long long newest = int_at(at(now, "sweep"), "revision");
-    if (is_true(trial, "by_user")) {
+    const json_t *trial = json_object_get(now, "trial");
+    long long revision = json_int(json_object_get(trial, "attempt"), "revision");
+    long long newest = json_int(json_object_get(now, "sweep"), "revision");
+    if (json_flag(trial, "by_user")) {
         add_label("requested", out);
         strbuf_adds(out, "by a user, so it runs even if the budget is exhausted\n");
     }
@@ -361,31 +339,32 @@ static void add_marks(const json_t *now, struct strbuf *out)
         strbuf_addf(out, "runs with revision %lld, the newest is %lld\n", revision,
                     newest);
     }
-    if (at(trial, "outside_since") != NULL) {
+    if (json_object_get(trial, "outside_since") != NULL) {
         add_label("space", out);
         strbuf_addf(out,
                     "its parameters are outside the space since revision %lld, so it "
                     "is not retried\n",
-                    int_at(trial, "outside_since"));
+                    json_int(trial, "outside_since"));
     }
-    if (at(trial, "checkpoint_agent") != NULL) {
+    if (json_object_get(trial, "checkpoint_agent") != NULL) {
         add_label("files", out);
         strbuf_adds(out, "its checkpoint is on agent '");
-        output_clean(text_at(trial, "checkpoint_agent"), out);
+        output_clean(json_text(trial, "checkpoint_agent"), out);
         strbuf_adds(out, "'\n");
     }
 }
 
 static void add_trial(const json_t *found, struct strbuf *out)
 {
-    const json_t *now = at(found, "now");
-    const json_t *trial = at(now, "trial");
-    const json_t *lease = at(at(trial, "attempt"), "lease_left_ms");
+    const json_t *now = json_object_get(found, "now");
+    const json_t *trial = json_object_get(now, "trial");
+    const json_t *lease =
+        json_object_get(json_object_get(trial, "attempt"), "lease_left_ms");
     add_value(found, now, out);
-    if (at(trial, "queue_place") != NULL) {
+    if (json_object_get(trial, "queue_place") != NULL) {
         add_label("queue", out);
-        strbuf_addf(out, "position %lld of %lld\n", int_at(trial, "queue_place"),
-                    int_at(at(now, "sweep"), "queue_length"));
+        strbuf_addf(out, "position %lld of %lld\n", json_int(trial, "queue_place"),
+                    json_int(json_object_get(now, "sweep"), "queue_length"));
     }
     if (lease != NULL) {
         add_label("lease", out);
@@ -413,60 +392,61 @@ static void add_counts(const json_t *sweep, struct strbuf *out)
         }
     }
     strbuf_adds(out, any ? "\n" : "none yet\n");
-    if (at(sweep, "best") != NULL) {
+    if (json_object_get(sweep, "best") != NULL) {
         add_label("best", out);
-        output_cell(at(sweep, "best"), out);
-        strbuf_addf(out, " by trial %lld\n", int_at(sweep, "best_trial"));
+        output_cell(json_object_get(sweep, "best"), out);
+        strbuf_addf(out, " by trial %lld\n", json_int(sweep, "best_trial"));
     }
 }
 
 static void add_budget(const json_t *budget, struct strbuf *out)
 {
     add_label("budget", out);
-    strbuf_addf(out, "%lld", int_at(budget, "done"));
-    if (at(budget, "trials") != NULL) {
-        strbuf_addf(out, " of %lld", int_at(budget, "trials"));
+    strbuf_addf(out, "%lld", json_int(budget, "done"));
+    if (json_object_get(budget, "trials") != NULL) {
+        strbuf_addf(out, " of %lld", json_int(budget, "trials"));
     }
-    strbuf_adds(out, int_at(budget, "done") == 1 && at(budget, "trials") == NULL
+    strbuf_adds(out, json_int(budget, "done") == 1
+                             && json_object_get(budget, "trials") == NULL
                          ? " trial, "
                          : " trials, ");
-    add_span(int_at(budget, "elapsed_ms"), out);
-    if (at(budget, "time_ms") != NULL) {
+    add_span(json_int(budget, "elapsed_ms"), out);
+    if (json_object_get(budget, "time_ms") != NULL) {
         strbuf_adds(out, " of ");
-        add_span(int_at(budget, "time_ms"), out);
+        add_span(json_int(budget, "time_ms"), out);
     }
-    if (at(budget, "target") != NULL) {
+    if (json_object_get(budget, "target") != NULL) {
         strbuf_adds(out, ", until the objective reaches ");
-        output_cell(at(budget, "target"), out);
+        output_cell(json_object_get(budget, "target"), out);
     }
-    if (at(budget, "patience") != NULL) {
+    if (json_object_get(budget, "patience") != NULL) {
         strbuf_addf(out, ", until %lld trials in a row bring no improvement",
-                    int_at(budget, "patience"));
+                    json_int(budget, "patience"));
     }
     strbuf_addc(out, '\n');
 }
 
 static void add_failures(const json_t *failures, struct strbuf *out)
 {
-    long long first = int_at(failures, "first");
+    long long first = json_int(failures, "first");
     add_label("failures", out);
     strbuf_addf(out, "%lld of %lld ended trials; the sweep pauses ",
-                int_at(failures, "failed"), int_at(failures, "ended"));
+                json_int(failures, "failed"), json_int(failures, "ended"));
     if (first > 0) {
         strbuf_addf(out, "if the first %lld all fail, or ", first);
     }
     strbuf_addf(out, "if over %g %% fail once %lld have ended\n",
-                json_number_value(at(failures, "max_share")) * 100,
-                int_at(failures, "share_from"));
+                json_num(failures, "max_share") * 100,
+                json_int(failures, "share_from"));
 }
 
 /* Trials that ended a minute of the time it ran; a second tells nothing. */
 static void add_rate(const json_t *sweep, struct strbuf *out)
 {
-    const json_t *trials = at(sweep, "trials");
-    long long elapsed = int_at(at(sweep, "budget"), "elapsed_ms");
-    long long ended = int_at(trials, "finished") + int_at(trials, "pruned")
-                      + int_at(trials, "failed");
+    const json_t *trials = json_object_get(sweep, "trials");
+    long long elapsed = json_int(json_object_get(sweep, "budget"), "elapsed_ms");
+    long long ended = json_int(trials, "finished") + json_int(trials, "pruned")
+                      + json_int(trials, "failed");
     if (ended > 0 && elapsed >= MS_PER_S) {
         add_label("rate", out);
         double rate = (double)ended * 60000 / (double)elapsed;
@@ -479,49 +459,48 @@ static void add_rate(const json_t *sweep, struct strbuf *out)
 void explain_forecast(const json_t *forecast, const json_t *best, struct strbuf *out)
 {
     strbuf_addf(out, "%lld more trials: %.0f %% chance of a better result",
-                int_at(forecast, "trials"),
-                100 * json_number_value(at(forecast, "chance")));
-    if (at(forecast, "noise") != NULL) {
+                json_int(forecast, "trials"), 100 * json_num(forecast, "chance"));
+    if (json_object_get(forecast, "noise") != NULL) {
         strbuf_adds(out, ", by more than the noise");
     }
-    if (is_true(forecast, "on_bounds")) {
+    if (json_flag(forecast, "on_bounds")) {
         strbuf_adds(out, ", as the best is on the bounds of the space\n");
         return;
     }
     strbuf_addf(out, "; %lld %% chance that the best stays between %.4g and %.4g\n",
-                int_at(forecast, "percent"), json_number_value(best),
-                json_number_value(at(forecast, "reach")));
+                json_int(forecast, "percent"), json_number_value(best),
+                json_num(forecast, "reach"));
 }
 
 static void add_findings(const json_t *found, struct strbuf *out)
 {
-    const json_t *notes = at(at(found, "findings"), "notes");
+    const json_t *notes = json_object_get(json_object_get(found, "findings"), "notes");
     for (size_t i = 0; i < json_array_size(notes); i++) {
         const json_t *note = json_array_get(notes, i);
-        add_label(text_at(note, "kind"), out);
-        output_clean(text_at(note, "text"), out);
+        add_label(json_text(note, "kind"), out);
+        output_clean(json_text(note, "text"), out);
         strbuf_addc(out, '\n');
     }
 }
 
 static void add_forecast(const json_t *found, const json_t *sweep, struct strbuf *out)
 {
-    const json_t *forecast = at(found, "forecast");
-    if (forecast != NULL && at(sweep, "best") != NULL) {
+    const json_t *forecast = json_object_get(found, "forecast");
+    if (forecast != NULL && json_object_get(sweep, "best") != NULL) {
         add_label("outlook", out);
-        explain_forecast(forecast, at(sweep, "best"), out);
+        explain_forecast(forecast, json_object_get(sweep, "best"), out);
     }
 }
 
 static void add_aside(const json_t *agent, struct strbuf *out)
 {
-    if (!is_true(agent, "aside")) {
+    if (!json_flag(agent, "aside")) {
         return;
     }
-    long long left_ms = int_at(agent, "probe_left_ms");
+    long long left_ms = json_int(agent, "probe_left_ms");
     add_label("", out);
     strbuf_adds(out, "  quarantined: ");
-    output_clean(text_at(agent, "aside_cause"), out);
+    output_clean(json_text(agent, "aside_cause"), out);
     strbuf_adds(out, "\n");
     add_label("", out);
     strbuf_adds(out, "  gets one attempt ");
@@ -539,13 +518,13 @@ static void add_agents(const json_t *agents, struct strbuf *out)
     for (size_t i = 0; i < json_array_size(agents); i++) {
         const json_t *agent = json_array_get(agents, i);
         add_label(i == 0 ? "agents" : "", out);
-        output_clean(text_at(agent, "id"), out);
+        output_clean(json_text(agent, "id"), out);
         strbuf_addf(out, ": %lld of %lld slots taken, %lld by this sweep%s\n",
-                    int_at(agent, "used_slots"), int_at(agent, "slots"),
-                    int_at(agent, "of_sweep"),
-                    is_true(agent, "leaving")   ? "; shutting down"
-                    : is_true(agent, "drained") ? "; drained: accepts no new trials"
-                                                : "");
+                    json_int(agent, "used_slots"), json_int(agent, "slots"),
+                    json_int(agent, "of_sweep"),
+                    json_flag(agent, "leaving")   ? "; shutting down"
+                    : json_flag(agent, "drained") ? "; drained: accepts no new trials"
+                                                  : "");
         add_aside(agent, out);
     }
 }
@@ -555,41 +534,41 @@ static void add_not_notified(const json_t *troubles, struct strbuf *out)
     for (size_t i = 0; i < json_array_size(troubles); i++) {
         const json_t *trouble = json_array_get(troubles, i);
         add_label(i == 0 ? "notify" : "", out);
-        output_clean(text_at(trouble, "to"), out);
+        output_clean(json_text(trouble, "to"), out);
         strbuf_adds(out, ": ");
-        output_clean(text_at(trouble, "error"), out);
+        output_clean(json_text(trouble, "error"), out);
         strbuf_addc(out, '\n');
     }
 }
 
 static void add_sweep(const json_t *found, struct strbuf *out)
 {
-    const json_t *now = at(found, "now");
-    const json_t *sweep = at(now, "sweep");
+    const json_t *now = json_object_get(found, "now");
+    const json_t *sweep = json_object_get(now, "sweep");
     add_counts(sweep, out);
-    if (int_at(sweep, "revision") > 1) {
+    if (json_int(sweep, "revision") > 1) {
         add_label("file", out);
-        strbuf_addf(out, "revision %lld\n", int_at(sweep, "revision"));
+        strbuf_addf(out, "revision %lld\n", json_int(sweep, "revision"));
     }
-    add_budget(at(sweep, "budget"), out);
-    add_failures(at(sweep, "failures"), out);
+    add_budget(json_object_get(sweep, "budget"), out);
+    add_failures(json_object_get(sweep, "failures"), out);
     add_rate(sweep, out);
     add_findings(found, out);
     add_forecast(found, sweep, out);
-    add_agents(at(now, "agents"), out);
-    add_not_notified(at(now, "notify"), out);
+    add_agents(json_object_get(now, "agents"), out);
+    add_not_notified(json_object_get(now, "notify"), out);
 }
 
 /* ---- all of it ---- */
 
 static void add_tail(const json_t *tail, struct strbuf *out)
 {
-    struct str rest = str_from(text_at(tail, "text"));
+    struct str rest = str_from(json_text(tail, "text"));
     struct str line;
     if (tail == NULL) {
         return;
     }
-    strbuf_addf(out, "\nlast lines of attempt %lld\n", int_at(tail, "attempt"));
+    strbuf_addf(out, "\nlast lines of attempt %lld\n", json_int(tail, "attempt"));
     while (str_split_next(&rest, '\n', &line)) {
         if (line.len > 0 || rest.ptr != NULL) {
             AUTO_STRBUF struct strbuf one = STRBUF_INIT(LINE_BYTES);
@@ -603,12 +582,12 @@ static void add_tail(const json_t *tail, struct strbuf *out)
 
 void explain_print(const json_t *found, struct wall wall, struct strbuf *out)
 {
-    const json_t *now = at(found, "now");
+    const json_t *now = json_object_get(found, "now");
     bool is_trial = text_is(found, "kind", "trial");
     /* The engine may be a moment ahead of the store: its reasons are of that state. */
-    const json_t *subject = at(now, is_trial ? "trial" : "sweep");
+    const json_t *subject = json_object_get(now, is_trial ? "trial" : "sweep");
     add_head(found, wall, out);
-    if (strcmp(text_at(subject, "state"), text_at(found, "state")) == 0) {
+    if (strcmp(json_text(subject, "state"), json_text(found, "state")) == 0) {
         add_reasons(now, out);
         add_failure(found, out);
     }
@@ -618,5 +597,5 @@ void explain_print(const json_t *found, struct wall wall, struct strbuf *out)
         add_sweep(found, out);
     }
     add_events(found, out);
-    add_tail(at(found, "log_tail"), out);
+    add_tail(json_object_get(found, "log_tail"), out);
 }

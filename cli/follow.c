@@ -26,12 +26,12 @@ static bool is_paused_by_user(const json_t *response)
 /* Whether the sweep has finished or paused itself. A pause by a user is waited out. */
 static bool is_done(const json_t *response)
 {
-    const char *state = json_string_value(json_object_get(response, "state"));
+    const char *state = json_str(response, "state");
     if (state == NULL || strcmp(state, "running") == 0) {
         return false;
     }
     const json_t *trials = json_object_get(response, "trials");
-    if (json_integer_value(json_object_get(trials, "running")) > 0) {
+    if (json_int(trials, "running") > 0) {
         return false;
     }
     return strcmp(state, "paused") != 0 || !is_paused_by_user(response);
@@ -60,7 +60,7 @@ static enum err_code follow_once(struct follow *follow, bool *done_out, struct e
     if (code == ERR_OK) {
         code = look_query(follow->look, "progress", args, &response, err);
     }
-    if (code == ERR_OK && json_is_true(json_object_get(response, "interrupted"))) {
+    if (code == ERR_OK && json_flag(response, "interrupted")) {
         code = err_set(err, ERR_CLOSED, "no coordinator is running this sweep");
     }
     if (code != ERR_OK) {

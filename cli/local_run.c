@@ -503,8 +503,7 @@ static void say_failure(const json_t *sweep, const char *name)
         output_clean(json_text(failure, "reason"), &text);
         strbuf_adds(&text, advice[0] != '\0' ? "; " : "");
         output_clean(advice, &text);
-        output_say("%s/%lld failed: %s", name,
-                   (long long)json_integer_value(json_object_get(failure, "trial")),
+        output_say("%s/%lld failed: %s", name, (long long)json_int(failure, "trial"),
                    strbuf_cstr(&text));
     }
 }
@@ -512,8 +511,8 @@ static void say_failure(const json_t *sweep, const char *name)
 /* One line on how it ended, when not simply finished. */
 static void say_state(const json_t *sweep, const char *state)
 {
-    const char *cause = json_string_value(json_object_get(sweep, "cause"));
-    const char *name = json_string_value(json_object_get(sweep, "name"));
+    const char *cause = json_str(sweep, "cause");
+    const char *name = json_str(sweep, "name");
     if (strcmp(state, "paused") == 0) {
         say_failure(sweep, name);
         output_say("sweep %s paused: %s; check winnow trials and winnow logs, then "

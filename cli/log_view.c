@@ -8,7 +8,6 @@
 #include "cli/log_view.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "base/json_reader.h"
 #include "base/limits.h"
@@ -203,8 +202,7 @@ bool log_view_take(struct log_view *view,
                    struct log_filter *filter)
 {
     struct err err = { 0 };
-    if (!json_is_object(piece)
-        || json_integer_value(json_object_get(piece, "attempt")) != view->attempt
+    if (!json_is_object(piece) || json_int(piece, "attempt") != view->attempt
         || take_piece(view, piece, &err) != ERR_OK) {
         return false;
     }

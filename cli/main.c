@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* main.c – the program `winnow`.
  * Owns the overview and the choice of the verb. Does not know what any of them does. */
-#include <stdio.h>
 #include <string.h>
 
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/str.h"
+#include "base/text.h"
 #include "cli/commands.h"
 #include "cli/io/output.h"
 
@@ -46,18 +46,6 @@ static const struct {
     { "Maintain a home", "rm gc backup move-home offload doctor chaos version" },
 };
 
-static bool is_in(const char *verbs, const char *name)
-{
-    struct str rest = str_from(verbs);
-    struct str word;
-    while (str_split_next(&rest, ' ', &word)) {
-        if (str_eq_c(word, name)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void add_verb(const struct verb *verb, struct strbuf *out)
 {
     strbuf_addf(out, "  %-12s %s\n", verb->name, verb->summary);
@@ -70,7 +58,7 @@ static void add_others(struct strbuf *out)
     for (size_t i = 0; i < len; i++) {
         bool told = verbs[i].hidden;
         for (size_t g = 0; g < ARRAY_LEN(groups) && !told; g++) {
-            told = is_in(groups[g].verbs, verbs[i].name);
+            told = str_list_has(str_from(groups[g].verbs), ' ', verbs[i].name);
         }
         if (!told) {
             add_verb(&verbs[i], out);

@@ -5,9 +5,6 @@
 #ifndef CLI_OFFER_H
 #define CLI_OFFER_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
 #include "base/err.h"
 #include "cli/io/opt.h"
 #include "coordinator/local_cluster/local_cluster.h"

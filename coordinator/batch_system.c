@@ -13,6 +13,7 @@
 #include "base/limits.h"
 #include "base/list.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/str.h"
 #include "base/sys/fsx.h"
 #include "base/sys/subprocess.h"
@@ -157,53 +158,45 @@ static void on_stderr(void *ctx, struct str bytes)
 
 typedef VEC(char *) words;
 
-static void add(words *to, char *word_taken)
-{
-    vec_push(to, word_taken);
-}
-
 /* Appended after this process's variables, which they override. */
 static void make_env(const struct run *run, words *out)
 {
     const struct batch_system_config *config = &run->batch_system->config;
     for (char **at = environ; *at != NULL; at++) {
         if (strncmp(*at, "WINNOW_", 7) != 0) {
-            add(out, mem_strdup(*at));
+            vec_push(out, mem_strdup(*at));
         }
     }
     for (size_t i = 0; i < run->call->env.len; i++) {
-        add(out, mem_strdup(run->call->env.ptr[i]));
+        vec_push(out, mem_strdup(run->call->env.ptr[i]));
     }
-    add(out, mem_printf("WINNOW_PROGRAM=%s", config->winnow));
+    vec_push(out, mem_printf("WINNOW_PROGRAM=%s", config->winnow));
     if (config->connect != NULL) {
-        add(out, mem_printf("WINNOW_CONNECT=%s", config->connect));
+        vec_push(out, mem_printf("WINNOW_CONNECT=%s", config->connect));
     }
     if (config->key != NULL) {
-        add(out, mem_printf("WINNOW_KEY=%s", config->key));
+        vec_push(out, mem_printf("WINNOW_KEY=%s", config->key));
     }
     if (config->access != NULL) {
-        add(out, mem_printf("WINNOW_ACCESS=%s", config->access));
+        vec_push(out, mem_printf("WINNOW_ACCESS=%s", config->access));
     }
-    add(out, NULL);
+    vec_push(out, NULL);
 }
 
 static void words_free(words *list)
 {
-    for (size_t i = 0; i < list->len; i++) {
-        mem_free(list->ptr[i]);
-    }
-    vec_fini(list);
+    vec_destroy_all(list, mem_free);
 }
 
 static void spawn(struct run *run)
 {
     words args = { 0 };
     words env = { 0 };
-    add(&args, find_program(run->batch_system, run->call->program));
+    vec_push(&args, find_program(run->batch_system, run->call->program));
     for (size_t i = 0; i < run->call->words.len; i++) {
-        add(&args, mem_strdup(run->call->words.ptr[i]));
+        vec_push(&args, mem_strdup(run->call->words.ptr[i]));
     }
-    add(&args, NULL);
+    vec_push(&args, NULL);
     make_env(run, &env);
     struct subprocess_config config = { .loop = run->batch_system->config.loop,
                                         .argv = args.ptr,

@@ -4,7 +4,6 @@
 #ifndef COORDINATOR_BATCH_SYSTEM_H
 #define COORDINATOR_BATCH_SYSTEM_H
 
-#include "base/compiler.h"
 #include "coordinator/pool/pool_call.h"
 
 struct batch_system;

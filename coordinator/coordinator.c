@@ -763,11 +763,6 @@ void coordinator_summary(const struct coordinator *c,
     engine_summary(c->engine, sweep, summary_out);
 }
 
-const struct sweep_spec *coordinator_spec(const struct coordinator *c, uint32_t sweep)
-{
-    return engine_spec(c->engine, sweep);
-}
-
 size_t coordinator_agents_connected(const struct coordinator *c)
 {
     return engine_agents_connected(c->engine);

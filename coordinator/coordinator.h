@@ -102,9 +102,6 @@ const char *coordinator_endpoint(const struct coordinator *c);
 /* "HOST:PORT" of the tracking interface; NULL without. Borrowed. */
 const char *coordinator_http_address(const struct coordinator *c);
 
-/* "ipc://…/winnow.sock". Borrowed. */
-const char *coordinator_ipc_endpoint(const struct coordinator *c);
-
 /* 32 hexadecimal digits. Borrowed. */
 const char *coordinator_home_id(const struct coordinator *c);
 
@@ -146,8 +143,6 @@ enum err_code coordinator_find_sweep(const struct coordinator *c,
 void coordinator_summary(const struct coordinator *c,
                          uint32_t sweep,
                          struct sweep_summary *summary_out);
-/* The sweep's parsed file; borrowed for the coordinator's life. */
-const struct sweep_spec *coordinator_spec(const struct coordinator *c, uint32_t sweep);
 /* As engine_runs_later_sweep. */
 bool coordinator_runs_later_sweep(const struct coordinator *c, uint32_t sweep);
 size_t coordinator_agents_connected(const struct coordinator *c);

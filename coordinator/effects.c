@@ -3,7 +3,6 @@
  *
  * Owns: nothing. Knows: which part of the shell does which effect. Does not know: why.
  */
-#include <string.h>
 
 #include "base/assert.h"
 #include "base/mem.h"

@@ -6,11 +6,9 @@
  * first, and Discord the second. */
 #include "coordinator/notices.h"
 
-#include <string.h>
-
+#include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/mem.h"
-#include "base/num.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/engine/engine.h"
 #include "coordinator/notify/notifier.h"
@@ -77,8 +75,7 @@ static json_t *body_of(enum notify_event event,
                        const struct sweep_spec *spec,
                        const char *text)
 {
-    json_t *body = json_object();
-    json_put_str(body, "event", notify_event_name(event));
+    json_t *body = json_object_with("event", notify_event_name(event));
     json_put_str(body, "text", text);
     json_put_str(body, "content", text);
     json_put_str(body, "sweep", summary->name);
@@ -112,12 +109,8 @@ void notices_send(struct coordinator *c, const struct fx_notify *fx)
     engine_summary(c->engine, fx->sweep, &summary);
     print_text(fx, &summary, spec, &text);
     AUTO_JSON json_t *body = body_of(fx->event, &summary, spec, strbuf_cstr(&text));
-    if (fx->cause != NULL) {
-        json_put_str(body, "cause", fx->cause);
-    }
-    if (fx->agent != NULL) {
-        json_put_str(body, "agent", fx->agent);
-    }
+    json_put_optional(body, "cause", fx->cause);
+    json_put_optional(body, "agent", fx->agent);
     if (fx->event == NOTIFY_BEST) { /* a later one may be known by now */
         json_put_f64(body, "best", fx->value);
         json_put_i64(body, "best_trial", fx->trial);

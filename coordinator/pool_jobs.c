@@ -3,6 +3,7 @@
  * and renders pools as JSON. */
 #include "coordinator/pool_jobs.h"
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "coordinator/batch_system.h"
 #include "coordinator/coordinator_internal.h"
@@ -90,9 +91,7 @@ static json_t *job_json(const struct coordinator *c, const struct pool_job *job)
     json_put_str(object, "state",
                  job->leaving ? "leaving" : job_state_name(job->state));
     json_put_bool(object, "agent", job->connected);
-    if (job->id != NULL) {
-        json_put_str(object, "id", job->id);
-    }
+    json_put_optional(object, "id", job->id);
     if (job->words != NULL) {
         json_put_str(object, "words", job->words);
     } else if (job->started && pool_job_is_lost(job, c->now)) {
@@ -124,12 +123,8 @@ static json_t *pool_json(const struct coordinator *c, const struct pool *pool)
         engine_summary(c->engine, pool->sweep, &summary);
         json_put_str(object, "sweep", summary.name);
     }
-    if (pool->stopped != NULL) {
-        json_put_str(object, "cause", pool->stopped);
-    }
-    if (pool->last_words != NULL) {
-        json_put_str(object, "last", pool->last_words);
-    }
+    json_put_optional(object, "cause", pool->stopped);
+    json_put_optional(object, "last", pool->last_words);
     json_put(object, "jobs", jobs);
     for (size_t i = 0; i < pool->jobs.len; i++) {
         json_push(jobs, job_json(c, pool->jobs.ptr[i]));
@@ -137,9 +132,7 @@ static json_t *pool_json(const struct coordinator *c, const struct pool *pool)
     if (pool->spec->max_waiting > 0) {
         json_put_i64(object, "max_waiting", pool->spec->max_waiting);
     }
-    if (pool->limit != NULL) {
-        json_put_str(object, "limit", pool->limit);
-    }
+    json_put_optional(object, "limit", pool->limit);
     return object;
 }
 

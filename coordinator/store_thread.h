@@ -6,7 +6,6 @@
 #define COORDINATOR_STORE_THREAD_H
 
 #include <stdbool.h>
-#include <stddef.h>
 
 #include "base/compiler.h"
 #include "base/err.h"

@@ -8,6 +8,7 @@
 
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/sort.h"
 
 /* ---- steps ---- */
 
@@ -45,22 +46,6 @@ void curve_fini(struct curve *curve)
     *curve = (struct curve){ 0 };
 }
 
-/* The place of the first step that is not below `step`. */
-static size_t place_of(const struct curve *curve, int64_t step)
-{
-    size_t low = 0;
-    size_t high = curve->len;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (curve->steps[middle] < step) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
-}
-
 static void grow(struct curve *curve)
 {
     if (curve->len < curve->cap) {
@@ -74,7 +59,7 @@ static void grow(struct curve *curve)
 bool curve_add(struct curve *curve, int64_t step, double loss)
 {
     bool last = curve->len == 0 || curve->steps[curve->len - 1] < step;
-    size_t at = last ? curve->len : place_of(curve, step);
+    size_t at = last ? curve->len : lower_bound_i64(curve->steps, curve->len, step);
     bool known = at < curve->len && curve->steps[at] == step;
     if (step < 0 || known || curve->len >= CURVE_STEPS_MAX) {
         return false;
@@ -91,12 +76,12 @@ bool curve_add(struct curve *curve, int64_t step, double loss)
 
 void curve_cut(struct curve *curve, int64_t step)
 {
-    curve->len = place_of(curve, step);
+    curve->len = lower_bound_i64(curve->steps, curve->len, step);
 }
 
 bool curve_at(const struct curve *curve, int64_t step, double *loss_out)
 {
-    size_t at = place_of(curve, step);
+    size_t at = lower_bound_i64(curve->steps, curve->len, step);
     if (at == curve->len || curve->steps[at] != step) {
         return false;
     }

@@ -7,9 +7,6 @@
 #include <math.h>
 #include <string.h>
 
-#include "base/mem.h"
-#include "base/str.h"
-
 void tried_init(struct tried *tried, size_t dims)
 {
     *tried = (struct tried){ .dims = dims };

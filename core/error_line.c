@@ -3,9 +3,6 @@
  * an error. */
 #include "core/error_line.h"
 
-#include <string.h>
-
-#include "base/mem.h"
 #include "base/printable.h"
 
 /* Lines that begin so, after their blanks. */

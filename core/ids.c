@@ -6,6 +6,7 @@
  * come from. */
 #include "core/ids.h"
 
+#include "base/ascii.h"
 #include "base/assert.h"
 #include "base/rng.h"
 
@@ -17,11 +18,6 @@ enum {
 };
 
 static const char digits[] = "0123456789abcdef";
-
-static uint32_t digit_value(char c)
-{
-    return (uint32_t)(c <= '9' ? c - '0' : c - 'a' + 10);
-}
 
 struct run_id run_id_from_bytes(const uint8_t bytes[16])
 {
@@ -38,7 +34,7 @@ static void words_of(const struct run_id *id, uint32_t words[4])
 {
     memset(words, 0, 4 * sizeof *words);
     for (size_t i = 0; i < RUN_ID_DIGITS; i++) {
-        words[i / 8] = words[i / 8] << 4 | digit_value(id->hex[i]);
+        words[i / 8] = words[i / 8] << 4 | ascii_nibble(id->hex[i]);
     }
 }
 

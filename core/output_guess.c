@@ -6,13 +6,9 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "base/ascii.h"
 #include "base/limits.h"
 #include "base/mem.h"
-
-static int lower(char c)
-{
-    return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c;
-}
 
 static bool is_word_char(char c)
 {
@@ -24,7 +20,8 @@ size_t output_word(struct str line, struct str word)
 {
     for (size_t at = 0; at + word.len <= line.len; at++) {
         size_t i = 0;
-        while (i < word.len && lower(line.ptr[at + i]) == lower(word.ptr[i])) {
+        while (i < word.len
+               && ascii_lower(line.ptr[at + i]) == ascii_lower(word.ptr[i])) {
             i++;
         }
         if (i == word.len && (at == 0 || !is_word_char(line.ptr[at - 1]))) {

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/bits.h"
 
 #define WORDS 3 /* of 64 bits, in a point */
 
@@ -14,21 +15,14 @@ static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwx
 
 /* ---- writing ---- */
 
-static void put_word(uint64_t word, uint8_t *bytes)
-{
-    for (size_t i = 0; i < sizeof word; i++) {
-        bytes[i] = (uint8_t)(word >> (8 * i));
-    }
-}
-
 static void write_point(const struct history_point *point, char text[POINT_TEXT_LEN])
 {
     uint8_t bytes[WORDS * sizeof(uint64_t)];
     uint64_t value = 0;
     memcpy(&value, &point->value, sizeof value);
-    put_word((uint64_t)point->step, bytes);
-    put_word((uint64_t)point->time_ms, bytes + 8);
-    put_word(value, bytes + 16);
+    little_endian_put(bytes, sizeof(uint64_t), (uint64_t)point->step);
+    little_endian_put(bytes + 8, sizeof(uint64_t), (uint64_t)point->time_ms);
+    little_endian_put(bytes + 16, sizeof(uint64_t), value);
     for (size_t i = 0; i < sizeof bytes; i += 3) {
         uint32_t three = (uint32_t)bytes[i] << 16 | (uint32_t)bytes[i + 1] << 8
                          | (uint32_t)bytes[i + 2];
@@ -60,15 +54,6 @@ static uint32_t digit_value(char c)
                                   : 64;
 }
 
-static uint64_t take_word(const uint8_t *bytes)
-{
-    uint64_t word = 0;
-    for (size_t i = 0; i < sizeof word; i++) {
-        word |= (uint64_t)bytes[i] << (8 * i);
-    }
-    return word;
-}
-
 static bool read_point(const char text[POINT_TEXT_LEN], struct history_point *out)
 {
     uint8_t bytes[WORDS * sizeof(uint64_t)];
@@ -84,9 +69,9 @@ static bool read_point(const char text[POINT_TEXT_LEN], struct history_point *ou
         bytes[i + 1] = (uint8_t)(three >> 8);
         bytes[i + 2] = (uint8_t)three;
     }
-    uint64_t value = take_word(bytes + 16);
-    out->step = (int64_t)take_word(bytes);
-    out->time_ms = (int64_t)take_word(bytes + 8);
+    uint64_t value = little_endian_get(bytes + 16, sizeof(uint64_t));
+    out->step = (int64_t)little_endian_get(bytes, sizeof(uint64_t));
+    out->time_ms = (int64_t)little_endian_get(bytes + 8, sizeof(uint64_t));
     memcpy(&out->value, &value, sizeof value);
     return seen < 64;
 }

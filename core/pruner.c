@@ -8,6 +8,7 @@
 
 #include "base/compiler.h"
 #include "base/mem.h"
+#include "base/owned.h"
 
 static const char diverged_name[] = "diverged";
 
@@ -135,10 +136,7 @@ struct limit pruner_rung_limit(const struct prune_view *view,
 
 void prune_memo_fini(struct prune_memo *memo)
 {
-    for (size_t i = 0; i < memo->fields.len; i++) {
-        mem_free(memo->fields.ptr[i].losses);
-    }
-    vec_fini(&memo->fields);
+    vec_free_members(&memo->fields, losses);
 }
 
 void stop_rules_fini(struct stop_rules *rules)

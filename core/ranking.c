@@ -8,7 +8,6 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
-#include "base/mem.h"
 #include "base/rng.h"
 
 void ranking_fini(struct ranking *ranking)

@@ -15,7 +15,6 @@
 #include <strings.h>
 
 #include "base/assert.h"
-#include "base/compiler.h"
 #include "base/mem.h"
 #include "base/str.h"
 

@@ -7,6 +7,8 @@
 
 #include <stdbool.h>
 
+struct http_request;
+
 /* The request's headers; NULL: absent. */
 struct access_head {
     const char *method;
@@ -19,6 +21,9 @@ struct access_head {
     bool has_body;
     bool takes_file; /* the path takes files, whose type may be any; else JSON */
 };
+
+/* Borrows from the request. */
+struct access_head access_head_of(struct http_request *request, bool takes_file);
 
 enum access_verdict {
     ACCESS_GIVEN,

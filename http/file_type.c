@@ -8,7 +8,6 @@
 #include <strings.h>
 
 #include "base/limits.h"
-#include "base/mem.h"
 #include "base/strbuf.h"
 
 static const struct {

@@ -12,6 +12,7 @@
 #include "base/num.h"
 #include "base/sys/fsx.h"
 #include "base/sys/socket_owner.h"
+#include "http/access.h"
 #include "http/server_internal.h"
 
 /* A body that is too large is read on, so that its sender hears why, up to this. */
@@ -300,4 +301,19 @@ void http_request_each_query(struct http_request *request, http_query_fn fn, voi
     struct each each = { .fn = fn, .ctx = ctx };
     MHD_get_connection_values(request->connection, MHD_GET_ARGUMENT_KIND, on_field,
                               &each);
+}
+
+struct access_head access_head_of(struct http_request *request, bool takes_file)
+{
+    return (struct access_head){
+        .method = http_request_method(request),
+        .host = http_request_header(request, "Host"),
+        .origin = http_request_header(request, "Origin"),
+        .fetch_site = http_request_header(request, "Sec-Fetch-Site"),
+        .fetch_mode = http_request_header(request, "Sec-Fetch-Mode"),
+        .fetch_dest = http_request_header(request, "Sec-Fetch-Dest"),
+        .type = http_request_header(request, "Content-Type"),
+        .has_body = http_request_has_body(request),
+        .takes_file = takes_file,
+    };
 }

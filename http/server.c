@@ -7,7 +7,6 @@
  * resumed before the daemon stops. Does not know what is asked or answered. */
 #include "http/server_internal.h"
 
-#include <stdarg.h>
 #include <unistd.h>
 
 #include "base/assert.h"

@@ -14,10 +14,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/sys/beneath.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 
 /* Points handed on at once. */
 #define CHUNK 4096
@@ -189,7 +191,7 @@ static void push_input(struct mlflow_folder *self,
 {
     json_t *dataset = NULL;
     json_t *input = json_object();
-    const char *id = json_string_value(json_object_get(meta, "source_id"));
+    const char *id = json_str(meta, "source_id");
     if (id != NULL && strncmp(id, "m-", 2) == 0) {
         json_put_str(input, "model_id", id);
         json_push(json_object_get(inputs, "model_inputs"), input);
@@ -202,7 +204,7 @@ static void push_input(struct mlflow_folder *self,
         return;
     }
     json_put(input, "dataset", dataset);
-    json_put(input, "tags", mlflow_pairs_of(json_object_get(meta, "tags")));
+    json_put(input, "tags", json_pairs(json_object_get(meta, "tags"), "key", "value"));
     json_push(json_object_get(inputs, "dataset_inputs"), input);
 }
 
@@ -247,8 +249,7 @@ static void add_outputs(struct mlflow_folder *self, const char *run, json_t *obj
         AUTO_FREE char *path = mlflow_path_below(folder, names.items.ptr[i]);
         if (folder_meta(self, path, &meta, NULL) == ERR_OK) {
             IGNORE_ERR(json_opt_i64(meta, "step", "", &step, NULL), "then it is 0");
-            json_t *model = json_object();
-            json_put_str(model, "model_id", names.items.ptr[i]);
+            json_t *model = json_object_with("model_id", names.items.ptr[i]);
             json_put_i64(model, "step", step);
             json_push(models, model);
         }
@@ -339,7 +340,6 @@ read_experiment(struct mlflow_folder *self, const char *path, json_t *experiment
     struct err why = { 0 };
     json_t *tags = NULL;
     AUTO_JSON json_t *meta = NULL;
-    const char *slash = strrchr(path, '/');
     enum err_code code = folder_meta(self, path, &meta, &why);
     if (code == ERR_OK) {
         code = folder_pairs(self, path, "tags", &tags, &why);
@@ -349,7 +349,7 @@ read_experiment(struct mlflow_folder *self, const char *path, json_t *experiment
         mlflow_report(&self->source, what, why.msg);
         return;
     }
-    json_put_str(meta, "experiment_id", slash != NULL ? slash + 1 : path);
+    json_put_str(meta, "experiment_id", text_base_name(path));
     json_put(meta, "tags", tags);
     json_push(experiments, mem_take(&meta));
 }

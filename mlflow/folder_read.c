@@ -9,13 +9,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/sys/beneath.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 #include "base/yaml.h"
 #include "core/ids.h"
 
@@ -23,17 +24,7 @@
 
 void mlflow_paths_fini(struct mlflow_paths *paths)
 {
-    for (size_t i = 0; i < paths->items.len; i++) {
-        mem_free(paths->items.ptr[i]);
-    }
-    vec_fini(&paths->items);
-}
-
-static int by_name(const void *a, const void *b)
-{
-    const char *const *x = a;
-    const char *const *y = b;
-    return strcmp(*x, *y);
+    vec_destroy_all(&paths->items, mem_free);
 }
 
 static bool is_dir(const struct mlflow_folder *self, const char *path)
@@ -75,7 +66,7 @@ void folder_list(struct mlflow_folder *self, const char *path, struct mlflow_pat
         }
     }
     if (out->items.len > 0) {
-        qsort(out->items.ptr, out->items.len, sizeof *out->items.ptr, by_name);
+        qsort(out->items.ptr, out->items.len, sizeof *out->items.ptr, compare_texts);
     }
 }
 
@@ -105,7 +96,7 @@ void folder_names(struct mlflow_folder *self,
     }
     mlflow_paths_fini(&open);
     if (out->items.len > 0) {
-        qsort(out->items.ptr, out->items.len, sizeof *out->items.ptr, by_name);
+        qsort(out->items.ptr, out->items.len, sizeof *out->items.ptr, compare_texts);
     }
 }
 

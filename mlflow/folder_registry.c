@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/str.h"
@@ -33,22 +34,6 @@ static json_t *read_tagged(struct mlflow_folder *self, const char *path)
     return mem_take(&meta);
 }
 
-/* {"best": "1"} as [{"alias", "version"}]. */
-static json_t *aliases_of(json_t *map)
-{
-    const char *alias = NULL;
-    json_t *version = NULL;
-    json_t *aliases = json_array();
-    json_object_foreach(map, alias, version)
-    {
-        json_t *entry = json_object();
-        json_put_str(entry, "alias", alias);
-        json_put(entry, "version", json_incref(version));
-        json_push(aliases, entry);
-    }
-    return aliases;
-}
-
 void folder_models(struct mlflow_folder *self, json_t *models)
 {
     struct mlflow_paths CLEANUP(mlflow_paths_fini) names = { 0 };
@@ -58,7 +43,8 @@ void folder_models(struct mlflow_folder *self, json_t *models)
         json_t *model = read_tagged(self, path);
         if (model != NULL) {
             json_put_str(model, "name", names.items.ptr[i]);
-            json_put(model, "aliases", aliases_of(json_object_get(model, "aliases")));
+            json_put(model, "aliases",
+                     json_pairs(json_object_get(model, "aliases"), "alias", "version"));
             json_push(models, model);
         }
     }
@@ -75,8 +61,7 @@ static void add_versions(struct mlflow_folder *self, const char *name, json_t *v
         json_t *version = strncmp(names.items.ptr[i], VERSION, strlen(VERSION)) == 0
                               ? read_tagged(self, path)
                               : NULL;
-        const char *stage =
-            json_string_value(json_object_get(version, "current_stage"));
+        const char *stage = json_str(version, "current_stage");
         if (version == NULL
             || (stage != NULL && strcmp(stage, "Deleted_Internal") == 0)) {
             json_decref(version);
@@ -104,8 +89,7 @@ static json_t *metric_of_line(const char *key, struct str line)
         "timestamp", "value", "step", "run_id", "dataset_name", "dataset_digest"
     };
     struct str part;
-    json_t *metric = json_object();
-    json_put_str(metric, "key", key);
+    json_t *metric = json_object_with("key", key);
     for (size_t i = 0; i < ARRAY_LEN(names) && str_split_next(&line, ' ', &part); i++) {
         double value = 0.0;
         int64_t number = 0;
@@ -133,9 +117,9 @@ static json_t *metrics_of(struct mlflow_folder *self, const char *path)
     json_array_foreach(files, i, file)
     {
         struct str line;
-        struct str rest = str_from(json_string_value(json_object_get(file, "value")));
+        struct str rest = str_from(json_str(file, "value"));
         while (str_split_next(&rest, '\n', &line)) {
-            const char *key = json_string_value(json_object_get(file, "key"));
+            const char *key = json_str(file, "key");
             if (line.len > 0) {
                 json_push(metrics, metric_of_line(key, line));
             }

@@ -7,12 +7,12 @@
  * that is not called that is never read, and no link is followed out of it. */
 #include "mlflow/source_internal.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/ascii.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/str.h"
@@ -83,23 +83,15 @@ static char *inner_path(const struct mlflow_holder *holder)
     return str_is_inner_path(path) ? mem_strndup(path.ptr, path.len) : NULL;
 }
 
-/* 16: it is no digit. */
-static unsigned hex_digit(char c)
-{
-    return c >= '0' && c <= '9'   ? (unsigned)(c - '0')
-           : c >= 'a' && c <= 'f' ? (unsigned)(c - 'a') + 10
-           : c >= 'A' && c <= 'F' ? (unsigned)(c - 'A') + 10
-                                  : 16;
-}
-
 /* "a%20b" as "a b". Owned. */
 static char *unescape(const char *text)
 {
+    /* As unsigned, the -1 of a character that is no digit is above 15. */
     char *plain = mem_strdup(text);
     size_t len = 0;
     for (size_t i = 0; text[i] != '\0'; i++) {
-        unsigned high = text[i] == '%' ? hex_digit(text[i + 1]) : 16;
-        unsigned low = high < 16 ? hex_digit(text[i + 2]) : 16;
+        unsigned high = text[i] == '%' ? (unsigned)ascii_hex_value(text[i + 1]) : 16;
+        unsigned low = high < 16 ? (unsigned)ascii_hex_value(text[i + 2]) : 16;
         bool escaped = low < 16 && high + low > 0;
         plain[len++] = escaped ? (char)(high << 4 | low) : text[i];
         i += escaped ? 2 : 0;

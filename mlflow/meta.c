@@ -4,15 +4,8 @@
 
 #include <stdbool.h>
 
-static uint32_t code_point(struct str one)
-{
-    unsigned char first = (unsigned char)one.ptr[0];
-    uint32_t code = one.len == 1 ? first : first & (0xFFU >> (one.len + 1));
-    for (size_t i = 1; i < one.len; i++) {
-        code = code << 6 | ((unsigned char)one.ptr[i] & 0x3FU);
-    }
-    return code;
-}
+#include "base/json_reader.h"
+#include "base/text.h"
 
 /* Stands in quotes as it is: no control, no end of line, no mark of byte order. */
 static bool is_plain(uint32_t code)
@@ -22,13 +15,14 @@ static bool is_plain(uint32_t code)
                && code != 0xFFFE && code != 0xFFFF);
 }
 
-void meta_quote(struct str text, struct strbuf *out)
+/* Appends "text" with YAML's escapes; text is UTF-8. */
+static void meta_quote(struct str text, struct strbuf *out)
 {
     strbuf_addc(out, '"');
     while (text.len > 0) {
         size_t len = str_utf8_len(text);
         len = len > 0 ? len : 1;
-        uint32_t code = code_point(str_sub(text, 0, len));
+        uint32_t code = str_code_point(str_sub(text, 0, len));
         if (is_plain(code)) {
             strbuf_add(out, text.ptr, len);
         } else {
@@ -75,9 +69,9 @@ void meta_pairs_of(struct strbuf *out,
     for (size_t i = 0; i < json_array_size(pairs); i++) {
         const json_t *pair = json_array_get(pairs, i);
         strbuf_adds(out, i > 0 ? ", " : "");
-        meta_quote(str_from(json_string_value(json_object_get(pair, key))), out);
+        meta_quote(str_from(json_str(pair, key)), out);
         strbuf_adds(out, ": ");
-        meta_quote(str_from(json_string_value(json_object_get(pair, value))), out);
+        meta_quote(str_from(json_str(pair, value)), out);
     }
     strbuf_adds(out, "}\n");
 }

@@ -10,8 +10,6 @@
 #include "base/str.h"
 #include "base/strbuf.h"
 
-/* Appends "text" with YAML's escapes; text is UTF-8. */
-void meta_quote(struct str text, struct strbuf *out);
 /* NULL: null. */
 void meta_text(struct strbuf *out, const char *name, const char *text);
 void meta_number(struct strbuf *out, const char *name, int64_t number);

@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/str.h"
@@ -193,7 +194,7 @@ enum err_code mlruns_add_experiment(struct mlruns *mlruns,
 /* The first experiment was there from the beginning, whenever that was: 0. */
 static void add_time(const json_t *experiment, const char *name, struct strbuf *meta)
 {
-    int64_t time_ms = json_integer_value(json_object_get(experiment, name));
+    int64_t time_ms = json_int(experiment, name);
     if (time_ms > 0) {
         meta_number(meta, name, time_ms);
     } else {

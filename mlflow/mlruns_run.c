@@ -8,7 +8,7 @@
 #include <math.h>
 #include <string.h>
 
-#include "base/limits.h"
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/str.h"
@@ -93,7 +93,7 @@ static enum err_code put_model_link(struct mlruns *mlruns,
     meta_text(&meta, "destination_id", id);
     meta_pairs(&meta, "tags", NULL);
     if (!in) {
-        meta_number(&meta, "step", json_integer_value(json_object_get(link, "step")));
+        meta_number(&meta, "step", json_int(link, "step"));
     }
     return mlruns_forgive(mlruns, path, put_meta(mlruns, path, &meta, err), err);
 }
@@ -192,12 +192,11 @@ static void add_numbers(const json_t *point, struct strbuf *out)
     IGNORE_ERR(json_f64_value(json_object_get(point, "value"), &value),
                "points have numbers");
     num_format_f64(value, text);
-    strbuf_addf(out, "%lld %s %lld",
-                (long long)json_integer_value(json_object_get(point, "timestamp")),
+    strbuf_addf(out, "%lld %s %lld", (long long)json_int(point, "timestamp"),
                 isnan(value)   ? "nan"
                 : isinf(value) ? (value > 0 ? "inf" : "-inf")
                                : text,
-                (long long)json_integer_value(json_object_get(point, "step")));
+                (long long)json_int(point, "step"));
 }
 
 void mlruns_add_point(const json_t *point, struct strbuf *out)
@@ -219,11 +218,10 @@ put_model_meta(struct mlruns *mlruns, const json_t *model, struct err *err)
     AUTO_FREE char *uri = mlruns_uri(mlruns, json_text(info, "artifact_uri"));
     AUTO_STRBUF struct strbuf meta = STRBUF_INIT(META_BYTES_MAX);
     meta_text(&meta, "artifact_location", uri);
-    meta_number(&meta, "creation_timestamp",
-                json_integer_value(json_object_get(info, "creation_timestamp_ms")));
+    meta_number(&meta, "creation_timestamp", json_int(info, "creation_timestamp_ms"));
     meta_member(&meta, info, "experiment_id");
     meta_number(&meta, "last_updated_timestamp",
-                json_integer_value(json_object_get(info, "last_updated_timestamp_ms")));
+                json_int(info, "last_updated_timestamp_ms"));
     meta_text(&meta, "lifecycle_stage", "active");
     meta_member(&meta, info, "model_id");
     meta_text(&meta, "model_type", json_text(info, "model_type"));

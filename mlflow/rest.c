@@ -13,8 +13,10 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/clock.h"
+#include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "base/sys/libcurl.h"
 
@@ -66,19 +68,11 @@ void rest_request_fini(struct rest_request *question)
 
 /* ---- configuration ---- */
 
-static const char *variable(const char *name)
-{
-    /* Nothing in this program changes the environment after start. */
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    const char *text = getenv(name);
-    return text != NULL && text[0] != '\0' ? text : NULL;
-}
-
 static void set_credentials(const struct libcurl *lib, CURL *curl)
 {
-    const char *token = variable("MLFLOW_TRACKING_TOKEN");
-    const char *user = variable("MLFLOW_TRACKING_USERNAME");
-    const char *password = variable("MLFLOW_TRACKING_PASSWORD");
+    const char *token = environ_nonempty("MLFLOW_TRACKING_TOKEN");
+    const char *user = environ_nonempty("MLFLOW_TRACKING_USERNAME");
+    const char *password = environ_nonempty("MLFLOW_TRACKING_PASSWORD");
     if (user != NULL) {
         AUTO_FREE char *both =
             mem_printf("%s:%s", user, password != NULL ? password : "");
@@ -92,19 +86,19 @@ static void set_credentials(const struct libcurl *lib, CURL *curl)
 /* The program curl reads CURL_CA_BUNDLE and SSL_CERT_*; the library does not. */
 static void set_tls(const struct libcurl *lib, CURL *curl)
 {
-    const char *insecure = variable("MLFLOW_TRACKING_INSECURE_TLS");
-    const char *file = variable("MLFLOW_TRACKING_SERVER_CERT_PATH");
+    const char *insecure = environ_nonempty("MLFLOW_TRACKING_INSECURE_TLS");
+    const char *file = environ_nonempty("MLFLOW_TRACKING_SERVER_CERT_PATH");
     if (insecure != NULL && strcmp(insecure, "true") == 0) {
         lib->set(curl, CURLOPT_SSL_VERIFYPEER, 0L);
         lib->set(curl, CURLOPT_SSL_VERIFYHOST, 0L);
         return;
     }
-    file = file != NULL ? file : variable("CURL_CA_BUNDLE");
-    if (file == NULL && variable("SSL_CERT_DIR") != NULL) {
-        lib->set(curl, CURLOPT_CAPATH, variable("SSL_CERT_DIR"));
-        lib->set(curl, CURLOPT_PROXY_CAPATH, variable("SSL_CERT_DIR"));
+    file = file != NULL ? file : environ_nonempty("CURL_CA_BUNDLE");
+    if (file == NULL && environ_nonempty("SSL_CERT_DIR") != NULL) {
+        lib->set(curl, CURLOPT_CAPATH, environ_nonempty("SSL_CERT_DIR"));
+        lib->set(curl, CURLOPT_PROXY_CAPATH, environ_nonempty("SSL_CERT_DIR"));
     }
-    file = file != NULL ? file : variable("SSL_CERT_FILE");
+    file = file != NULL ? file : environ_nonempty("SSL_CERT_FILE");
     file = file != NULL ? file : libcurl_authorities(lib);
     if (file != NULL) {
         lib->set(curl, CURLOPT_CAINFO, file);
@@ -348,7 +342,7 @@ static enum err_code check_status(const struct rest *rest, size_t at, struct err
     IGNORE_ERR(read_body(rest, at, &text, NULL), "then the number must do");
     IGNORE_ERR(json_parse(strbuf_cstr(&text), text.len, &body, NULL),
                "or it is a page");
-    const char *words = json_string_value(json_object_get(body, "message"));
+    const char *words = json_str(body, "message");
     return code_of(status) == ERR_DENIED
                ? err_set(err, ERR_DENIED,
                          "the MLflow server requires authentication (HTTP %u): set "
@@ -425,24 +419,11 @@ enum err_code rest_file(struct rest *rest, size_t at, int *fd_out, struct err *e
     return code;
 }
 
-void rest_escape(const char *text, struct strbuf *out)
-{
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyz"
-                                "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~";
-    for (const char *c = text; *c != '\0'; c++) {
-        if (strchr(plain, *c) != NULL) {
-            strbuf_addc(out, *c);
-        } else {
-            strbuf_addf(out, "%%%02X", (unsigned)(unsigned char)*c);
-        }
-    }
-}
-
 /* ---- life ---- */
 
 enum err_code rest_open(const char *url, struct rest **out, struct err *err)
 {
-    const char *tmp = variable("TMPDIR");
+    const char *tmp = environ_nonempty("TMPDIR");
     struct rest *rest = mem_alloc(sizeof *rest);
     size_t len = strlen(url);
     while (len > 0 && url[len - 1] == '/') {

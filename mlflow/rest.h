@@ -44,7 +44,4 @@ rest_json(struct rest *rest, size_t at, json_t **out, struct err *err) MUST_USE;
 enum err_code
 rest_file(struct rest *rest, size_t at, int *fd_out, struct err *err) MUST_USE;
 
-/* Appends text as it stands in a query. */
-void rest_escape(const char *text, struct strbuf *out);
-
 #endif

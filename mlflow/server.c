@@ -8,10 +8,12 @@
 
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 #include "base/vec.h"
 
 /* Pages without an object, one after another. */
@@ -33,7 +35,7 @@ static void add_field(struct strbuf *out, const char *name, const char *value)
 {
     strbuf_addc(out, strchr(strbuf_cstr(out), '?') == NULL ? '?' : '&');
     strbuf_addf(out, "%s=", name);
-    rest_escape(value, out);
+    url_escape(str_from(value), false, out);
 }
 
 struct rest_request server_get(const char *path, const json_t *request)
@@ -88,7 +90,7 @@ static enum err_code ask_page(struct mlflow_server *self,
 
 const char *server_next_token(const json_t *page)
 {
-    const char *token = json_string_value(json_object_get(page, "next_page_token"));
+    const char *token = json_str(page, "next_page_token");
     return token != NULL && token[0] != '\0' ? token : NULL;
 }
 
@@ -108,7 +110,7 @@ static enum err_code list_pages(struct mlflow_server *self,
         }
         json_t *objects = json_object_get(page, listing->member);
         const char *token = server_next_token(page);
-        const char *last = json_string_value(json_object_get(request, "page_token"));
+        const char *last = json_str(request, "page_token");
         empty = json_array_size(objects) > 0 ? 0 : empty + 1;
         if (empty > EMPTY_PAGES_MAX
             || (token != NULL && last != NULL && strcmp(token, last) == 0)) {
@@ -254,7 +256,7 @@ take_entries(struct gathering *all, const struct place *folder, const json_t *en
     json_array_foreach(entries, i, entry)
     {
         struct place place = { .at = folder->at, .size = -1 };
-        const char *path = json_string_value(json_object_get(entry, "path"));
+        const char *path = json_str(entry, "path");
         if (!is_within(path, folder->path)) {
             report_place(all, folder,
                          "the server listed a path outside the artifact directory");
@@ -262,7 +264,7 @@ take_entries(struct gathering *all, const struct place *folder, const json_t *en
         }
         IGNORE_ERR(json_opt_i64(entry, "file_size", "", &place.size, NULL),
                    "it is not known");
-        bool is_dir = json_is_true(json_object_get(entry, "is_dir"));
+        bool is_dir = json_flag(entry, "is_dir");
         if (is_dir || all->fns->want(all->fns->ctx, place.at, path, place.size)) {
             place.path = mem_strdup(path);
             if (is_dir) {

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/vec.h"
 
@@ -69,13 +70,10 @@ struct history {
 static struct rest_request ask_history(const struct mlflow_metric *metric,
                                        const char *token)
 {
-    AUTO_JSON json_t *request = json_object();
-    json_put_str(request, "run_id", metric->run_id);
+    AUTO_JSON json_t *request = json_object_with("run_id", metric->run_id);
     json_put_str(request, "metric_key", metric->key);
     json_put_str(request, "max_results", "25000");
-    if (token != NULL) {
-        json_put_str(request, "page_token", token);
-    }
+    json_put_optional(request, "page_token", token);
     return server_get(MLFLOW_API "metrics/get-history", request);
 }
 
@@ -169,9 +167,7 @@ static struct rest_request ask_bulk(const struct reading *reading, struct bulk b
 
 static const char *run_of(const json_t *list, size_t at)
 {
-    const char *run =
-        json_string_value(json_object_get(json_array_get(list, at), "run_id"));
-    return run != NULL ? run : "";
+    return json_text(json_array_get(list, at), "run_id");
 }
 
 /* Hands on the runs that the answer has whole. Both are sorted by run. What is left

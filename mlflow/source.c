@@ -36,21 +36,6 @@ bool mlflow_is_elsewhere(const char *uri)
            && strncmp(uri, "mlflow-artifacts:", 17) != 0;
 }
 
-json_t *mlflow_pairs_of(json_t *map)
-{
-    const char *key = NULL;
-    json_t *value = NULL;
-    json_t *pairs = json_array();
-    json_object_foreach(map, key, value)
-    {
-        json_t *pair = json_object();
-        json_put_str(pair, "key", key);
-        json_put(pair, "value", json_incref(value));
-        json_push(pairs, pair);
-    }
-    return pairs;
-}
-
 void mlflow_name_number(json_t *object,
                         const char *name,
                         const char *const *names,

@@ -22,8 +22,6 @@ enum err_code mlflow_pages(const struct mlflow_pager *pager,
                            json_t *objects,
                            struct err *err) MUST_USE;
 
-/* {"a": "b"} as [{"key": "a", "value": "b"}]. New reference. */
-json_t *mlflow_pairs_of(json_t *map);
 /* Where object[name] is a number from 1 to len, also as text, it becomes its name. */
 void mlflow_name_number(json_t *object,
                         const char *name,

@@ -6,14 +6,16 @@
  * repository of this machine. Hooks and prompts are disabled. */
 #include "project/git.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/str.h"
 #include "base/sys/command.h"
+#include "base/sys/environ.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 #include "base/url_secret.h"
 #include "base/vec.h"
 #include "project/git_internal.h"
@@ -46,35 +48,16 @@ static bool is_local(const char *url)
 
 /* ---- running git ---- */
 
-static const char *variable(const char *name)
-{
-    /* Nothing in this program changes the environment after start. */
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    return getenv(name);
-}
-
-static bool lists(const char *list, const char *protocol)
-{
-    struct str rest = str_from(list);
-    struct str word;
-    while (str_split_next(&rest, ':', &word)) {
-        if (str_eq_c(word, protocol)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* "GIT_ALLOW_PROTOCOL=…" for submodules: those of the user's protocols that run no
  * program, and `file` only if the parent repository is local. */
 static char *protocols_of_modules(bool local)
 {
     static const char *const all[] = { "git", "http", "https", "ssh", "file" };
-    const char *own = variable("GIT_ALLOW_PROTOCOL");
+    const char *own = environ_or("GIT_ALLOW_PROTOCOL", NULL);
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(200);
     strbuf_adds(&out, "GIT_ALLOW_PROTOCOL=");
     for (size_t i = 0; i < ARRAY_LEN(all) - (local ? 0 : 1); i++) {
-        if (own == NULL || lists(own, all[i])) {
+        if (own == NULL || str_list_has(str_from(own), ':', all[i])) {
             strbuf_addf(&out, "%s:", all[i]);
         }
     }
@@ -85,8 +68,8 @@ static char *protocols_of_modules(bool local)
 /* "GIT_SSH_COMMAND=…": the user's command, with prompts disabled. */
 static char *ssh_command(void)
 {
-    const char *own = variable("GIT_SSH_COMMAND");
-    if (own == NULL && variable("GIT_SSH") != NULL) {
+    const char *own = environ_or("GIT_SSH_COMMAND", NULL);
+    if (own == NULL && environ_or("GIT_SSH", NULL) != NULL) {
         return mem_strdup("GIT_TERMINAL_PROMPT=0");
     }
     struct str program = str_from(own != NULL ? own : "ssh");
@@ -155,7 +138,7 @@ static enum err_code run_for_user(const char *into,
                                   struct strbuf *out,
                                   struct err *err)
 {
-    const char *own = variable("GIT_ALLOW_PROTOCOL");
+    const char *own = environ_or("GIT_ALLOW_PROTOCOL", NULL);
     AUTO_FREE char *allowed = mem_printf("GIT_ALLOW_PROTOCOL=%s",
                                          own != NULL ? own : "file:git:http:https:ssh");
     return run(into, allowed, words, out, err);
@@ -303,10 +286,7 @@ static enum err_code fetch_modules(const char *into, bool local, struct err *err
             add_modules(&copies, &copy);
         }
     }
-    for (size_t i = 0; i < copies.all.len; i++) {
-        mem_free(copies.all.ptr[i].folder);
-    }
-    vec_fini(&copies.all);
+    vec_free_members(&copies.all, folder);
     return code;
 }
 

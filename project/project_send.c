@@ -5,7 +5,6 @@
  * asked. */
 #include "project/project_send.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/mem.h"

@@ -10,15 +10,14 @@
 
 #include "base/mem.h"
 #include "base/sys/dir.h"
+#include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "project/package/unpack.h"
 
 /* Where files lie that nobody needs for long. */
 static const char *temporary(void)
 {
-    /* Nothing in this program changes the environment after start. */
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    const char *folder = getenv("TMPDIR");
+    const char *folder = environ_or("TMPDIR", NULL);
     return folder != NULL && folder[0] == '/' ? folder : "/tmp";
 }
 

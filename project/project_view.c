@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 
+#include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
@@ -69,9 +70,9 @@ find_package(struct viewer *viewer, const char *ref, char **path_out, struct err
     if (code != ERR_OK) {
         return code;
     }
-    const char *text = json_string_value(json_object_get(shown, "project"));
-    const char *why = json_string_value(
-        json_object_get(json_object_get(shown, "tags"), "winnow.project.not_packed"));
+    const char *text = json_str(shown, "project");
+    const char *why =
+        json_str(json_object_get(shown, "tags"), "winnow.project.not_packed");
     if (text == NULL || !blob_hash_parse(str_from(text), &hash)) {
         return err_set(err, ERR_NOTFOUND, "the project of '%s' was not packaged%s%s",
                        ref,
@@ -114,9 +115,7 @@ static json_t *entry_json(const struct manifest_entry *entry)
         json_put_bool(row, "executable", entry->executable);
         json_put_str(row, "hash", entry->hash.hex);
     }
-    if (entry->target != NULL) {
-        json_put_str(row, "target", entry->target);
-    }
+    json_put_optional(row, "target", entry->target);
     return row;
 }
 
@@ -150,9 +149,8 @@ static json_t *change_json(const char *scratch,
     AUTO_STRBUF struct strbuf old = STRBUF_INIT(TEXT_BYTES_MAX);
     AUTO_STRBUF struct strbuf new = STRBUF_INIT(TEXT_BYTES_MAX);
     AUTO_STRBUF struct strbuf diff = STRBUF_INIT(4 * TEXT_BYTES_MAX);
-    json_t *row = json_object();
-    json_put_str(row, "path",
-                 change->is != NULL ? change->is->path : change->was->path);
+    json_t *row = json_object_with("path", change->is != NULL ? change->is->path
+                                                              : change->was->path);
     json_put_str(row, "change", change_name(change));
     if (change->was != NULL) {
         json_put(row, "was", entry_json(change->was));

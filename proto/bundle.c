@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/bits.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/str.h"
@@ -70,15 +71,6 @@ static enum err_code read_bytes(FILE *file, void *bytes, size_t n, struct err *e
                              : err_set(err, ERR_CORRUPT, "it is truncated");
 }
 
-static uint64_t number_at(const uint8_t *bytes)
-{
-    uint64_t number = 0;
-    for (size_t i = 0; i < NUMBER_BYTES; i++) {
-        number |= (uint64_t)bytes[i] << (8 * i);
-    }
-    return number;
-}
-
 enum err_code bundle_read_header(FILE *file, const char *home_id, struct err *err)
 {
     AUTO_FREE char *expected = mem_printf(HEADER_FORMAT, home_id);
@@ -99,7 +91,7 @@ bundle_read_frame(FILE *file, uint8_t **data_out, size_t *len_out, struct err *e
     if (code != ERR_OK) {
         return code;
     }
-    uint64_t len = number_at(head);
+    uint64_t len = little_endian_get(head, NUMBER_BYTES);
     if (len > MESSAGE_BYTES_MAX) {
         return err_set(err, ERR_CORRUPT, "a frame has an invalid length");
     }
@@ -108,7 +100,8 @@ bundle_read_frame(FILE *file, uint8_t **data_out, size_t *len_out, struct err *e
     if (code != ERR_OK) {
         return code;
     }
-    if (checksum(data, (size_t)len) != number_at(head + NUMBER_BYTES)) {
+    if (checksum(data, (size_t)len)
+        != little_endian_get(head + NUMBER_BYTES, NUMBER_BYTES)) {
         return err_set(err, ERR_CORRUPT, "a frame does not match its checksum");
     }
     *data_out = len > 0 ? mem_take(&data) : NULL;

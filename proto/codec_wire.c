@@ -10,8 +10,7 @@
 #include "proto/codec_wire.h"
 
 #include "base/assert.h"
-
-#include <string.h>
+#include "base/str.h"
 
 /* Envelope, body, and two levels of parts; the schema has no deeper nesting. */
 #define WIRE_DEPTH_MAX 6
@@ -102,44 +101,6 @@ bool wire_field_next(const uint8_t **pos,
     return whole;
 }
 
-/* Length of the sequence that starts with a byte above 0x7f, and the smallest code
- * point it may stand for; 0 when no sequence starts so. */
-static size_t utf8_length(uint8_t lead, uint32_t *least_out)
-{
-    if ((lead & 0xe0u) == 0xc0u) {
-        *least_out = 0x80;
-        return 2;
-    }
-    if ((lead & 0xf0u) == 0xe0u) {
-        *least_out = 0x800;
-        return 3;
-    }
-    if ((lead & 0xf8u) == 0xf0u) {
-        *least_out = 0x10000;
-        return 4;
-    }
-    return 0;
-}
-
-/* Bytes of the valid multi-byte sequence at p, or 0. */
-static size_t utf8_sequence(const uint8_t *p, size_t left)
-{
-    uint32_t least = 0;
-    size_t n = utf8_length(p[0], &least);
-    if (n == 0 || n > left) {
-        return 0;
-    }
-    uint32_t code = p[0] & (0x7fu >> n);
-    for (size_t i = 1; i < n; i++) {
-        if ((p[i] & 0xc0u) != 0x80u) {
-            return 0;
-        }
-        code = code << 6 | (p[i] & 0x3fu);
-    }
-    bool surrogate = code >= 0xd800 && code <= 0xdfff;
-    return code < least || code > 0x10ffff || surrogate ? 0 : n;
-}
-
 bool wire_text_is_valid(const uint8_t *bytes, size_t len)
 {
     size_t i = 0;
@@ -149,7 +110,7 @@ bool wire_text_is_valid(const uint8_t *bytes, size_t len)
             return false;
         }
         if (bytes[i] > 0x7f) {
-            n = utf8_sequence(bytes + i, len - i);
+            n = str_utf8_len(str_from_n((const char *)bytes + i, len - i));
         }
         if (n == 0) {
             return false;
@@ -165,7 +126,9 @@ static void text_mend(uint8_t *bytes, size_t len)
 {
     size_t i = 0;
     while (i < len) {
-        size_t n = bytes[i] > 0x7f ? utf8_sequence(bytes + i, len - i) : bytes[i] != 0;
+        size_t n = bytes[i] > 0x7f
+                       ? str_utf8_len(str_from_n((const char *)bytes + i, len - i))
+                       : bytes[i] != 0;
         if (n == 0) {
             bytes[i] = '?';
             n = 1;

@@ -4,6 +4,7 @@
 #include "proto/connections.h"
 
 #include "base/mem.h"
+#include "base/owned.h"
 
 struct connection {
     uint64_t opened; /* connections.count at that time */
@@ -18,12 +19,7 @@ void connections_init(struct connections *connections)
 
 void connections_fini(struct connections *connections)
 {
-    size_t pos = 0;
-    void *connection = NULL;
-    while (map_u64_next(&connections->by_fd, &pos, NULL, &connection)) {
-        mem_free(connection);
-    }
-    map_u64_fini(&connections->by_fd);
+    map_u64_destroy_all(&connections->by_fd, mem_free);
 }
 
 void connections_opened(struct connections *connections, int fd, uint32_t uid)

@@ -4,8 +4,6 @@
 #ifndef PROTO_HOST_H
 #define PROTO_HOST_H
 
-#include <stdbool.h>
-
 #include "base/compiler.h"
 #include "base/err.h"
 

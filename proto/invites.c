@@ -13,7 +13,6 @@
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/times.h"
-#include "proto/keys_file.h"
 #include "proto/zmq_curve.h"
 
 #include <sodium.h>

@@ -7,6 +7,7 @@
  * a key that nobody admits, never an admitted key that nobody has. */
 #include "proto/keys.h"
 
+#include "base/ascii.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "proto/keys_file.h"
@@ -32,17 +33,12 @@ void keys_wipe_agent(struct keys_agent *keys)
     }
 }
 
-static bool is_alnum(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-}
-
 enum err_code keys_name_check(const char *name, struct err *err)
 {
     size_t len = strlen(name);
-    bool ok = len > 0 && len <= NAME_BYTES_MAX && is_alnum(name[0]);
+    bool ok = len > 0 && len <= NAME_BYTES_MAX && ascii_is_alnum(name[0]);
     for (size_t i = 1; ok && i < len; i++) {
-        ok = is_alnum(name[i]) || strchr("._-", name[i]) != NULL;
+        ok = ascii_is_alnum(name[i]) || strchr("._-", name[i]) != NULL;
     }
     if (!ok) {
         return err_set(err, ERR_INVALID,
@@ -281,8 +277,8 @@ static void name_clean(const char *wanted, char name[NAME_BYTES_MAX + 1])
 {
     size_t len = 0;
     for (const char *c = wanted; *c != '\0' && len < WANTED_BYTES_MAX; c++) {
-        bool plain = is_alnum(*c) || strchr("._-", *c) != NULL;
-        if (len > 0 || is_alnum(*c)) {
+        bool plain = ascii_is_alnum(*c) || strchr("._-", *c) != NULL;
+        if (len > 0 || ascii_is_alnum(*c)) {
             name[len] = '-';
             if (plain) {
                 name[len] = *c;

@@ -12,11 +12,11 @@
 
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "proto/keys_file.h"
 
-#include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -57,13 +57,8 @@ static void forget_keys(struct keys_allow *allow)
 
 static void forget(struct keys_allow *allow)
 {
-    size_t pos = 0;
-    void *file = NULL;
     forget_keys(allow);
-    while (map_str_next(&allow->files, &pos, NULL, &file)) {
-        admitted_destroy(file);
-    }
-    map_str_fini(&allow->files);
+    map_str_destroy_all(&allow->files, admitted_destroy);
     map_str_init(&allow->files);
 }
 

@@ -28,7 +28,6 @@
 #include "proto/zmq_hub.h"
 #include "proto/zmq_zap.h"
 
-#include <errno.h>
 #include <netdb.h>
 #include <zmq.h>
 

@@ -24,6 +24,7 @@
 #include "proto/transport_zmq.h"
 
 #include "base/assert.h"
+#include "base/big_endian.h"
 #include "base/list.h"
 #include "base/map.h"
 #include "base/mem.h"
@@ -98,15 +99,6 @@ static struct zmq_router *router_from(struct zmq_end *end)
 
 /* ---- peers ---- */
 
-static uint64_t routing_key(const uint8_t id[ROUTING_ID_BYTES])
-{
-    uint64_t key = 0;
-    for (size_t i = 0; i < ROUTING_ID_BYTES; i++) {
-        key = key << 8 | id[i];
-    }
-    return key;
-}
-
 static void peer_destroy(struct zmq_router *router, struct zmq_peer *peer)
 {
     if (list_node_is_linked(&peer->stuck)) {
@@ -143,7 +135,8 @@ static void peer_tell_down(struct zmq_router *router, struct zmq_peer *peer)
     uint64_t number = peer->number;
     bool known = !peer->stranger && !peer->guest;
     map_u64_del(&router->by_number, number);
-    map_u64_del(&router->by_routing_id, routing_key(peer->routing_id));
+    map_u64_del(&router->by_routing_id,
+                big_endian_get(peer->routing_id, ROUTING_ID_BYTES));
     peer_destroy(router, peer);
     if (known) {
         base->cb.peer_down(base->ctx, number);
@@ -225,7 +218,7 @@ peer_create(struct zmq_router *router, const uint8_t *id, zmq_msg_t *frame)
                       && peer->user_id[0] == ZMQ_ZAP_GUEST;
     }
     map_u64_set(&router->by_number, peer->number, peer);
-    map_u64_set(&router->by_routing_id, routing_key(id), peer);
+    map_u64_set(&router->by_routing_id, big_endian_get(id, ROUTING_ID_BYTES), peer);
     peer_place(router, peer);
     return peer;
 }
@@ -268,7 +261,8 @@ hear_guest(struct zmq_router *router, struct zmq_peer *peer, zmq_msg_t *frame)
 static void deliver(struct zmq_router *router, const uint8_t *id, zmq_msg_t *frame)
 {
     const struct transport *base = &router->end.base;
-    struct zmq_peer *peer = map_u64_get(&router->by_routing_id, routing_key(id));
+    struct zmq_peer *peer =
+        map_u64_get(&router->by_routing_id, big_endian_get(id, ROUTING_ID_BYTES));
     if (peer == NULL) {
         peer = peer_create(router, id, frame);
         if (!base->closing && !peer->stranger && !peer->guest) {

@@ -12,7 +12,6 @@
  * `early`; each is compared within its bracket only. */
 #include <math.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "base/assert.h"
 #include "base/compiler.h"

@@ -10,6 +10,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/owned.h"
 #include "base/vec.h"
 #include "core/spec/linear.h"
 
@@ -42,10 +43,7 @@ struct count {
 
 static void states_fini(struct states *states)
 {
-    for (size_t i = 0; i < states->list.len; i++) {
-        mem_free(states->list.ptr[i]);
-    }
-    vec_fini(&states->list);
+    vec_destroy_all(&states->list, mem_free);
     map_u64_fini(&states->index);
 }
 

@@ -4,11 +4,11 @@
 #include "samplers/joint.h"
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "core/spec/logscale.h"
 #include "samplers/fresh.h"
 
 #include <math.h>
-#include <string.h>
 
 enum {
     PASSES_MAX = 50 /* over all relations; ranges that shrink for ever do so slowly */
@@ -231,7 +231,7 @@ static bool steps_between(const struct param *param,
     return *first_out <= *last_out;
 }
 
-static bool has_steps(const struct param *param)
+bool joint_has_steps(const struct param *param)
 {
     return param->kind == PARAM_INT || param->step > 0.0;
 }
@@ -242,12 +242,6 @@ static double between_logs(double from, double to, double u)
     return logscale_exp(low + u * (logscale_log(to) - low));
 }
 
-static double clamp(double v, double low, double high)
-{
-    v = v < low ? low : v;
-    return v > high ? high : v;
-}
-
 double
 joint_value(const struct joint *joint, size_t i, double from, double to, double u)
 {
@@ -256,12 +250,12 @@ joint_value(const struct joint *joint, size_t i, double from, double to, double 
     const struct param *param = &space->params[at];
     double first = 0.0;
     double last = 0.0;
-    if (!has_steps(param)) {
+    if (!joint_has_steps(param)) {
         if (!(from <= to)) {
             return (double)NAN;
         }
         double v = param->log ? between_logs(from, to, u) : from + u * (to - from);
-        return clamp(v, from, to);
+        return clamp_f64(v, from, to);
     }
     if (!steps_between(param, from, to, &first, &last)) {
         return (double)NAN;
@@ -269,7 +263,7 @@ joint_value(const struct joint *joint, size_t i, double from, double to, double 
     if (param->kind == PARAM_INT && param->log) {
         double low = param->low + first;
         double high = param->low + last;
-        return clamp(nearbyint(between_logs(low - 0.5, high + 0.5, u)), low, high);
+        return clamp_f64(nearbyint(between_logs(low - 0.5, high + 0.5, u)), low, high);
     }
     return space_grid_at(space, at,
                          (uint64_t)(first + floor(u * (last - first + 1.0))));
@@ -299,7 +293,7 @@ static bool narrow(struct joint *joint, size_t i, double from, double to)
     const struct param *param = &joint->space->params[joint->params[i]];
     double first = 0.0;
     double last = 0.0;
-    if (has_steps(param)) {
+    if (joint_has_steps(param)) {
         double step = param->step > 0.0 ? param->step : 1.0;
         bool any = steps_between(param, from, to, &first, &last);
         from = any ? param->low + first * step : HUGE_VAL;
@@ -360,7 +354,7 @@ static void order_of(const struct joint *joint, struct rng *rng, uint32_t *order
     for (int steps = 1; steps >= 0; steps--) {
         for (size_t i = 0; i < joint->len; i++) {
             const struct param *param = &joint->space->params[joint->params[i]];
-            if (has_steps(param) == (steps != 0)) {
+            if (joint_has_steps(param) == (steps != 0)) {
                 order[len++] = (uint32_t)i;
             }
         }
@@ -388,7 +382,7 @@ bool joint_assign(struct joint *joint, const double *wish, struct rng *rng)
         double low = joint->low[i];
         double high = joint->high[i] > low ? joint->high[i] : low;
         double v = wish != NULL ? space_snap(joint->space, joint->params[i],
-                                             clamp(wish[i], low, high))
+                                             clamp_f64(wish[i], low, high))
                                 : joint_value(joint, i, low, high, rng_uniform(rng));
         if (isnan(v)) {
             return false;

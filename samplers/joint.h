@@ -55,4 +55,7 @@ joint_value(const struct joint *joint, size_t i, double from, double to, double 
  * end; the values are undefined then. */
 bool joint_assign(struct joint *joint, const double *wish, struct rng *rng);
 
+/* Whether a numeric parameter takes only values on a grid. */
+bool joint_has_steps(const struct param *param);
+
 #endif

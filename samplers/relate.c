@@ -42,11 +42,6 @@ static const struct param *param_of(const struct joint *joint, size_t i)
     return &joint->space->params[joint->params[i]];
 }
 
-static bool has_steps(const struct param *param)
-{
-    return param->kind == PARAM_INT || param->step > 0.0;
-}
-
 /* ---- pivots ---- */
 
 static double *row_at(const struct walk *walk, size_t r)
@@ -63,7 +58,8 @@ static uint32_t pick_pivot(struct walk *walk, const double *row)
     uint64_t seen[2] = { 0, 0 };
     for (int steps = 0; steps < 2 && picked == UINT32_MAX; steps++) {
         for (size_t i = 0; i < joint->len; i++) {
-            if (fabs(row[i]) > 1e-9 && has_steps(param_of(joint, i)) == (steps != 0)
+            if (fabs(row[i]) > 1e-9
+                && joint_has_steps(param_of(joint, i)) == (steps != 0)
                 && rng_below(walk->rng, ++seen[steps]) == 0) {
                 picked = (uint32_t)i;
             }
@@ -189,7 +185,7 @@ static double weight_at(const struct walk *walk, double far)
         double v = joint->value[pivot] + far * walk->by[pivot];
         double snapped = space_snap(joint->space, joint->params[pivot], v);
         double step = param->step > 0.0 ? param->step : 1.0;
-        if (has_steps(param) && fabs(snapped - v) > ON_STEP * step) {
+        if (joint_has_steps(param) && fabs(snapped - v) > ON_STEP * step) {
             return 0.0;
         }
         weight *= weight_of(param, snapped);
@@ -343,7 +339,7 @@ static bool is_plain_order(const struct joint *joint)
         size_t first = joint->uses_at[i];
         size_t uses = joint->uses_at[i + 1] - first;
         plain =
-            !has_steps(param_of(joint, i))
+            !joint_has_steps(param_of(joint, i))
             && (uses == 1
                 || (uses == 2 && joint->uses[first].by == -joint->uses[first + 1].by));
     }

@@ -10,8 +10,6 @@
 
 #include "base/assert.h"
 
-#include <stddef.h>
-
 enum {
     DIGITS = 53, /* binary, of a double in [0, 1) */
     INDEX_BITS = 32,

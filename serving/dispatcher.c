@@ -7,7 +7,6 @@
  * waits. */
 #include "serving/dispatcher.h"
 
-#include <string.h>
 #include <uv.h>
 
 #include "base/assert.h"
@@ -406,11 +405,6 @@ enum err_code dispatcher_submit(struct dispatcher *dispatcher,
     sent.id = request;
     dispatcher->due = true;
     return serving_submit(dispatcher->serving, clock_mono(), &sent, err);
-}
-
-void dispatcher_cancel(struct dispatcher *dispatcher, uint64_t request)
-{
-    serving_forget(dispatcher->serving, request);
 }
 
 void dispatcher_rejected(struct dispatcher *dispatcher, struct str why)

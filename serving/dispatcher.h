@@ -73,8 +73,6 @@ enum err_code dispatcher_submit(struct dispatcher *dispatcher,
                                 uint64_t request,
                                 struct work *work,
                                 struct err *err) MUST_USE;
-/* Cancels the request: no response is delivered. */
-void dispatcher_cancel(struct dispatcher *dispatcher, uint64_t request);
 
 /* Counts a request that the caller has rejected, for the active version. */
 void dispatcher_rejected(struct dispatcher *dispatcher, struct str why);

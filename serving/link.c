@@ -6,8 +6,10 @@
 #include "serving/link.h"
 
 #include "base/assert.h"
+#include "base/bits.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "proto/codec_wire.h"
 #include "serving/scoring.pb-c.h"
 
@@ -47,20 +49,6 @@ static enum err_code code_of(uint32_t outcome)
 }
 
 /* protobuf-c only reads what it packs, though its fields are not const. */
-static char *lend_text(const char *text)
-{
-    char *lent;
-    memcpy(&lent, &text, sizeof lent);
-    return lent;
-}
-
-static uint32_t *lend_counts(const uint32_t *counts)
-{
-    uint32_t *lent;
-    memcpy(&lent, &counts, sizeof lent);
-    return lent;
-}
-
 static ProtobufCBinaryData lend_bytes(struct str bytes)
 {
     ProtobufCBinaryData lent = { .len = bytes.len };
@@ -147,13 +135,13 @@ enum err_code link_pack(const struct link_frame *frame,
     message.kind = (uint32_t)frame->kind + 1;
     message.has_model = frame->model != 0;
     message.model = frame->model;
-    message.text = lend_text(frame->text);
+    message.text = unconst(frame->text);
     message.has_batch = frame->batch != 0;
     message.batch = frame->batch;
-    message.head = lend_text(frame->head);
+    message.head = unconst(frame->head);
     message.has_rows = frame->rows.len > 0;
     message.rows = lend_bytes(frame->rows);
-    message.counts = lend_counts(frame->counts);
+    message.counts = unconst(frame->counts);
     message.n_counts = frame->counts_len;
     message.has_responses = bytes > 0;
     message.responses = (ProtobufCBinaryData){ .len = bytes, .data = texts };
@@ -210,20 +198,15 @@ static enum err_code read_responses(struct link_read *hold, struct err *err)
     return ERR_OK;
 }
 
-static const char *text_or_none(const char *text)
-{
-    return text != NULL ? text : "";
-}
-
 static void show(const struct link_read *hold, struct link_frame *out)
 {
     const Winnow__Scoring *message = hold->message;
     *out = (struct link_frame){
         .kind = (enum link_kind)(message->kind - 1),
         .model = message->model,
-        .text = text_or_none(message->text),
+        .text = text_or(message->text, ""),
         .batch = message->batch,
-        .head = text_or_none(message->head),
+        .head = text_or(message->head, ""),
         .rows = str_from_n((const char *)message->rows.data, message->rows.len),
         .counts = message->counts,
         .counts_len = message->n_counts,

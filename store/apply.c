@@ -23,7 +23,7 @@ void batch_init(struct batch *batch)
     map_u64_init(&batch->run_index);
 }
 
-void batch_reset(struct batch *batch)
+static void batch_reset(struct batch *batch)
 {
     if (map_u64_len(&batch->run_index) > 0) {
         map_u64_fini(&batch->run_index);

@@ -14,6 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/ascii.h"
 #include "base/glob.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
@@ -51,12 +52,7 @@ bool artifact_hash_parse(const char *hex, struct artifact_hash *out)
 void artifact_hash_print(const struct artifact_hash *hash,
                          char hex[2 * ARTIFACT_HASH_BYTES + 1])
 {
-    static const char digits[] = "0123456789abcdef";
-    for (size_t i = 0; i < sizeof hash->bytes; i++) {
-        hex[2 * i] = digits[hash->bytes[i] >> 4];
-        hex[2 * i + 1] = digits[hash->bytes[i] & 15];
-    }
-    hex[2 * sizeof hash->bytes] = '\0';
+    ascii_hex_print(hash->bytes, sizeof hash->bytes, hex);
 }
 
 bool artifact_is_wanted(struct db *db, const struct artifact_hash *hash)

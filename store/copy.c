@@ -2,10 +2,8 @@
 /* copy.c – copies the database with SQLite's backup API, while its writer continues. */
 #include "store/copy.h"
 
-#include <fcntl.h>
 #include <sqlite3.h>
 
-#include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "store/source.h"
 #include "store/stmt.h"

@@ -2,8 +2,6 @@
 /* events_stop.c – stops and rungs as rows of the event table. Part of events.c. */
 #include "store/events_internal.h"
 
-#include <math.h>
-
 /* Bits 32, 16 and 0: rule, bracket, number. */
 static uint64_t pack_rung(struct rung_key key)
 {

@@ -9,11 +9,11 @@
 #include "store/store_internal.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/assert.h"
 
-enum run_status runs_trial_status(enum trial_state state)
+/* MLflow's status for a trial's state. */
+static enum run_status runs_trial_status(enum trial_state state)
 {
     switch (state) {
     case TRIAL_QUEUED:

@@ -9,9 +9,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/ascii.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "store/journal/lease.h"
@@ -30,26 +30,12 @@ static const char writer_pragmas[] = "PRAGMA journal_mode = WAL;"
                                      "PRAGMA trusted_schema = OFF;"
                                      "PRAGMA secure_delete = OFF;";
 
-static unsigned nibble(char c)
-{
-    return (unsigned)(c <= '9' ? c - '0' : c - 'a' + 10) & 15u;
-}
-
 void uuid_from_hex(const char *hex, uint8_t bytes[16])
 {
     for (size_t i = 0; i < 16; i++) {
-        bytes[i] = (uint8_t)(nibble(hex[2 * i]) << 4 | nibble(hex[2 * i + 1]));
+        bytes[i] =
+            (uint8_t)(ascii_nibble(hex[2 * i]) << 4 | ascii_nibble(hex[2 * i + 1]));
     }
-}
-
-void uuid_to_hex(const uint8_t *bytes, char hex[33])
-{
-    static const char digits[] = "0123456789abcdef";
-    for (size_t i = 0; i < 16; i++) {
-        hex[2 * i] = digits[bytes[i] >> 4];
-        hex[2 * i + 1] = digits[bytes[i] & 15u];
-    }
-    hex[32] = '\0';
 }
 
 bool col_uuid(struct stmt *row, int column, char hex[33])
@@ -58,7 +44,7 @@ bool col_uuid(struct stmt *row, int column, char hex[33])
     const uint8_t *bytes = col_blob(row, column, &len);
     bool good = bytes != NULL && len == 16;
     if (good) {
-        uuid_to_hex(bytes, hex);
+        ascii_hex_print(bytes, 16, hex);
     }
     return good;
 }

@@ -262,7 +262,6 @@ struct batch {
 };
 
 void batch_init(struct batch *batch);
-void batch_reset(struct batch *batch);
 void batch_fini(struct batch *batch);
 
 /* The run's change, made if there is none yet. Valid until the next call. */
@@ -276,8 +275,6 @@ void runs_write(struct store *store);
 /* A trial whose point ran several times shows as its latest metrics what it was judged
  * by, not those of its first run. After the batch's metrics. */
 void runs_write_judged(struct store *store);
-/* MLflow's status for a trial's state. */
-enum run_status runs_trial_status(enum trial_state state);
 
 /* ---- metrics.c ---- */
 
@@ -426,7 +423,6 @@ struct store {
 
 /* 16 bytes from 32 digits, and back. */
 void uuid_from_hex(const char *hex, uint8_t bytes[16]);
-void uuid_to_hex(const uint8_t *bytes, char hex[33]);
 /* A column with an id as digits; false: it has none, and they stay as they are. */
 bool col_uuid(struct stmt *row, int column, char hex[33]);
 

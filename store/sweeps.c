@@ -9,11 +9,8 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
-
-static const char *or_empty(const char *text)
-{
-    return text == NULL ? "" : text;
-}
+#include "base/owned.h"
+#include "base/text.h"
 
 static enum run_status sweep_status(enum sweep_state state)
 {
@@ -40,7 +37,7 @@ static void insert_run(struct store *store, const struct record *record)
     uuid_from_hex(sweep->run_id.hex, uuid);
     struct stmt *stmt = stmt_of(&store->db, SQL_RUN_SWEEP_INSERT, record->run_key);
     bind_blob(stmt, uuid, sizeof uuid);
-    bind_text(stmt, or_empty(sweep->name));
+    bind_text(stmt, text_or(sweep->name, ""));
     bind_text(stmt, record->cause);
     bind_i64(stmt, record->time.ms);
     stmt_do(stmt);
@@ -80,7 +77,7 @@ static void insert_revision(struct store *store,
     bind_i64(stmt, revision->revision);
     bind_i64(stmt, record->time.ms);
     bind_text(stmt, revision->revision == 1 ? NULL : record->cause);
-    bind_text(stmt, or_empty(revision->text));
+    bind_text(stmt, text_or(revision->text, ""));
     bind_text(stmt, revision->mlproject);
     bind_text(stmt, revision->project);
     stmt_do(stmt);
@@ -101,13 +98,13 @@ void sweeps_insert(struct store *store, const struct record *record)
                                       .project = sweep->project };
     struct stmt *stmt = stmt_of(&store->db, SQL_SWEEP_INSERT, record->key.sweep);
     bind_u64(stmt, record->run_key);
-    bind_text(stmt, or_empty(sweep->name));
-    bind_text(stmt, or_empty(sweep->metric));
+    bind_text(stmt, text_or(sweep->name, ""));
+    bind_text(stmt, text_or(sweep->metric, ""));
     bind_i64(stmt, sweep->maximize ? 1 : 0);
     bind_text(stmt, record->cause);
-    bind_text(stmt, or_empty(sweep->text));
+    bind_text(stmt, text_or(sweep->text, ""));
     bind_text(stmt, sweep->mlproject);
-    bind_text(stmt, or_empty(sweep->directory));
+    bind_text(stmt, text_or(sweep->directory, ""));
     bind_i64(stmt, record->time.ms);
     stmt_do(stmt);
     insert_run(store, record);
@@ -121,7 +118,7 @@ void sweeps_edited(struct store *store, const struct record *record)
 {
     const struct rec_sweep_edited *edited = &record->as.sweep_edited;
     struct stmt *stmt = stmt_of(&store->db, SQL_SWEEP_TEXT, record->key.sweep);
-    bind_text(stmt, or_empty(edited->text));
+    bind_text(stmt, text_or(edited->text, ""));
     bind_text(stmt, edited->mlproject);
     stmt_do(stmt);
     insert_revision(store, record, edited);
@@ -180,11 +177,6 @@ struct sweep_ref sweeps_ref(struct store *store, uint32_t sweep)
 
 void sweeps_forget(struct store *store)
 {
-    size_t pos = 0;
-    void *value = NULL;
-    while (map_u64_next(&store->sweeps, &pos, NULL, &value)) {
-        mem_free(value);
-    }
-    map_u64_fini(&store->sweeps);
+    map_u64_destroy_all(&store->sweeps, mem_free);
     map_u64_init(&store->sweeps);
 }

@@ -3,7 +3,6 @@
  * or from `squeue`. */
 #include "agent/batch/job.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/mem.h"
@@ -12,19 +11,15 @@
 #include "base/strbuf.h"
 #include "base/sys/clock.h"
 #include "base/sys/command.h"
+#include "base/sys/environ.h"
 #include "base/times.h"
 
 /* A controller under load answers late; an agent without an end works as before. */
 #define ASK_MS 10000
 
-static const char *variable(const char *name)
-{
-    /* Nothing in this program changes the environment after start. */
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    return getenv(name);
-}
-
-int64_t job_time_ms(const char *text)
+/* "2-03:04:05", "3:04:05", "4:05" or "05" in milliseconds; 0: it is none, as UNLIMITED.
+ */
+static int64_t job_time_ms(const char *text)
 {
     struct str rest = str_trim(str_from(text));
     uint64_t days = 0;
@@ -57,11 +52,11 @@ static char *squeue_field(const char *option, const char *format)
         "SQUEUE_NAMES",   "SQUEUE_PARTITION", "SQUEUE_QOS",        "SQUEUE_STATES",
         "SQUEUE_USERS",   "SLURM_CLUSTERS",   "SLURM_TIME_FORMAT", NULL
     };
-    const char *array = variable("SLURM_ARRAY_JOB_ID");
-    const char *task = variable("SLURM_ARRAY_TASK_ID");
+    const char *array = environ_or("SLURM_ARRAY_JOB_ID", NULL);
+    const char *task = environ_or("SLURM_ARRAY_TASK_ID", NULL);
     AUTO_FREE char *job = array != NULL && task != NULL
                               ? mem_printf("%s_%s", array, task)
-                              : mem_strdup(variable("SLURM_JOB_ID"));
+                              : mem_strdup(environ_or("SLURM_JOB_ID", NULL));
     const char *argv[] = {
         "squeue", "--noheader", "--jobs", job, option, format, NULL
     };
@@ -79,7 +74,8 @@ static char *squeue_field(const char *option, const char *format)
 
 int64_t job_left_ms(void)
 {
-    const char *end = variable("SLURM_JOB_END_TIME"); /* Slurm 22.05 does not set it */
+    const char *end =
+        environ_or("SLURM_JOB_END_TIME", NULL); /* Slurm 22.05 does not set it */
     int64_t end_s = 0;
     bool has_end = end != NULL && num_parse_i64(str_from(end), &end_s) == ERR_OK;
     int64_t left_ms = has_end ? end_s * MS_PER_S - clock_wall().ms : 0;
@@ -105,5 +101,5 @@ static bool job_is_preempted(void)
 
 job_check_fn job_preemption_check(void)
 {
-    return variable("SLURM_JOB_ID") != NULL ? job_is_preempted : NULL;
+    return environ_or("SLURM_JOB_ID", NULL) != NULL ? job_is_preempted : NULL;
 }

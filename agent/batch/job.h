@@ -18,8 +18,4 @@ int64_t job_left_ms(void);
 typedef bool (*job_check_fn)(void);
 job_check_fn job_preemption_check(void);
 
-/* "2-03:04:05", "3:04:05", "4:05" or "05" in milliseconds; 0: it is none, as UNLIMITED.
- */
-int64_t job_time_ms(const char *text);
-
 #endif

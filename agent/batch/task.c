@@ -13,6 +13,7 @@
 #include "base/num.h"
 #include "base/str.h"
 #include "base/strbuf.h"
+#include "base/sys/environ.h"
 
 #define HOST_BYTES_MAX 256
 #define NAME_MAX_BYTES 100
@@ -39,9 +40,7 @@ static const struct batch_system SYSTEMS[] = {
 /* NULL when it is not set, or empty. */
 static const char *variable(const char *name)
 {
-    /* Nothing in this program changes the environment after start. */
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    const char *text = name != NULL ? getenv(name) : NULL;
+    const char *text = name != NULL ? environ_or(name, NULL) : NULL;
     return text != NULL && text[0] != '\0' ? text : NULL;
 }
 

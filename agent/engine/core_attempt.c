@@ -12,10 +12,7 @@
  * Does not know: processes, reports' bytes, messages. */
 #include "agent/engine/agent_core_internal.h"
 
-#include "base/limits.h"
 #include "base/num.h"
-
-#include <string.h>
 
 #define B(state) (1u << ATTEMPT_##state)
 static const unsigned attempt_moves[ATTEMPT_STATE_NR] = {

@@ -16,6 +16,7 @@
  * ever out. */
 #include "agent/engine/agent_core_internal.h"
 
+#include "base/owned.h"
 #include "base/str.h"
 
 #include <string.h>
@@ -296,12 +297,7 @@ void blobs_init(struct agent_core *core)
 
 void blobs_fini(struct agent_core *core)
 {
-    size_t pos = 0;
-    void *value = NULL;
-    while (map_str_next(&core->blobs, &pos, NULL, &value)) {
-        mem_free(value);
-    }
-    map_str_fini(&core->blobs);
+    map_str_destroy_all(&core->blobs, mem_free);
 }
 
 bool blobs_are_sent(const struct agent_core *core)

@@ -5,7 +5,6 @@
 #include "agent/engine/core_fetch.h"
 
 #include "base/assert.h"
-#include "base/num.h"
 
 void fetch_flow_init(struct fetch_flow *flow, uint64_t size, uint64_t have)
 {

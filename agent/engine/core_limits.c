@@ -13,15 +13,13 @@
 
 #include "base/limits.h"
 #include "base/num.h"
+#include "base/owned.h"
 
 #include <string.h>
 
 void limits_fini(struct attempt_limits *limits)
 {
-    for (size_t i = 0; i < limits->rules.len; i++) {
-        mem_free(limits->rules.ptr[i]);
-    }
-    vec_fini(&limits->rules);
+    vec_destroy_all(&limits->rules, mem_free);
     mem_free(limits->metric);
     vec_fini(&limits->items);
     curve_fini(&limits->own);

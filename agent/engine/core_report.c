@@ -14,7 +14,7 @@
 
 #include "agent/mirror/mirror.h"
 #include "base/json.h"
-#include "base/limits.h"
+#include "base/owned.h"
 #include "core/entry.h"
 #include "core/tracking/endpoint.h"
 
@@ -41,10 +41,7 @@ static uint64_t batch_entries(const struct batch *batch)
 
 static void entries_fini(struct agent_entries *own)
 {
-    for (size_t i = 0; i < own->texts.len; i++) {
-        mem_free(own->texts.ptr[i]);
-    }
-    vec_fini(&own->texts);
+    vec_destroy_all(&own->texts, mem_free);
     vec_fini(&own->names);
     vec_fini(&own->point_name);
     vec_fini(&own->point_step);

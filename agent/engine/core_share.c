@@ -7,14 +7,10 @@
  * Owns that number. Knows core_cpus.h, which has the CPUs. Does not know how a process
  * is bound. */
 #include "agent/engine/agent_core_internal.h"
+#include "base/minmax.h"
 
 /* Where programs take less than that, binding one costs more than it gives. */
 #define BIND_MS_MIN 100u
-
-static uint64_t least(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 /* Attempts of the sweep that can run here at once, as far as other things than CPUs go;
  * at least 1. */
@@ -23,9 +19,10 @@ static uint64_t at_once(const struct agent_core_config *agent,
 {
     const struct resources *need = &file->resources;
     uint64_t n = need->nodes > 1 ? 1 : agent->slots;
-    n = file->parallel > 0 ? least(n, file->parallel) : n;
-    n = need->gpus > 0 ? least(n, agent->gpus_len / need->gpus) : n;
-    n = need->memory_bytes > 0 ? least(n, agent->memory_bytes / need->memory_bytes) : n;
+    n = file->parallel > 0 ? min_u64(n, file->parallel) : n;
+    n = need->gpus > 0 ? min_u64(n, agent->gpus_len / need->gpus) : n;
+    n = need->memory_bytes > 0 ? min_u64(n, agent->memory_bytes / need->memory_bytes)
+                               : n;
     return n > 0 ? n : 1;
 }
 

@@ -23,6 +23,7 @@
 #include "agent/metrics/formats/metric_file.h"
 #include "base/limits.h"
 #include "base/list.h"
+#include "base/owned.h"
 #include "base/sys/clock.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
@@ -634,10 +635,7 @@ static void follow_free(struct follow *follow)
         mem_free(follow->folders.ptr[i].path);
         mem_free(follow->folders.ptr[i].prefix);
     }
-    for (size_t i = 0; i < follow->choices.len; i++) {
-        mem_free(follow->choices.ptr[i]);
-    }
-    vec_fini(&follow->choices);
+    vec_destroy_all(&follow->choices, mem_free);
     vec_fini(&follow->folders);
     vec_fini(&follow->files);
     vec_fini(&follow->sources);

@@ -4,8 +4,6 @@
 #ifndef AGENT_FOLLOW_FOLLOW_H
 #define AGENT_FOLLOW_FOLLOW_H
 
-#include <stdbool.h>
-#include <stddef.h>
 #include <sys/types.h>
 #include <uv.h>
 

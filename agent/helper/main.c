@@ -7,7 +7,6 @@
  * container. Knows these roles by name only. Does not know
  * anything of the rest of winnow: libc only, so that it starts and forks quickly.
  */
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>

@@ -14,7 +14,6 @@
 #include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "base/sys/log.h"
 #include "coordinator/client/access.h"
 #include "coordinator/client/client.h"
 #include "proto/join_token.h"

@@ -11,23 +11,12 @@
 #include "base/str.h"
 #include "base/strbuf.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 
 /* Of one limit. */
 #define LIMIT_BYTES_MAX 4096
 
 /* ---- where ---- */
-
-/* "cpu,cpuacct" has cpu. */
-static bool list_has(struct str list, const char *name)
-{
-    struct str part;
-    while (str_split_next(&list, ',', &part)) {
-        if (str_eq_c(part, name)) {
-            return true;
-        }
-    }
-    return false;
-}
 
 /* Our group, as a line of /proc/self/cgroup names it ("0::/a/b", "4:cpu,cpuacct:/a");
  * empty: none. */
@@ -41,7 +30,8 @@ static struct str group_of(const char *groups, const char *controller)
         struct str names;
         if (str_split_next(&fields, ':', &number)
             && str_split_next(&fields, ':', &names)
-            && (controller[0] == '\0' ? names.len == 0 : list_has(names, controller))) {
+            && (controller[0] == '\0' ? names.len == 0
+                                      : str_list_has(names, ',', controller))) {
             return fields;
         }
     }
@@ -100,9 +90,10 @@ static bool mount_find(const char *mountinfo, const char *controller, struct mou
     struct str line;
     while (str_split_next(&rest, '\n', &line)) {
         if (mount_parse(line, out)
-            && (controller[0] == '\0' ? str_eq_c(out->type, "cgroup2")
-                                      : str_eq_c(out->type, "cgroup")
-                                            && list_has(out->options, controller))) {
+            && (controller[0] == '\0'
+                    ? str_eq_c(out->type, "cgroup2")
+                    : str_eq_c(out->type, "cgroup")
+                          && str_list_has(out->options, ',', controller))) {
             return true;
         }
     }
@@ -164,8 +155,7 @@ cgroup_least(const struct cgroup *group, const char *root, cgroup_limit_fn limit
     }
 }
 
-/* The text of a file; empty when it cannot be read. */
-static const char *read_text(const char *dir, const char *name, struct strbuf *buf)
+const char *cgroup_read(const char *dir, const char *name, struct strbuf *buf)
 {
     AUTO_FREE char *path = fsx_path_join(dir, name);
     strbuf_reset(buf);
@@ -179,27 +169,27 @@ uint64_t cgroup_cpus_v1(const char *dir)
 {
     AUTO_STRBUF struct strbuf quota = STRBUF_INIT(LIMIT_BYTES_MAX);
     AUTO_STRBUF struct strbuf period = STRBUF_INIT(LIMIT_BYTES_MAX);
-    return limit_text_cpu_quota(read_text(dir, "cpu.cfs_quota_us", &quota),
-                                read_text(dir, "cpu.cfs_period_us", &period));
+    return limit_text_cpu_quota(cgroup_read(dir, "cpu.cfs_quota_us", &quota),
+                                cgroup_read(dir, "cpu.cfs_period_us", &period));
 }
 
 uint64_t cgroup_cpus_v2(const char *dir)
 {
     AUTO_STRBUF struct strbuf buf = STRBUF_INIT(LIMIT_BYTES_MAX);
-    return limit_text_cpu_max(read_text(dir, "cpu.max", &buf));
+    return limit_text_cpu_max(cgroup_read(dir, "cpu.max", &buf));
 }
 
 uint64_t cgroup_memory_v1(const char *dir)
 {
     AUTO_STRBUF struct strbuf buf = STRBUF_INIT(LIMIT_BYTES_MAX);
-    return limit_text_memory(read_text(dir, "memory.limit_in_bytes", &buf));
+    return limit_text_memory(cgroup_read(dir, "memory.limit_in_bytes", &buf));
 }
 
 /* Above `memory.high` a group is slowed down until it is useless. */
 uint64_t cgroup_memory_v2(const char *dir)
 {
     AUTO_STRBUF struct strbuf buf = STRBUF_INIT(LIMIT_BYTES_MAX);
-    uint64_t max = limit_text_memory(read_text(dir, "memory.max", &buf));
-    uint64_t high = limit_text_memory(read_text(dir, "memory.high", &buf));
+    uint64_t max = limit_text_memory(cgroup_read(dir, "memory.max", &buf));
+    uint64_t high = limit_text_memory(cgroup_read(dir, "memory.high", &buf));
     return high != 0 && (max == 0 || high < max) ? high : max;
 }

@@ -6,6 +6,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/strbuf.h"
+
 /* One hierarchy, and where we are in it. */
 struct cgroup {
     char *top;  /* where it is mounted */
@@ -34,5 +36,8 @@ uint64_t cgroup_cpus_v1(const char *dir);
 uint64_t cgroup_cpus_v2(const char *dir);
 uint64_t cgroup_memory_v1(const char *dir);
 uint64_t cgroup_memory_v2(const char *dir);
+
+/* The text of a file; empty when it cannot be read. */
+const char *cgroup_read(const char *dir, const char *name, struct strbuf *buf);
 
 #endif

@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/num.h"
 #include "base/str.h"
+#include "base/text.h"
 
 static bool is_uuid(struct str text)
 {
@@ -106,21 +107,16 @@ void gpus_keep(struct gpus *gpus, uint64_t mask, size_t len)
     }
 }
 
-static bool env_is(const char *entry, const char *name)
-{
-    size_t len = strlen(name);
-    return strncmp(entry, name, len) == 0 && entry[len] == '=';
-}
-
 /* HIP_VISIBLE_DEVICES counts among the devices that ROCR_VISIBLE_DEVICES leaves, which
  * then stays as it is. */
 bool gpus_is_variable(const struct gpus *gpus, const char *entry)
 {
     bool by_hip = gpus->variable != NULL && strcmp(gpus->variable, GPUS_BY_HIP) == 0;
-    return env_is(entry, GPUS_BY_CUDA) || env_is(entry, GPUS_BY_HIP)
-           || env_is(entry, "GPU_DEVICE_ORDINAL")
-           || (!by_hip && env_is(entry, GPUS_BY_ROCR))
-           || (gpus->by_bus && env_is(entry, "CUDA_DEVICE_ORDER"));
+    return text_has_head(entry, GPUS_BY_CUDA, '=')
+           || text_has_head(entry, GPUS_BY_HIP, '=')
+           || text_has_head(entry, "GPU_DEVICE_ORDINAL", '=')
+           || (!by_hip && text_has_head(entry, GPUS_BY_ROCR, '='))
+           || (gpus->by_bus && text_has_head(entry, "CUDA_DEVICE_ORDER", '='));
 }
 
 uint32_t gpus_print_env(const struct gpus *gpus, uint64_t mask, struct strbuf *out)

@@ -23,6 +23,7 @@
 #include "base/str.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
 
@@ -54,22 +55,11 @@ number_write(const char *dir, const char *name, uint64_t value, struct err *err)
     return file_write(dir, name, text, err);
 }
 
-/* Empty when it cannot be read. */
-static const char *file_read(const char *dir, const char *name, struct strbuf *buf)
-{
-    AUTO_FREE char *path = fsx_path_join(dir, name);
-    strbuf_reset(buf);
-    if (fsx_read_file(path, buf, NULL) != ERR_OK) {
-        strbuf_reset(buf);
-    }
-    return strbuf_cstr(buf);
-}
-
 /* A line "name 12" gives 12. */
 static uint64_t counter_read(const char *dir, const char *file, const char *name)
 {
     AUTO_STRBUF struct strbuf buf = STRBUF_INIT(TEXT_BYTES_MAX);
-    struct str rest = str_from(file_read(dir, file, &buf));
+    struct str rest = str_from(cgroup_read(dir, file, &buf));
     struct str line;
     struct str word;
     uint64_t value = 0;
@@ -86,7 +76,7 @@ static uint64_t number_read(const char *dir, const char *file)
 {
     AUTO_STRBUF struct strbuf buf = STRBUF_INIT(TEXT_BYTES_MAX);
     uint64_t value = 0;
-    struct str text = str_trim(str_from(file_read(dir, file, &buf)));
+    struct str text = str_trim(str_from(cgroup_read(dir, file, &buf)));
     return num_parse_u64(text, &value) == ERR_OK ? value : 0;
 }
 
@@ -105,24 +95,12 @@ static char *own_dir(const char *controller)
     AUTO_STRBUF struct strbuf names = STRBUF_INIT(TEXT_BYTES_MAX);
     struct cgroup group = { 0 };
     char *dir = NULL;
-    if (cgroup_find(file_read("/proc/self", "mountinfo", &mounts),
-                    file_read("/proc/self", "cgroup", &names), controller, &group)) {
+    if (cgroup_find(cgroup_read("/proc/self", "mountinfo", &mounts),
+                    cgroup_read("/proc/self", "cgroup", &names), controller, &group)) {
         dir = mem_printf("%s%s", group.top, group.path);
     }
     cgroup_fini(&group);
     return dir;
-}
-
-static bool word_in(const char *text, const char *word)
-{
-    struct str rest = str_trim(str_from(text));
-    struct str one;
-    while (str_split_next(&rest, ' ', &one)) {
-        if (str_eq_c(one, word)) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* Groups that an earlier process left: those with processes in them stay, which end by
@@ -143,12 +121,16 @@ static void leftovers_remove(const struct groups *groups)
 static enum err_code children_enable(struct groups *groups, struct err *err)
 {
     AUTO_STRBUF struct strbuf buf = STRBUF_INIT(TEXT_BYTES_MAX);
-    if (!word_in(file_read(groups->dir, "cgroup.controllers", &buf), "memory")) {
+    if (!str_list_has(
+            str_trim(str_from(cgroup_read(groups->dir, "cgroup.controllers", &buf))),
+            ' ', "memory")) {
         return err_set(err, ERR_UNSUPPORTED,
                        "the memory controller is not delegated to cgroup '%s'",
                        groups->dir);
     }
-    if (word_in(file_read(groups->dir, "cgroup.subtree_control", &buf), "memory")) {
+    if (str_list_has(str_trim(str_from(
+                         cgroup_read(groups->dir, "cgroup.subtree_control", &buf))),
+                     ' ', "memory")) {
         return ERR_OK; /* the root, which may have both */
     }
     AUTO_FREE char *self = group_dir(groups, "self");

@@ -5,7 +5,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/limits.h"
@@ -13,6 +12,7 @@
 #include "base/num.h"
 #include "base/str.h"
 #include "base/strbuf.h"
+#include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "base/vec.h"
 
@@ -183,17 +183,10 @@ void nodes_of_job(const struct job_texts *texts, struct nodes *out)
     take(&list, out);
 }
 
-/* Nothing in this program changes the environment after start. */
-static const char *variable(const char *name)
-{
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    return getenv(name);
-}
-
 enum err_code nodes_find(const char *said, struct nodes *out, struct err *err)
 {
     AUTO_STRBUF struct strbuf pbs = STRBUF_INIT(TEXT_BYTES_MAX);
-    const char *file = variable("PBS_NODEFILE");
+    const char *file = environ_or("PBS_NODEFILE", NULL);
     if (said != NULL) {
         struct list list = { .text = STRBUF_INIT(NAMES_BYTES_MAX * 2) };
         add_slurm(&list, said);
@@ -205,13 +198,13 @@ enum err_code nodes_find(const char *said, struct nodes *out, struct err *err)
                              said, NODES_PER_AGENT_MAX)
                    : ERR_OK;
     }
-    bool has_pbs = file != NULL && variable("PBS_JOBID") != NULL
+    bool has_pbs = file != NULL && environ_or("PBS_JOBID", NULL) != NULL
                    && fsx_read_file(file, &pbs, NULL) == ERR_OK;
-    struct job_texts texts = { .slurm_nodes = variable("SLURM_JOB_NODELIST"),
-                               .slurm_tasks = variable("SLURM_STEP_NUM_TASKS"),
+    struct job_texts texts = { .slurm_nodes = environ_or("SLURM_JOB_NODELIST", NULL),
+                               .slurm_tasks = environ_or("SLURM_STEP_NUM_TASKS", NULL),
                                .pbs_nodes = has_pbs ? strbuf_cstr(&pbs) : NULL,
-                               .pbs_task = variable("PBS_TASKNUM"),
-                               .lsf_hosts = variable("LSB_MCPU_HOSTS") };
+                               .pbs_task = environ_or("PBS_TASKNUM", NULL),
+                               .lsf_hosts = environ_or("LSB_MCPU_HOSTS", NULL) };
     nodes_of_job(&texts, out);
     return ERR_OK;
 }

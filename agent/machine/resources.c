@@ -23,7 +23,6 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/num.h"
-#include "base/str.h"
 #include "base/sys/fsx.h"
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)

@@ -10,8 +10,6 @@
 #include "base/limits.h"
 #include "base/strbuf.h"
 
-#include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 
 /* Who says how much there is. X(SUFFIX, "for people") */

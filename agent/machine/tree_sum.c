@@ -12,8 +12,10 @@
 
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 #include "base/vec.h"
 
 const char *const tree_skipped[] = { ".winnow", ".git", "__pycache__" };
@@ -31,10 +33,7 @@ struct walk {
 
 static void names_fini(struct names *names)
 {
-    for (size_t i = 0; i < names->list.len; i++) {
-        mem_free(names->list.ptr[i]);
-    }
-    vec_fini(&names->list);
+    vec_destroy_all(&names->list, mem_free);
 }
 
 static bool is_skipped(const char *name)
@@ -66,11 +65,6 @@ static enum err_code read_folder(struct walk *walk, const char *below, struct er
     return ERR_OK;
 }
 
-static int compare_names(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 static enum err_code find_all(struct walk *walk, struct err *err)
 {
     enum err_code code = read_folder(walk, "", err);
@@ -85,7 +79,7 @@ static enum err_code find_all(struct walk *walk, struct err *err)
     if (code == ERR_OK && walk->found.list.len > 0) {
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
         qsort(walk->found.list.ptr, walk->found.list.len, sizeof(char *),
-              compare_names);
+              compare_texts);
     }
     return code;
 }
@@ -96,7 +90,6 @@ static enum err_code add_entry(const struct walk *walk,
                                struct err *err)
 {
     AUTO_FREE char *path = fsx_path_join(walk->root, name);
-    const char *slash = strrchr(name, '/');
     struct stat status;
     struct blob_hash hash = { "" };
     char target[PATH_BYTES_MAX];
@@ -104,7 +97,7 @@ static enum err_code add_entry(const struct walk *walk,
     if (lstat(path, &status) != 0) {
         return err_set_errno(err, errno, "cannot read '%s'", path);
     }
-    if (walk->wants != NULL && !walk->wants(slash != NULL ? slash + 1 : name)) {
+    if (walk->wants != NULL && !walk->wants(text_base_name(name))) {
         return ERR_OK;
     }
     enum err_code code = ERR_OK;

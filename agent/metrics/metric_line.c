@@ -12,7 +12,6 @@
 #include "agent/metrics/metric_pattern.h"
 #include "agent/metrics/metric_preset.h"
 #include "agent/metrics/preset_detect.h"
-#include "base/limits.h"
 #include "base/pattern.h"
 #include "core/spec/metric_presets.h"
 #include "core/spec/sweep_spec.h"

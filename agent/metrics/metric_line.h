@@ -17,7 +17,6 @@
 #ifndef AGENT_METRICS_METRIC_LINE_H
 #define AGENT_METRICS_METRIC_LINE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 
 #include "agent/metrics/emit/emit.h"
 #include "agent/metrics/name/naming.h"
-#include "base/limits.h"
 #include "base/num.h"
 #include "base/pattern.h"
 #include "core/spec/metric_presets.h"

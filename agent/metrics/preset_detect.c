@@ -7,6 +7,7 @@
 #include "agent/metrics/preset_detect.h"
 
 #include "agent/metrics/metric_preset.h"
+#include "base/ascii.h"
 #include "core/spec/metric_presets.h"
 
 #define SORTS_MAX 64u
@@ -35,7 +36,7 @@ static bool begins_with(struct str line, struct str begins)
                 at++;
             }
         } else if (begins.ptr[i] == '#') {
-            while (at < line.len && metric_is_digit(line.ptr[at])) {
+            while (at < line.len && ascii_is_digit(line.ptr[at])) {
                 at++;
             }
             if (at == before) {

@@ -8,6 +8,7 @@
 #include "agent/metrics/emit/emit.h"
 #include "agent/metrics/tokenize/columns.h"
 #include "agent/metrics/tokenize/number.h"
+#include "base/ascii.h"
 #include "base/num.h"
 
 /* The number that stands where the slot is; false: it is of another kind. */
@@ -26,7 +27,7 @@ static bool read_slot(const struct line_scan *scan,
                    || (scan->names->fractions & 1u << slot->rank) != 0);
     }
     int64_t value = 0;
-    for (out->len = 0; out->len < rest.len && metric_is_digit(rest.ptr[out->len]);
+    for (out->len = 0; out->len < rest.len && ascii_is_digit(rest.ptr[out->len]);
          out->len++) {
         value = value * 10 + (rest.ptr[out->len] - '0');
         if (out->len == 17) {

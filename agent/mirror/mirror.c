@@ -8,10 +8,11 @@
  */
 #include "agent/mirror/mirror_internal.h"
 
-#include <math.h>
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "core/entry.h"
 #include "core/tracking/listed.h"
 #include "core/tracking/run_name.h"
@@ -28,23 +29,17 @@
 
 /* ---- pieces ---- */
 
-const char *mirror_text(const json_t *object, const char *name)
-{
-    const char *text = json_string_value(json_object_get(object, name));
-    return text != NULL ? text : "";
-}
-
 void mirror_put_pairs(json_t *object, const json_t *list)
 {
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *pair = json_array_get(list, i);
-        json_put_str(object, mirror_text(pair, "key"), mirror_text(pair, "value"));
+        json_put_str(object, json_text(pair, "key"), json_text(pair, "value"));
     }
 }
 
 const char *mirror_location(const struct mirror *mirror, const char *experiment)
 {
-    return json_string_value(json_object_get(mirror->experiments, experiment));
+    return json_str(mirror->experiments, experiment);
 }
 
 /* ---- runs ---- */
@@ -87,7 +82,7 @@ run_add(struct mirror *mirror, const struct run_id *id, const char *experiment)
 
 static struct mirror_run *run_of(const struct mirror *mirror, const json_t *args)
 {
-    const char *id = json_string_value(json_object_get(args, "run_id"));
+    const char *id = json_str(args, "run_id");
     return id != NULL ? map_str_get(&mirror->runs, str_from(id)) : NULL;
 }
 
@@ -136,15 +131,10 @@ struct mirror *mirror_create(const struct mirror_config *config)
 
 void mirror_destroy(struct mirror *mirror)
 {
-    size_t pos = 0;
-    void *value = NULL;
     if (mirror == NULL) {
         return;
     }
-    while (map_str_next(&mirror->runs, &pos, NULL, &value)) {
-        run_destroy(value);
-    }
-    map_str_fini(&mirror->runs);
+    map_str_destroy_all(&mirror->runs, run_destroy);
     mirror_models_fini(mirror);
     map_str_fini(&mirror->there);
     map_u64_fini(&mirror->seen);
@@ -162,7 +152,8 @@ void mirror_answer_fini(struct mirror_answer *answer)
     *answer = (struct mirror_answer){ 0 };
 }
 
-void mirror_refuse(struct mirror_answer *out, enum err_code code, char *words_taken)
+static void
+mirror_refuse(struct mirror_answer *out, enum err_code code, char *words_taken)
 {
     out->code = code;
     out->text = words_taken;
@@ -174,9 +165,9 @@ static bool may_log_param(const struct mirror_run *run,
                           const json_t *param,
                           struct mirror_answer *out)
 {
-    const char *key = mirror_text(param, "key");
-    const char *value = mirror_text(param, "value");
-    const char *old = json_string_value(json_object_get(run->params, key));
+    const char *key = json_text(param, "key");
+    const char *value = json_text(param, "value");
+    const char *old = json_str(run->params, key);
     if (old == NULL
         || (run->own ? value_text_same(old, value) : strcmp(old, value) == 0)) {
         return true;
@@ -193,8 +184,8 @@ static bool may_log_param(const struct mirror_run *run,
 static void
 log_param(struct mirror_run *run, const json_t *param, struct mirror_answer *out)
 {
-    struct mirror_note note = { .key = mirror_text(param, "key"),
-                                .value = mirror_text(param, "value") };
+    struct mirror_note note = { .key = json_text(param, "key"),
+                                .value = json_text(param, "value") };
     if (json_object_get(run->params, note.key) != NULL) {
         return; /* the same again */
     }
@@ -208,8 +199,8 @@ static void
 log_tag(struct mirror_run *run, const json_t *tag, struct mirror_answer *out)
 {
     struct mirror_note note = { .is_tag = true,
-                                .key = mirror_text(tag, "key"),
-                                .value = mirror_text(tag, "value") };
+                                .key = json_text(tag, "key"),
+                                .value = json_text(tag, "value") };
     json_put_str(run->tags, note.key, note.value);
     if (run->own) {
         vec_push(&out->notes, note);
@@ -245,8 +236,8 @@ static const char *tag_of(const json_t *args, const char *key)
     const json_t *tags = json_object_get(args, "tags");
     for (size_t i = 0; i < json_array_size(tags); i++) {
         const json_t *tag = json_array_get(tags, i);
-        if (strcmp(mirror_text(tag, "key"), key) == 0) {
-            return mirror_text(tag, "value");
+        if (strcmp(json_text(tag, "key"), key) == 0) {
+            return json_text(tag, "value");
         }
     }
     return NULL;
@@ -285,7 +276,7 @@ name_run(struct mirror_run *run, const char *name, struct mirror_answer *out)
 static void
 describe(struct mirror_run *run, const json_t *args, struct mirror_answer *out)
 {
-    const char *name = mirror_text(args, "run_name");
+    const char *name = json_text(args, "run_name");
     const json_t *tags = json_object_get(args, "tags");
     for (size_t i = 0; i < json_array_size(tags); i++) {
         log_tag(run, json_array_get(tags, i), out);
@@ -302,7 +293,7 @@ static bool may_have_tags(const json_t *args, struct mirror_answer *out)
 {
     const json_t *tags = json_object_get(args, "tags");
     for (size_t i = 0; i < json_array_size(tags); i++) {
-        const char *key = mirror_text(json_array_get(tags, i), "key");
+        const char *key = json_text(json_array_get(tags, i), "key");
         const char *fault = entry_name_fault(ENTRY_TAG, str_from(key));
         if (fault != NULL) {
             mirror_refuse(out, ERR_INVALID, mem_printf("tags[%zu] %s", i, fault));
@@ -319,7 +310,7 @@ static void create(struct mirror *mirror,
                    const struct mirror_request *request,
                    struct mirror_answer *out)
 {
-    const char *said = mirror_text(request->args, "experiment_id");
+    const char *said = json_text(request->args, "experiment_id");
     const char *experiment = said[0] != '\0' ? said : DEFAULT_EXPERIMENT;
     const char *parent = tag_of(request->args, "mlflow.parentRunId");
     if (parent == NULL && !mirror->taken && !may_have_tags(request->args, out)) {
@@ -344,7 +335,7 @@ static void create(struct mirror *mirror,
     struct mirror_run *run = run_add(mirror, &request->new_id, experiment);
     AUTO_FREE char *name = run_name_invent(&run->id);
     json_put_str(run->tags, "mlflow.runName", name);
-    run->start_ms = json_integer_value(json_object_get(request->args, "start_time"));
+    run->start_ms = json_int(request->args, "start_time");
     describe(run, request->args, out);
     mirror_record_or_forward(request, out);
     if (out->forward) { /* it gets another id there */
@@ -360,7 +351,7 @@ update(struct mirror_run *run, const json_t *args, struct mirror_answer *out)
 {
     const json_t *status = json_object_get(args, "status");
     const json_t *end = json_object_get(args, "end_time");
-    const char *name = mirror_text(args, "run_name");
+    const char *name = json_text(args, "run_name");
     if (!run->own && status != NULL) {
         run->status = json_integer_value(status);
     }
@@ -437,7 +428,7 @@ static void leave_to_the_store(struct mirror_run *run,
 {
     const json_t *args = request->args;
     if (request->endpoint == EP_RUN_DELETE_TAG) {
-        json_object_del(run->tags, mirror_text(args, "key"));
+        json_object_del(run->tags, json_text(args, "key"));
     } else if (request->endpoint == EP_RUN_LOG_INPUTS) {
         remember(run->datasets, json_object_get(args, "datasets"));
         remember(run->inputs, json_object_get(args, "models"));
@@ -532,12 +523,12 @@ void mirror_learn(struct mirror *mirror, enum endpoint_id endpoint, const char *
         return;
     }
     const json_t *experiment = json_object_get(said, "experiment");
-    const char *id = mirror_text(experiment, "experiment_id");
-    if (strcmp(mirror_text(experiment, "lifecycle_stage"), "active") == 0
+    const char *id = json_text(experiment, "experiment_id");
+    if (strcmp(json_text(experiment, "lifecycle_stage"), "active") == 0
         && (json_object_size(mirror->experiments) < REMEMBERED_MAX
             || mirror_location(mirror, id) != NULL)) {
         json_put_str(mirror->experiments, id,
-                     mirror_text(experiment, "artifact_location"));
+                     json_text(experiment, "artifact_location"));
         show_in(map_str_get(&mirror->runs, str_from(mirror->own.hex)), id);
     }
 }

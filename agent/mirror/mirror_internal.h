@@ -39,9 +39,6 @@ struct mirror {
 
 /* ---- mirror.c ---- */
 
-/* The text, or "". */
-const char *mirror_text(const json_t *object, const char *name);
-void mirror_refuse(struct mirror_answer *out, enum err_code code, char *words_taken);
 /* The request is to be carried out by the store, some day. False: it is too large to be
  * recorded. */
 bool mirror_record(const struct mirror_request *request, struct mirror_answer *out);
@@ -66,8 +63,6 @@ void mirror_record_measures(const struct mirror_run *run,
 
 /* ---- mirror_render.c ---- */
 
-/* name → text as [{"key", "value"}, …]. */
-json_t *mirror_pairs(json_t *object) MUST_USE;
 /* {"run": …} */
 char *mirror_render_run(const struct mirror_run *run) MUST_USE;
 /* {"run_info": …} */

@@ -7,7 +7,9 @@
 
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/owned.h"
 
 /* Models kept; beyond it new ones are the coordinator's. */
 #define MODELS_MAX 1000u
@@ -33,12 +35,7 @@ static void model_destroy(struct mirror_model *model)
 
 void mirror_models_fini(struct mirror *mirror)
 {
-    size_t pos = 0;
-    void *value = NULL;
-    while (map_str_next(&mirror->models, &pos, NULL, &value)) {
-        model_destroy(value);
-    }
-    map_str_fini(&mirror->models);
+    map_str_destroy_all(&mirror->models, model_destroy);
 }
 
 static void answer_model(struct mirror_answer *out, const struct mirror_model *model)
@@ -52,9 +49,9 @@ static void answer_model(struct mirror_answer *out, const struct mirror_model *m
     json_t *metric = NULL;
     json_put(answer, "model", object);
     json_put(object, "info", info);
-    json_put(info, "tags", mirror_pairs(model->tags));
+    json_put(info, "tags", json_pairs(model->tags, "key", "value"));
     json_put(object, "data", data);
-    json_put(data, "params", mirror_pairs(model->params));
+    json_put(data, "params", json_pairs(model->params, "key", "value"));
     json_put(data, "metrics", metrics);
     json_object_foreach(model->metrics, key, metric)
     {
@@ -70,31 +67,30 @@ static json_t *info_of_new(const struct mirror *mirror,
                            const char *id)
 {
     const json_t *args = request->args;
-    const char *experiment = mirror_text(args, "experiment_id");
-    const char *name = mirror_text(args, "name");
+    const char *experiment = json_text(args, "experiment_id");
+    const char *name = json_text(args, "name");
     AUTO_FREE char *uri =
         mem_printf("%s/models/%s/artifacts", mirror_location(mirror, experiment), id);
-    json_t *info = json_object();
-    json_put_str(info, "model_id", id);
+    json_t *info = json_object_with("model_id", id);
     json_put_str(info, "experiment_id", experiment);
     json_put_str(info, "name", name[0] != '\0' ? name : id);
     json_put_i64(info, "creation_timestamp_ms", request->time_ms);
     json_put_i64(info, "last_updated_timestamp_ms", request->time_ms);
     json_put_str(info, "artifact_uri", uri);
     json_put_str(info, "status", "LOGGED_MODEL_PENDING");
-    json_put_str(info, "model_type", mirror_text(args, "model_type"));
-    json_put_str(info, "source_run_id", mirror_text(args, "source_run_id"));
+    json_put_str(info, "model_type", json_text(args, "model_type"));
+    json_put_str(info, "source_run_id", json_text(args, "source_run_id"));
     return info;
 }
 
 /* A run of ours has logged it, and the store will take it. */
 static bool is_ours(const struct mirror *mirror, const json_t *args)
 {
-    const char *run = mirror_text(args, "source_run_id");
+    const char *run = json_text(args, "source_run_id");
     return map_str_has(&mirror->runs, str_from(run))
            && map_str_len(&mirror->models) < MODELS_MAX
-           && mirror_location(mirror, mirror_text(args, "experiment_id")) != NULL
-           && strpbrk(mirror_text(args, "name"), "/:.%\"'") == NULL;
+           && mirror_location(mirror, json_text(args, "experiment_id")) != NULL
+           && strpbrk(json_text(args, "name"), "/:.%\"'") == NULL;
 }
 
 static bool create(struct mirror *mirror,
@@ -102,7 +98,7 @@ static bool create(struct mirror *mirror,
                    struct mirror_answer *out)
 {
     /* Clients name no run when a model is the first thing that they log. */
-    if (mirror_text(request->args, "source_run_id")[0] == '\0') {
+    if (json_text(request->args, "source_run_id")[0] == '\0') {
         json_put_str(request->args, "source_run_id", mirror->own.hex);
     }
     if (!is_ours(mirror, request->args)) {
@@ -130,16 +126,15 @@ static bool create(struct mirror *mirror,
 
 void mirror_model_measured(const struct mirror_run *run, const json_t *metric)
 {
-    const char *id = mirror_text(metric, "model_id");
+    const char *id = json_text(metric, "model_id");
     struct mirror_model *model = map_str_get(&run->mirror->models, str_from(id));
     if (model == NULL) {
         return;
     }
     AUTO_FREE char *name = mem_printf(
-        "%s %lld %lld %s %s %s", mirror_text(metric, "key"),
-        json_integer_value(json_object_get(metric, "timestamp")),
-        json_integer_value(json_object_get(metric, "step")), run->id.hex,
-        mirror_text(metric, "dataset_name"), mirror_text(metric, "dataset_digest"));
+        "%s %lld %lld %s %s %s", json_text(metric, "key"),
+        json_int(metric, "timestamp"), json_int(metric, "step"), run->id.hex,
+        json_text(metric, "dataset_name"), json_text(metric, "dataset_digest"));
     if (json_object_get(model->metrics, name) == NULL) {
         if (run->mirror->measures >= MEASURES_MAX) {
             model->has_more = true;
@@ -154,7 +149,7 @@ void mirror_model_measured(const struct mirror_run *run, const json_t *metric)
 
 static bool finalize(struct mirror_model *model, const struct mirror_request *request)
 {
-    const char *status = mirror_text(request->args, "status");
+    const char *status = json_text(request->args, "status");
     if (strcmp(status, "LOGGED_MODEL_READY") != 0
         && strcmp(status, "LOGGED_MODEL_UPLOAD_FAILED") != 0) {
         return false;
@@ -176,14 +171,14 @@ static bool change(struct mirror *mirror,
         mirror_put_pairs(model->tags, json_object_get(args, "tags"));
         return true;
     case EP_LOGGED_MODEL_DELETE_TAG:
-        json_object_del(model->tags, mirror_text(args, "tag_key"));
+        json_object_del(model->tags, json_text(args, "tag_key"));
         return true;
     case EP_LOGGED_MODEL_LOG_PARAMS:
         mirror_put_pairs(model->params, json_object_get(args, "params"));
         return true;
     case EP_LOGGED_MODEL_DELETE:
         mirror->measures -= json_object_size(model->metrics);
-        map_str_del(&mirror->models, str_from(mirror_text(args, "model_id")));
+        map_str_del(&mirror->models, str_from(json_text(args, "model_id")));
         model_destroy(model);
         return true;
     default:
@@ -198,7 +193,7 @@ bool mirror_model_ask(struct mirror *mirror,
     if (request->endpoint == EP_LOGGED_MODEL_CREATE) {
         return create(mirror, request, out);
     }
-    const char *id = mirror_text(request->args, "model_id");
+    const char *id = json_text(request->args, "model_id");
     struct mirror_model *model = map_str_get(&mirror->models, str_from(id));
     if (model == NULL) {
         return false;

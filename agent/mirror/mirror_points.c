@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include "base/mem.h"
+#include "base/json_reader.h"
 
 /* So many points of the trial's run, the newest, are known again for certain. */
 #define SEEN_MAX 16384u
@@ -19,11 +19,10 @@
 
 static bool is_later(const json_t *a, const json_t *b)
 {
-    json_int_t step = json_integer_value(json_object_get(a, "step"));
-    json_int_t other = json_integer_value(json_object_get(b, "step"));
+    json_int_t step = json_int(a, "step");
+    json_int_t other = json_int(b, "step");
     return step != other ? step > other
-                         : json_integer_value(json_object_get(a, "timestamp"))
-                               >= json_integer_value(json_object_get(b, "timestamp"));
+                         : json_int(a, "timestamp") >= json_int(b, "timestamp");
 }
 
 /* Whether the same point was logged before; remembers it. */
@@ -52,9 +51,9 @@ static bool is_again(struct mirror *mirror,
                      const json_t *metric,
                      const json_t *latest)
 {
-    int64_t latest_ms = json_integer_value(json_object_get(latest, "timestamp"));
+    int64_t latest_ms = json_int(latest, "timestamp");
     return is_seen(mirror, point)
-           || (mirror_text(metric, "model_id")[0] != '\0'
+           || (json_text(metric, "model_id")[0] != '\0'
                && point->time_ms < latest_ms - READ_BACK_MS);
 }
 
@@ -62,12 +61,12 @@ void mirror_log_point(struct mirror_run *run,
                       const json_t *metric,
                       struct mirror_answer *out)
 {
-    const char *key = mirror_text(metric, "key");
+    const char *key = json_text(metric, "key");
     const json_t *old = json_object_get(run->metrics, key);
     struct mirror_point point = {
         .key = key,
-        .step = json_integer_value(json_object_get(metric, "step")),
-        .time_ms = json_integer_value(json_object_get(metric, "timestamp")),
+        .step = json_int(metric, "step"),
+        .time_ms = json_int(metric, "timestamp"),
     };
     IGNORE_ERR(json_f64_value(json_object_get(metric, "value"), &point.value),
                "the request was checked");
@@ -76,8 +75,7 @@ void mirror_log_point(struct mirror_run *run,
         vec_push(&out->points, point);
     }
     if (old == NULL || is_later(metric, old)) {
-        json_t *latest = json_object();
-        json_put_str(latest, "key", key);
+        json_t *latest = json_object_with("key", key);
         json_put_f64(latest, "value", point.value);
         json_put_i64(latest, "timestamp", point.time_ms);
         json_put_i64(latest, "step", point.step);
@@ -87,7 +85,7 @@ void mirror_log_point(struct mirror_run *run,
 
 static void push_measure(json_t *list, const json_t *metric)
 {
-    if (mirror_text(metric, "model_id")[0] != '\0') {
+    if (json_text(metric, "model_id")[0] != '\0') {
         json_push(list, json_deep_copy(metric));
     }
 }

@@ -2,25 +2,10 @@
 /* mirror_render.c – runs of a mirror as MLflow's server shows them. Pure. */
 #include "agent/mirror/mirror_internal.h"
 
-#include "base/mem.h"
+#include "base/json_reader.h"
 
 static const char *const status_names[] = { "",         "RUNNING", "SCHEDULED",
                                             "FINISHED", "FAILED",  "KILLED" };
-
-json_t *mirror_pairs(json_t *object)
-{
-    const char *key = NULL;
-    json_t *value = NULL;
-    json_t *list = json_array();
-    json_object_foreach(object, key, value)
-    {
-        json_t *pair = json_object();
-        json_push(list, pair);
-        json_put_str(pair, "key", key);
-        json_put(pair, "value", json_incref(value));
-    }
-    return list;
-}
 
 static json_t *info_of(const struct mirror_run *run)
 {
@@ -28,9 +13,9 @@ static json_t *info_of(const struct mirror_run *run)
     const json_t *tags = run->tags;
     json_put_str(info, "run_id", run->id.hex);
     json_put_str(info, "run_uuid", run->id.hex);
-    json_put_str(info, "run_name", mirror_text(tags, "mlflow.runName"));
+    json_put_str(info, "run_name", json_text(tags, "mlflow.runName"));
     json_put_str(info, "experiment_id", run->experiment);
-    json_put_str(info, "user_id", mirror_text(tags, "mlflow.user"));
+    json_put_str(info, "user_id", json_text(tags, "mlflow.user"));
     json_put_str(info, "status", status_names[run->status]);
     json_put_i64(info, "start_time", run->start_ms);
     if (run->end_ms != 0) {
@@ -52,8 +37,8 @@ static json_t *data_of(const struct mirror_run *run)
         json_push(metrics, json_incref(value));
     }
     json_put(data, "metrics", metrics);
-    json_put(data, "params", mirror_pairs(run->params));
-    json_put(data, "tags", mirror_pairs(run->tags));
+    json_put(data, "params", json_pairs(run->params, "key", "value"));
+    json_put(data, "tags", json_pairs(run->tags, "key", "value"));
     return data;
 }
 

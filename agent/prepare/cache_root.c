@@ -4,7 +4,6 @@
  * not know what is in them. */
 #include "agent/prepare/cache_root.h"
 
-#include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>

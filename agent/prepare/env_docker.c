@@ -14,6 +14,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 #include "core/spec/sweep_spec.h"
 
 #define PATH_DEFAULT "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -70,23 +71,19 @@ static void docker_commands(struct env_work *work)
     env_command_add(work, "docker info", about)->output = ENGINE_NAME;
 }
 
-static bool says(const struct strbuf *text, const char *what)
-{
-    struct str all = strbuf_str(text);
-    return str_find(all, str_from(what)) < all.len;
-}
-
 /* `text`: of about_script; empty when the engine did not tell. */
 static void engine_take(const struct strbuf *text, bool podman, struct environment *env)
 {
     env->podman = podman || str_starts(strbuf_str(text), STR_LIT("podman "));
     env->user = CONTAINER_USER_SAME;
     if (env->podman) {
-        bool rootless = text->len > 0 ? says(text, "\"rootless\":true") : getuid() != 0;
+        bool rootless = text->len > 0
+                            ? str_contains(strbuf_str(text), "\"rootless\":true")
+                            : getuid() != 0;
         env->user = rootless ? CONTAINER_USER_KEPT : CONTAINER_USER_SAME;
-    } else if (says(text, "name=rootless")) {
+    } else if (str_contains(strbuf_str(text), "name=rootless")) {
         env->user = CONTAINER_USER_ROOT;
-    } else if (says(text, "name=userns")) {
+    } else if (str_contains(strbuf_str(text), "name=userns")) {
         env->user = CONTAINER_USER_REMAPPED;
     }
 }

@@ -9,7 +9,6 @@
  *
  * _GNU_SOURCE for memfd_create. */
 #define _GNU_SOURCE
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -20,7 +19,6 @@
 #include "agent/prepare/sweep_file.h"
 #include "base/limits.h"
 #include "base/mem.h"
-#include "base/num.h"
 #include "base/sys/dir.h"
 #include "base/sys/memory_file.h"
 #include "core/spec/sweep_spec.h"

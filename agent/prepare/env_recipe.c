@@ -15,7 +15,9 @@
 #include "agent/machine/tree_sum.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 #include "core/spec/requirements.h"
 #include "core/spec/sweep_spec.h"
 
@@ -110,12 +112,7 @@ struct queue {
 
 static bool was_read(const struct reader *r, const char *path)
 {
-    for (size_t i = 0; i < r->files.len; i++) {
-        if (strcmp(r->files.items[i], path) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return text_is_one_of(path, (const char *const *)r->files.items, r->files.len);
 }
 
 static enum err_code add_line(struct reader *r,
@@ -191,10 +188,7 @@ read_lines(struct reader *r, const struct env_texts *lines, struct strbuf *out)
         struct pending next = queue.list.ptr[i];
         code = read_file(r, next.path, next.out, &queue);
     }
-    for (size_t i = 0; i < queue.list.len; i++) {
-        mem_free(queue.list.ptr[i].path);
-    }
-    vec_fini(&queue.list);
+    vec_free_members(&queue.list, path);
     return code;
 }
 

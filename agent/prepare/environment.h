@@ -8,7 +8,6 @@
 #define AGENT_PREPARE_ENVIRONMENT_H
 
 #include <stdbool.h>
-#include <stddef.h>
 
 #include "agent/prepare/cache.h"
 #include "core/spec/environment.h"

@@ -17,8 +17,6 @@
 #include "agent/prepare/prepare_package.h"
 
 #include <inttypes.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "agent/prepare/cache.h"
 #include "agent/prepare/fetch.h"

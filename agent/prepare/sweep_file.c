@@ -16,12 +16,8 @@
 #include "base/str.h"
 #include "base/strbuf.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 #include "core/spec/sweep_spec.h"
-
-static const char *text_or(const char *text, const char *otherwise)
-{
-    return text != NULL ? text : otherwise;
-}
 
 static enum err_code sweep_file_load(struct sweep_file *file,
                                      const struct msg_sweep *message,

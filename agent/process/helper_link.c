@@ -14,7 +14,6 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <spawn.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -23,6 +22,7 @@
 #include "agent/helper/protocol.h"
 #include "agent/process/predecessor.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/sys/fsx.h"
 #include "base/sys/memory_file.h"
 #include "base/vec.h"
@@ -158,10 +158,7 @@ void helper_link_destroy(struct helper_link *link)
     if (link == NULL) {
         return;
     }
-    for (size_t i = 0; i < link->payloads.len; i++) {
-        close(link->payloads.ptr[i]);
-    }
-    vec_fini(&link->payloads);
+    vec_destroy_all(&link->payloads, close);
     /* Not waited for when attempts of a hurried end still get their grace. */
     poller_remove(link->poller, &link->server);
     if (link->pid > 0) {

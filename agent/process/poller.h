@@ -12,8 +12,6 @@
 #include "base/err.h"
 #include "base/list.h"
 
-#include <stdbool.h>
-
 struct poller;
 struct uv_loop_s;
 

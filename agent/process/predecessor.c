@@ -10,10 +10,8 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "agent/helper/kernel_calls.h"
-#include "base/mem.h"
 #include "base/num.h"
 #include "base/str.h"
 #include "base/strbuf.h"

@@ -8,7 +8,6 @@
 #define AGENT_PROCESS_PREDECESSOR_H
 
 #include "agent/process/poller.h"
-#include "base/compiler.h"
 
 #include <stdbool.h>
 #include <sys/types.h>

@@ -5,8 +5,6 @@
 #include <fcntl.h>
 #include <time.h>
 
-#include "base/err.h"
-
 /* More than the tick of the roughest clock. */
 #define DATED_BACK_S 10
 

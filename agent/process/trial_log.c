@@ -19,6 +19,7 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
+#include "base/sys/read_at.h"
 
 #define HEAD_BYTES ((size_t)16 * 1024)
 
@@ -108,11 +109,7 @@ trial_log_read(const struct trial_log *log, uint64_t offset, void *bytes, size_t
         }
         return (ssize_t)piece.len;
     }
-    ssize_t got = -1;
-    do {
-        got = pread(log->fd, bytes, n, (off_t)offset);
-    } while (got < 0 && errno == EINTR);
-    return got;
+    return read_some_at(log->fd, bytes, n, offset);
 }
 
 void trial_log_remove(struct trial_log *log)

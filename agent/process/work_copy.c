@@ -11,12 +11,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 #include <uv.h>
 
 #include "agent/process/scratch.h"
 #include "agent/process/stamp.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/sys/clock.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
@@ -117,10 +117,7 @@ static bool is_unchanged(const struct work_copy *copy)
 
 static void work_copy_free(struct work_copy *copy)
 {
-    for (size_t i = 0; i < copy->entries.len; i++) {
-        mem_free(copy->entries.ptr[i].path);
-    }
-    vec_fini(&copy->entries);
+    vec_free_members(&copy->entries, path);
     mem_free(copy->dir);
     mem_free(copy);
 }
@@ -174,10 +171,7 @@ enum err_code work_copy_make(struct work_copy *copy, struct err *err)
 /* All copies are back and nobody wants another one. */
 static void copies_free(struct work_copies *copies)
 {
-    for (size_t i = 0; i < copies->kept.len; i++) {
-        work_copy_free(copies->kept.ptr[i]);
-    }
-    vec_fini(&copies->kept);
+    vec_destroy_all(&copies->kept, work_copy_free);
     tree_remove_later(copies->loop, mem_take(&copies->dir));
     mem_free(copies->from);
     mem_free(copies);

@@ -6,6 +6,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/ascii.h"
 #include "base/compiler.h"
 #include "base/num.h"
 #include "base/str.h"
@@ -28,16 +29,6 @@ const char *side_name(enum side side)
     return side == SIDE_LOWER ? "lower" : "upper";
 }
 
-static bool is_lower(char c)
-{
-    return c >= 'a' && c <= 'z';
-}
-
-static bool is_upper(char c)
-{
-    return c >= 'A' && c <= 'Z';
-}
-
 /* `word` is at `at`, in any case, as a word of snake_case or camelCase. */
 static bool is_word_at(const char *name, size_t at, const char *word)
 {
@@ -47,11 +38,11 @@ static bool is_word_at(const char *name, size_t at, const char *word)
             return false;
         }
     }
-    bool begins =
-        at == 0
-        || (is_upper(name[at]) ? !is_upper(name[at - 1])
-                               : !is_lower(name[at - 1]) && !is_upper(name[at - 1]));
-    return begins && !is_lower(name[at + len]);
+    bool begins = at == 0
+                  || (ascii_is_upper(name[at]) ? !ascii_is_upper(name[at - 1])
+                                               : !ascii_is_lower(name[at - 1])
+                                                     && !ascii_is_upper(name[at - 1]));
+    return begins && !ascii_is_lower(name[at + len]);
 }
 
 static bool has_word(const char *name, const char *const *words, size_t len)

@@ -11,7 +11,7 @@
 #define _GNU_SOURCE
 #include "base/sys/command.h"
 
-#include "base/mem.h"
+#include "base/bits.h"
 #include "base/str.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
@@ -90,14 +90,6 @@ static void join_environment(const char *const *changes, struct environment *out
     vec_push(&out->entries, NULL);
 }
 
-/* posix_spawn takes pointers to what it does not change. */
-static char *const *as_argv(const char *const *texts)
-{
-    char *const *argv = NULL;
-    memcpy(&argv, &texts, sizeof argv);
-    return argv;
-}
-
 /* With signals as a program expects them: we may ignore SIGPIPE. */
 static int spawn(const struct command *command, const int ends[3], pid_t *pid_out)
 {
@@ -123,7 +115,7 @@ static int spawn(const struct command *command, const int ends[3], pid_t *pid_ou
     posix_spawnattr_setsigmask(&attributes, &none);
     posix_spawnattr_setsigdefault(&attributes, &defaults);
     int rc = posix_spawnp(pid_out, command->argv[0], &actions, &attributes,
-                          as_argv(command->argv), as_argv(environment.entries.ptr));
+                          unconst(command->argv), unconst(environment.entries.ptr));
     posix_spawn_file_actions_destroy(&actions);
     posix_spawnattr_destroy(&attributes);
     vec_fini(&environment.entries);

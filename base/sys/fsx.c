@@ -6,7 +6,6 @@
 #include "base/sys/fsx.h"
 
 #include "base/assert.h"
-#include "base/limits.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/plain_text.h"

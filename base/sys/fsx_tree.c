@@ -7,11 +7,11 @@
  *
  * _GNU_SOURCE for SEEK_DATA and syncfs. */
 #define _GNU_SOURCE
+#include "base/owned.h"
 #include "base/sys/fsx.h"
 
 #include "base/assert.h"
 #include "base/mem.h"
-#include "base/str.h"
 #include "base/vec.h"
 
 #include <dirent.h>
@@ -199,10 +199,7 @@ enum err_code fsx_remove_tree(const char *path, struct err *err)
     }
     enum err_code code = remove_below(&r);
     closedir(r.dir);
-    for (size_t i = 0; i < r.levels.len; i++) {
-        mem_free(r.levels.ptr[i].name);
-    }
-    vec_fini(&r.levels);
+    vec_free_members(&r.levels, name);
     if (code == ERR_OK && rmdir(path) != 0) {
         return remover_fail(&r, errno);
     }

@@ -6,8 +6,6 @@
  * printed, because the user is typing. */
 #include "cli/io/cmd.h"
 
-#include <string.h>
-
 #include "cli/commands.h"
 #include "cli/complete/cursor.h"
 #include "cli/complete/suggestions.h"

@@ -101,13 +101,11 @@ static void trials(struct look *look,
     json_array_foreach(json_object_get(response, "trials"), i, trial)
     {
         AUTO_FREE char *name =
-            mem_printf("%s%lld", word_prefix,
-                       json_integer_value(json_object_get(trial, "number")));
+            mem_printf("%s%lld", word_prefix, json_int(trial, "number"));
         struct strbuf about = STRBUF_INIT(256);
         strbuf_adds(&about, json_text(trial, "state"));
         if (json_is_number(json_object_get(trial, "value"))) {
-            strbuf_addf(&about, " %.6g",
-                        json_number_value(json_object_get(trial, "value")));
+            strbuf_addf(&about, " %.6g", json_num(trial, "value"));
         }
         suggestions_add(to, name, strbuf_cstr(&about));
         strbuf_fini(&about);

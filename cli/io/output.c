@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/printable.h"
 #include "base/str.h"
 #include "base/vec.h"
@@ -27,10 +28,7 @@ struct grid {
 
 static void grid_fini(struct grid *grid)
 {
-    for (size_t i = 0; i < grid->paths.len; i++) {
-        mem_free(grid->paths.ptr[i]);
-    }
-    vec_fini(&grid->paths);
+    vec_destroy_all(&grid->paths, mem_free);
 }
 
 /* One column for each key that any row has in its member `head`. */

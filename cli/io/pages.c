@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "cli/io/output.h"
 
@@ -37,12 +38,8 @@ enum err_code pages_init(struct pages *pages,
     /* Ours behind the user's, so that columns in messages are right. */
     AUTO_FREE char *joined = both ? mem_printf("%s AND %s", filter, also) : NULL;
     const char *text = both ? joined : also != NULL ? also : filter;
-    if (text != NULL) {
-        json_put_str(pages->args, "filter", text);
-    }
-    if (order != NULL) {
-        json_put_str(pages->args, "order_by", order);
-    }
+    json_put_optional(pages->args, "filter", text);
+    json_put_optional(pages->args, "order_by", order);
     return ERR_OK;
 }
 
@@ -65,9 +62,7 @@ enum err_code pages_next(struct pages *pages, json_t **rows_out, struct err *err
     uint64_t rows = pages->left < page ? pages->left : page;
     pages->begun = true;
     json_put_i64(pages->args, "max_results", (int64_t)rows);
-    if (pages->token != NULL) {
-        json_put_str(pages->args, "page_token", pages->token);
-    }
+    json_put_optional(pages->args, "page_token", pages->token);
     enum err_code code =
         pages->verb != NULL
             ? look_query(pages->look, pages->verb, pages->args, &answer, err)

@@ -3,11 +3,11 @@
  */
 #include "cli/io/where_options.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/mem.h"
 #include "base/shell_word.h"
+#include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "coordinator/client/access.h"
@@ -19,9 +19,7 @@ static const char *choose(const struct opts *opts, enum opt_id id, const char *v
     if (opts->values[id] != NULL) {
         return opts->values[id];
     }
-    /* Nothing in this program changes the environment after start. */
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    const char *text = getenv(variable);
+    const char *text = environ_or(variable, NULL);
     return text != NULL && text[0] != '\0' ? text : NULL;
 }
 

@@ -2,6 +2,7 @@
 /* cmd_import_mlflow.c – `winnow import --mlflow`. */
 #include "cli/io/cmd.h"
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
@@ -41,6 +42,6 @@ int cmd_import_mlflow(const struct opts *opts)
     }
     output_object(summary, format, &out);
     int status = output_flush_as(&out, format);
-    bool skipped = json_integer_value(json_object_get(summary, "left_out")) > 0;
+    bool skipped = json_int(summary, "left_out") > 0;
     return status == 0 && skipped ? 1 : status;
 }

@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/str.h"
 #include "cli/io/where_options.h"
@@ -45,9 +46,7 @@ move(struct models *models, enum endpoint_id id, const char *how, struct err *er
     }
     AUTO_JSON json_t *request = model_ref_args(&ref);
     json_put_str(request, "stage", models->args[1]);
-    if (message != NULL) {
-        json_put_str(request, "comment", message);
-    }
+    json_put_optional(request, "comment", message);
     if (opt_given(models->opts, OPT_ARCHIVE)) {
         json_put_bool(request, "archive_existing_versions", true);
     }

@@ -9,7 +9,6 @@
 #define CLI_MLFLOW_MODELS_H
 
 #include <stddef.h>
-#include <stdint.h>
 
 #include "base/compiler.h"
 #include "base/err.h"

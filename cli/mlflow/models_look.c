@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "base/str.h"
 #include "cli/io/pages.h"
 #include "mlflow/registry/check_tags.h"
 

@@ -4,10 +4,9 @@
 #include "cli/io/cmd.h"
 
 #include <stdarg.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "base/mem.h"
+#include "base/sys/environ.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/plot/kinds.h"
@@ -72,22 +71,13 @@ find_kind(const char *name, const struct kind **out, struct err *err)
                    nearest != NULL ? nearest : "", nearest != NULL ? "'?" : "");
 }
 
-/* NULL when it is not set, or empty. */
-static const char *variable(const char *name)
-{
-    /* Nothing in this program changes the environment after start. */
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    const char *text = getenv(name);
-    return text != NULL && text[0] != '\0' ? text : NULL;
-}
-
 /* The locale's variables, in the order of their weight. */
 static bool locale_is_utf8(void)
 {
     static const char *const names[] = { "LC_ALL", "LC_CTYPE", "LANG" };
     const char *text = NULL;
     for (size_t i = 0; i < ARRAY_LEN(names) && text == NULL; i++) {
-        text = variable(names[i]);
+        text = environ_nonempty(names[i]);
     }
     return text != NULL
            && (strstr(text, "UTF-8") != NULL || strstr(text, "utf8") != NULL
@@ -97,11 +87,11 @@ static bool locale_is_utf8(void)
 /* A pipe gets ASCII without escape codes: it may end in a mail or a log. */
 static struct chart_style find_style(void)
 {
-    const char *term = variable("TERM");
+    const char *term = environ_nonempty("TERM");
     bool capable = output_stdout_is_tty() && term != NULL && strcmp(term, "dumb") != 0;
     return (struct chart_style){
         .unicode = capable && locale_is_utf8(),
-        .colour = capable && variable("NO_COLOR") == NULL,
+        .colour = capable && environ_nonempty("NO_COLOR") == NULL,
     };
 }
 

@@ -34,14 +34,14 @@ static void read_items(struct param_axis *axis)
 
 static void read_numbers(struct param_axis *axis, const json_t *about)
 {
-    double low = json_number_value(json_object_get(about, "low"));
-    double high = json_number_value(json_object_get(about, "high"));
+    double low = json_num(about, "low");
+    double high = json_num(about, "high");
     for (size_t i = 0; i < json_array_size(axis->x); i++) {
         double x = number_at(axis->x, i);
         low = x < low ? x : low;
         high = x > high ? x : high;
     }
-    axis->scale = scale_numbers(low, high, json_is_true(json_object_get(about, "log")));
+    axis->scale = scale_numbers(low, high, json_flag(about, "log"));
     axis->scale.integer = strcmp(json_text(about, "kind"), "int") == 0;
 }
 

@@ -101,6 +101,5 @@ struct bar {
     const char *text;
     size_t text_cells;
 };
-void plot_bar(const struct plot *plot, const struct bar *bar);
 
 #endif

@@ -3,7 +3,6 @@
 #include "cli/plot/plot.h"
 
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/json_reader.h"
@@ -25,7 +24,7 @@ static size_t names_width(const json_t *rows, const char *member)
     return width > NAME_CELLS_MAX ? NAME_CELLS_MAX : width;
 }
 
-void plot_bar(const struct plot *plot, const struct bar *bar)
+static void plot_bar(const struct plot *plot, const struct bar *bar)
 {
     AUTO_STRBUF struct strbuf name = STRBUF_INIT(4096);
     size_t taken = bar->name_cells + bar->text_cells + 4;
@@ -49,7 +48,7 @@ static void draw_share(const struct plot *plot, const json_t *row, size_t name_c
 {
     const json_t *estimate = json_object_get(row, "importance");
     double share = fmin(fmax(json_number_value(estimate), 0), 1);
-    bool important = json_is_true(json_object_get(row, "important"));
+    bool important = json_flag(row, "important");
     AUTO_FREE char *text = json_is_number(estimate)
                                ? mem_printf("%5.1f %%%s", 100 * share,
                                             important || share < 0.01 ? "" : " ?")
@@ -80,9 +79,7 @@ enum err_code plot_importance(struct plot *plot, struct err *err)
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *response = NULL;
     json_put_str(args, "sweep", plot_sweep(plot, 0));
-    if (plot->metric != NULL) {
-        json_put_str(args, "metric", plot->metric);
-    }
+    json_put_optional(args, "metric", plot->metric);
     enum err_code code = look_query(plot->look, "importance", args, &response, err);
     if (code != ERR_OK) {
         return code;
@@ -106,12 +103,12 @@ enum err_code plot_importance(struct plot *plot, struct err *err)
 
 static void draw_rung(const struct plot *plot, const json_t *rung, double most)
 {
-    double reached = json_number_value(json_object_get(rung, "reached"));
-    double went_on = json_number_value(json_object_get(rung, "went_on"));
-    long long bracket = json_integer_value(json_object_get(rung, "bracket"));
+    double reached = json_num(rung, "reached");
+    double went_on = json_num(rung, "went_on");
+    long long bracket = json_int(rung, "bracket");
     AUTO_FREE char *name =
         mem_printf("%sstep %lld", bracket > 0 ? "later bracket, " : "",
-                   (long long)json_integer_value(json_object_get(rung, "step")));
+                   (long long)json_int(rung, "step"));
     AUTO_FREE char *text = mem_printf("%.0f of %.0f", went_on, reached);
     plot_bar(plot, &(struct bar){ .name = name,
                                   .name_cells = bracket > 0 ? 24 : 12,
@@ -133,7 +130,7 @@ enum err_code plot_rungs(struct plot *plot, struct err *err)
     double most = 1;
     for (size_t i = 0; i < json_array_size(rungs); i++) {
         const json_t *rung = json_array_get(rungs, i);
-        double reached = json_number_value(json_object_get(rung, "reached"));
+        double reached = json_num(rung, "reached");
         most = reached > most ? reached : most;
         json_push(plot->rows, json_deep_copy(rung));
     }
@@ -162,17 +159,15 @@ static void
 draw_attempt(const struct plot *plot, const json_t *attempt, struct span all)
 {
     double ms = all.to > all.from ? (double)(all.to - all.from) : 1;
-    int64_t start =
-        json_integer_value(json_object_get(attempt, "start_time")) - all.from;
-    int64_t end = json_integer_value(json_object_get(attempt, "end_time")) - all.from;
+    int64_t start = json_int(attempt, "start_time") - all.from;
+    int64_t end = json_int(attempt, "end_time") - all.from;
     size_t from = (size_t)((double)start / ms * (double)(all.width - 1));
     size_t to = (size_t)((double)end / ms * (double)(all.width - 1));
     const char *how = json_text(attempt, "end");
     bool well = strcmp(how, "exited") == 0 || how[0] == '\0';
     bool stopped = strcmp(how, "pruned") == 0;
-    AUTO_FREE char *name = mem_printf(
-        "%lld %s", (long long)json_integer_value(json_object_get(attempt, "trial")),
-        json_text(attempt, "agent"));
+    AUTO_FREE char *name = mem_printf("%lld %s", (long long)json_int(attempt, "trial"),
+                                      json_text(attempt, "agent"));
     AUTO_STRBUF struct strbuf clean = STRBUF_INIT(4096);
     output_clean(name, &clean);
     display_pad(strbuf_str(&clean), all.name_cells, DISPLAY_ASCII, plot->out);
@@ -247,8 +242,8 @@ enum err_code plot_timeline(struct plot *plot, struct err *err)
     if (code != ERR_OK) {
         return code;
     }
-    all.from = json_integer_value(json_object_get(response, "from_time"));
-    all.to = json_integer_value(json_object_get(response, "to_time"));
+    all.from = json_int(response, "from_time");
+    all.to = json_int(response, "to_time");
     const json_t *agents = json_object_get(response, "agents");
     const json_t *attempts = json_object_get(response, "attempts");
     const json_t *rows = attempts != NULL ? attempts : agents;

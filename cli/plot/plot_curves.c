@@ -14,18 +14,15 @@
 
 static enum err_code ask(const struct plot *plot, json_t **out, struct err *err)
 {
-    AUTO_JSON json_t *args = json_object();
-    json_put_str(args, "sweep", plot_sweep(plot, 0));
-    if (plot->metric != NULL) {
-        json_put_str(args, "metric", plot->metric);
-    }
+    AUTO_JSON json_t *args = json_object_with("sweep", plot_sweep(plot, 0));
+    json_put_optional(args, "metric", plot->metric);
     return look_query(plot->look, "curves", args, out, err);
 }
 
 /* 1 to NUMBERED for the best, else 0. */
 static int64_t place_of(const json_t *curve)
 {
-    int64_t rank = json_integer_value(json_object_get(curve, "rank"));
+    int64_t rank = json_int(curve, "rank");
     return rank <= NUMBERED ? rank : 0;
 }
 
@@ -105,7 +102,7 @@ static void say_curve(const struct plot *plot, const json_t *curve)
     int64_t rank = place_of(curve);
     plot_caption(plot, (enum ink)(INK_FIRST + rank - 1),
                  "%lld trial %lld, ends at %.6g", (long long)rank,
-                 (long long)json_integer_value(json_object_get(curve, "number")),
+                 (long long)json_int(curve, "number"),
                  number_at(values, json_array_size(values) - 1));
 }
 
@@ -119,7 +116,7 @@ enum err_code plot_curves(struct plot *plot, struct err *err)
     const json_t *curves = json_object_get(response, "curves");
     size_t len = json_array_size(curves);
     const char *metric = json_text(response, "metric");
-    long long trials = json_integer_value(json_object_get(response, "trials"));
+    long long trials = json_int(response, "trials");
     if (len == 0) {
         plot_caption(plot, INK_PLAIN, "%s: no trial has reported '%s' yet",
                      json_text(response, "sweep"), metric);

@@ -2,7 +2,6 @@
 /* plot_front.c – a scatter plot of two objectives, with the Pareto front marked. */
 #include "cli/plot/plot.h"
 
-#include <math.h>
 #include <string.h>
 
 #include "base/json_reader.h"
@@ -63,7 +62,7 @@ static void add_rows(const struct plot *plot,
                      const struct side *y)
 {
     const json_t *numbers = json_object_get(found, "numbers");
-    size_t front = (size_t)json_integer_value(json_object_get(found, "front"));
+    size_t front = (size_t)json_int(found, "front");
     for (size_t i = 0; i < json_array_size(numbers) && !plot->drawn; i++) {
         json_t *row = json_object();
         json_push(plot->rows, row);
@@ -101,7 +100,7 @@ enum err_code plot_front(struct plot *plot, struct err *err)
     y.scale = scale_of(y.values, is_max(found, y.metric));
     AUTO_CHART struct chart chart =
         chart_new(plot->style, x.scale, y.scale, plot->width, ROWS);
-    size_t front = (size_t)json_integer_value(json_object_get(found, "front"));
+    size_t front = (size_t)json_int(found, "front");
     for (size_t i = json_array_size(x.values); i-- > 0;) { /* the front covers others */
         double at_x = number_at(x.values, i);
         double at_y = number_at(y.values, i);

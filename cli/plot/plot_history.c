@@ -113,7 +113,7 @@ say_best(const struct plot *plot, const struct history *h, char mark, enum ink i
 {
     const char *name = json_text(h->trials.json, "sweep");
     char lead[] = { mark, ' ', '\0' };
-    int64_t trials = json_integer_value(json_object_get(h->trials.json, "trials"));
+    int64_t trials = json_int(h->trials.json, "trials");
     if (isnan(h->last_best)) {
         plot_caption(plot, ink, "%s%s: no finished trial among %lld%s",
                      mark != 0 ? lead : "", name, (long long)trials,

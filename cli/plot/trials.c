@@ -30,8 +30,7 @@ enum err_code trials_fetch(const struct plot *plot,
                            struct trials *out,
                            struct err *err)
 {
-    AUTO_JSON json_t *args = json_object();
-    json_put_str(args, "sweep", sweep);
+    AUTO_JSON json_t *args = json_object_with("sweep", sweep);
     json_put_i64(args, "limit", PLOT_TRIALS_MAX);
     json_put_i64(args, "points", points ? 1 : 0);
     bool named = plot->args_len > 1; /* all but the first name parameters, … */
@@ -60,7 +59,7 @@ enum err_code trials_fetch(const struct plot *plot,
         out->value = json_object_get(out->json, "value");
         out->forecast = json_object_get(out->json, "forecast");
         out->missed = json_object_get(out->json, "missed");
-        out->pruned_ranked = json_is_true(json_object_get(out->json, "pruned_ranked"));
+        out->pruned_ranked = json_flag(out->json, "pruned_ranked");
         out->len = json_array_size(out->number);
         out->maximize = strcmp(json_text(out->json, "goal"), "max") == 0;
     }

@@ -41,8 +41,7 @@ static enum err_code request(const struct opts *opts,
 
 static json_t *row_of(const json_t *pool, const json_t *job)
 {
-    json_t *row = json_object();
-    json_put_str(row, "pool", json_text(pool, "name"));
+    json_t *row = json_object_with("pool", json_text(pool, "name"));
     json_put_str(row, "state", json_text(job != NULL ? job : pool, "state"));
     json_put_str(row, "job", job != NULL ? json_text(job, "name") : "");
     json_put_str(row, "id", job != NULL ? json_text(job, "id") : "");

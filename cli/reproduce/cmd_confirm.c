@@ -55,7 +55,7 @@ static json_t *make_row(const struct confirm *confirm, size_t i)
 
 static uint32_t number_of(const json_t *trial)
 {
-    return (uint32_t)json_integer_value(json_object_get(trial, "number"));
+    return (uint32_t)json_int(trial, "number");
 }
 
 static void warn_of_trial(const struct confirm *confirm,
@@ -77,8 +77,7 @@ static void warn_of_trial(const struct confirm *confirm,
                    "other trials",
                    number, low, high);
     }
-    if (json_integer_value(json_object_get(finalist->trial, "start_time"))
-        < confirm->edit_time) {
+    if (json_int(finalist->trial, "start_time") < confirm->edit_time) {
         output_say("trial %u first ran before an edit of the command or project, so "
                    "its repeats use the old version; to test the edited program, start "
                    "a new sweep (winnow init --from)",

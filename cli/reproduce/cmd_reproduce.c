@@ -5,11 +5,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "base/json_reader.h"
-#include "base/limits.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "cli/follow.h"
@@ -104,8 +102,8 @@ static char *point_of(const json_t *trial)
 /* As core/repeat.h numbers runs. */
 static uint32_t number_of(const json_t *trial)
 {
-    uint32_t number = (uint32_t)json_integer_value(json_object_get(trial, "number"));
-    uint32_t run = (uint32_t)json_integer_value(json_object_get(trial, "repeat"));
+    uint32_t number = (uint32_t)json_int(trial, "number");
+    uint32_t run = (uint32_t)json_int(trial, "repeat");
     return run_number(number, run > 0 ? run : 1);
 }
 
@@ -256,8 +254,8 @@ submit(const struct reproduction *repro, bool current, json_t **out, struct err 
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
     AUTO_SENT_PROJECT struct sent_project sent = { .diff = { "" } };
     if (!current) {
-        AUTO_JSON json_t *args = json_object();
-        json_put_str(args, "sweep", json_text(repro->sweep, "id"));
+        AUTO_JSON json_t *args =
+            json_object_with("sweep", json_text(repro->sweep, "id"));
         json_put_i64(args, "trial", number_of(repro->trial));
         return where_request(&repro->where, "reproduce", args, out, err);
     }
@@ -344,7 +342,7 @@ print_table(const struct reproduction *repro, const json_t *report, struct strbu
         { "then", "original", OUTPUT_TEXT },
         { "now", "new", OUTPUT_TEXT },
     };
-    bool same = json_is_true(json_object_get(report, "same"));
+    bool same = json_flag(report, "same");
     const json_t *places = json_object_get(report, "places");
     strbuf_addf(out, "reproduced %s as %s: %s\n\n", json_text(report, "run"),
                 json_text(report, "again"),
@@ -373,7 +371,7 @@ static int print_report(struct reproduction *repro, enum output_format format)
         output_object(report, format, &out);
     }
     int status = output_flush_as(&out, format);
-    return json_is_true(json_object_get(report, "same")) ? status : 1;
+    return json_flag(report, "same") ? status : 1;
 }
 
 int cmd_reproduce(const struct opts *opts)

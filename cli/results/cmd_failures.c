@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_failures.c – `winnow failures`: prints failed trials grouped by cause, with the
  * parameter values that each group has in common. */
-#include <string.h>
 
 #include "base/json_reader.h"
 #include "base/strbuf.h"
@@ -15,25 +14,20 @@ static const struct output_column cause_columns[] = {
     { "rule.text", "in common", OUTPUT_TEXT },
 };
 
-static long long count(const json_t *object, const char *name)
-{
-    return (long long)json_integer_value(json_object_get(object, name));
-}
-
 static void print_rule(const json_t *rule, struct strbuf *out)
 {
-    long long failed = count(rule, "failed");
-    long long trials = count(rule, "trials");
-    long long others_failed = count(rule, "others_failed");
+    long long failed = json_int(rule, "failed");
+    long long trials = json_int(rule, "trials");
+    long long others_failed = json_int(rule, "others_failed");
     const char *about = json_object_get(rule, "sample") != NULL ? "about " : "";
     strbuf_addf(out, "    %s%s: %lld of %s%lld such trials, ",
                 failed < trials ? "mostly " : "", json_text(rule, "text"), failed,
                 about, trials);
     if (others_failed == 0) {
-        strbuf_addf(out, "none of the other %s%lld\n", about, count(rule, "others"));
+        strbuf_addf(out, "none of the other %s%lld\n", about, json_int(rule, "others"));
     } else {
         strbuf_addf(out, "%lld of the other %s%lld\n", others_failed, about,
-                    count(rule, "others"));
+                    json_int(rule, "others"));
     }
 }
 
@@ -41,7 +35,7 @@ static void print_cause(const json_t *cause, struct strbuf *out)
 {
     const json_t *rule = json_object_get(cause, "rule");
     const json_t *trials = json_object_get(cause, "trials");
-    strbuf_addf(out, "%lld × %s", count(cause, "count"), json_text(cause, "cause"));
+    strbuf_addf(out, "%lld × %s", json_int(cause, "count"), json_text(cause, "cause"));
     if (json_text(cause, "words")[0] != '\0') {
         strbuf_addf(out, ": %s", json_text(cause, "words"));
     }
@@ -59,7 +53,7 @@ static void print_cause(const json_t *cause, struct strbuf *out)
         strbuf_adds(out, i > 0 ? ", " : " ");
         output_cell(json_array_get(named, i), out);
     }
-    bool more = count(cause, "count") > (long long)json_array_size(named);
+    bool more = json_int(cause, "count") > (long long)json_array_size(named);
     strbuf_adds(out, more ? ", …\n" : "\n");
 }
 
@@ -69,8 +63,7 @@ int cmd_failures(const struct opts *opts)
     AUTO_JSON json_t *response = NULL;
     enum output_format format = OUTPUT_TABLE;
     struct err err = { 0 };
-    json_t *args = json_object();
-    json_put_str(args, "sweep", results_sweep_arg(opts));
+    json_t *args = json_object_with("sweep", results_sweep_arg(opts));
     if (results_query(opts, "failures", args, &format, &response, &err) != ERR_OK) {
         return output_fail(&err);
     }

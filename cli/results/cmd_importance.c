@@ -36,11 +36,6 @@ static const struct output_column effect_columns[] = {
     { "trials", "trials", OUTPUT_TEXT },
 };
 
-static double number(const json_t *object, const char *name)
-{
-    return json_number_value(json_object_get(object, name));
-}
-
 static int percent(double share)
 {
     return (int)lrint(fmax(share, 0) * 100);
@@ -61,11 +56,11 @@ static void put_note(json_t *row, const json_t *from)
     const char *reason = json_text(from, "reason");
     bool uncertain = json_object_get(from, "low") != NULL
                      && json_object_get(from, "important") == NULL
-                     && number(from, "importance") >= UNCERTAIN_SHARE_MIN;
+                     && json_num(from, "importance") >= UNCERTAIN_SHARE_MIN;
     AUTO_FREE char *some =
         when[0] != '\0'
             ? mem_printf("%sof the %d trials when %s", uncertain ? "uncertain; " : "",
-                         (int)number(from, "trials"), when)
+                         (int)json_num(from, "trials"), when)
             : NULL;
     if (reason[0] != '\0') {
         json_put_str(row, "note", reason);
@@ -84,15 +79,14 @@ static json_t *rows_of(const json_t *response)
     const json_t *from = NULL;
     json_array_foreach(json_object_get(response, "parameters"), i, from)
     {
-        json_t *row = json_object();
-        json_put_str(row, "parameter", json_text(from, "parameter"));
+        json_t *row = json_object_with("parameter", json_text(from, "parameter"));
         if (json_is_number(json_object_get(from, "importance"))) {
-            put_share(row, number(from, "importance"));
+            put_share(row, json_num(from, "importance"));
         }
         if (json_object_get(from, "high") != NULL) {
             AUTO_FREE char *about =
-                mem_printf("%d to %d %%", percent(number(from, "low")),
-                           percent(number(from, "high")));
+                mem_printf("%d to %d %%", percent(json_num(from, "low")),
+                           percent(json_num(from, "high")));
             json_put_str(row, "about", about);
         }
         put_note(row, from);
@@ -110,12 +104,11 @@ static void add_pairs(json_t *rows, const json_t *response)
         const json_t *with = json_object_get(a, "with");
         for (size_t j = i + 1; j < json_array_size(params); j++) {
             const char *b = json_text(json_array_get(params, j), "parameter");
-            double share = number(with, b);
+            double share = json_num(with, b);
             if (share >= PAIR_SHARE_MIN) {
                 AUTO_FREE char *name =
                     mem_printf("%s with %s", json_text(a, "parameter"), b);
-                json_t *row = json_object();
-                json_put_str(row, "parameter", name);
+                json_t *row = json_object_with("parameter", name);
                 put_share(row, share);
                 json_put_str(row, "note", "interaction");
                 json_push(rows, row);
@@ -126,10 +119,9 @@ static void add_pairs(json_t *rows, const json_t *response)
 
 static void add_rest(json_t *rows, const json_t *response)
 {
-    double rest = number(response, "rest");
+    double rest = json_num(response, "rest");
     if (rest >= PAIR_SHARE_MIN) {
-        json_t *row = json_object();
-        json_put_str(row, "parameter", "the rest");
+        json_t *row = json_object_with("parameter", "the rest");
         put_share(row, rest);
         json_put_str(row, "note", "other interactions");
         json_push(rows, row);
@@ -138,22 +130,22 @@ static void add_rest(json_t *rows, const json_t *response)
 
 static void print_counts(const json_t *response, struct strbuf *out)
 {
-    int counted = (int)number(response, "counted");
-    int diverged = (int)number(response, "diverged");
-    int sample = (int)number(response, "sample");
+    int counted = (int)json_num(response, "counted");
+    int diverged = (int)json_num(response, "diverged");
+    int sample = (int)json_num(response, "sample");
     strbuf_addf(out,
                 "\n"
                 "based on %d of %d trials",
-                counted, (int)number(response, "trials"));
+                counted, (int)json_num(response, "trials"));
     if (sample > 0) {
         strbuf_addf(out, ", of which %d were sampled", sample);
     }
-    if (number(response, "stopped") > 0) {
+    if (json_num(response, "stopped") > 0) {
         strbuf_addf(out, "; %d were pruned and use a forecast",
-                    (int)number(response, "stopped"));
+                    (int)json_num(response, "stopped"));
     }
-    if (number(response, "unfinished") > 0) {
-        strbuf_addf(out, "; %d did not finish", (int)number(response, "unfinished"));
+    if (json_num(response, "unfinished") > 0) {
+        strbuf_addf(out, "; %d did not finish", (int)json_num(response, "unfinished"));
     }
     if (diverged > 0) {
         strbuf_addf(out, "; %d diverged (winnow failures)", diverged);
@@ -232,15 +224,16 @@ static int print_effects(const json_t *response, enum output_format format)
     AUTO_JSON json_t *rows = cells_of(response);
     const char *reason = json_text(response, "reason");
     if (reason[0] != '\0') {
-        output_say("%s (%d trials)", reason, (int)number(response, "trials"));
+        output_say("%s (%d trials)", reason, (int)json_num(response, "trials"));
     }
-    if (number(response, "objective_count") > 1) {
+    if (json_num(response, "objective_count") > 1) {
         output_say("means of '%s'; --metric selects another objective",
                    json_text(response, "metric"));
     }
-    if (number(response, "stopped") > 0) {
+    if (json_num(response, "stopped") > 0) {
         output_say("%d of the %d trials were pruned and use a forecast",
-                   (int)number(response, "stopped"), (int)number(response, "trials"));
+                   (int)json_num(response, "stopped"),
+                   (int)json_num(response, "trials"));
     }
     output_rows(rows, effect_columns, ARRAY_LEN(effect_columns), format, output_width(),
                 &out);
@@ -253,8 +246,7 @@ int cmd_importance(const struct opts *opts)
     enum output_format format = OUTPUT_TABLE;
     struct err err = { 0 };
     bool effects = opts->args_len > 1;
-    json_t *args = json_object();
-    json_put_str(args, "sweep", results_sweep_arg(opts));
+    json_t *args = json_object_with("sweep", results_sweep_arg(opts));
     if (effects) {
         json_put_str(args, "parameter", opts->args[1]);
     }
@@ -274,7 +266,7 @@ int cmd_importance(const struct opts *opts)
         return output_fail(&err);
     }
     if (strcmp(json_text(response, "method"), "fast") == 0
-        && number(response, "counted") < FAST_TRIALS_MIN) {
+        && json_num(response, "counted") < FAST_TRIALS_MIN) {
         output_say(
             "--fast often misses the dominant parameter with fewer than %d trials; "
             "run winnow importance without it",

@@ -17,8 +17,8 @@ static int print_answer(const struct opts *opts, const json_t *answer)
     if (output_format_get(opts, &format, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    const char *name = json_string_value(json_object_get(answer, "name"));
-    const char *state = json_string_value(json_object_get(answer, "state"));
+    const char *name = json_str(answer, "name");
+    const char *state = json_str(answer, "state");
     if (format == OUTPUT_TABLE && name != NULL && state != NULL) {
         strbuf_addf(&out, "%s %s\n", name, state);
     } else {

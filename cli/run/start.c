@@ -10,7 +10,6 @@
 #include "base/sys/fsx.h"
 #include "base/sys/process.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "cli/run/attach.h"
 #include "cli/run/background.h"
 #include "coordinator/launch/coordinator_job.h"

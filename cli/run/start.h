@@ -5,7 +5,6 @@
 #ifndef CLI_RUN_START_H
 #define CLI_RUN_START_H
 
-#include "base/compiler.h"
 #include "base/err.h"
 #include "cli/io/opt.h"
 #include "cli/local_run.h"

@@ -3,6 +3,7 @@
 #include "cli/serve/cluster.h"
 
 #include "base/json.h"
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
@@ -48,7 +49,6 @@ enum err_code cluster_open(struct cluster *cluster,
         return start_local(cluster, opts, where, err);
     }
     cluster->is_remote =
-        is_remote(where->connect)
-        || is_remote(json_string_value(json_object_get(ping, "listen")));
+        is_remote(where->connect) || is_remote(json_str(ping, "listen"));
     return code;
 }

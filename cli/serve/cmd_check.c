@@ -6,6 +6,7 @@
 #include <math.h>
 
 #include "base/json.h"
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "cli/follow.h"
 #include "cli/io/output.h"
@@ -35,8 +36,7 @@ static void print_metrics(const struct check *check, struct strbuf *out)
         double values[] = { check->own.metrics.values[i],
                             check->other_name != NULL ? check->other.metrics.values[i]
                                                       : (double)NAN };
-        json_t *row = json_object();
-        json_put_str(row, "metric", metric_name(i));
+        json_t *row = json_object_with("metric", metric_name(i));
         if (!isnan(values[0])) {
             json_put_f64(row, "own", values[0]);
         }
@@ -105,9 +105,8 @@ print_object(const struct check *check, enum output_format format, struct strbuf
         json_put(object, "against", side_object(&check->other));
     }
     for (size_t i = 0; i < check->conditions.len; i++) {
-        json_t *row = json_object();
-        json_put_str(row, "text",
-                     requirement_text(check->conditions.ptr[i].requirement));
+        json_t *row = json_object_with(
+            "text", requirement_text(check->conditions.ptr[i].requirement));
         json_put_bool(row, "holds", check->conditions.ptr[i].holds);
         json_push(required, row);
     }

@@ -8,7 +8,6 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/shell_word.h"
-#include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/term/common_values.h"
 #include "cli/term/display.h"
@@ -71,10 +70,8 @@ static enum err_code add_both(const struct final_report *report,
                               struct strbuf *out,
                               struct err *err)
 {
-    AUTO_FREE char *first = mem_printf(
-        "trial %lld", (long long)json_integer_value(json_object_get(a, "number")));
-    AUTO_FREE char *second = mem_printf(
-        "trial %lld", (long long)json_integer_value(json_object_get(b, "number")));
+    AUTO_FREE char *first = mem_printf("trial %lld", (long long)json_int(a, "number"));
+    AUTO_FREE char *second = mem_printf("trial %lld", (long long)json_int(b, "number"));
     const struct table_column columns[] = {
         { "name", "", OUTPUT_TEXT, TABLE_KEY },
         { "a", first, OUTPUT_TEXT, TABLE_KEY },
@@ -103,7 +100,7 @@ static const json_t *headline_row(const json_t *result, int64_t place)
     const json_t *rows = json_object_get(result, "parameters");
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
-        if (json_integer_value(json_object_get(row, "headline")) == place) {
+        if (json_int(row, "headline") == place) {
             return row;
         }
     }
@@ -123,8 +120,7 @@ static void add_headline(const json_t *result, bool named, struct strbuf *out)
         const char *when = json_text(row, "when");
         strbuf_adds(out, place == 1 ? ": " : ", ");
         output_clean(json_text(row, "parameter"), out);
-        strbuf_addf(out, " (%.0f %%%s",
-                    100 * json_number_value(json_object_get(row, "importance")),
+        strbuf_addf(out, " (%.0f %%%s", 100 * json_num(row, "importance"),
                     when[0] != '\0' ? " when " : "");
         output_clean(when, out);
         strbuf_addc(out, ')');
@@ -138,8 +134,7 @@ static void add_importance(const struct final_report *report,
                            struct strbuf *out)
 {
     const json_t *trials = json_object_get(report->sweep, "trials");
-    int64_t values = (json_integer_value(json_object_get(trials, "finished"))
-                      + json_integer_value(json_object_get(trials, "pruned")))
+    int64_t values = (json_int(trials, "finished") + json_int(trials, "pruned"))
                      * (int64_t)json_object_size(json_object_get(best, "params"));
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *found = NULL;
@@ -213,8 +208,7 @@ enum err_code final_report_best(const struct final_report *report,
         add_importance(report, first, out);
         return code;
     }
-    strbuf_addf(out, "best trial %lld: ",
-                (long long)json_integer_value(json_object_get(first, "number")));
+    strbuf_addf(out, "best trial %lld: ", (long long)json_int(first, "number"));
     output_cell(json_object_get(first, "value"), out);
     strbuf_addc(out, '\n');
     if (json_array_size(best) == 1) {
@@ -254,7 +248,7 @@ void final_report_notes(const json_t *findings, size_t width, struct strbuf *out
 
 static bool cause_has(const json_t *item, const char *words)
 {
-    const char *cause = json_string_value(json_object_get(item, "cause"));
+    const char *cause = json_str(item, "cause");
     return cause != NULL && strstr(cause, words) != NULL;
 }
 
@@ -266,8 +260,7 @@ void final_report_warn(const struct final_report *report)
     if (look_ask(report->look, "best", "sweep", id, &found, NULL) == ERR_OK) {
         const json_t *best = json_is_array(found) ? json_array_get(found, 0) : found;
         if (cause_has(best, "files ")) {
-            output_say("best trial %lld: %s",
-                       (long long)json_integer_value(json_object_get(best, "number")),
+            output_say("best trial %lld: %s", (long long)json_int(best, "number"),
                        json_text(best, "cause"));
         }
     }
@@ -304,9 +297,7 @@ static int64_t a_trial(const struct final_report *report, const char *state)
     json_put_i64(args, "limit", 1);
     bool known = look_query(report->look, "trials", args, &found, NULL) == ERR_OK
                  && json_array_size(found) > 0;
-    return known
-               ? json_integer_value(json_object_get(json_array_get(found, 0), "number"))
-               : -1;
+    return known ? json_int(json_array_get(found, 0), "number") : -1;
 }
 
 static int64_t best_trial(const struct final_report *report)
@@ -315,15 +306,15 @@ static int64_t best_trial(const struct final_report *report)
     return look_ask(report->look, "best", "sweep", json_text(report->sweep, "id"),
                     &best, NULL)
                    == ERR_OK
-               ? json_integer_value(json_object_get(
-                   json_is_array(best) ? json_array_get(best, 0) : best, "number"))
+               ? json_int(json_is_array(best) ? json_array_get(best, 0) : best,
+                          "number")
                : -1;
 }
 
 static bool may_be_lucky(const struct final_report *report)
 {
     const json_t *lead = json_object_get(report->findings, "lead");
-    return json_is_true(json_object_get(lead, "within_noise"));
+    return json_flag(lead, "within_noise");
 }
 
 static bool needs_wider_range(const struct final_report *report)

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/yaml.h"
 #include "cli/io/pages.h"
 #include "cli/io/where_options.h"
@@ -69,9 +68,7 @@ expect_names(const struct list *list, struct table *table, struct err *err)
     static const char *const heads[] = { "params", "metrics" };
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *names = NULL;
-    if (list->of != NULL) {
-        json_put_str(args, "of", list->of);
-    }
+    json_put_optional(args, "of", list->of);
     json_put_str(args, "among", table->wanted);
     enum err_code code = look_query(list->look, "names", args, &names, err);
     for (size_t h = 0; h < ARRAY_LEN(heads) && code == ERR_OK; h++) {

@@ -63,8 +63,7 @@ read_page(const struct run_tree *tree, struct run_tree_level *level, struct err 
     return code;
 }
 
-/* The run with its name indented. */
-static json_t *indented(json_t *run, size_t depth)
+json_t *run_tree_indented(json_t *run, size_t depth)
 {
     AUTO_FREE char *name =
         mem_printf("%*s%s", (int)(2 * (depth > INDENT_MAX ? INDENT_MAX : depth)), "",
@@ -86,7 +85,7 @@ static enum err_code step(struct run_tree *tree, json_t *rows, struct err *err)
         return read_page(tree, level, err);
     }
     json_t *run = json_array_get(level->runs, level->at++);
-    json_push(rows, indented(run, tree->open.len - 1));
+    json_push(rows, run_tree_indented(run, tree->open.len - 1));
     tree->left--;
     if (tree->open.len <= tree->depth && json_object_get(run, "children") != NULL) {
         open_level(tree, json_text(run, "run_id"));

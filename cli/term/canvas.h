@@ -7,7 +7,6 @@
 #ifndef CLI_TERM_CANVAS_H
 #define CLI_TERM_CANVAS_H
 
-#include <stddef.h>
 #include <stdint.h>
 
 #include "base/compiler.h"

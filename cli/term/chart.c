@@ -3,7 +3,6 @@
 #include "cli/term/chart.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/mem.h"
 #include "cli/term/display.h"
@@ -91,7 +90,7 @@ void chart_set_dot(struct chart *chart, size_t column, size_t row, enum ink ink)
     cell->ink = cell->mark == 0 ? (uint8_t)ink : cell->ink;
 }
 
-void chart_dot(struct chart *chart, double x, double y, char mark, enum ink ink)
+static void chart_dot(struct chart *chart, double x, double y, char mark, enum ink ink)
 {
     size_t column = 0;
     size_t row = 0;

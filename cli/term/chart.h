@@ -59,7 +59,6 @@ void chart_fini(struct chart *chart);
 
 /* All take values of the axes; what lies beyond them is not drawn. */
 void chart_mark(struct chart *chart, double x, double y, char mark, enum ink ink);
-void chart_dot(struct chart *chart, double x, double y, char mark, enum ink ink);
 /* One of very many points: a dot, in ASCII `:`, `o` or `@` for few to many in a cell.
  */
 void chart_dense_dot(struct chart *chart, double x, double y, enum ink ink);

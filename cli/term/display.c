@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "base/compiler.h"
+#include "base/text.h"
 
 struct range {
     uint32_t first, last;
@@ -150,13 +151,8 @@ static bool is_among(const struct range *ranges, size_t len, uint32_t c)
 
 uint32_t display_code_point(struct str text)
 {
-    static const unsigned char lead_mask[] = { 0, 0x7F, 0x1F, 0x0F, 0x07 };
     size_t len = str_utf8_len(text);
-    uint32_t c = len > 0 ? (unsigned char)text.ptr[0] & lead_mask[len] : 0;
-    for (size_t i = 1; i < len; i++) {
-        c = c << 6U | ((unsigned char)text.ptr[i] & 0x3FU);
-    }
-    return c;
+    return len > 0 ? str_code_point(str_sub(text, 0, len)) : 0;
 }
 
 /* Width of the first character; *bytes_out is at least 1. */

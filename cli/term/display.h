@@ -4,7 +4,6 @@
 #ifndef CLI_TERM_DISPLAY_H
 #define CLI_TERM_DISPLAY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
 #include "cli/term/pager.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdlib.h>
@@ -16,6 +15,7 @@
 #include "base/err.h"
 #include "base/mem.h"
 #include "base/printable.h"
+#include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "cli/term/print.h"
 
@@ -23,18 +23,10 @@
 
 extern char **environ;
 
-static const char *variable(const char *name, const char *usual)
-{
-    /* Nothing in this program changes the environment after start. */
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    const char *value = getenv(name);
-    return value != NULL ? value : usual;
-}
-
 void pager_init(struct pager *pager, bool quiet)
 {
     struct winsize size;
-    const char *terminal = variable("TERM", "");
+    const char *terminal = environ_or("TERM", "");
     *pager = (struct pager){ .buffered = STRBUF_INIT(SIZE_MAX / 2), .fd = -1 };
     bool can = !quiet && output_stdout_is_tty() && terminal[0] != '\0'
                && strcmp(terminal, "dumb") != 0;
@@ -94,7 +86,7 @@ static int spawn(struct pager *pager, char **argv, const int ends[2])
 static void start(struct pager *pager)
 {
     static const char usual[] = "less -FRX";
-    const char *chosen = variable("PAGER", usual);
+    const char *chosen = environ_or("PAGER", usual);
     AUTO_FREE char *text = mem_strdup(chosen);
     char *argv[WORDS_MAX + 1];
     int ends[2];

@@ -4,11 +4,11 @@
  * know where the numbers come from. */
 #include "cli/term/progress.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "base/json_reader.h"
 #include "base/num.h"
 #include "cli/term/display.h"
 #include "cli/term/print.h"
@@ -202,8 +202,8 @@ void progress_from_summary(const struct sweep_summary *summary,
 
 void progress_from_json(const json_t *response, struct progress_view *out)
 {
-    const char *state = json_string_value(json_object_get(response, "state"));
-    const char *name = json_string_value(json_object_get(response, "name"));
+    const char *state = json_str(response, "state");
+    const char *name = json_str(response, "name");
     const json_t *trials = json_object_get(response, "trials");
     *out = (struct progress_view){
         .name = name != NULL ? name : "",
@@ -211,7 +211,7 @@ void progress_from_json(const json_t *response, struct progress_view *out)
     };
     for (size_t i = 0; i < TRIAL_STATE_NR; i++) {
         const char *key = trial_state_name((enum trial_state)i);
-        out->counts[i] = (uint32_t)json_integer_value(json_object_get(trials, key));
+        out->counts[i] = (uint32_t)json_int(trials, key);
     }
     const json_t *best = json_object_get(response, "best");
     out->has_best = best != NULL && json_f64_value(best, &out->best) == ERR_OK;

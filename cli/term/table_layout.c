@@ -6,6 +6,7 @@
 #include "cli/term/table.h"
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "cli/term/display.h"
 
 /* Shortened text keeps this width, or this fraction of the terminal if that is more. */
@@ -16,11 +17,6 @@
 #define NARROW_CELL_MAX  24
 #define NARROW_TITLE_MAX 12
 #define NARROW_CUT_MIN   6
-
-static size_t min(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
 
 static size_t max(size_t a, size_t b)
 {
@@ -36,10 +32,11 @@ static size_t full_width(const struct table *table, const struct table_field *fi
 {
     size_t title = display_width(str_from(field->title));
     if (table->overflow == TABLE_CUT_COLUMNS) {
-        return max(min(title, NARROW_TITLE_MAX),
-                   is_long(field) ? field->width : min(field->width, NARROW_CELL_MAX));
+        return max(min_u64(title, NARROW_TITLE_MAX),
+                   is_long(field) ? field->width
+                                  : min_u64(field->width, NARROW_CELL_MAX));
     }
-    return min(max(title, field->width), TABLE_CELL_WIDTH_MAX);
+    return min_u64(max(title, field->width), TABLE_CELL_WIDTH_MAX);
 }
 
 bool table_folds(const struct table *table, const struct table_field *field)
@@ -80,7 +77,7 @@ static void shorten(struct table_field **fields, size_t len, size_t width)
     for (size_t i = 0; i < len && total > width; i++) {
         if (is_long(fields[i])) {
             fields[i]->shown =
-                min(fields[i]->shown, max(width / LONG_PART, LONG_WIDTH_MIN));
+                min_u64(fields[i]->shown, max(width / LONG_PART, LONG_WIDTH_MIN));
         }
     }
 }
@@ -91,7 +88,8 @@ widen(const struct table *table, struct table_field **fields, size_t len, size_t
 {
     for (size_t i = 0; i < len; i++) {
         if (is_long(fields[i])) {
-            size_t more = min(full_width(table, fields[i]) - fields[i]->shown, left);
+            size_t more =
+                min_u64(full_width(table, fields[i]) - fields[i]->shown, left);
             fields[i]->shown += more;
             left -= more;
         }
@@ -115,7 +113,7 @@ table_layout(const struct table *table, size_t *len_out, struct strbuf *omitted)
     for (size_t i = 0; i < len; i++) {
         size_t gap = placed > 0 ? TABLE_GAP : 0;
         if (cuts ? left >= gap + NARROW_CUT_MIN : placed == 0) {
-            fields[i]->shown = min(fields[i]->shown, left - gap);
+            fields[i]->shown = min_u64(fields[i]->shown, left - gap);
         }
         if (gap + fields[i]->shown <= left) {
             left -= gap + fields[i]->shown;

@@ -20,7 +20,7 @@ static void read_last_error(struct look *look, const char *run, struct strbuf *o
     if (look_query(look, "log", args, &size, NULL) != ERR_OK) {
         return;
     }
-    int64_t from = json_integer_value(json_object_get(size, "size")) - TAIL_BYTES;
+    int64_t from = json_int(size, "size") - TAIL_BYTES;
     json_put_i64(args, "offset", from > 0 ? from : 0);
     json_put_i64(args, "limit", TAIL_BYTES);
     if (look_query(look, "log", args, &tail, NULL) == ERR_OK) {

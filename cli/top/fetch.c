@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "base/sys/clock.h"
 #include "cli/top/failures.h"
+#include "cli/top/model.h"
 #include "coordinator/client/client.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
@@ -102,8 +103,7 @@ static void run_action(struct top_fetch *fetch,
     out->message = out->message_is_error ? mem_strdup(err.msg)
                    : request->verb == STEER_RETRY
                        ? mem_printf("%s: %lld requeued", json_text(response, "name"),
-                                    (long long)json_integer_value(
-                                        json_object_get(response, "retried")))
+                                    (long long)json_int(response, "retried"))
                        : mem_printf("%s is now %s", json_text(response, "name"),
                                     json_text(response, "state"));
 }
@@ -121,11 +121,6 @@ static const json_t *find_sweep(const json_t *sweeps, const char *id)
         }
     }
     return NULL;
-}
-
-static int64_t count_of(const json_t *sweep, const char *state)
-{
-    return json_integer_value(json_object_get(json_object_get(sweep, "trials"), state));
 }
 
 /* Reads the trial budget and the objective from the sweep file. */
@@ -204,10 +199,11 @@ static void choose(struct top_fetch *fetch, const json_t *sweep)
         fetch->has_total = false;
         fetch->trend_at = (struct mono){ 0 };
     }
-    fetch->running = count_of(sweep, "running");
-    fetch->failed = count_of(sweep, "failed");
-    fetch->ended = fetch->failed + count_of(sweep, "finished")
-                   + count_of(sweep, "pruned") + count_of(sweep, "cancelled");
+    fetch->running = top_sweep_count(sweep, "running");
+    fetch->failed = top_sweep_count(sweep, "failed");
+    fetch->ended = fetch->failed + top_sweep_count(sweep, "finished")
+                   + top_sweep_count(sweep, "pruned")
+                   + top_sweep_count(sweep, "cancelled");
 }
 
 /* ---- trials ---- */
@@ -216,18 +212,11 @@ static enum err_code search(struct top_fetch *fetch,
                             const struct top_request *request,
                             struct top_update *out)
 {
-    AUTO_JSON json_t *args = json_object();
-    json_put_str(args, "sweep", fetch->sweep);
+    AUTO_JSON json_t *args = json_object_with("sweep", fetch->sweep);
     json_put_i64(args, "max_results", request->rows);
-    if (request->filter != NULL) {
-        json_put_str(args, "filter", request->filter);
-    }
-    if (request->order != NULL) {
-        json_put_str(args, "order_by", request->order);
-    }
-    if (request->token != NULL) {
-        json_put_str(args, "page_token", request->token);
-    }
+    json_put_optional(args, "filter", request->filter);
+    json_put_optional(args, "order_by", request->order);
+    json_put_optional(args, "page_token", request->token);
     return look_query(fetch->look, "search_trials", args, &out->page, &out->error);
 }
 
@@ -243,7 +232,7 @@ static void read_log(struct top_fetch *fetch,
         if (look_query(fetch->look, "log", args, &size, NULL) != ERR_OK) {
             return;
         }
-        offset = json_integer_value(json_object_get(size, "size")) - LOG_BYTES_FIRST;
+        offset = json_int(size, "size") - LOG_BYTES_FIRST;
     }
     json_put_i64(args, "offset", offset > 0 ? offset : 0);
     json_put_i64(args, "limit", LOG_BYTES_FIRST);
@@ -265,7 +254,7 @@ static void open_trial(struct top_fetch *fetch,
     json_put_str(log_args, "run", run);
     json_put_str(args, "run", run);
     json_put_str(args, "key", fetch->metric);
-    int64_t attempt = json_integer_value(json_object_get(out->trial, "attempts"));
+    int64_t attempt = json_int(out->trial, "attempts");
     struct top_request from = { .log = request->log, .points = request->points };
     if (attempt != request->attempt) {
         from = (struct top_request){ .log = -1, .points = 0 };
@@ -309,7 +298,7 @@ find_change(struct top_fetch *fetch, bool *changed, struct err *err)
 {
     AUTO_JSON json_t *events = NULL;
     enum err_code code = look_query(fetch->look, "events", NULL, &events, err);
-    int64_t last = json_integer_value(json_object_get(events, "last"));
+    int64_t last = json_int(events, "last");
     bool has_coordinator = look_is_held(fetch->look);
     *changed = last != fetch->last_event || has_coordinator != fetch->has_coordinator;
     fetch->last_event = last;

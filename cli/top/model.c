@@ -139,7 +139,7 @@ const json_t *top_model_sweep(const struct top_model *model, size_t *at)
 
 int64_t top_sweep_count(const json_t *sweep, const char *state)
 {
-    return json_integer_value(json_object_get(json_object_get(sweep, "trials"), state));
+    return json_int(json_object_get(sweep, "trials"), state);
 }
 
 const char *top_model_sorted(const struct top_model *model)
@@ -184,8 +184,7 @@ static void choose_row(struct top_model *model, size_t row)
     size_t len = json_array_size(model->trials);
     model->row = row < len ? row : len > 0 ? len - 1 : 0;
     const json_t *trial = json_array_get(model->trials, model->row);
-    model->chosen =
-        trial != NULL ? json_integer_value(json_object_get(trial, "number")) : NO_TRIAL;
+    model->chosen = trial != NULL ? json_int(trial, "number") : NO_TRIAL;
 }
 
 static enum top_effect next_page(struct top_model *model)
@@ -292,8 +291,7 @@ static void confirm_retry(struct top_model *model)
         set_message(model, true, "only failed and cancelled trials can be retried");
         return;
     }
-    confirm_action(model, STEER_RETRY,
-                   json_integer_value(json_object_get(trial, "number")));
+    confirm_action(model, STEER_RETRY, json_int(trial, "number"));
 }
 
 static void confirm_retry_all(struct top_model *model)
@@ -549,7 +547,7 @@ void top_model_request(struct top_model *model, struct top_request *out)
 /* The selection follows its trial, except on the first row, where it stays on top. */
 static void take_page(struct top_model *model, json_t *page)
 {
-    const char *next = json_string_value(json_object_get(page, "next_page_token"));
+    const char *next = json_str(page, "next_page_token");
     json_t *trials = json_incref(json_object_get(page, "trials"));
     size_t row = model->row;
     bool stays = row > 0 || model->tokens.len > 0;
@@ -571,7 +569,7 @@ static void take_points(struct top_open *open, const json_t *points)
     {
         double value = 0;
         if (json_f64_value(json_object_get(point, "value"), &value) == ERR_OK) {
-            double step = json_number_value(json_object_get(point, "step"));
+            double step = json_num(point, "step");
             vec_push(&open->points, ((struct point){ step, value }));
         }
     }
@@ -590,7 +588,7 @@ static void take_log(struct top_open *open, const json_t *log)
         open->above = 0;
     }
     strbuf_add(&open->log, data, len);
-    open->log_read = json_integer_value(json_object_get(log, "next"));
+    open->log_read = json_int(log, "next");
     if (open->above > 0) {
         /* Keep the visible lines in place. */
         for (size_t i = 0; i < len; i++) {
@@ -606,7 +604,7 @@ static void take_trial(struct top_model *model, struct top_update *update)
     if (number == NULL || json_integer_value(number) != open->number) {
         return; /* another one was opened meanwhile */
     }
-    int64_t attempt = json_integer_value(json_object_get(update->trial, "attempts"));
+    int64_t attempt = json_int(update->trial, "attempts");
     if (attempt != open->attempt) {
         vec_reset(&open->points);
         strbuf_reset(&open->log);

@@ -14,6 +14,7 @@
 #include <wctype.h>
 
 #include "base/mem.h"
+#include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 
 /* After Esc the rest of a key's sequence comes at once, also over slow lines. */
@@ -109,9 +110,8 @@ bool screen_open(void)
     find_descriptions();
     locale_begin();
     screen = newterm(NULL, stdout, stdin);
-    /* Nothing in this program changes the environment any more. */
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    if (screen == NULL && str_starts(str_from(getenv("TERM")), STR_LIT("xterm-"))) {
+    if (screen == NULL
+        && str_starts(str_from(environ_or("TERM", NULL)), STR_LIT("xterm-"))) {
         screen = newterm("xterm", stdout, stdin); /* a newer one that is like it */
     }
     if (screen == NULL) {

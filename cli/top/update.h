@@ -7,7 +7,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/compiler.h"
 #include "base/err.h"
 #include "base/json.h"
 #include "cli/top/trend.h"

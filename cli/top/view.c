@@ -14,16 +14,11 @@
 /* Narrower terminals get a shorter header and footer. */
 #define COLS_FOR_WORDS 72
 
-static int64_t int_field(const json_t *object, const char *key)
-{
-    return json_integer_value(json_object_get(object, key));
-}
-
 /* An agent prefetches attempts, so it may have more of them than slots. */
 static int64_t busy_slots(const json_t *agent)
 {
-    int64_t slots = int_field(agent, "slots");
-    int64_t attempts = int_field(agent, "running");
+    int64_t slots = json_int(agent, "slots");
+    int64_t attempts = json_int(agent, "running");
     return attempts < slots ? attempts : slots;
 }
 
@@ -36,8 +31,8 @@ static void draw_header(const struct top_model *model, struct canvas *out)
     int64_t busy = 0;
     for (size_t i = 0; i < json_array_size(model->agents); i++) {
         const json_t *agent = json_array_get(model->agents, i);
-        bool here = json_is_true(json_object_get(agent, "connected"));
-        slots += here ? int_field(agent, "slots") : 0;
+        bool here = json_flag(agent, "connected");
+        slots += here ? json_int(agent, "slots") : 0;
         busy += busy_slots(agent);
     }
     AUTO_FREE char *text =
@@ -97,9 +92,7 @@ static void draw_footer(const struct top_model *model, struct canvas *out)
 
 static const char *state_of(const json_t *sweep)
 {
-    return json_is_true(json_object_get(sweep, "interrupted"))
-               ? "interrupted"
-               : json_text(sweep, "state");
+    return json_flag(sweep, "interrupted") ? "interrupted" : json_text(sweep, "state");
 }
 
 struct count_column {
@@ -232,7 +225,7 @@ static void draw_headline(const struct top_model *model,
 static void draw_agent(const json_t *agent, struct strip at, struct canvas *out)
 {
     const char *aside = json_text(agent, "aside");
-    bool here = json_is_true(json_object_get(agent, "connected"));
+    bool here = json_flag(agent, "connected");
     if (aside[0] != '\0' || !here) {
         canvas_putf(out, at, STYLE_ODD, "%s: %s%s", json_text(agent, "id"),
                     here ? "quarantined: " : "disconnected", here ? aside : "");
@@ -240,9 +233,9 @@ static void draw_agent(const json_t *agent, struct strip at, struct canvas *out)
     }
     canvas_putf(out, at, STYLE_PLAIN, "%s: %lld of %lld slots, %lld of %lld CPUs",
                 json_text(agent, "id"), (long long)busy_slots(agent),
-                (long long)int_field(agent, "slots"),
-                (long long)int_field(agent, "used_cpus"),
-                (long long)int_field(agent, "cpus"));
+                (long long)json_int(agent, "slots"),
+                (long long)json_int(agent, "used_cpus"),
+                (long long)json_int(agent, "cpus"));
 }
 
 /* How many of the failures from i on have the reason of i; 0: an earlier one has it. */
@@ -270,7 +263,7 @@ draw_failures(const json_t *failures, struct strip at, int end, struct canvas *o
             AUTO_FREE char *more =
                 same > 1 ? mem_printf(" and %d more", same - 1) : NULL;
             canvas_putf(out, at, STYLE_BAD, "%lld%s failed: %s",
-                        (long long)int_field(failure, "number"),
+                        (long long)json_int(failure, "number"),
                         more != NULL ? more : "", json_text(failure, "reason"));
             at.row++;
         }

@@ -2,8 +2,6 @@
 /* view_trial.c – renders one trial: its parameters, learning curve and log. */
 #include "cli/top/view.h"
 
-#include <string.h>
-
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/printable.h"

@@ -23,8 +23,8 @@ static const struct table_column columns[] = {
 void top_time_text(const json_t *trial, int64_t now_ms, struct strbuf *out)
 {
     char text[NUM_TEXT_SIZE];
-    int64_t start = json_integer_value(json_object_get(trial, "start_time"));
-    int64_t end = json_integer_value(json_object_get(trial, "end_time"));
+    int64_t start = json_int(trial, "start_time");
+    int64_t end = json_int(trial, "end_time");
     if (start > 0 && strcmp(json_text(trial, "state"), "queued") != 0) {
         int64_t ms = (end > 0 ? end : now_ms) - start;
         strbuf_add(out, text, times_format_span(ms > 0 ? ms : 0, text));

@@ -12,7 +12,6 @@
 #include "base/str.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "cli/local_run.h"
 #include "cli/try/try_text.h"
 #include "project/plan/try_report.h"
@@ -116,7 +115,7 @@ static int print_report(struct try_run *run, enum output_format format, int stat
         output_object(report, format, &out);
     }
     const json_t *objective = json_object_get(report, "objective");
-    bool good = json_is_true(json_object_get(objective, "found"))
+    bool good = json_flag(objective, "found")
                 && strcmp(json_text(report, "end"), "failed") != 0;
     int written = output_flush_as(&out, format);
     return status > 1 ? status : good ? written : 1;

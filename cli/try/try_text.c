@@ -3,8 +3,6 @@
  * trial. */
 #include "cli/try/try_text.h"
 
-#include <string.h>
-
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/printable.h"
@@ -34,7 +32,7 @@ static void add_end(const json_t *report, struct strbuf *out)
 {
     char span[NUM_TEXT_SIZE];
     const char *cause = json_text(report, "cause");
-    times_format_span(json_integer_value(json_object_get(report, "ran_ms")), span);
+    times_format_span(json_int(report, "ran_ms"), span);
     strbuf_addf(out, "%s after %s", json_text(report, "end"), span);
     if (cause[0] != '\0') {
         strbuf_adds(out, ": ");
@@ -96,7 +94,7 @@ static void add_objective(const json_t *objective, struct strbuf *out)
     const char *advice = json_text(objective, "advice");
     strbuf_adds(out, "objective '");
     output_clean(json_text(objective, "metric"), out);
-    if (json_is_true(json_object_get(objective, "found"))) {
+    if (json_flag(objective, "found")) {
         strbuf_adds(out, "': found\n");
         return;
     }

@@ -18,10 +18,12 @@
 #include "agent/metrics/metric_line.h"
 #include "base/assert.h"
 #include "base/json.h"
+#include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/owned.h"
 #include "base/sys/clock.h"
 #include "base/vec.h"
 #include "coordinator/engine/engine.h"
@@ -536,7 +538,7 @@ static enum err_code handle_plain(struct ask_tell *study,
     if (check_members(request, keys, err) != ERR_OK) {
         return err->code;
     }
-    if (!json_is_true(json_object_get(request, verb))) {
+    if (!json_flag(request, verb)) {
         return err_set(err, ERR_INVALID, "%s: expected true", verb);
     }
     if (strcmp(verb, "best") == 0) {
@@ -741,7 +743,7 @@ open_study(struct ask_tell *study, const struct ev_submit *submit, struct err *e
         return err->code;
     }
     study->sweep_id = mem_strdup(id);
-    study->status = mem_strdup(json_string_value(json_object_get(reply, "status")));
+    study->status = mem_strdup(json_str(reply, "status"));
     study->spec = engine_spec(study->engine, study->sweep);
     say_hello(study);
     return ask_tell_commit(study, err);
@@ -778,12 +780,7 @@ void ask_tell_close(struct ask_tell *study)
     if (study == NULL) {
         return;
     }
-    size_t pos = 0;
-    void *item = NULL;
-    while (map_u64_next(&study->open, &pos, NULL, &item)) {
-        open_trial_destroy(item);
-    }
-    map_u64_fini(&study->open);
+    map_u64_destroy_all(&study->open, open_trial_destroy);
     forget_records(study);
     vec_fini(&study->records);
     effects_fini(&study->effects);

@@ -72,7 +72,6 @@ struct chaos_report {
     char sweep[NAME_BYTES_MAX + 1]; /* id of the sweep; "" when not submitted */
 };
 
-void chaos_report_init(struct chaos_report *report);
 void chaos_report_fini(struct chaos_report *report);
 /* Adds one line; those beyond CHAOS_VIOLATIONS_MAX are dropped. */
 void chaos_violation(struct chaos_report *report, const char *fmt, ...)

@@ -137,11 +137,6 @@ static json_t *ask(struct audit *audit, const char *verb, json_t *args)
     return answer;
 }
 
-static int64_t int_of(const json_t *object, const char *key)
-{
-    return (int64_t)json_integer_value(json_object_get(object, key));
-}
-
 /* Metrics also come from files, `winnow log` and MLflow's clients, which the record
  * does not have. */
 static bool is_from_lines(const struct audit *audit, const char *key)
@@ -189,14 +184,13 @@ static void stored_of_key(struct audit *audit,
                           const char *key,
                           struct points *out)
 {
-    json_t *args = json_object();
-    json_put_str(args, "run", json_text(subject->trial, "run_id"));
+    json_t *args = json_object_with("run", json_text(subject->trial, "run_id"));
     json_put_str(args, "key", key);
     json_put_i64(args, "attempt", subject->attempt);
     AUTO_JSON json_t *rows = ask(audit, "metrics", args);
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
-        struct point item = { .key = key, .step = int_of(row, "step") };
+        struct point item = { .key = key, .step = json_int(row, "step") };
         IGNORE_ERR(json_f64_value(json_object_get(row, "value"), &item.value),
                    "the store writes numbers");
         vec_push(&out->items, item);
@@ -209,8 +203,7 @@ static void stored_of_key(struct audit *audit,
  * superseded attempt said is its own history. */
 static void audit_points(struct audit *audit, const struct subject *subject, bool whole)
 {
-    json_t *args = json_object();
-    json_put_str(args, "run", json_text(subject->trial, "run_id"));
+    json_t *args = json_object_with("run", json_text(subject->trial, "run_id"));
     json_put_i64(args, "attempt", subject->attempt);
     AUTO_JSON json_t *keys = ask(audit, "metrics", args);
     struct points stored = { 0 };
@@ -310,15 +303,14 @@ static void audit_counted(struct audit *audit, const struct subject *subject)
 
 static void audit_attempts(struct audit *audit, const json_t *trial)
 {
-    json_t *args = json_object();
-    json_put_str(args, "ref", json_text(trial, "run_id"));
+    json_t *args = json_object_with("ref", json_text(trial, "run_id"));
     AUTO_JSON json_t *shown = ask(audit, "show", args);
     const json_t *list = json_object_get(shown, "attempts_list");
-    int64_t number = int_of(trial, "number");
+    int64_t number = json_int(trial, "number");
     size_t ended = 0;
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *row = json_array_get(list, i);
-        int64_t attempt = int_of(row, "number");
+        int64_t attempt = json_int(row, "number");
         const char *end = json_text(row, "end");
         AUTO_FREE char *where =
             mem_printf("trial %" PRId64 " attempt %" PRId64, number, attempt);
@@ -350,15 +342,15 @@ static void audit_cell(struct audit *audit, const json_t *trial)
     AUTO_FREE char *cell = json_dump_line(json_object_get(trial, "params"));
     if (map_str_set(&audit->cells, str_from(cell), audit) != NULL) {
         chaos_violation(audit->report,
-                        "trial %" PRId64 " is a cell that another trial has: %s",
-                        int_of(trial, "number"), cell);
+                        "trial %lld is a cell that another trial has: %s",
+                        json_int(trial, "number"), cell);
     }
 }
 
 static void audit_trial(struct audit *audit, const json_t *trial, size_t index)
 {
     const char *state = json_text(trial, "state");
-    int64_t number = int_of(trial, "number");
+    int64_t number = json_int(trial, "number");
     if (number != (int64_t)index) {
         chaos_violation(audit->report, "trial %zu is numbered %" PRId64, index, number);
     }
@@ -407,7 +399,7 @@ static void audit_pause(struct audit *audit, const json_t *sweep)
     } else {
         const char *advice = json_text(failure, "advice");
         audit->report->failure = mem_printf(
-            "trial %" PRId64 ": %s%s%s", int_of(failure, "trial"),
+            "trial %lld: %s%s%s", json_int(failure, "trial"),
             json_text(failure, "reason"), advice[0] != '\0' ? "; " : "", advice);
     }
 }

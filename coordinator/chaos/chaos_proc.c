@@ -4,7 +4,6 @@
  * processes do. */
 #include "coordinator/chaos/chaos.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <spawn.h>
@@ -16,6 +15,7 @@
 #include "base/str.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 #include "base/vec.h"
 
 #define ENVIRON_BYTES_MAX ((size_t)4 * 1024 * 1024)
@@ -94,18 +94,6 @@ enum err_code chaos_spawn(const struct chaos_config *config,
                        : err_set_errno(err, failed, "cannot start '%s'", argv[0]);
 }
 
-/* True when the environment (parts ended by NUL) holds the entry. */
-static bool environ_holds(struct str rest, const char *entry)
-{
-    struct str part;
-    while (str_split_next(&rest, '\0', &part)) {
-        if (str_eq_c(part, entry)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Appends "pid (command)" when the process carries the mark. */
 static bool is_leftover(const char *pid, const char *mark, struct strbuf *names)
 {
@@ -114,7 +102,7 @@ static bool is_leftover(const char *pid, const char *mark, struct strbuf *names)
     AUTO_FREE char *path = mem_printf("/proc/%s/environ", pid);
     AUTO_FREE char *comm_path = mem_printf("/proc/%s/comm", pid);
     if (fsx_read_file(path, &block, NULL) != ERR_OK
-        || !environ_holds(strbuf_str(&block), mark)) {
+        || !str_list_has(strbuf_str(&block), '\0', mark)) {
         return false;
     }
     IGNORE_ERR(fsx_read_file(comm_path, &comm, NULL), "the pid will do");

@@ -4,12 +4,10 @@
  * become points. Does not know the store. */
 #include "coordinator/chaos/chaos.h"
 
-#include <errno.h>
-#include <string.h>
-
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/owned.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 
@@ -38,15 +36,10 @@ static void execution_destroy(struct chaos_execution *execution)
 
 void chaos_record_destroy(struct chaos_record *record)
 {
-    size_t pos = 0;
-    void *value = NULL;
     if (record == NULL) {
         return;
     }
-    while (map_u64_next(&record->executions, &pos, NULL, &value)) {
-        execution_destroy(value);
-    }
-    map_u64_fini(&record->executions);
+    map_u64_destroy_all(&record->executions, execution_destroy);
     metric_rules_destroy(record->rules);
     mem_free(record);
 }

@@ -13,7 +13,6 @@
 #include "coordinator/chaos/chaos_relay.h"
 
 #include <netinet/in.h>
-#include <string.h>
 #include <uv.h>
 
 #include "base/assert.h"

@@ -157,11 +157,11 @@ static bool look(struct chaos_cluster *self)
     const json_t *trials = json_object_get(answer, "trials");
     uint64_t done = 0;
     for (size_t i = 0; i < ARRAY_LEN(counted); i++) {
-        done += (uint64_t)json_integer_value(json_object_get(trials, counted[i]));
+        done += (uint64_t)json_int(trials, counted[i]);
     }
     self->progress_ms = done != self->done ? chaos_now_ms() : self->progress_ms;
     self->done = done;
-    const char *state = json_string_value(json_object_get(answer, "state"));
+    const char *state = json_str(answer, "state");
     return state == NULL || strcmp(state, "running") == 0;
 }
 

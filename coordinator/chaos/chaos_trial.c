@@ -27,6 +27,7 @@
 #include "base/assert.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "base/vec.h"
 #include "coordinator/chaos/chaos.h"
@@ -50,19 +51,12 @@ struct recorder {
     struct strbuf lines[STREAMS]; /* what has no newline yet */
 };
 
-static const char *variable(const char *name)
-{
-    /* Nothing in this program changes the environment after start. */
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    const char *text = getenv(name);
-    return text != NULL ? text : "";
-}
-
 static enum err_code record_open(int *fd_out, struct err *err)
 {
-    AUTO_FREE char *path = mem_printf("%s/%s.%s.%lld", variable(CHAOS_RECORD_ENV),
-                                      variable("WINNOW_TRIAL"),
-                                      variable("WINNOW_ATTEMPT"), (long long)getpid());
+    AUTO_FREE char *path =
+        mem_printf("%s/%s.%s.%lld", environ_or(CHAOS_RECORD_ENV, ""),
+                   environ_or("WINNOW_TRIAL", ""), environ_or("WINNOW_ATTEMPT", ""),
+                   (long long)getpid());
     int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
     if (fd < 0) {
         return err_set_errno(err, errno, "cannot write the record '%s'", path);
@@ -91,7 +85,7 @@ static void record_start(const struct recorder *self)
     AUTO_JSON json_t *value = NULL;
     struct err err = { 0 };
     record_line(self, 'S', STR_LIT(""));
-    if (fsx_read_file(variable("WINNOW_PARAMS"), &params, &err) == ERR_OK
+    if (fsx_read_file(environ_or("WINNOW_PARAMS", ""), &params, &err) == ERR_OK
         && json_parse(strbuf_cstr(&params), params.len, &value, &err) == ERR_OK) {
         AUTO_FREE char *text = json_dump_line(value);
         record_line(self, 'P', str_trim(str_from(text)));
@@ -255,7 +249,7 @@ enum err_code
 chaos_trial_run(char **argv, warn_fn *warn, int *status_out, struct err *err)
 {
     struct recorder self = { .warn = warn, .fd = -1, .pipes = { -1, -1 } };
-    if (argv == NULL || variable(CHAOS_RECORD_ENV)[0] == '\0') {
+    if (argv == NULL || environ_or(CHAOS_RECORD_ENV, "")[0] == '\0') {
         return err_set(err, ERR_USAGE,
                        "chaos-trial is an internal command of `winnow chaos`");
     }

@@ -3,7 +3,6 @@
  * line is a comment with the coordinator's address. */
 #include "coordinator/client/access.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>

@@ -96,12 +96,6 @@ const char *default_home(void)
     return found.home;
 }
 
-const char *default_home_network(void)
-{
-    find();
-    return found.network;
-}
-
 const char *default_home_old(void)
 {
     find();

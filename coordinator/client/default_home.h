@@ -15,8 +15,6 @@
 
 /* All are borrowed for as long as the process lives. */
 const char *default_home(void);
-/* The working directory's network file system; NULL: it is local. */
-const char *default_home_network(void);
 /* The home of an earlier release on this machine; NULL: there is none. It is the one in
  * use unless DEFAULT_HOME has a store as well. */
 const char *default_home_old(void);

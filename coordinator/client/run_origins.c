@@ -4,8 +4,8 @@
 
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/limits.h"
-#include "base/mem.h"
 #include "base/strbuf.h"
 
 /* Runs per request. */
@@ -24,10 +24,10 @@ enum err_code run_origins_metric(struct look *look,
     if (json_object_get(known, sweep) == NULL) {
         json_put_str(args, "ref", sweep);
         code = look_query(look, "show", args, &shown, err);
-        const char *metric = json_string_value(json_object_get(shown, "metric"));
+        const char *metric = json_str(shown, "metric");
         json_put_str(known, sweep, metric != NULL ? metric : "");
     }
-    *out = json_string_value(json_object_get(known, sweep));
+    *out = json_str(known, sweep);
     return code;
 }
 
@@ -45,9 +45,9 @@ static enum err_code add_found(struct look *look,
 {
     for (size_t i = 0; i < json_array_size(runs); i++) {
         const json_t *run = json_array_get(runs, i);
-        const char *id = json_string_value(json_object_get(run, "run_id"));
-        const char *kind = json_string_value(json_object_get(run, "kind"));
-        const char *sweep = json_string_value(json_object_get(run, "parent_id"));
+        const char *id = json_str(run, "run_id");
+        const char *kind = json_str(run, "kind");
+        const char *sweep = json_str(run, "parent_id");
         const char *metric = NULL;
         if (kind == NULL || strcmp(kind, "trial") != 0 || sweep == NULL) {
             continue;
@@ -56,8 +56,7 @@ static enum err_code add_found(struct look *look,
         if (code != ERR_OK) {
             return code;
         }
-        json_t *origin = json_object();
-        json_put_str(origin, "sweep", sweep);
+        json_t *origin = json_object_with("sweep", sweep);
         json_put_str(origin, "metric", metric);
         json_put(found, id, origin);
     }

@@ -9,7 +9,6 @@
 #include "coordinator/client/upload.h"
 
 #include <fcntl.h>
-#include <inttypes.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -101,12 +100,6 @@ static enum err_code step(struct upload *upload, struct err *err)
     return code;
 }
 
-static void pause_briefly(void)
-{
-    struct timespec time = { .tv_nsec = PAUSE_MS * 1000000L };
-    IGNORE_ERR(nanosleep(&time, NULL), "woken early: tried early");
-}
-
 /* What may be better in a moment. A connection is opened again only if there was one.
  */
 static bool may_pass(struct upload *upload, enum err_code code, struct mono progress)
@@ -138,7 +131,7 @@ static enum err_code send_all(struct upload *upload, struct err *err)
             client_close(upload->client);
             upload->client = NULL;
             upload->piece_len = PIECE_MIN;
-            pause_briefly();
+            clock_sleep_ms(PAUSE_MS);
         }
     }
     return ERR_OK;

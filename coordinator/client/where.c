@@ -6,11 +6,11 @@
 #include "coordinator/client/where.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
@@ -246,8 +246,7 @@ enum err_code look_ask(struct look *look,
                        json_t **out,
                        struct err *err)
 {
-    AUTO_JSON json_t *args = json_object();
-    json_put_str(args, arg, value);
+    AUTO_JSON json_t *args = json_object_with(arg, value);
     return look_query(look, verb, args, out, err);
 }
 
@@ -266,8 +265,7 @@ static enum err_code answer_parse(struct str text, json_t **out, struct err *err
 
 static json_t *track_args(enum endpoint_id id, json_t *request)
 {
-    json_t *args = json_object();
-    json_put_str(args, "endpoint", endpoint_get(id)->name);
+    json_t *args = json_object_with("endpoint", endpoint_get(id)->name);
     json_put(args, "request", json_incref(request));
     return args;
 }
@@ -353,8 +351,7 @@ static enum err_code read_piece(struct look *look,
                                 struct strbuf *out,
                                 struct err *err)
 {
-    AUTO_JSON json_t *args = json_object();
-    json_put_str(args, "hash", hash);
+    AUTO_JSON json_t *args = json_object_with("hash", hash);
     json_put_i64(args, "offset", (int64_t)offset);
     if (look->client != NULL) {
         return client_request_bytes(look->client, ARTIFACT_READ_VERB, args, out, err);
@@ -428,23 +425,15 @@ enum err_code where_request(const struct where *where,
     return code;
 }
 
-void where_put_origin(const struct origin *origin, json_t *args)
+/* Puts "project" and "tags" into the arguments of a request. */
+static void where_put_origin(const struct origin *origin, json_t *args)
 {
     json_t *tags = json_object();
     for (size_t i = 0; i < origin->tags_len; i++) {
         json_put_str(tags, origin->tags[i].name, origin->tags[i].value);
     }
     json_put(args, "tags", tags);
-    if (origin->package != NULL) {
-        json_put_str(args, "project", origin->package);
-    }
-}
-
-static void put_if(json_t *args, const char *key, const char *text)
-{
-    if (text != NULL) {
-        json_put_str(args, key, text);
-    }
+    json_put_optional(args, "project", origin->package);
 }
 
 enum err_code where_submit(const struct where *where,
@@ -453,12 +442,12 @@ enum err_code where_submit(const struct where *where,
                            struct err *err)
 {
     AUTO_JSON json_t *args = json_object();
-    put_if(args, "text", submit->text);
-    put_if(args, "source", submit->source);
-    put_if(args, "mlproject", submit->mlproject);
-    put_if(args, "directory", submit->directory);
-    put_if(args, "imports", submit->imports);
-    put_if(args, "imports_error", submit->imports_error);
+    json_put_optional(args, "text", submit->text);
+    json_put_optional(args, "source", submit->source);
+    json_put_optional(args, "mlproject", submit->mlproject);
+    json_put_optional(args, "directory", submit->directory);
+    json_put_optional(args, "imports", submit->imports);
+    json_put_optional(args, "imports_error", submit->imports_error);
     json_put_bool(args, "new", submit->force_new);
     where_put_origin(&submit->origin, args);
     return where_request(where, "submit", args, out, err);
@@ -511,9 +500,7 @@ static void retry_args(const struct steer_retry *retry, json_t *args)
     json_put(args, "states", states);
     json_put(args, "trials", trials);
     json_put_bool(args, "dry_run", retry->dry_run);
-    if (retry->where != NULL) {
-        json_put_str(args, "where", retry->where);
-    }
+    json_put_optional(args, "where", retry->where);
 }
 
 static void edit_args(const struct steer_edit *edit, json_t *args)
@@ -524,15 +511,12 @@ static void edit_args(const struct steer_edit *edit, json_t *args)
     json_put_bool(args, "resume", edit->resume);
     json_put_bool(args, "dry_run", edit->dry_run);
     where_put_origin(&edit->origin, args);
-    if (edit->mlproject != NULL) {
-        json_put_str(args, "mlproject", edit->mlproject);
-    }
+    json_put_optional(args, "mlproject", edit->mlproject);
 }
 
 static json_t *steer_args(const struct ev_steer *steer)
 {
-    json_t *args = json_object();
-    json_put_str(args, "sweep", steer->sweep);
+    json_t *args = json_object_with("sweep", steer->sweep);
     json_put_str(args, "cause", steer->cause);
     if (steer->verb == STEER_STOP) {
         json_put_bool(args, "drain", steer->drain);
@@ -609,8 +593,7 @@ enum err_code where_explain(const struct where *where,
                             json_t **out,
                             struct err *err)
 {
-    AUTO_JSON json_t *args = json_object();
-    json_put_str(args, "sweep", sweep);
+    AUTO_JSON json_t *args = json_object_with("sweep", sweep);
     if (trial != NULL) {
         json_put_i64(args, "trial", *trial);
     }

@@ -84,9 +84,6 @@ enum err_code where_request(const struct where *where,
                             json_t **out,
                             struct err *err) MUST_USE;
 
-/* Puts "project" and "tags" into the arguments of a request. */
-void where_put_origin(const struct origin *origin, json_t *args);
-
 /* Gives a sweep file to whoever holds the place, which has its project. */
 enum err_code where_submit(const struct where *where,
                            const struct ev_submit *submit,

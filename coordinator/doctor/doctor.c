@@ -2,9 +2,7 @@
 /* doctor.c – the checks of `winnow doctor` and their thresholds. */
 #include "coordinator/doctor/doctor.h"
 
-#include <errno.h>
 #include <netinet/in.h>
-#include <string.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/vfs.h>

@@ -7,6 +7,7 @@
 
 #include "base/compiler.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "coordinator/pool/pool_call.h"
 
 static void message_fini(struct message *message)
@@ -85,8 +86,5 @@ void effect_fini(struct effect *effect)
 
 void effects_fini(struct effects *effects)
 {
-    for (size_t i = 0; i < effects->list.len; i++) {
-        effect_fini(&effects->list.ptr[i]);
-    }
-    vec_fini(&effects->list);
+    vec_fini_all(&effects->list, effect_fini);
 }

@@ -11,7 +11,6 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
-#include "base/strbuf.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/apply/apply_edit.h"
 #include "coordinator/engine/engine_sweep.h"

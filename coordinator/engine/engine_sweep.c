@@ -33,7 +33,6 @@
 #include "coordinator/engine/schedule/sched.h"
 #include "coordinator/engine/trials/engine_promote.h"
 #include "coordinator/engine/trials/engine_stop.h"
-#include "coordinator/engine/trials/engine_trial.h"
 #include "coordinator/engine/trials/repeats.h"
 #include "coordinator/engine/trials/retention.h"
 
@@ -143,9 +142,10 @@ bool sweep_has_used_up(const struct engine *engine,
     return *end_out != SWEEP_END_NONE;
 }
 
-bool sweep_is_used_up(const struct engine *engine,
-                      const struct sweep *sweep,
-                      enum sweep_end *end_out)
+/* sweep_has_used_up for the budget that the sweep has. */
+static bool sweep_is_used_up(const struct engine *engine,
+                             const struct sweep *sweep,
+                             enum sweep_end *end_out)
 {
     return sweep_has_used_up(engine, sweep, &sweep->spec->budget, end_out);
 }

@@ -37,10 +37,6 @@ bool sweep_has_used_up(const struct engine *engine,
                        const struct sweep *sweep,
                        const struct budget *budget,
                        enum sweep_end *end_out);
-/* … of the budget that it has. */
-bool sweep_is_used_up(const struct engine *engine,
-                      const struct sweep *sweep,
-                      enum sweep_end *end_out);
 /* Asks all attempts of the sweep that have not begun to come back. */
 void engine_recall_sweep(struct engine *engine,
                          struct sweep *sweep,

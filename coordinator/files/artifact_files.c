@@ -15,6 +15,7 @@
 #include "base/str.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/sys/read_at.h"
 #include "store/offloaded.h"
 #include "store/shared_home.h"
 #include "store/store.h"
@@ -181,10 +182,7 @@ static enum err_code read_at(
                      "the file's content is missing or has not been uploaded yet")
                                  : err_set_errno(err, errno, "cannot open '%s'", path);
     }
-    ssize_t n = -1;
-    do {
-        n = pread(fd, room, limit, (off_t)offset);
-    } while (n < 0 && errno == EINTR);
+    ssize_t n = read_some_at(fd, room, limit, (uint64_t)offset);
     if (n < 0) {
         return err_set_errno(err, errno, "cannot read '%s'", path);
     }

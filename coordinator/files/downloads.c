@@ -21,6 +21,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "base/sys/read_at.h"
 #include "proto/wire/files.h"
 
 struct question {
@@ -59,28 +60,6 @@ struct downloads {
 /* ---- on the pool ------------------------------------------------------------------
  */
 
-/* Up to n bytes at offset; a file never changes under its name. */
-static enum err_code
-read_at(int fd, uint64_t offset, uint8_t *bytes, size_t *n, struct err *err)
-{
-    size_t got = 0;
-    while (got < *n) {
-        ssize_t more = pread(fd, bytes + got, *n - got, (off_t)(offset + got));
-        if (more < 0 && errno == EINTR) {
-            continue;
-        }
-        if (more < 0) {
-            return err_set_errno(err, errno, "cannot read");
-        }
-        if (more == 0) {
-            break;
-        }
-        got += (size_t)more;
-    }
-    *n = got;
-    return ERR_OK;
-}
-
 static enum err_code piece_read(const struct question *question,
                                 struct msg_blob_data *piece,
                                 struct err *err)
@@ -99,7 +78,13 @@ static enum err_code piece_read(const struct question *question,
     piece->len = left < question->bytes_max ? (size_t)left : question->bytes_max;
     uint8_t *data = mem_alloc(piece->len);
     piece->data = data;
-    return read_at(fd, question->offset, data, &piece->len, err);
+    /* A file never changes under its name. */
+    ssize_t got = read_all_at(fd, data, piece->len, question->offset);
+    if (got < 0) {
+        return err_set_errno(err, errno, "cannot read");
+    }
+    piece->len = (size_t)got;
+    return ERR_OK;
 }
 
 static void on_read(uv_work_t *work)

@@ -8,7 +8,6 @@
 #include "coordinator/files/packages.h"
 
 #include <fcntl.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 

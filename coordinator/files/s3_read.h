@@ -5,7 +5,6 @@
 #define COORDINATOR_FILES_S3_READ_H
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 
 #include "base/compiler.h"

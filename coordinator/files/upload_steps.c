@@ -4,18 +4,15 @@
  * folder of artifacts. Does not know whose turn it is, nor who hears of it. */
 #include "coordinator/files/uploads_internal.h"
 
-#include "base/limits.h"
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/owned.h"
 #include "coordinator/files/artifact_files.h"
 #include "store/store.h"
 
 void pieces_fini(struct pieces *pieces)
 {
-    for (size_t i = 0; i < pieces->items.len; i++) {
-        mem_free(pieces->items.ptr[i].data);
-    }
-    vec_fini(&pieces->items);
+    vec_free_members(&pieces->items, data);
 }
 
 static enum err_code ask_wanted(struct upload *upload, struct err *err)

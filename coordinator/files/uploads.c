@@ -13,12 +13,11 @@
  * folder and removes what no run has; nobody is answered before it. */
 #include "coordinator/files/uploads_internal.h"
 
-#include <string.h>
-
 #include "base/assert.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/owned.h"
 #include "base/str.h"
 #include "store/store.h"
 
@@ -556,12 +555,7 @@ void uploads_destroy(struct uploads *uploads)
         return;
     }
     ASSERT(uploads_running(uploads) == 0);
-    size_t pos = 0;
-    void *value = NULL;
-    while (map_str_next(&uploads->open, &pos, NULL, &value)) {
-        upload_free(value);
-    }
-    map_str_fini(&uploads->open);
+    map_str_destroy_all(&uploads->open, upload_free);
     vec_fini(&uploads->waiting);
     quota_fini(&uploads->quota);
     if (uploads->reader != NULL) {

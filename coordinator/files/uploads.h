@@ -9,7 +9,6 @@
 #define COORDINATOR_FILES_UPLOADS_H
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 
 #include "base/compiler.h"

@@ -17,10 +17,12 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 #include "coordinator/files/artifact_files.h"
 #include "coordinator/http/file_links.h"
 #include "coordinator/http/http_thread_internal.h"
@@ -96,8 +98,7 @@ static json_t *fields_of(const char *text)
     struct artifact_place place = { .run = STR_LIT(ARTIFACT_SHARED), .path = text };
     IGNORE_ERR(artifact_place_parse(text, &place, NULL), "then it is nobody's");
     AUTO_FREE char *run = mem_strndup(place.run.ptr, place.run.len);
-    json_t *fields = json_object();
-    json_put_str(fields, "run_id", run);
+    json_t *fields = json_object_with("run_id", run);
     json_put_str(fields, "path", place.path);
     return fields;
 }
@@ -159,9 +160,8 @@ void artifacts_send(struct http_thread *http,
                     enum endpoint_id finds,
                     json_t *fields)
 {
-    const char *path = json_string_value(json_object_get(fields, "path"));
-    const char *slash = strrchr(path, '/');
-    http_thread_then(http, id, send_file, mem_strdup(slash != NULL ? slash + 1 : path));
+    const char *path = json_str(fields, "path");
+    http_thread_then(http, id, send_file, mem_strdup(text_base_name(path)));
     http_thread_read(http, id, op_of(finds, fields));
 }
 
@@ -325,8 +325,7 @@ static void hash_done(uv_work_t *work, int status)
         transfer_destroy(transfer);
         return;
     }
-    AUTO_JSON json_t *fields = json_object();
-    json_put_str(fields, "run_id", transfer->run);
+    AUTO_JSON json_t *fields = json_object_with("run_id", transfer->run);
     json_put_str(fields, "path", transfer->path);
     json_put_str(fields, "hash", transfer->hash.hex);
     json_put_i64(fields, "size", (int64_t)transfer->size);
@@ -343,8 +342,8 @@ void artifacts_receive(struct http_thread *http,
     struct transfer *transfer = mem_alloc(sizeof *transfer);
     transfer->http = http;
     transfer->id = http_request_id(request);
-    transfer->run = mem_strdup(json_string_value(json_object_get(fields, "run_id")));
-    transfer->path = mem_strdup(json_string_value(json_object_get(fields, "path")));
+    transfer->run = mem_strdup(json_str(fields, "run_id"));
+    transfer->path = mem_strdup(json_str(fields, "path"));
     transfer->arrived = fd >= 0 ? mem_strdup(arrived) : NULL;
     /* Its own: the request may end before the pool does. */
     transfer->fd = fd >= 0 ? fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1;
@@ -409,7 +408,7 @@ static void handle_list(struct http_thread *http, struct http_request *request)
         http_thread_answer_err(http, id, code, err.msg);
         return;
     }
-    const char *place = json_string_value(json_object_get(args, "path"));
+    const char *place = json_str(args, "path");
     AUTO_JSON json_t *fields = fields_of(place != NULL ? place : "");
     http_thread_then(http, id, send_list, NULL);
     http_thread_read(http, id, op_of(EP_ARTIFACT_LIST, fields));

@@ -48,17 +48,7 @@ static bool is_owner(struct http_request *request)
 static bool
 admit_owner(struct http_thread *http, struct http_request *request, bool takes_file)
 {
-    struct access_head head = {
-        .method = http_request_method(request),
-        .host = http_request_header(request, "Host"),
-        .origin = http_request_header(request, "Origin"),
-        .fetch_site = http_request_header(request, "Sec-Fetch-Site"),
-        .fetch_mode = http_request_header(request, "Sec-Fetch-Mode"),
-        .fetch_dest = http_request_header(request, "Sec-Fetch-Dest"),
-        .type = http_request_header(request, "Content-Type"),
-        .has_body = http_request_has_body(request),
-        .takes_file = takes_file,
-    };
+    struct access_head head = access_head_of(request, takes_file);
     enum access_verdict verdict = access_check(&head, is_owner(request));
     if (verdict == ACCESS_GIVEN) {
         return true;

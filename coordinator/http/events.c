@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "coordinator/http/http_thread_internal.h"
 
@@ -64,8 +65,8 @@ static void look_run(uv_work_t *work)
  */
 static bool tell(struct events *events, struct listener *listener, const json_t *event)
 {
-    int64_t id = json_integer_value(json_object_get(event, "id"));
-    const char *sweep = json_string_value(json_object_get(event, "sweep"));
+    int64_t id = json_int(event, "id");
+    const char *sweep = json_str(event, "sweep");
     if (id <= listener->after) {
         return true;
     }
@@ -77,7 +78,7 @@ static bool tell(struct events *events, struct listener *listener, const json_t 
     AUTO_FREE char *data = json_dump_line(event);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(HTTP_STREAM_BYTES_MAX);
     strbuf_addf(&text, "id: %lld\nevent: %s\ndata: %s\n\n", (long long)id,
-                json_string_value(json_object_get(event, "kind")), data);
+                json_str(event, "kind"), data);
     return http_stream_write(events->http->server, listener->id, strbuf_str(&text));
 }
 
@@ -91,7 +92,7 @@ static void greet(struct events *events, uint64_t id)
 static void tell_all(struct events *events)
 {
     const json_t *list = json_object_get(events->found, "events");
-    int64_t last = json_integer_value(json_object_get(events->found, "last"));
+    int64_t last = json_int(events->found, "last");
     for (size_t i = events->listeners.len; i > 0; i--) {
         struct listener *listener = &events->listeners.ptr[i - 1];
         bool there = true;

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "base/json.h"
+#include "base/json_reader.h"
 #include "coordinator/http/artifacts.h"
 #include "coordinator/http/http_thread_internal.h"
 #include "core/tracking/endpoint.h"
@@ -83,8 +84,8 @@ static const char *missing_of(const struct http_request *request, const json_t *
     const char *path_of_body = NULL;
     struct stat body;
     int fd = http_request_file(request, &path_of_body);
-    const char *run = json_string_value(json_object_get(args, "run_id"));
-    const char *path = json_string_value(json_object_get(args, "path"));
+    const char *run = json_str(args, "run_id");
+    const char *path = json_str(args, "path");
     return run == NULL || run[0] == '\0'        ? "Request must specify run_uuid."
            : path == NULL || path[0] == '\0'    ? "Request must specify path."
            : !str_is_inner_path(str_from(path)) ? "Invalid path"
@@ -112,9 +113,7 @@ void file_links_handle(struct http_thread *http, struct http_request *request)
     for (size_t i = 0; i < ARRAY_LEN(link->fields) && link->fields[i].name != NULL;
          i++) {
         const char *text = http_request_query(request, link->fields[i].name);
-        if (text != NULL) {
-            json_put_str(args, link->fields[i].becomes, text);
-        }
+        json_put_optional(args, link->fields[i].becomes, text);
     }
     if (link->finds == EP_ARTIFACT_KEEP) {
         take(http, request, args);

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "coordinator/http/v1.h"
 #include "core/tracking/endpoint.h"
@@ -78,8 +79,7 @@ static void push_parameter(
 
 static json_t *operation(const char *summary)
 {
-    json_t *operation = json_object();
-    json_put_str(operation, "summary", summary);
+    json_t *operation = json_object_with("summary", summary);
     json_put_str(member(member(operation, "responses"), "200"), "description", "OK");
     return operation;
 }
@@ -186,8 +186,7 @@ static void describe_route(json_t *paths, const struct v1_route *route)
 json_t *openapi_describe(void)
 {
     size_t len = 0;
-    json_t *page = json_object();
-    json_put_str(page, "openapi", "3.0.3");
+    json_t *page = json_object_with("openapi", "3.0.3");
     json_put_str(member(page, "info"), "title", "winnow");
     json_put_str(member(page, "info"), "version", WINNOW_VERSION);
     json_t *paths = member(page, "paths");

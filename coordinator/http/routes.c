@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/sys/fsx.h"
@@ -31,8 +32,7 @@
  * would each take it to be below theirs. */
 static void settle_location(json_t *request)
 {
-    const char *location =
-        json_string_value(json_object_get(request, "artifact_location"));
+    const char *location = json_str(request, "artifact_location");
     char *here = NULL;
     if (location != NULL && location[0] != '\0' && location[0] != '/'
         && strchr(location, ':') == NULL && fsx_real_path(".", &here, NULL) == ERR_OK) {
@@ -95,13 +95,13 @@ static void type_fields(json_t *args)
 {
     static const char *const numbers[] = { "limit", "offset", "max_results" };
     for (size_t i = 0; i < ARRAY_LEN(numbers); i++) {
-        const char *text = json_string_value(json_object_get(args, numbers[i]));
+        const char *text = json_str(args, numbers[i]);
         int64_t number = 0;
         if (text != NULL && num_parse_i64(str_from(text), &number) == ERR_OK) {
             json_put_i64(args, numbers[i], number);
         }
     }
-    const char *attempt = json_string_value(json_object_get(args, "attempt"));
+    const char *attempt = json_str(args, "attempt");
     int64_t number = 0;
     if (attempt != NULL && num_parse_i64(str_from(attempt), &number) == ERR_OK) {
         json_put_i64(args, "attempt", number); /* else "all" */

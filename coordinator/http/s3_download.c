@@ -6,6 +6,7 @@
 #include "coordinator/http/s3_download.h"
 
 #include "base/mem.h"
+#include "base/owned.h"
 #include "coordinator/files/artifact_files.h"
 #include "coordinator/files/s3_read.h"
 #include "coordinator/http/http_thread_internal.h"
@@ -45,12 +46,7 @@ static void s3_download_destroy(struct s3_download *file)
 
 void s3_downloads_fini(struct http_thread *http)
 {
-    size_t at = 0;
-    void *item = NULL;
-    while (map_u64_next(&http->s3_downloads, &at, NULL, &item)) {
-        s3_download_free(item);
-    }
-    map_u64_fini(&http->s3_downloads);
+    map_u64_destroy_all(&http->s3_downloads, s3_download_free);
 }
 
 static void go_on(struct s3_download *file);

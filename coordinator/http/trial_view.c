@@ -8,7 +8,9 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "coordinator/http/http_thread_internal.h"
 #include "core/ids.h"
 #include "http/args.h"
@@ -31,12 +33,7 @@ static char *run_of_asker(struct http_request *request)
 
 void trial_view_fini(struct http_thread *http)
 {
-    size_t pos = 0;
-    void *experiment = NULL;
-    while (map_str_next(&http->views, &pos, NULL, &experiment)) {
-        mem_free(experiment);
-    }
-    map_str_fini(&http->views);
+    map_str_destroy_all(&http->views, mem_free);
 }
 
 static void remember(struct http_thread *http, const char *run, const char *experiment)
@@ -65,8 +62,7 @@ static void on_experiment(void *ctx,
     }
     if (json_parse(text, strlen(text), &said, NULL) == ERR_OK) {
         const json_t *experiment = json_object_get(said, "experiment");
-        const char *found =
-            json_string_value(json_object_get(experiment, "experiment_id"));
+        const char *found = json_str(experiment, "experiment_id");
         remember(http, run, found != NULL ? found : "");
     }
     http_thread_answer_text(http, id, 200, NULL, text);
@@ -115,7 +111,7 @@ void trial_view_expect(struct http_thread *http,
         http_thread_then(http, id, on_experiment, mem_take(&run));
         return;
     }
-    const char *asked = json_string_value(json_object_get(op->request, "run_id"));
+    const char *asked = json_str(op->request, "run_id");
     const char *experiment = map_str_get(&http->views, str_from(run));
     if (experiment != NULL && strcmp(asked, run) == 0) {
         http_thread_then(http, id, on_run, mem_strdup(experiment));

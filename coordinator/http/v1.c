@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "core/tracking/path_form.h"
@@ -79,7 +80,7 @@ bool v1_gives_list(const struct v1_route *route)
 static void type_trial(json_t *args)
 {
     int64_t number = 0;
-    const char *text = json_string_value(json_object_get(args, "trial"));
+    const char *text = json_str(args, "trial");
     if (text != NULL && num_parse_i64(str_from(text), &number) == ERR_OK) {
         json_put_i64(args, "trial", number);
     }
@@ -89,9 +90,9 @@ static void type_trial(json_t *args)
 static void join_number(json_t *args)
 {
     static const char *const names[] = { "ref", "run" };
-    const char *number = json_string_value(json_object_get(args, "number"));
+    const char *number = json_str(args, "number");
     for (size_t i = 0; number != NULL && i < ARRAY_LEN(names); i++) {
-        const char *sweep = json_string_value(json_object_get(args, names[i]));
+        const char *sweep = json_str(args, names[i]);
         if (sweep != NULL) {
             AUTO_FREE char *both = mem_printf("%s/%s", sweep, number);
             json_put_str(args, names[i], both);

@@ -8,6 +8,7 @@
 #include <sysexits.h>
 
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/shell_word.h"
 #include "base/str.h"
 #include "base/sys/command.h"
@@ -138,14 +139,8 @@ struct call {
 
 static void call_fini(struct call *call)
 {
-    for (size_t i = 0; i < call->words.len; i++) {
-        mem_free(call->words.ptr[i]);
-    }
-    for (size_t i = 0; i < call->environment.len; i++) {
-        mem_free(call->environment.ptr[i]);
-    }
-    vec_fini(&call->words);
-    vec_fini(&call->environment);
+    vec_destroy_all(&call->words, mem_free);
+    vec_destroy_all(&call->environment, mem_free);
     pool_spec_destroy(call->pool);
 }
 

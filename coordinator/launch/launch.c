@@ -85,34 +85,26 @@ bool launch_read_sweep(const char *home, const char *sweep_id, struct launch *ou
     return read_file(home, name, out);
 }
 
-static void put_optional(json_t *object, const char *key, const char *text)
-{
-    if (text != NULL) {
-        json_put_str(object, key, text);
-    }
-}
-
 static enum err_code write_file(const char *home,
                                 const char *name,
                                 const struct launch *launch,
                                 struct err *err)
 {
     AUTO_FREE char *around = directory_around(home);
-    AUTO_JSON json_t *object = json_object();
-    json_put_str(object, "sweep_id", launch->sweep_id);
+    AUTO_JSON json_t *object = json_object_with("sweep_id", launch->sweep_id);
     json_put_str(object, "sweep_name", launch->sweep_name);
     if (around == NULL || strcmp(around, launch->directory) != 0) {
         json_put_str(object, "directory", launch->directory);
     }
-    put_optional(object, "first_pool", launch->first_pool);
-    put_optional(object, "pool", launch->pool);
-    put_optional(object, "listen", launch->listen);
-    put_optional(object, "http", launch->http);
+    json_put_optional(object, "first_pool", launch->first_pool);
+    json_put_optional(object, "pool", launch->pool);
+    json_put_optional(object, "listen", launch->listen);
+    json_put_optional(object, "http", launch->http);
     json_put_i64(object, "artifact_quota_bytes", launch->artifact_quota_bytes);
     json_put_i64(object, "log_limit_bytes", launch->log_limit_bytes);
     json_put_i64(object, "log_age_ms", launch->log_age_ms);
     json_put_bool(object, "detached", launch->detached);
-    put_optional(object, "job_pool", launch->job_pool);
+    json_put_optional(object, "job_pool", launch->job_pool);
     json_put_i64(object, "job_number", launch->job_number);
     json_put_i64(object, "job_starts", launch->job_starts);
     AUTO_FREE char *text = json_dump_line(object);

@@ -3,10 +3,10 @@
  */
 #include "coordinator/launch/pool_setup.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "core/spec/pool_spec.h"
 #include "core/spec/sweep_spec.h"
@@ -19,9 +19,7 @@ static const char *gpu_variable(void)
                                          "SBATCH_GPUS_PER_SOCKET",
                                          "SBATCH_GPUS_PER_TASK" };
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        /* Nothing in this program changes the environment after start. */
-        /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
-        const char *value = getenv(names[i]);
+        const char *value = environ_or(names[i], NULL);
         if (value != NULL && value[0] != '\0'
             && (i > 0 || strstr(value, "gpu") != NULL)) {
             return names[i];

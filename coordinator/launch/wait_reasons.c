@@ -87,9 +87,7 @@ static void set_coordinator_cause(const struct where *where, json_t *sweep)
         cause = mem_printf("continue with winnow resume %s --detach",
                            json_text(sweep, "name"));
     }
-    if (cause != NULL) {
-        json_put_str(sweep, "cause", cause);
-    }
+    json_put_optional(sweep, "cause", cause);
 }
 
 void wait_reasons_add(const struct where *where, json_t *sweeps)

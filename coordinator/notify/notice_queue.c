@@ -5,6 +5,7 @@
 #include "base/compiler.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/owned.h"
 
 void notice_destroy(struct notice *notice)
 {
@@ -33,12 +34,7 @@ void notice_queue_fini(struct notice_queue *queue)
     while ((node = list_pop_head(&queue->waiting)) != NULL) {
         notice_destroy(notice_of(node));
     }
-    size_t pos = 0;
-    void *item = NULL;
-    while (map_u64_next(&queue->best_told, &pos, NULL, &item)) {
-        mem_free(item);
-    }
-    map_u64_fini(&queue->best_told);
+    map_u64_destroy_all(&queue->best_told, mem_free);
 }
 
 static uint64_t key_of(const struct notice *notice)

@@ -6,9 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/ascii.h"
 #include "base/json.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/str.h"
 #include "base/strbuf.h"
 #include "base/sys/command.h"
@@ -28,10 +30,7 @@ struct variables {
 
 static void variables_fini(struct variables *variables)
 {
-    for (size_t i = 0; i < variables->list.len; i++) {
-        mem_free(variables->list.ptr[i]);
-    }
-    vec_fini(&variables->list);
+    vec_destroy_all(&variables->list, mem_free);
 }
 
 static void
@@ -87,12 +86,6 @@ static enum err_code send_to_command(const struct notice *notice,
 
 /* ---- to a URL ---- */
 
-static bool is_name(char c)
-{
-    return c == '_' || (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z')
-           || (c >= 'A' && c <= 'Z');
-}
-
 /* Expands $NAME and ${NAME} from the environment of this process. */
 static enum err_code expand(const char *text, struct strbuf *out, struct err *err)
 {
@@ -104,7 +97,7 @@ static enum err_code expand(const char *text, struct strbuf *out, struct err *er
         bool braces = *++text == '{';
         text += braces ? 1 : 0;
         size_t len = 0;
-        while (is_name(text[len])) {
+        while (ascii_is_word(text[len])) {
             len++;
         }
         AUTO_FREE char *name = mem_strndup(text, len);

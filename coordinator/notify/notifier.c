@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/sys/clock.h"
 #include "base/sys/mpsc.h"
 #include "base/vec.h"
@@ -125,10 +126,7 @@ static void notifier_free(struct notifier *notifier)
 {
     void (*closed)(void *ctx) = notifier->closed;
     void *ctx = notifier->closed_ctx;
-    for (size_t i = 0; i < notifier->failures.len; i++) {
-        failure_fini(&notifier->failures.ptr[i]);
-    }
-    vec_fini(&notifier->failures);
+    vec_fini_all(&notifier->failures, failure_fini);
     notice_queue_fini(&notifier->queue);
     mpsc_destroy(notifier->jobs);
     mpsc_destroy(notifier->results);

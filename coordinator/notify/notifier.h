@@ -4,7 +4,6 @@
 #ifndef COORDINATOR_NOTIFY_NOTIFIER_H
 #define COORDINATOR_NOTIFY_NOTIFIER_H
 
-#include <stddef.h>
 #include <stdint.h>
 
 #include "base/compiler.h"

@@ -72,8 +72,7 @@ static void tell(struct coordinator *c, const struct join *join)
     }
     COORDINATOR_LOG(c, LOG_LEVEL_INFO, "agent_joined", "key=%s invite=%s", join->given,
                     join->invite);
-    AUTO_JSON json_t *result = json_object();
-    json_put_str(result, "name", join->given);
+    AUTO_JSON json_t *result = json_object_with("name", join->given);
     AUTO_FREE char *text = json_dump_line(result);
     answer(c, join, ERR_OK, text);
 }

@@ -247,11 +247,6 @@ const char *coordinator_endpoint(const struct coordinator *c)
     return tcp != NULL ? transport_endpoint(tcp) : NULL;
 }
 
-const char *coordinator_ipc_endpoint(const struct coordinator *c)
-{
-    return c->ipc_endpoint;
-}
-
 /* ---- closing ---- */
 
 static void on_link_closed(void *ctx)

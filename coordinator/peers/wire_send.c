@@ -4,6 +4,7 @@
  * sizes and whole paths of files. Does not know what a message looks like (proto/wire/
  * does), and who gets it. */
 #include "base/assert.h"
+#include "base/bits.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "coordinator/peers/wire.h"
@@ -98,7 +99,7 @@ wire_pack_reply(const struct wire_reply *reply, uint8_t **data_out, size_t *len_
     WIRE_PUT(&body, id, reply->id);
     WIRE_PUT(&body, code, (uint32_t)reply->code);
     body.has_data = 1;
-    body.data.data = wire_lend(reply->data);
+    body.data.data = unconst(reply->data);
     body.data.len = reply->len;
     WIRE_FLAG(&body, more, reply->more);
     return codec_pack(&env, data_out, len_out, NULL);

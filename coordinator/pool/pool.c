@@ -7,9 +7,8 @@
  * batch system is never flooded. */
 #include "coordinator/pool/pool.h"
 
-#include <string.h>
-
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/str.h"
 
 void pools_init(struct pools *pools)
@@ -26,10 +25,7 @@ static void job_destroy(struct pool_job *job)
 
 static void pool_destroy(struct pool *pool)
 {
-    for (size_t i = 0; i < pool->jobs.len; i++) {
-        job_destroy(pool->jobs.ptr[i]);
-    }
-    vec_fini(&pool->jobs);
+    vec_destroy_all(&pool->jobs, job_destroy);
     pool_spec_destroy(pool->spec);
     mem_free(pool->text);
     mem_free(pool->stopped);
@@ -40,10 +36,7 @@ static void pool_destroy(struct pool *pool)
 
 void pools_fini(struct pools *pools)
 {
-    for (size_t i = 0; i < pools->list.len; i++) {
-        pool_destroy(pools->list.ptr[i]);
-    }
-    vec_fini(&pools->list);
+    vec_destroy_all(&pools->list, pool_destroy);
 }
 
 struct pool *pools_find(const struct pools *pools, uint32_t key)

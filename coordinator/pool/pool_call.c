@@ -9,6 +9,7 @@
 
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/owned.h"
 
 /* Digits of the home's id that distinguish its jobs from others of the same user. */
 #define HOME_DIGITS 8
@@ -120,14 +121,8 @@ void pool_call_destroy(struct pool_call *call)
     if (call == NULL) {
         return;
     }
-    for (size_t i = 0; i < call->words.len; i++) {
-        mem_free(call->words.ptr[i]);
-    }
-    for (size_t i = 0; i < call->env.len; i++) {
-        mem_free(call->env.ptr[i]);
-    }
-    vec_fini(&call->words);
-    vec_fini(&call->env);
+    vec_destroy_all(&call->words, mem_free);
+    vec_destroy_all(&call->env, mem_free);
     vec_fini(&call->jobs);
     mem_free(call->program);
     mem_free(call);

@@ -6,9 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/limits.h"
 #include "base/mem.h"
-#include "base/num.h"
 #include "base/str.h"
 
 /* Two looks in a row: a job that changes its state may be missing from one. */

@@ -20,7 +20,7 @@ static bool read_finalist(struct finalist *finalist)
     size_t len = 0;
     bool open = false;
     finalist->lost = 0;
-    finalist->first = json_number_value(json_object_get(finalist->trial, "value"));
+    finalist->first = json_num(finalist->trial, "value");
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *run = json_array_get(list, i);
         const char *state = json_text(run, "state");
@@ -118,8 +118,7 @@ static enum err_code read_context(const struct where *where,
                                   struct err *err)
 {
     AUTO_JSON json_t *findings = NULL;
-    AUTO_JSON json_t *args = json_object();
-    json_put_str(args, "sweep", sweep);
+    AUTO_JSON json_t *args = json_object_with("sweep", sweep);
     json_put_i64(args, "count", (int64_t)confirm->leaderboard.len);
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
     AUTO_FREE char *id = NULL;
@@ -128,8 +127,7 @@ static enum err_code read_context(const struct where *where,
         confirm->repeats = spec->repeats.most - 1;
     }
     enum err_code code = look_ask(look, "findings", "sweep", sweep, &findings, err);
-    confirm->edit_time =
-        json_integer_value(json_object_get(json_object_get(findings, "edit"), "time"));
+    confirm->edit_time = json_int(json_object_get(findings, "edit"), "time");
     return code == ERR_OK ? look_query(look, "best", args, &confirm->best, err) : code;
 }
 
@@ -146,8 +144,7 @@ enum err_code confirm_read(const struct where *where,
     if (code == ERR_OK) {
         code = look_ask(look, "show", "ref", json_text(response, "id"), &sweep, err);
     }
-    confirm->stopped =
-        json_integer_value(json_object_get(json_object_get(sweep, "trials"), "pruned"));
+    confirm->stopped = json_int(json_object_get(sweep, "trials"), "pruned");
     confirm->spec = sweep_spec_results(json_text(sweep, "text"));
     confirm->leaderboard.maximize = strcmp(json_text(sweep, "goal"), "max") == 0;
     while (code == ERR_OK && open) {
@@ -184,7 +181,7 @@ static size_t add_trials(
     for (size_t i = 0; i < count && i < json_array_size(trials) && len < most; i++) {
         const json_t *trial = json_array_get(trials, i);
         size_t at = 0;
-        numbers[len] = (uint32_t)json_integer_value(json_object_get(trial, "number"));
+        numbers[len] = (uint32_t)json_int(trial, "number");
         while (numbers[at] != numbers[len]) {
             at++;
         }
@@ -214,8 +211,7 @@ size_t confirm_choose(const struct where *where,
         return 0;
     }
     size_t len = add_trials(expected, 1, numbers, 0, most);
-    bool means =
-        json_integer_value(json_object_get(json_array_get(best, 0), "runs")) > 1;
+    bool means = json_int(json_array_get(best, 0), "runs") > 1;
     len = add_trials(best, means || most > 3 ? 2 : 1, numbers, len, most);
     return add_trials(expected, most, numbers, len, most);
 }

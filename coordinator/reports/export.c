@@ -7,6 +7,7 @@
 #include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "coordinator/client/run_origins.h"
 
 /* Points read at once. */
@@ -50,9 +51,7 @@ enum err_code export_add_columns(struct look *look,
     static const char *const kinds[] = { "params", "metrics", "tags" };
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *names = NULL;
-    if (ref != NULL) {
-        json_put_str(args, "of", ref);
-    }
+    json_put_optional(args, "of", ref);
     enum err_code code = look_query(look, "names", args, &names, err);
     for (size_t i = 0; i < ARRAY_LEN(kinds) && code == ERR_OK; i++) {
         AUTO_FREE char *prefix = mem_printf("%s.", kinds[i]);
@@ -66,24 +65,18 @@ enum err_code export_add_columns(struct look *look,
 
 void export_columns_fini(struct export_columns *columns)
 {
-    for (size_t i = 0; i < columns->names.len; i++) {
-        mem_free(columns->names.ptr[i]);
-    }
-    vec_fini(&columns->names);
+    vec_destroy_all(&columns->names, mem_free);
 }
 
 /* ---- points ---- */
 
 static json_t *point_rows(const json_t *run, const char *key, const json_t *points)
 {
-    const char *name = json_string_value(json_object_get(run, "name"));
+    const char *name = json_str(run, "name");
     json_t *rows = json_array();
     for (size_t i = 0; i < json_array_size(points); i++) {
-        json_t *row = json_object();
-        json_put_str(row, "run_id", json_text(run, "run_id"));
-        if (name != NULL) {
-            json_put_str(row, "name", name);
-        }
+        json_t *row = json_object_with("run_id", json_text(run, "run_id"));
+        json_put_optional(row, "name", name);
         json_put_str(row, "key", key);
         IGNORE_ERR(json_object_update(row, json_array_get(points, i)),
                    "fails only without memory");
@@ -99,8 +92,7 @@ static enum err_code export_metric(struct look *look,
                                    void *ctx,
                                    struct err *err)
 {
-    AUTO_JSON json_t *args = json_object();
-    json_put_str(args, "run", json_text(run, "run_id"));
+    AUTO_JSON json_t *args = json_object_with("run", json_text(run, "run_id"));
     json_put_str(args, "key", key);
     json_put_i64(args, "limit", POINTS_PAGE);
     enum err_code code = ERR_OK;
@@ -138,11 +130,10 @@ enum err_code export_points(struct look *look,
 /* Of a trial without an outcome yet; NULL: the row is none. */
 static const char *sweep_without_outcome(const json_t *run)
 {
-    const char *kind = json_string_value(json_object_get(run, "kind"));
+    const char *kind = json_str(run, "kind");
     bool trial = kind != NULL && strcmp(kind, "trial") == 0;
-    return trial && json_object_get(run, "state") == NULL
-               ? json_string_value(json_object_get(run, "parent_id"))
-               : NULL;
+    return trial && json_object_get(run, "state") == NULL ? json_str(run, "parent_id")
+                                                          : NULL;
 }
 
 /* The trials of the sweep among the runs, by their ids. */
@@ -160,7 +151,7 @@ static enum err_code ask_trials(struct look *look,
         const char *of = sweep_without_outcome(run);
         if (of != NULL && strcmp(of, sweep) == 0) {
             strbuf_addf(&filter, "%s'%s'", filter.len == 0 ? "run_id IN (" : ", ",
-                        json_string_value(json_object_get(run, "run_id")));
+                        json_str(run, "run_id"));
         }
     }
     strbuf_addc(&filter, ')');
@@ -171,7 +162,7 @@ static enum err_code ask_trials(struct look *look,
     json_t *trials = json_object();
     for (size_t i = 0; i < json_array_size(json_object_get(answer, "trials")); i++) {
         json_t *trial = json_array_get(json_object_get(answer, "trials"), i);
-        const char *id = json_string_value(json_object_get(trial, "run_id"));
+        const char *id = json_str(trial, "run_id");
         json_put(trials, id, json_incref(trial));
     }
     *out = trials;
@@ -210,7 +201,7 @@ enum err_code export_add_outcomes(struct look *look,
         }
         for (size_t k = i; k < json_array_size(runs); k++) {
             json_t *run = json_array_get(runs, k);
-            const char *id = json_string_value(json_object_get(run, "run_id"));
+            const char *id = json_str(run, "run_id");
             const json_t *trial = json_object_get(trials, id);
             if (trial != NULL) {
                 put_outcome(trial, objective, run);

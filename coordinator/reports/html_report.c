@@ -48,16 +48,9 @@ static const json_t *add_response(struct page_data *report,
     return response;
 }
 
-static json_t *make_args(const char *name, const char *value)
-{
-    json_t *args = json_object();
-    json_put_str(args, name, value);
-    return args;
-}
-
 static void add_curve(struct page_data *report, const char *run, const char *metric)
 {
-    AUTO_JSON json_t *request = make_args("metric_key", metric);
+    AUTO_JSON json_t *request = json_object_with("metric_key", metric);
     AUTO_FREE char *key = mem_printf("curve %s %s", run, metric);
     json_t *response = NULL;
     struct err err = { 0 };
@@ -74,18 +67,19 @@ static void add_curve(struct page_data *report, const char *run, const char *met
 static void add_details(struct page_data *report, const json_t *trial)
 {
     const char *run = json_text(trial, "run_id");
-    long long number = json_integer_value(json_object_get(trial, "number"));
+    long long number = json_int(trial, "number");
     AUTO_FREE char *name = mem_printf("%s/%lld", report->sweep, number);
     AUTO_FREE char *page = mem_printf("sweeps/%s/trials/%lld", report->sweep, number);
     AUTO_FREE char *output = mem_printf("runs/%s/log", run);
-    const json_t *details = add_response(report, page, "show", make_args("ref", name));
-    json_t *log = make_args("run", name);
+    const json_t *details =
+        add_response(report, page, "show", json_object_with("ref", name));
+    json_t *log = json_object_with("run", name);
     json_put_i64(log, "limit", OUTPUT_BYTES);
     add_response(report, output, "log", log);
     AUTO_FREE char *history = mem_printf("%s/history", page);
-    add_response(report, history, "history", make_args("ref", name));
+    add_response(report, history, "history", json_object_with("ref", name));
     AUTO_FREE char *below = mem_printf("runs?parent=%s&limit=%d", run, CHILDREN_MAX);
-    json_t *children = make_args("parent", run);
+    json_t *children = json_object_with("parent", run);
     json_put_i64(children, "limit", CHILDREN_MAX);
     add_response(report, below, "runs", children);
     const char *metric = NULL;
@@ -107,7 +101,7 @@ add_rows(struct page_data *report, const json_t *numbers, json_t *rows, struct e
     size_t len = json_array_size(numbers);
     for (size_t from = 0; from < len; from += ROWS_PER_QUERY) {
         AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
-        AUTO_JSON json_t *args = make_args("sweep", report->sweep);
+        AUTO_JSON json_t *args = json_object_with("sweep", report->sweep);
         AUTO_JSON json_t *found = NULL;
         for (size_t i = from; i < len && i < from + ROWS_PER_QUERY; i++) {
             json_int_t number = json_integer_value(json_array_get(numbers, i));
@@ -131,7 +125,7 @@ static json_t *read_trials(struct page_data *report,
                            int64_t count,
                            struct err *err)
 {
-    AUTO_JSON json_t *args = make_args("sweep", report->sweep);
+    AUTO_JSON json_t *args = json_object_with("sweep", report->sweep);
     AUTO_JSON json_t *found = NULL;
     json_put_str(args, "filter", filter);
     if (order_by != NULL) {
@@ -181,7 +175,7 @@ read_report(struct page_data *report, const char *ref, struct err *err)
     }
     for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
         AUTO_FREE char *path = mem_printf("sweeps/%s/%s", report->sweep, parts[i]);
-        add_response(report, path, parts[i], make_args("sweep", report->sweep));
+        add_response(report, path, parts[i], json_object_with("sweep", report->sweep));
     }
     size_t len = json_array_size(report->trials);
     for (size_t i = 0; i < len && i < DETAILS_MAX; i++) {
@@ -234,8 +228,7 @@ static enum err_code add_file(const char *name,
 static enum err_code
 write_page(const struct page_data *report, struct strbuf *out, struct err *err)
 {
-    AUTO_JSON json_t *data = json_object();
-    json_put_str(data, "sweep", report->sweep);
+    AUTO_JSON json_t *data = json_object_with("sweep", report->sweep);
     json_put(data, "answers", json_incref(report->responses));
     json_put(data, "trials", json_incref(report->trials));
     AUTO_FREE char *text = json_dump_line(data);

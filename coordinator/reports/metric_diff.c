@@ -6,6 +6,8 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/json_reader.h"
+
 #define MEASURED_BY_WINNOW "system/"
 
 /* ---- one key ---- */
@@ -24,7 +26,7 @@ static bool is_over(const struct walk *walk)
 static int64_t step_of(const struct walk *walk)
 {
     const json_t *point = json_array_get(walk->points, walk->at);
-    return json_integer_value(json_object_get(point, "step"));
+    return json_int(point, "step");
 }
 
 static json_t *value_of(const struct walk *walk)
@@ -89,11 +91,8 @@ static bool walk_both(struct walk then,
 static enum err_code
 ask(struct look *look, const char *run, const char *key, json_t **out, struct err *err)
 {
-    AUTO_JSON json_t *args = json_object();
-    json_put_str(args, "run", run);
-    if (key != NULL) {
-        json_put_str(args, "key", key);
-    }
+    AUTO_JSON json_t *args = json_object_with("run", run);
+    json_put_optional(args, "key", key);
     enum err_code code = look_query(look, "metrics", args, out, err);
     if (code == ERR_NOTFOUND && key != NULL) {
         *out = json_array();
@@ -132,7 +131,7 @@ static bool has_key(const json_t *latest, const char *key)
     const json_t *metric = NULL;
     json_array_foreach(latest, i, metric)
     {
-        if (strcmp(json_string_value(json_object_get(metric, "key")), key) == 0) {
+        if (strcmp(json_str(metric, "key"), key) == 0) {
             return true;
         }
     }
@@ -157,7 +156,7 @@ enum err_code metric_diff(struct look *look,
     for (size_t i = 0; code == ERR_OK && i < old_len + json_array_size(new); i++) {
         const json_t *metric =
             i < old_len ? json_array_get(old, i) : json_array_get(new, i - old_len);
-        const char *key = json_string_value(json_object_get(metric, "key"));
+        const char *key = json_str(metric, "key");
         bool seen = i >= old_len && has_key(old, key);
         if (!seen
             && strncmp(key, MEASURED_BY_WINNOW, strlen(MEASURED_BY_WINNOW)) != 0) {

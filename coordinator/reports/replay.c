@@ -5,8 +5,10 @@
 
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "coordinator/wiring.h"
 #include "core/states.h"
 
@@ -34,9 +36,7 @@ static void put_outcome(json_t *row, const struct record *record)
     } else if (record->kind == REC_STOP_REQUESTED) {
         json_put_str(row, "end", stop_reason_name(record->as.stop_requested.reason));
     }
-    if (state != NULL) {
-        json_put_str(row, "state", state);
-    }
+    json_put_optional(row, "state", state);
 }
 
 /* The agent that an attempt was given to, by its own id. */
@@ -46,9 +46,7 @@ static void put_agent(const struct log *log, json_t *row, const struct record *r
     if (record->kind == REC_ASSIGNED) {
         id = map_u64_get(&log->agents, record->as.assigned.agent);
     }
-    if (id != NULL) {
-        json_put_str(row, "agent", id);
-    }
+    json_put_optional(row, "agent", id);
 }
 
 static bool is_of_trial(enum record_kind kind)
@@ -71,9 +69,7 @@ static void log_add(struct log *log, const struct record *record)
     }
     put_agent(log, row, record);
     put_outcome(row, record);
-    if (record->cause != NULL) {
-        json_put_str(row, "cause", record->cause);
-    }
+    json_put_optional(row, "cause", record->cause);
     json_push(log->rows, row);
 }
 
@@ -105,12 +101,7 @@ enum err_code replay_list_events(struct store_reader *reader,
     struct log log = { .run_id = run_id, .rows = rows };
     map_u64_init(&log.agents);
     enum err_code code = store_reader_replay(reader, log_record, &log, err);
-    size_t pos = 0;
-    void *id = NULL;
-    while (map_u64_next(&log.agents, &pos, NULL, &id)) {
-        mem_free(id);
-    }
-    map_u64_fini(&log.agents);
+    map_u64_destroy_all(&log.agents, mem_free);
     return code;
 }
 
@@ -137,9 +128,7 @@ static void keep_difference(void *ctx, const struct replay_difference *found)
     if (found->key.attempt != 0) {
         json_put_i64(row, "attempt", found->key.attempt);
     }
-    if (found->param != NULL) {
-        json_put_str(row, "parameter", found->param);
-    }
+    json_put_optional(row, "parameter", found->param);
     json_put_str(row, "stored", found->stored);
     json_put_str(row, "derived", found->derived);
     json_push(rows, row);

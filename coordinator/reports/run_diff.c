@@ -17,15 +17,14 @@ const json_t *trial_last_attempt(const json_t *trial)
 
 json_t *trial_revision(const json_t *revisions, const json_t *trial)
 {
-    json_int_t start =
-        json_integer_value(json_object_get(trial_last_attempt(trial), "assigned_time"));
+    json_int_t start = json_int(trial_last_attempt(trial), "assigned_time");
     json_t *found = NULL;
     json_int_t newest = -1;
     size_t i = 0;
     json_t *revision = NULL;
     json_array_foreach(revisions, i, revision)
     {
-        json_int_t time = json_integer_value(json_object_get(revision, "time"));
+        json_int_t time = json_int(revision, "time");
         if (found == NULL || (time <= start && time >= newest)) {
             found = revision;
             newest = time;
@@ -89,9 +88,7 @@ static struct metric_run metric_run_of(const json_t *trial)
     return (struct metric_run){
         .id = json_text(trial, "run_id"),
         .ended = strcmp(state, "pruned") != 0 && strcmp(state, "cancelled") != 0,
-        .thinned = json_integer_value(
-                       json_object_get(trial_last_attempt(trial), "points_thinned"))
-                   > 0,
+        .thinned = json_int(trial_last_attempt(trial), "points_thinned") > 0,
     };
 }
 

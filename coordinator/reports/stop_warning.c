@@ -40,7 +40,7 @@ char *stop_warning(const struct sweep_spec *spec, const json_t *metrics)
         if (strcmp(json_text(metric, "key"), spec->stop_metric) != 0) {
             continue;
         }
-        if (!needs_curve || json_integer_value(json_object_get(metric, "count")) > 1) {
+        if (!needs_curve || json_int(metric, "count") > 1) {
             return NULL;
         }
         return mem_printf(
@@ -72,9 +72,8 @@ static struct sweep_spec *spec_of(const json_t *sweep)
 static bool is_evidence(const json_t *sweep, const json_t *trial)
 {
     const json_t *counts = json_object_get(sweep, "trials");
-    return json_integer_value(json_object_get(counts, "pruned")) == 0
-           && json_integer_value(json_object_get(sweep, "revision")) <= 1
-           && json_integer_value(json_object_get(trial, "attempts")) == 1;
+    return json_int(counts, "pruned") == 0 && json_int(sweep, "revision") <= 1
+           && json_int(trial, "attempts") == 1;
 }
 
 void stop_warning_add_note(struct look *look, const char *sweep_id, json_t *findings)
@@ -100,8 +99,7 @@ void stop_warning_add_note(struct look *look, const char *sweep_id, json_t *find
     }
     AUTO_FREE char *text = stop_warning(spec, metrics);
     if (text != NULL) {
-        json_t *note = json_object();
-        json_put_str(note, "kind", "stopping");
+        json_t *note = json_object_with("kind", "stopping");
         json_put_str(note, "text", text);
         json_push(notes, note);
     }

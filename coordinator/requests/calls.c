@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/bits.h"
 #include "base/mem.h"
 #include "coordinator/coordinator_internal.h"
 
@@ -30,14 +31,6 @@ static struct call *call_create(coordinator_reply_fn reply, void *reply_ctx)
     return call;
 }
 
-/* Frees a string that the core's structs hold as const. */
-static void text_free(const char *text)
-{
-    char *owned = NULL;
-    memcpy(&owned, &text, sizeof owned);
-    mem_free(owned);
-}
-
 static struct origin origin_copy(const struct origin *origin)
 {
     struct rec_note *tags = mem_alloc_array(origin->tags_len, sizeof *tags);
@@ -55,12 +48,12 @@ static void origin_free(const struct origin *origin)
 {
     struct rec_note *tags = NULL;
     for (size_t i = 0; i < origin->tags_len; i++) {
-        text_free(origin->tags[i].name);
-        text_free(origin->tags[i].value);
+        mem_free(unconst(origin->tags[i].name));
+        mem_free(unconst(origin->tags[i].value));
     }
     memcpy(&tags, &origin->tags, sizeof tags);
     mem_free(tags);
-    text_free(origin->package);
+    mem_free(unconst(origin->package));
 }
 
 static void call_post(struct coordinator *c, struct call *call)
@@ -170,18 +163,18 @@ void call_destroy(struct call *call)
 {
     mem_free(call->verb);
     mem_free(call->args);
-    text_free(call->submit.text);
-    text_free(call->submit.source);
-    text_free(call->submit.mlproject);
-    text_free(call->submit.imports);
-    text_free(call->submit.imports_error);
-    text_free(call->submit.directory);
+    mem_free(unconst(call->submit.text));
+    mem_free(unconst(call->submit.source));
+    mem_free(unconst(call->submit.mlproject));
+    mem_free(unconst(call->submit.imports));
+    mem_free(unconst(call->submit.imports_error));
+    mem_free(unconst(call->submit.directory));
     origin_free(&call->submit.origin);
     origin_free(&call->steer.origin);
-    text_free(call->steer.sweep);
-    text_free(call->steer.cause);
-    text_free(call->pool.name);
-    text_free(call->pool.text);
-    text_free(call->pool.cause);
+    mem_free(unconst(call->steer.sweep));
+    mem_free(unconst(call->steer.cause));
+    mem_free(unconst(call->pool.name));
+    mem_free(unconst(call->pool.text));
+    mem_free(unconst(call->pool.cause));
     mem_free(call);
 }

@@ -5,6 +5,7 @@
  * know: who asks, or how it is shown. */
 #include "coordinator/requests/explain.h"
 
+#include "base/json_reader.h"
 #include "coordinator/engine/explain/explain.h"
 #include "core/spec/command.h"
 #include "core/spec/sweep_spec.h"
@@ -26,8 +27,7 @@ static json_t *objective_json(const struct objective *objective)
         [READ_MIN] = "min",
         [READ_MAX] = "max",
     };
-    json_t *object = json_object();
-    json_put_str(object, "metric", objective->metric);
+    json_t *object = json_object_with("metric", objective->metric);
     json_put_str(object, "goal", objective->goal == GOAL_MAX ? "max" : "min");
     json_put_str(object, "read", reads[objective->read]);
     return object;
@@ -73,13 +73,10 @@ static json_t *sweep_json(const struct explanation *found)
 {
     const struct sweep_summary *summary = &found->sweep;
     const struct sweep_spec *spec = found->spec;
-    json_t *object = json_object();
-    json_put_str(object, "id", summary->run_id.hex);
+    json_t *object = json_object_with("id", summary->run_id.hex);
     json_put_str(object, "name", summary->name);
     json_put_str(object, "state", sweep_state_name(summary->state));
-    if (summary->cause != NULL) {
-        json_put_str(object, "cause", summary->cause);
-    }
+    json_put_optional(object, "cause", summary->cause);
     json_put(object, "trials", counts_json(summary));
     json_put_i64(object, "queue_length", (int64_t)found->queue_len);
     json_put_i64(object, "prefetched", found->prefetched);
@@ -102,9 +99,7 @@ static json_t *attempt_json(const struct explain_attempt *attempt)
     json_t *object = json_object();
     json_put_i64(object, "number", attempt->number);
     json_put_str(object, "agent", attempt->agent);
-    if (attempt->host != NULL) {
-        json_put_str(object, "host", attempt->host);
-    }
+    json_put_optional(object, "host", attempt->host);
     json_put_i64(object, "revision", attempt->revision);
     json_put_bool(object, "started", attempt->started);
     json_put_bool(object, "resumed", attempt->resumed);
@@ -155,12 +150,8 @@ static json_t *trial_json(const struct explain_trial *trial)
     if (trial->outside != 0) {
         json_put_i64(object, "outside_since", trial->outside);
     }
-    if (trial->suggested != NULL) {
-        json_put_str(object, "suggested", trial->suggested);
-    }
-    if (trial->holder != NULL) {
-        json_put_str(object, "checkpoint_agent", trial->holder);
-    }
+    json_put_optional(object, "suggested", trial->suggested);
+    json_put_optional(object, "checkpoint_agent", trial->holder);
     put_argv(object, trial);
     if (trial->attempt.number > 0) {
         json_put(object, "attempt", attempt_json(&trial->attempt));
@@ -178,11 +169,8 @@ static json_t *trial_json(const struct explain_trial *trial)
 
 static json_t *agent_json(const struct explain_agent *agent)
 {
-    json_t *object = json_object();
-    json_put_str(object, "id", agent->id);
-    if (agent->host != NULL) {
-        json_put_str(object, "host", agent->host);
-    }
+    json_t *object = json_object_with("id", agent->id);
+    json_put_optional(object, "host", agent->host);
     json_put_i64(object, "slots", agent->slots);
     json_put_i64(object, "used_slots", agent->used_slots);
     json_put_i64(object, "of_sweep", agent->of_sweep);
@@ -198,9 +186,7 @@ static json_t *agent_json(const struct explain_agent *agent)
     if (agent->quarantined) {
         json_put_i64(object, "probe_left_ms", agent->probe_left_ms);
     }
-    if (agent->quarantine_cause != NULL) {
-        json_put_str(object, "aside_cause", agent->quarantine_cause);
-    }
+    json_put_optional(object, "aside_cause", agent->quarantine_cause);
     return object;
 }
 
@@ -209,12 +195,9 @@ static json_t *reasons_json(const struct explanation *found)
     json_t *reasons = json_array();
     for (size_t i = 0; i < found->reasons.len; i++) {
         const struct explain_reason *reason = &found->reasons.ptr[i];
-        json_t *object = json_object();
-        json_put_str(object, "code", explain_code_name(reason->code));
+        json_t *object = json_object_with("code", explain_code_name(reason->code));
         json_put_str(object, "text", reason->text);
-        if (reason->change != NULL) {
-            json_put_str(object, "change", reason->change);
-        }
+        json_put_optional(object, "change", reason->change);
         json_push(reasons, object);
     }
     return reasons;

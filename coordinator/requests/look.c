@@ -2,6 +2,7 @@
 /* look.c – see look.h. Owns the shapes. Does not know who asks. */
 #include "coordinator/requests/look.h"
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/engine/engine.h"
@@ -40,9 +41,7 @@ static void push_agent(void *ctx, const struct agent_summary *agent)
     json_put_str(object, "id", agent->id);
     json_put_str(object, "host", agent->host != NULL ? agent->host : "");
     const char *program = map_str_get(&list->programs, str_from(agent->id));
-    if (program != NULL) {
-        json_put_str(object, "program", program);
-    }
+    json_put_optional(object, "program", program);
     json_put_bool(object, "connected", agent->connected);
     json_put_bool(object, "leaving", agent->leaving);
     json_put_bool(object, "drained", agent->drained);
@@ -54,9 +53,7 @@ static void push_agent(void *ctx, const struct agent_summary *agent)
     json_put_i64(object, "used_memory", (int64_t)agent->used_memory);
     json_put_i64(object, "gpus", bits_in(agent->gpu_mask));
     json_put_i64(object, "used_gpus", bits_in(agent->used_gpus));
-    if (agent->quarantine_cause != NULL) {
-        json_put_str(object, "aside", agent->quarantine_cause);
-    }
+    json_put_optional(object, "aside", agent->quarantine_cause);
     json_put(object, "trials", trials);
     engine_each_run_at(list->engine, agent->id, push_trial, trials);
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/user.h"
 #include "coordinator/coordinator_internal.h"
@@ -38,7 +39,7 @@ static void on_written(void *ctx, uint64_t id, struct track_op *op)
     }
     if (op->code == ERR_OK
         && json_parse(op->text, strlen(op->text), &answer, NULL) == ERR_OK) {
-        registered->version = json_integer_value(json_object_get(answer, "version"));
+        registered->version = json_int(answer, "version");
     }
     registered->why = mem_strdup(op->text);
     track_op_destroy(op);

@@ -4,8 +4,6 @@
  * packages lie. Does not know: what is in a package. */
 #include "coordinator/requests/origin.h"
 
-#include <string.h>
-
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/str.h"

@@ -9,6 +9,7 @@
 
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/engine/engine.h"
@@ -50,7 +51,7 @@ static void on_written(void *ctx, uint64_t id, struct track_op *op)
 /* It may log metrics of a trial that runs. */
 static bool is_of_trial(const struct coordinator *c, const struct track_op *op)
 {
-    const char *id = json_string_value(json_object_get(op->request, "run_id"));
+    const char *id = json_str(op->request, "run_id");
     struct run_id run;
     if ((op->endpoint != EP_RUN_LOG_METRIC && op->endpoint != EP_RUN_LOG_BATCH)
         || id == NULL || !run_id_is_valid(id)) {

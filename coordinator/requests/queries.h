@@ -3,7 +3,6 @@
 #ifndef COORDINATOR_REQUESTS_QUERIES_H
 #define COORDINATOR_REQUESTS_QUERIES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
  * Every error names the verb's argument; nothing happens on an error. */
 #include "coordinator/requests/requests.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -72,8 +71,7 @@ reply_plain(const struct request *request, json_t *value, struct err *err)
 static enum err_code on_ping(const struct request *request, struct err *err)
 {
     const struct coordinator *c = request->c;
-    AUTO_JSON json_t *value = json_object();
-    json_put_str(value, "home_id", c->home_id);
+    AUTO_JSON json_t *value = json_object_with("home_id", c->home_id);
     json_put_i64(value, "agents", (int64_t)engine_agents_connected(c->engine));
     json_put_i64(value, "attempts", (int64_t)engine_attempts_live(c->engine));
     if (coordinator_endpoint(c) != NULL) {

@@ -45,7 +45,6 @@
 #ifndef COORDINATOR_REQUESTS_REQUESTS_H
 #define COORDINATOR_REQUESTS_REQUESTS_H
 
-#include "base/compiler.h"
 #include "base/err.h"
 #include "base/str.h"
 

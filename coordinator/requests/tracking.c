@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/sys/clock.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/engine/engine.h"
@@ -82,10 +83,7 @@ void tracking_fini(struct tracking *tracking)
     for (size_t i = 0; i < tracking->flight.len; i++) {
         refuse(&tracking->flight.ptr[i]);
     }
-    for (size_t i = 0; i < tracking->open.len; i++) {
-        refuse(&tracking->open.ptr[i]);
-    }
-    vec_fini(&tracking->open);
+    vec_fini_all(&tracking->open, refuse);
     vec_fini(&tracking->flight);
     vec_fini(&tracking->ops);
     *tracking = (struct tracking){ 0 };

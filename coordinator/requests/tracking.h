@@ -5,7 +5,6 @@
 #ifndef COORDINATOR_REQUESTS_TRACKING_H
 #define COORDINATOR_REQUESTS_TRACKING_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,9 @@
  * to a shell. Does not know parameters, and expands nothing. */
 #include "core/spec/command_internal.h"
 
+#include "base/ascii.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/strbuf.h"
 
 #include <string.h>
@@ -18,10 +20,7 @@ struct splitter {
 
 void split_words_fini(struct split_words *words)
 {
-    for (size_t i = 0; i < words->list.len; i++) {
-        mem_free(words->list.ptr[i].text);
-    }
-    vec_fini(&words->list);
+    vec_free_members(&words->list, text);
 }
 
 void split_words_add(struct split_words *words, const char *text, size_t at)
@@ -41,11 +40,6 @@ static char peek(const struct splitter *s, size_t ahead)
         return '\0';
     }
     return s->text.ptr[s->at + ahead];
-}
-
-static bool is_blank(char c)
-{
-    return c == ' ' || c == '\t' || c == '\n' || c == '\r';
 }
 
 /* Characters a shell would act on; `quoted`: inside double quotes. */
@@ -129,7 +123,7 @@ static enum err_code read_word(struct splitter *s)
 {
     enum err_code code = ERR_OK;
     strbuf_reset(&s->word);
-    while (code == ERR_OK && !at_end(s) && !is_blank(peek(s, 0))) {
+    while (code == ERR_OK && !at_end(s) && !ascii_is_space(peek(s, 0))) {
         if (peek(s, 0) == '\'') {
             code = read_single(s);
         } else if (peek(s, 0) == '"') {
@@ -147,7 +141,7 @@ static void skip_blanks(struct splitter *s)
     while (!at_end(s)) {
         if (peek(s, 0) == '\\' && peek(s, 1) == '\n') {
             s->at += 2;
-        } else if (is_blank(peek(s, 0))) {
+        } else if (ascii_is_space(peek(s, 0))) {
             s->at++;
         } else {
             return;

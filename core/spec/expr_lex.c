@@ -5,6 +5,7 @@
  * `learning-rate > 0.1` works where `a - b` is a difference. Does not know grammar. */
 #include "core/spec/expr_internal.h"
 
+#include "base/ascii.h"
 #include "base/num.h"
 
 #include <string.h>
@@ -26,20 +27,9 @@ static const char *const foreign[][2] = {
     { "!", "not" },  { "&", "and" }, { "|", "or" },
 };
 
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
-static bool is_word_start(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_'
-           || (unsigned char)c >= 0x80;
-}
-
 static bool is_word(char c)
 {
-    return is_word_start(c) || is_digit(c) || c == '.';
+    return ascii_starts_name(c) || ascii_is_digit(c) || c == '.';
 }
 
 /* Length of name if it stands at the front of rest as a whole word, else 0. */
@@ -176,11 +166,11 @@ enum err_code lexer_next(struct lexer *lexer, struct token *token_out)
     char first = text.ptr[lexer->at];
     enum err_code code = ERR_OK;
     size_t quotes = 0;
-    if (is_digit(first)
+    if (ascii_is_digit(first)
         || (first == '.' && lexer->at + 1 < text.len
-            && is_digit(text.ptr[lexer->at + 1]))) {
+            && ascii_is_digit(text.ptr[lexer->at + 1]))) {
         code = read_number(lexer, token_out);
-    } else if (is_word_start(first)) {
+    } else if (ascii_starts_name(first)) {
         read_word(lexer, token_out);
     } else if (first == '\'' || first == '"') {
         quotes = 2;

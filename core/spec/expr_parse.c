@@ -14,7 +14,6 @@
 #include "core/spec/expr_internal.h"
 
 #include <math.h>
-#include <string.h>
 
 enum {
     MASK_NUMBER = 1,

@@ -7,7 +7,6 @@
 
 #include "base/json.h"
 #include "base/limits.h"
-#include "base/mem.h"
 #include "base/str.h"
 #include "base/vec.h"
 #include "core/spec/expr.h"

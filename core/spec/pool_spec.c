@@ -5,10 +5,12 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "base/ascii.h"
 #include "base/json.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/text.h"
 #include "base/times.h"
 #include "core/spec/spec_sections.h"
 
@@ -60,9 +62,8 @@ static void
 read_name(struct spec_item item, struct spec_item kind, struct pool_spec *spec)
 {
     const char *text = NULL;
-    const char *slash = strrchr(spec->kind, '/');
     if (!spec_text(item, &text)) {
-        text = slash != NULL ? slash + 1 : spec->kind;
+        text = text_base_name(spec->kind);
     }
     size_t len = strlen(text);
     bool good = len > 0 && len <= NAME_BYTES_MAX;
@@ -110,23 +111,13 @@ static char *read_words(struct spec_item item)
     return mem_strdup(strbuf_cstr(&all));
 }
 
-static char capital(char c)
-{
-    return (char)(c >= 'a' && c <= 'z' ? c - 'a' + 'A' : c);
-}
-
-static char small(char c)
-{
-    return (char)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
-}
-
 /* In capital letters, as a part of a variable's name; false: it cannot be one. */
 static bool raise_name(char *name)
 {
     bool good = true;
     for (char *c = name; *c != '\0'; c++) {
         good = good && (isalnum((unsigned char)*c) || *c == '_');
-        *c = capital(*c);
+        *c = ascii_upper(*c);
     }
     return good;
 }
@@ -307,7 +298,7 @@ static void put_text(const char *key, const char *text, struct strbuf *out)
 static void put_option(const struct pool_option *option, struct strbuf *out)
 {
     for (const char *c = option->name; *c != '\0'; c++) {
-        strbuf_addc(out, small(*c));
+        strbuf_addc(out, ascii_lower(*c));
     }
     strbuf_adds(out, ": ");
     json_emit_str(str_from(option->value), out);

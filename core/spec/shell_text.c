@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/compiler.h"
+#include "base/text.h"
 
 static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 static const char blanks[] = " \t\r\n";
@@ -24,32 +25,13 @@ static bool is_name_char(char c)
     return is_any(c, letters) || (c >= '0' && c <= '9') || c == '_';
 }
 
-static bool is_listed(const char *word, const char *const *list, size_t len)
-{
-    for (size_t i = 0; i < len; i++) {
-        if (strcmp(word, list[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static char char_at(struct str text, size_t i)
-{
-    if (i >= text.len) {
-        return '\0';
-    }
-    return text.ptr[i];
-}
-
 /* ---- words that matter ---- */
 
 static bool is_shell(const char *word)
 {
     static const char *const shells[] = { "sh",  "bash", "dash", "ash",
                                           "zsh", "ksh",  "mksh", "busybox" };
-    const char *slash = strrchr(word, '/');
-    return is_listed(slash != NULL ? slash + 1 : word, shells, ARRAY_LEN(shells));
+    return text_is_one_of(text_base_name(word), shells, ARRAY_LEN(shells));
 }
 
 /* Behind these a shell takes data for code, or for a name whose subscript is code. */
@@ -59,7 +41,7 @@ static bool reads_code(const char *word)
                                          "local", "readonly", "unset",     "read",
                                          "alias", "mapfile",  "readarray", "getopts",
                                          "trap",  "[[",       "-v",        "ssh" };
-    return is_listed(word, words, ARRAY_LEN(words));
+    return text_is_one_of(word, words, ARRAY_LEN(words));
 }
 
 /* An option of a shell, and what stands behind it. */
@@ -137,7 +119,7 @@ static bool opens_subscript(const struct shell_scan *scan)
 /* text[i] is '$'; gives where to read on. */
 static size_t read_dollar(struct shell_scan *scan, struct str text, size_t i)
 {
-    char next = char_at(text, i + 1);
+    char next = str_at(text, i + 1);
     size_t end = i + 2;
     word_add(scan, '$');
     if (i + 1 == text.len) {
@@ -147,14 +129,14 @@ static size_t read_dollar(struct shell_scan *scan, struct str text, size_t i)
         return end;
     }
     if (next == '{') {
-        while (is_name_char(char_at(text, end))) {
+        while (is_name_char(str_at(text, end))) {
             end++;
         }
-        scan->at = char_at(text, end) == '}' ? scan->at : SHELL_CODE;
+        scan->at = str_at(text, end) == '}' ? scan->at : SHELL_CODE;
         return end + 1;
     }
     bool bare = scan->at == SHELL_BARE;
-    if (next == '[' || (next == '(' && (!bare || char_at(text, end) == '('))
+    if (next == '[' || (next == '(' && (!bare || str_at(text, end) == '('))
         || (bare && is_any(next, "'\""))) {
         scan->at = SHELL_CODE;
     }
@@ -190,13 +172,13 @@ static size_t read_break(struct shell_scan *scan, struct str text, size_t i)
     if (is_any(c, "\n;|&()")) {
         scan->next = SHELL_NEXT_ANY;
     }
-    if (c == '<' && char_at(text, i + 1) == '<') {
-        if (char_at(text, i + 2) == '<') {
+    if (c == '<' && str_at(text, i + 1) == '<') {
+        if (str_at(text, i + 2) == '<') {
             return i + 3;
         }
         scan->at = SHELL_CODE; /* a here-document */
     }
-    if (c == '(' && char_at(text, i + 1) == '(') {
+    if (c == '(' && str_at(text, i + 1) == '(') {
         scan->at = SHELL_CODE;
     }
     return i + 1;
@@ -233,7 +215,7 @@ static size_t read_bare(struct shell_scan *scan, struct str text, size_t i)
     case '$':
         return read_dollar(scan, text, i);
     case '\\':
-        scan->in_word = scan->in_word || char_at(text, i + 1) != '\n';
+        scan->in_word = scan->in_word || str_at(text, i + 1) != '\n';
         scan->escaped = i + 1 == text.len;
         return i + 2;
     case '[':
@@ -360,7 +342,7 @@ static bool is_builtin(const char *word)
         "true",     "type",     "typeset", "ulimit",   "umask",   "unalias",
         "unset",    "until",    "wait",    "while"
     };
-    return is_listed(word, words, ARRAY_LEN(words));
+    return text_is_one_of(word, words, ARRAY_LEN(words));
 }
 
 /* text[i] is '{': behind {name}, or SIZE_MAX when it is a brace. One that is not closed
@@ -368,7 +350,7 @@ static bool is_builtin(const char *word)
 static size_t skip_value(struct str text, size_t i)
 {
     size_t len = str_chr(str_sub(text, i, SIZE_MAX), '}');
-    return char_at(text, i + 1) == '{' ? SIZE_MAX : i + len + 1;
+    return str_at(text, i + 1) == '{' ? SIZE_MAX : i + len + 1;
 }
 
 /* Behind the quoted part that begins at i; SIZE_MAX: a shell acts on something there.

@@ -18,7 +18,6 @@
 #include "core/spec/logscale.h"
 #include "core/spec/point.h"
 
-#include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
 #include <string.h>

@@ -14,7 +14,6 @@
 #include "core/spec/spec_relate.h"
 
 #include <math.h>
-#include <string.h>
 
 /* Integer bounds stay exact in a double up to here. */
 #define EXACT_MAX 9007199254740992.0

@@ -10,7 +10,6 @@
 #include "base/strbuf.h"
 #include "core/spec/spec_bounds.h"
 
-#include <inttypes.h>
 #include <math.h>
 #include <string.h>
 

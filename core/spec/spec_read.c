@@ -70,15 +70,6 @@ bool spec_fail(struct spec_item item, const char *fmt, ...)
 
 /* ---- places inside a scalar ---- */
 
-static size_t chars_len(struct str s)
-{
-    size_t n = 0;
-    for (size_t i = 0; i < s.len; i++) {
-        n += ((unsigned char)s.ptr[i] & 0xC0U) != 0x80U;
-    }
-    return n;
-}
-
 /* What the file says from the node's first character to the end of that line. */
 static struct str source_line(const struct spec_reader *r, const struct yaml_node *node)
 {
@@ -116,7 +107,7 @@ place_in_block(struct spec_item item, size_t offset, struct yaml_node *place)
     size_t indent = str_find(line, part);
     if (indent < line.len) {
         place->line = start.line;
-        place->col = (uint32_t)(1 + indent + chars_len(str_sub(part, 0, offset)));
+        place->col = (uint32_t)(1 + indent + str_chars(str_sub(part, 0, offset)));
     }
 }
 
@@ -133,7 +124,7 @@ bool spec_fail_at(struct spec_item item, size_t offset, const char *msg)
     }
     /* Escapes and folding make the text differ from the file. */
     if (str_starts(line, str_from_n(node->text, node->text_len))) {
-        place.col += quote + (uint32_t)chars_len(str_from_n(node->text, offset));
+        place.col += quote + (uint32_t)str_chars(str_from_n(node->text, offset));
     } else if (node->quoted && str_starts(line, STR_LIT("|"))) {
         place_in_block(item, offset, &place);
     }

@@ -7,7 +7,6 @@
 
 #include "base/limits.h"
 #include "base/mem.h"
-#include "base/strbuf.h"
 #include "core/record.h"
 #include "core/spec/spec_set.h"
 #include "core/spec/sweep_spec.h"

@@ -6,7 +6,6 @@
 #include "base/num.h"
 
 #include <math.h>
-#include <string.h>
 
 /* The item, or nothing when it is the word that says what holds without it. */
 static struct spec_item unless(struct spec_item item, const char *word)

@@ -3,6 +3,7 @@
  * Single parameters are in spec_param.c, and expressions in expr_parse.c. */
 #include "core/spec/spec_space.h"
 
+#include "base/ascii.h"
 #include "base/assert.h"
 #include "base/map.h"
 #include "base/mem.h"
@@ -52,24 +53,12 @@ static bool check_name(struct spec_item key)
     return true;
 }
 
-static char env_char(char c)
-{
-    if (c >= 'a' && c <= 'z') {
-        return (char)(c - 'a' + 'A');
-    }
-    bool kept = (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-    if (!kept) {
-        c = '_';
-    }
-    return c;
-}
-
 /* The trial finds each value in WINNOW_PARAM_<NAME>; two names must not meet there. */
 static void check_env_name(struct spec_item key, struct map_str *seen)
 {
     struct strbuf AUTO_STRBUF env = STRBUF_INIT(NAME_BYTES_MAX);
     for (size_t i = 0; i < key.node->text_len; i++) {
-        strbuf_addc(&env, env_char(key.node->text[i]));
+        strbuf_addc(&env, ascii_env_char(key.node->text[i]));
     }
     const char *other = map_str_set(seen, strbuf_str(&env), key.node->text);
     if (other != NULL) {

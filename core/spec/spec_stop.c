@@ -5,9 +5,6 @@
  * one array, so the children of a pruner are adjacent and follow it. */
 #include "core/spec/spec_sections.h"
 
-#include <math.h>
-#include <string.h>
-
 #include "base/assert.h"
 #include "base/limits.h"
 #include "base/mem.h"

@@ -4,12 +4,11 @@
  * their spelling. */
 #include "core/spec/spec_warnings.h"
 
+#include "base/ascii.h"
 #include "base/compiler.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/yaml.h"
-
-#include <string.h>
 
 enum {
     QUOTE_BYTES_MAX = 40
@@ -26,11 +25,6 @@ struct scan {
     bool has_shell; /* `sh -c "…"`: quoted variables are meant for that */
 };
 
-static bool is_blank(char c)
-{
-    return c == ' ' || c == '\t' || c == '\n' || c == '\r';
-}
-
 static char char_at(const struct scan *s, size_t at)
 {
     if (at >= s->text.len) {
@@ -44,7 +38,7 @@ static struct str rest_of(const struct scan *s, bool line)
 {
     size_t end = s->at;
     while (end < s->text.len
-           && (line ? s->text.ptr[end] != '\n' : !is_blank(s->text.ptr[end]))) {
+           && (line ? s->text.ptr[end] != '\n' : !ascii_is_space(s->text.ptr[end]))) {
         end++;
     }
     return str_head(str_sub(s->text, s->at, end - s->at), QUOTE_BYTES_MAX);
@@ -96,7 +90,7 @@ static const char *find_typography(struct str text, bool at_start)
 static bool is_home(const struct scan *s)
 {
     return char_at(s, s->at) == '~'
-           && (char_at(s, s->at + 1) == '/' || is_blank(char_at(s, s->at + 1)));
+           && (char_at(s, s->at + 1) == '/' || ascii_is_space(char_at(s, s->at + 1)));
 }
 
 static bool is_variable(const struct scan *s)
@@ -113,7 +107,7 @@ static void look_at_bare(struct scan *s)
     if (why != NULL) {
         add_warning(s->slip, s->at, rest_of(s, false), why);
     } else if (char_at(s, s->at) == '#'
-               && (s->at == 0 || is_blank(char_at(s, s->at - 1)))) {
+               && (s->at == 0 || ascii_is_space(char_at(s, s->at - 1)))) {
         struct str comment = rest_of(s, true);
         add_warning(s->slip, s->at, comment,
                     "looks like a shell comment, but would be passed to the program; "
@@ -145,7 +139,7 @@ static void look_at(struct scan *s)
     } else if (s->quote == 0) {
         look_at_bare(s);
     }
-    s->at_start = s->quote == 0 && (is_blank(c) || c == '=');
+    s->at_start = s->quote == 0 && (ascii_is_space(c) || c == '=');
 }
 
 static void look_at_command(struct spec_item slip, struct spec_item hint)

@@ -3,6 +3,7 @@
  * sections. Sections are parsed in spec_*.c. It opens no file. */
 #include "core/spec/sweep_spec.h"
 
+#include "base/ascii.h"
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/num.h"
@@ -30,18 +31,13 @@ static void check_version(struct spec_item item)
     }
 }
 
-static bool is_alnum(char c)
-{
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-}
-
 static bool name_is_valid(struct str name)
 {
-    if (name.len == 0 || name.len > NAME_BYTES_MAX || !is_alnum(name.ptr[0])) {
+    if (name.len == 0 || name.len > NAME_BYTES_MAX || !ascii_is_alnum(name.ptr[0])) {
         return false;
     }
     for (size_t i = 0; i < name.len; i++) {
-        if (!is_alnum(name.ptr[i]) && strchr("._-", name.ptr[i]) == NULL) {
+        if (!ascii_is_alnum(name.ptr[i]) && strchr("._-", name.ptr[i]) == NULL) {
             return false;
         }
     }

@@ -5,6 +5,8 @@
 
 #include <string.h>
 
+#include "base/ascii.h"
+
 const char table_separators[SEPARATORS_LEN] = { ',', ';', '\t', '|', SEP_BLANKS };
 
 static char char_at(const struct cell_reader *cells, size_t at)
@@ -24,14 +26,9 @@ static char next_char(struct cell_reader *cells)
     return c;
 }
 
-static bool is_blank(char c)
-{
-    return c == ' ' || c == '\t';
-}
-
 static void skip_blanks(struct cell_reader *cells)
 {
-    while (is_blank(char_at(cells, cells->at))) {
+    while (ascii_is_blank(char_at(cells, cells->at))) {
         cells->at++;
     }
 }
@@ -98,7 +95,7 @@ static bool quote_begins(struct cell_reader *cells)
 static enum err_code end_cell(struct cell_reader *cells, bool row_ends)
 {
     size_t len = cells->cell.len;
-    while (cells->sep == '|' && len > 0 && is_blank(cells->cell.ptr[len - 1])) {
+    while (cells->sep == '|' && len > 0 && ascii_is_blank(cells->cell.ptr[len - 1])) {
         len--;
     }
     strbuf_truncate(&cells->cell, len);
@@ -173,7 +170,7 @@ enum err_code cell_reader_next(struct cell_reader *cells, struct err *err)
     add_run(cells);
     while (cells->at < cells->text.len) {
         char c = next_char(cells);
-        if (cells->sep == SEP_BLANKS && is_blank(c)) {
+        if (cells->sep == SEP_BLANKS && ascii_is_blank(c)) {
             end_gap(cells);
             return ERR_OK;
         }

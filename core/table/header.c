@@ -5,7 +5,6 @@
  * below names. */
 #include "core/table/header.h"
 
-#include "base/compiler.h"
 #include "base/limits.h"
 #include "core/table/cell_reader.h"
 #include "core/table/number.h"

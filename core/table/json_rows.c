@@ -11,7 +11,6 @@
 #include "base/json_view.h"
 #include "base/limits.h"
 #include "base/loose_json.h"
-#include "base/mem.h"
 #include "base/num.h"
 #include "base/str.h"
 #include "base/strbuf.h"

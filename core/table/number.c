@@ -8,6 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/ascii.h"
 #include "base/compiler.h"
 #include "base/num.h"
 
@@ -15,11 +16,6 @@
 #define NUMBER_BYTES_MAX 64
 /* Stands for every sign that parts thousands and nothing else. */
 #define TICK '\''
-
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
 
 /* ---- words ---- */
 
@@ -99,7 +95,7 @@ static void take_digits(struct str *text, struct digits *out)
     while (text->len > 0 && out->len < sizeof out->text) {
         char c = text->ptr[0];
         size_t len = 1;
-        if (!is_digit(c) && c != '.' && c != ',') {
+        if (!ascii_is_digit(c) && c != '.' && c != ',') {
             len = tick_len(*text);
             c = TICK;
         }
@@ -121,7 +117,7 @@ static bool is_grouped(const struct digits *digits, size_t end, char mark)
     }
     for (size_t i = first; i < end; i++) {
         char c = text.ptr[i];
-        if ((i - first) % 4 == 0 ? c != mark : !is_digit(c)) {
+        if ((i - first) % 4 == 0 ? c != mark : !ascii_is_digit(c)) {
             return false;
         }
     }
@@ -142,7 +138,7 @@ static enum meaning meaning_of(const struct digits *digits, size_t at, char deci
     char last = digits->text[at];
     size_t marks = 0;
     for (size_t i = 0; i < digits->len; i++) {
-        marks += is_digit(digits->text[i]) ? 0u : 1u;
+        marks += ascii_is_digit(digits->text[i]) ? 0u : 1u;
     }
     if (is_grouped(digits, digits->len, last)) {
         if (last == TICK || marks > 1) {
@@ -158,7 +154,7 @@ static enum meaning meaning_of(const struct digits *digits, size_t at, char deci
     }
     char before = '\0';
     for (size_t i = 0; i < at; i++) {
-        if (!is_digit(digits->text[i])) {
+        if (!ascii_is_digit(digits->text[i])) {
             before = digits->text[i];
         }
     }
@@ -171,7 +167,7 @@ static size_t last_mark(const struct digits *digits)
 {
     size_t last = digits->len;
     for (size_t i = 0; i < digits->len; i++) {
-        last = is_digit(digits->text[i]) ? last : i;
+        last = ascii_is_digit(digits->text[i]) ? last : i;
     }
     return last;
 }
@@ -181,7 +177,7 @@ static size_t plain_digits(const struct digits *digits, size_t decimal_at, char 
 {
     size_t len = 0;
     for (size_t i = 0; i < digits->len; i++) {
-        if (is_digit(digits->text[i])) {
+        if (ascii_is_digit(digits->text[i])) {
             out[len++] = digits->text[i];
         } else if (i == decimal_at) {
             out[len++] = '.';

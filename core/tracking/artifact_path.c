@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "base/json_reader.h"
 #include "base/mem.h"
 
 const char *artifact_path_rest(const char *path)
@@ -29,7 +30,7 @@ char *artifact_list_names(const char *text)
     }
     json_array_foreach(json_object_get(list, "files"), i, file)
     {
-        const char *path = json_string_value(json_object_get(file, "path"));
+        const char *path = json_str(file, "path");
         const char *slash = path != NULL ? strrchr(path, '/') : NULL;
         if (slash != NULL) {
             AUTO_FREE char *name = mem_strdup(slash + 1);

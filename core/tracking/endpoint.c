@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/num.h"
@@ -454,8 +455,7 @@ static enum err_code check_pair(const struct arg *list, json_t *entry, const cha
 static enum err_code check_timestamp(const struct arg *arg)
 {
     enum err_code code = check_int(arg);
-    bool past = code == ERR_OK
-                && json_integer_value(json_object_get(arg->holder, arg->name)) < 0;
+    bool past = code == ERR_OK && json_int(arg->holder, arg->name) < 0;
     return past ? arg_bad(arg, "Timestamp must be a nonnegative long (64-bit integer)")
                 : code;
 }

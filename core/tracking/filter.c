@@ -6,9 +6,11 @@
 
 #include <string.h>
 
+#include "base/ascii.h"
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/owned.h"
 #include "core/tracking/filter_internal.h"
 
 #define NUMBER_OPS                                                                     \
@@ -52,18 +54,12 @@ static void clause_fini(struct filter_clause *clause)
 {
     key_fini(&clause->key);
     mem_free(clause->text);
-    for (size_t i = 0; i < clause->list.len; i++) {
-        mem_free(clause->list.ptr[i]);
-    }
-    vec_fini(&clause->list);
+    vec_destroy_all(&clause->list, mem_free);
 }
 
 void filter_fini(struct filter *filter)
 {
-    for (size_t i = 0; i < filter->clauses.len; i++) {
-        clause_fini(&filter->clauses.ptr[i]);
-    }
-    vec_fini(&filter->clauses);
+    vec_fini_all(&filter->clauses, clause_fini);
 }
 
 void filter_order_fini(struct filter_order *order)
@@ -76,11 +72,6 @@ void filter_order_fini(struct filter_order *order)
 
 /* ---- words ---- */
 
-static char lower(char c)
-{
-    return (char)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
-}
-
 /* A bare word, in any case. */
 static bool is_keyword(const struct filter_token *token, const char *keyword)
 {
@@ -89,7 +80,7 @@ static bool is_keyword(const struct filter_token *token, const char *keyword)
         return false;
     }
     for (size_t i = 0; i < len; i++) {
-        if (lower(token->text.ptr[i]) != keyword[i]) {
+        if (ascii_lower(token->text.ptr[i]) != keyword[i]) {
             return false;
         }
     }

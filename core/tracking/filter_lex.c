@@ -8,40 +8,21 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/ascii.h"
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/num.h"
 
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
-static bool is_space(char c)
-{
-    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
-}
-
-static bool is_word_start(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_'
-           || (unsigned char)c >= 0x80;
-}
-
 static bool is_word(char c)
 {
-    return is_word_start(c) || is_digit(c) || c == '.' || c == '-' || c == '/'
+    return ascii_starts_name(c) || ascii_is_digit(c) || c == '.' || c == '-' || c == '/'
            || c == ':';
 }
 
 /* Characters before byte `at`, and one. */
 static size_t column(struct str text, size_t at)
 {
-    size_t n = 1;
-    for (size_t i = 0; i < at && i < text.len; i++) {
-        n += ((unsigned char)text.ptr[i] & 0xC0U) != 0x80U ? 1 : 0;
-    }
-    return n;
+    return 1 + str_chars(str_sub(text, 0, at));
 }
 
 enum err_code
@@ -75,7 +56,7 @@ static size_t word_length(struct str rest)
 static bool begins_number(const struct filter_lexer *lexer)
 {
     struct str next = str_sub(lexer->text, lexer->at + 1, 1);
-    return next.len == 1 && (is_digit(next.ptr[0]) || next.ptr[0] == '.');
+    return next.len == 1 && (ascii_is_digit(next.ptr[0]) || next.ptr[0] == '.');
 }
 
 /* 12, -1, .5, 1e-3; what is beyond a double is infinite. */
@@ -187,7 +168,7 @@ char *filter_token_text(const struct filter_token *token)
 enum err_code filter_lex(struct filter_lexer *lexer, struct filter_token *token_out)
 {
     struct str text = lexer->text;
-    while (lexer->at < text.len && is_space(text.ptr[lexer->at])) {
+    while (lexer->at < text.len && ascii_is_space(text.ptr[lexer->at])) {
         lexer->at++;
     }
     *token_out = (struct filter_token){ .kind = FILTER_TOKEN_END, .at = lexer->at };
@@ -198,10 +179,10 @@ enum err_code filter_lex(struct filter_lexer *lexer, struct filter_token *token_
     char c = text.ptr[lexer->at];
     bool is_sign = c == '-' || c == '+' || c == '.';
     enum err_code code = ERR_OK;
-    if (is_word_start(c)) {
+    if (ascii_starts_name(c)) {
         token_out->kind = FILTER_TOKEN_WORD;
         token_out->text = str_from_n(text.ptr + lexer->at, word_length(rest_of(lexer)));
-    } else if (is_digit(c) || (is_sign && begins_number(lexer))) {
+    } else if (ascii_is_digit(c) || (is_sign && begins_number(lexer))) {
         code = read_number(lexer, token_out);
     } else if (c == '\'' || c == '"' || c == '`') {
         code = read_quoted(lexer, token_out);

@@ -6,17 +6,16 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/owned.h"
 
 void metric_batch_destroy(struct metric_batch *batch)
 {
     if (batch == NULL) {
         return;
     }
-    for (size_t i = 0; i < batch->names.len; i++) {
-        mem_free(batch->names.ptr[i]);
-    }
-    vec_fini(&batch->names);
+    vec_destroy_all(&batch->names, mem_free);
     map_str_fini(&batch->index);
     vec_fini(&batch->points);
     mem_free(batch);
@@ -55,11 +54,11 @@ void metric_batch_add(struct metric_batch *batch, const json_t *metric)
     double value = 0.0;
     enum err_code code = json_f64_value(json_object_get(metric, "value"), &value);
     ASSERT(code == ERR_OK); /* the request was checked */
-    const char *key = json_string_value(json_object_get(metric, "key"));
+    const char *key = json_str(metric, "key");
     struct metric_point point = {
         .name = metric_batch_name(batch, str_from(key)),
-        .step = json_integer_value(json_object_get(metric, "step")),
-        .time_ms = json_integer_value(json_object_get(metric, "timestamp")),
+        .step = json_int(metric, "step"),
+        .time_ms = json_int(metric, "timestamp"),
         .value = isnan(value) ? (double)NAN : value,
     };
     vec_push(&batch->points, point);

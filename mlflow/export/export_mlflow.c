@@ -80,7 +80,7 @@ find_files(struct job *job, const char *holder, json_t *files, struct err *err)
     for (size_t i = 0; i < json_array_size(level) && code == ERR_OK; i++) {
         json_t *entry = json_array_get(level, i);
         AUTO_JSON json_t *below = NULL;
-        if (!json_is_true(json_object_get(entry, "folder"))) {
+        if (!json_flag(entry, "folder")) {
             json_push(files, json_incref(entry));
             continue;
         }
@@ -165,7 +165,7 @@ write_metrics(struct job *job, const char *run, const json_t *latest, struct err
     for (size_t i = 0; i < json_array_size(latest) && code == ERR_OK; i++) {
         const json_t *metric = json_array_get(latest, i);
         const char *key = json_text(metric, "key");
-        bool single = json_integer_value(json_object_get(metric, "count")) == 1;
+        bool single = json_int(metric, "count") == 1;
         AUTO_FD int fd = -1;
         code = mlruns_open_metric(job->mlruns, key, &fd, err);
         if (code == ERR_OK && fd >= 0) {
@@ -305,14 +305,9 @@ each(struct job *job, const struct listing *listing, struct err *err)
 /* Arguments of the search for `of` and all runs below it; NULL: for all runs. */
 static json_t *search_args(const struct job *job, const char *of)
 {
-    json_t *args = json_object();
-    json_put_str(args, "view", "all");
-    if (job->config->filter != NULL) {
-        json_put_str(args, "filter", job->config->filter);
-    }
-    if (of != NULL) {
-        json_put_str(args, "below", of);
-    }
+    json_t *args = json_object_with("view", "all");
+    json_put_optional(args, "filter", job->config->filter);
+    json_put_optional(args, "below", of);
     return args;
 }
 

@@ -75,13 +75,10 @@ void import_left_out(struct import *import, const char *what, const char *why);
 /* Shows how far it is, now and then. */
 void import_progress(struct import *import);
 
-/* Texts and numbers of JSON objects, NULL and 0 when they are not there. */
-const char *import_text(const json_t *object, const char *name);
+/* 0 if it is not there. */
 int64_t import_number(const json_t *object, const char *name);
 /* The {"key", "value"} of `theirs` that `ours` has not so; a new array. */
 json_t *import_pairs_new(const json_t *theirs, const json_t *ours);
-/* Copies a member if it is there and not null. */
-void import_copy(const json_t *from, const char *name, json_t *to, const char *as);
 
 /* ---- import_runs.c ---- */
 

@@ -3,9 +3,9 @@
  * their runs and logged models, then the registry, which refers to runs. */
 #include "mlflow/import/import_mlflow.h"
 
-#include <stdlib.h>
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
@@ -18,24 +18,11 @@
 
 /* ---- JSON ---- */
 
-const char *import_text(const json_t *object, const char *name)
-{
-    return json_string_value(json_object_get(object, name));
-}
-
 int64_t import_number(const json_t *object, const char *name)
 {
     int64_t number = 0;
     IGNORE_ERR(json_opt_i64(object, name, "", &number, NULL), "then it is 0");
     return number;
-}
-
-void import_copy(const json_t *from, const char *name, json_t *to, const char *as)
-{
-    json_t *value = json_object_get(from, name);
-    if (value != NULL && !json_is_null(value)) {
-        json_put(to, as, json_incref(value));
-    }
 }
 
 json_t *import_pairs_new(const json_t *theirs, const json_t *ours)
@@ -46,13 +33,13 @@ json_t *import_pairs_new(const json_t *theirs, const json_t *ours)
     json_t *fresh = json_array();
     json_array_foreach(ours, i, pair)
     {
-        import_copy(pair, "value", known, import_text(pair, "key"));
+        json_copy_member(pair, "value", known, json_str(pair, "key"));
     }
     json_array_foreach(theirs, i, pair)
     {
-        const char *key = import_text(pair, "key");
-        const char *value = import_text(pair, "value");
-        const char *here = key != NULL ? import_text(known, key) : NULL;
+        const char *key = json_str(pair, "key");
+        const char *value = json_str(pair, "value");
+        const char *here = key != NULL ? json_str(known, key) : NULL;
         if (here == NULL || strcmp(here, value != NULL ? value : "") != 0) {
             json_push(fresh, json_incref(pair));
         }
@@ -157,8 +144,8 @@ static enum err_code choose(void *ctx, json_t *page, struct err *err)
     UNUSED(err);
     json_array_foreach(page, i, experiment)
     {
-        const char *name = import_text(experiment, "name");
-        if (name != NULL && import_text(experiment, "experiment_id") != NULL
+        const char *name = json_str(experiment, "name");
+        if (name != NULL && json_str(experiment, "experiment_id") != NULL
             && is_chosen(experiments->config, name)) {
             json_push(experiments->chosen, json_incref(experiment));
         }
@@ -175,7 +162,7 @@ static enum err_code check_chosen(const struct mlflow_import_config *config,
         size_t k = 0;
         size_t len = json_array_size(chosen);
         while (k < len
-               && strcmp(import_text(json_array_get(chosen, k), "name"),
+               && strcmp(json_str(json_array_get(chosen, k), "name"),
                          config->experiments[i])
                       != 0) {
             k++;
@@ -196,21 +183,21 @@ static enum err_code import_experiment(struct import *import,
 {
     static const char *const names[] = { "name", "experiment_id", "creation_time",
                                          "last_update_time", "tags" };
-    const char *stage = import_text(experiment, "lifecycle_stage");
+    const char *stage = json_str(experiment, "lifecycle_stage");
     AUTO_JSON json_t *answer = NULL;
     json_t *request = json_object();
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        import_copy(experiment, names[i], request, names[i]);
+        json_copy_member(experiment, names[i], request, names[i]);
     }
-    const char *location = import_text(experiment, "artifact_location");
+    const char *location = json_str(experiment, "artifact_location");
     if (location != NULL && mlflow_is_elsewhere(location)) {
-        import_copy(experiment, "artifact_location", request, "artifact_location");
+        json_copy_member(experiment, "artifact_location", request, "artifact_location");
     }
     json_put_bool(request, "deleted", stage != NULL && strcmp(stage, "deleted") == 0);
     enum err_code code =
         tracker_ask(import->tracker, EP_IMPORT_EXPERIMENT, request, &answer, err);
     if (code == ERR_OK) {
-        *id_out = mem_strdup(import_text(answer, "experiment_id"));
+        *id_out = mem_strdup(json_str(answer, "experiment_id"));
     }
     return code;
 }
@@ -219,7 +206,7 @@ static enum err_code
 import_one(struct import *import, const json_t *experiment, struct err *err)
 {
     struct err own = { 0 };
-    const char *id = import_text(experiment, "experiment_id");
+    const char *id = json_str(experiment, "experiment_id");
     AUTO_FREE char *here = NULL;
     enum err_code code = ERR_OK;
     if (import->dry_run) {
@@ -229,7 +216,7 @@ import_one(struct import *import, const json_t *experiment, struct err *err)
     }
     if (code == ERR_INVALID || code == ERR_EXISTS) { /* of this one, not of the home */
         AUTO_FREE char *what =
-            mem_printf("experiment '%s'", import_text(experiment, "name"));
+            mem_printf("experiment '%s'", json_str(experiment, "name"));
         import_left_out(import, what, own.msg);
         return ERR_OK;
     }

@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/str.h"
 
@@ -24,18 +25,9 @@ static json_t *find(struct import *import,
                : NULL;
 }
 
-static json_t *with(const char *name, const char *value)
-{
-    json_t *request = json_object();
-    json_put_str(request, name, value);
-    return request;
-}
-
 static bool is_same_text(const json_t *a, const json_t *b, const char *name)
 {
-    const char *x = import_text(a, name);
-    const char *y = import_text(b, name);
-    return strcmp(x != NULL ? x : "", y != NULL ? y : "") == 0;
+    return strcmp(json_text(a, name), json_text(b, name)) == 0;
 }
 
 static enum err_code write_entry(struct import *import,
@@ -60,13 +52,13 @@ static enum err_code take_models(void *ctx, json_t *models, struct err *err)
     enum err_code code = ERR_OK;
     json_array_foreach(models, i, model)
     {
-        const char *name = import_text(model, "name");
+        const char *name = json_str(model, "name");
         if (name == NULL) {
             import_left_out(import, "a registered model", "it has no name");
             continue;
         }
-        AUTO_JSON json_t *here =
-            find(import, EP_MODEL_GET, with("name", name), "registered_model");
+        AUTO_JSON json_t *here = find(
+            import, EP_MODEL_GET, json_object_with("name", name), "registered_model");
         json_t *tags = import_pairs_new(json_object_get(model, "tags"),
                                         json_object_get(here, "tags"));
         json_push(import->models, json_incref(model));
@@ -77,7 +69,7 @@ static enum err_code take_models(void *ctx, json_t *models, struct err *err)
         AUTO_FREE char *what = mem_printf("registered model '%s'", name);
         json_t *request = json_object();
         for (size_t k = 0; k < ARRAY_LEN(names); k++) {
-            import_copy(model, names[k], request, names[k]);
+            json_copy_member(model, names[k], request, names[k]);
         }
         json_put(request, "tags", tags);
         import->counts.models += here == NULL ? 1 : 0;
@@ -96,9 +88,10 @@ static char *uri_here(struct import *import, const char *id)
 {
     bool is_model = strncmp(id, "m-", 2) == 0;
     AUTO_JSON json_t *found =
-        is_model ? find(import, EP_LOGGED_MODEL_GET, with("model_id", id), "model")
-                 : find(import, EP_RUN_GET, with("run_id", id), "run");
-    const char *uri = import_text(json_object_get(found, "info"), "artifact_uri");
+        is_model ? find(import, EP_LOGGED_MODEL_GET, json_object_with("model_id", id),
+                        "model")
+                 : find(import, EP_RUN_GET, json_object_with("run_id", id), "run");
+    const char *uri = json_str(json_object_get(found, "info"), "artifact_uri");
     return uri != NULL ? mem_strdup(uri) : NULL;
 }
 
@@ -132,8 +125,8 @@ static void put_source(struct import *import, const char *source, json_t *reques
 static json_t *version_here(struct import *import, const json_t *version)
 {
     json_t *request = json_object();
-    import_copy(version, "name", request, "name");
-    import_copy(version, "version", request, "version");
+    json_copy_member(version, "name", request, "name");
+    json_copy_member(version, "version", request, "version");
     return find(import, EP_VERSION_GET, request, "model_version");
 }
 
@@ -155,8 +148,8 @@ static enum err_code take_versions(void *ctx, json_t *versions, struct err *err)
     enum err_code code = ERR_OK;
     json_array_foreach(versions, i, version)
     {
-        const char *name = import_text(version, "name");
-        const char *number = import_text(version, "version");
+        const char *name = json_str(version, "name");
+        const char *number = json_str(version, "version");
         if (name == NULL || number == NULL) {
             import_left_out(import, "a model version", "it has no name");
             continue;
@@ -171,10 +164,10 @@ static enum err_code take_versions(void *ctx, json_t *versions, struct err *err)
                     && import_number(version, "creation_timestamp")
                            == import_number(here, "creation_timestamp");
         for (size_t k = 0; k < ARRAY_LEN(names); k++) {
-            import_copy(version, names[k], request, names[k]);
+            json_copy_member(version, names[k], request, names[k]);
         }
         json_put(request, "tags", tags);
-        put_source(import, import_text(version, "source"), request);
+        put_source(import, json_str(version, "source"), request);
         AUTO_FREE char *what = name_of_version(name, number);
         import->counts.versions += here == NULL ? 1 : 0;
         if (same) {
@@ -197,9 +190,9 @@ static const char *version_of_alias(const json_t *model, const char *alias)
     json_t *entry = NULL;
     json_array_foreach(json_object_get(model, "aliases"), i, entry)
     {
-        const char *name = import_text(entry, "alias");
+        const char *name = json_str(entry, "alias");
         if (name != NULL && strcmp(name, alias) == 0) {
-            return import_text(entry, "version");
+            return json_str(entry, "version");
         }
     }
     return NULL;
@@ -211,13 +204,13 @@ set_aliases(struct import *import, const json_t *model, struct err *err)
     size_t i = 0;
     json_t *entry = NULL;
     enum err_code code = ERR_OK;
-    const char *name = import_text(model, "name");
+    const char *name = json_str(model, "name");
     AUTO_JSON json_t *here =
-        find(import, EP_MODEL_GET, with("name", name), "registered_model");
+        find(import, EP_MODEL_GET, json_object_with("name", name), "registered_model");
     json_array_foreach(json_object_get(model, "aliases"), i, entry)
     {
-        const char *alias = import_text(entry, "alias");
-        const char *version = import_text(entry, "version");
+        const char *alias = json_str(entry, "alias");
+        const char *version = json_str(entry, "version");
         const char *now = alias != NULL ? version_of_alias(here, alias) : NULL;
         AUTO_FREE char *target = name_of_version(name, version != NULL ? version : "");
         bool set = now != NULL && version != NULL && strcmp(now, version) == 0;
@@ -227,7 +220,7 @@ set_aliases(struct import *import, const json_t *model, struct err *err)
             continue;
         }
         AUTO_FREE char *what = mem_printf("alias '%s' of model '%s'", alias, name);
-        json_t *request = with("name", name);
+        json_t *request = json_object_with("name", name);
         json_put_str(request, "alias", alias);
         json_put_str(request, "version", version);
         code = write_entry(import, what, EP_ALIAS_SET, request, err);
@@ -281,9 +274,10 @@ write_logged(const struct logged *of, const json_t *model, struct err *err)
                                          "last_updated_timestamp_ms" };
     struct import *import = of->import;
     const json_t *info = json_object_get(model, "info");
-    const char *id = import_text(info, "model_id");
-    AUTO_JSON json_t *here = find(import, EP_LOGGED_MODEL_GET,
-                                  with("model_id", id != NULL ? id : "?"), "model");
+    const char *id = json_str(info, "model_id");
+    AUTO_JSON json_t *here =
+        find(import, EP_LOGGED_MODEL_GET,
+             json_object_with("model_id", id != NULL ? id : "?"), "model");
     const json_t *info_here = json_object_get(here, "info");
     json_t *tags = import_pairs_new(json_object_get(info, "tags"),
                                     json_object_get(info_here, "tags"));
@@ -299,11 +293,11 @@ write_logged(const struct logged *of, const json_t *model, struct err *err)
                 && is_same_text(info, info_here, "status");
     json_put_str(request, "experiment_id", of->here_id);
     for (size_t k = 0; k < ARRAY_LEN(names); k++) {
-        import_copy(info, names[k], request, names[k]);
+        json_copy_member(info, names[k], request, names[k]);
     }
     json_put(request, "tags", tags);
     json_put(request, "params", params);
-    import_copy(data, "metrics", request, "metrics");
+    json_copy_member(data, "metrics", request, "metrics");
     import->counts.logged_models += here == NULL ? 1 : 0;
     if (same) {
         json_decref(request);
@@ -322,8 +316,8 @@ static enum err_code take_logged(void *ctx, json_t *models, struct err *err)
         const json_t *model = json_array_get(models, i);
         const json_t *info = json_object_get(model, "info");
         const struct mlflow_holder holder = { of->experiment_id,
-                                              import_text(info, "model_id"),
-                                              import_text(info, "artifact_uri") };
+                                              json_str(info, "model_id"),
+                                              json_str(info, "artifact_uri") };
         code = write_logged(of, model, err);
         if (holder.id != NULL && holder.uri != NULL) {
             vec_push(&holders, holder);

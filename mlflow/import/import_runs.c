@@ -11,6 +11,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "core/ids.h"
 
@@ -42,7 +43,7 @@ static const json_t *part(const json_t *run, const char *group, const char *name
 
 static bool is_deleted(const json_t *run)
 {
-    const char *stage = import_text(json_object_get(run, "info"), "lifecycle_stage");
+    const char *stage = json_str(json_object_get(run, "info"), "lifecycle_stage");
     return stage != NULL && strcmp(stage, "deleted") == 0;
 }
 
@@ -64,8 +65,8 @@ static bool is_whole(const json_t *there, const json_t *here)
 {
     const json_t *a = json_object_get(there, "info");
     const json_t *b = json_object_get(here, "info");
-    const char *status = import_text(a, "status");
-    const char *ours = import_text(b, "status");
+    const char *status = json_str(a, "status");
+    const char *ours = json_str(b, "status");
     return status != NULL && ours != NULL && strcmp(status, ours) == 0
            && strcmp(ours, "SCHEDULED") != 0
            && import_number(a, "end_time") == import_number(b, "end_time");
@@ -105,7 +106,7 @@ static json_t *entries_new(const json_t *theirs,
     json_array_foreach(ours, i, entry)
     {
         const char *text =
-            import_text(within != NULL ? json_object_get(entry, within) : entry, name);
+            json_str(within != NULL ? json_object_get(entry, within) : entry, name);
         if (text != NULL) {
             json_put(known, text, json_true());
         }
@@ -113,7 +114,7 @@ static json_t *entries_new(const json_t *theirs,
     json_array_foreach(theirs, i, entry)
     {
         const char *text =
-            import_text(within != NULL ? json_object_get(entry, within) : entry, name);
+            json_str(within != NULL ? json_object_get(entry, within) : entry, name);
         if (text != NULL && json_object_get(known, text) == NULL) {
             json_push(fresh, json_incref(entry));
         }
@@ -165,10 +166,10 @@ static enum err_code write_head(struct page *page, struct arrival *run, struct e
     const struct tracker_note note = { .kind = IMPORT_PIECE, .name = run->id };
     json_t *request = json_object();
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        import_copy(info, names[i], request, names[i]);
+        json_copy_member(info, names[i], request, names[i]);
     }
     json_put_str(request, "experiment_id", page->here_id);
-    const char *uri = import_text(info, "artifact_uri");
+    const char *uri = json_str(info, "artifact_uri");
     if (uri != NULL && mlflow_is_elsewhere(uri)) {
         json_put_str(request, "artifact_uri", uri);
     }
@@ -189,11 +190,11 @@ static void want_metrics(struct page *page, struct arrival *run, size_t at)
     AUTO_JSON json_t *known = json_object();
     json_array_foreach(part(run->here, "data", "metrics"), i, metric)
     {
-        json_put(known, import_text(metric, "key"), json_incref(metric));
+        json_put(known, json_str(metric, "key"), json_incref(metric));
     }
     json_array_foreach(part(run->there, "data", "metrics"), i, metric)
     {
-        const char *key = import_text(metric, "key");
+        const char *key = json_str(metric, "key");
         if (key != NULL
             && !(run->whole && is_same_point(metric, json_object_get(known, key)))) {
             const struct mlflow_metric wanted = { page->experiment_id, run->id, key };
@@ -224,8 +225,7 @@ static enum err_code take_points(void *ctx,
     }
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(len * POINT_TEXT_LEN + 1);
     point_text_add(points, len, &text);
-    json_t *request = json_object();
-    json_put_str(request, "run_id", metric->run_id);
+    json_t *request = json_object_with("run_id", metric->run_id);
     json_put_str(request, "key", metric->key);
     json_put_str(request, "points", strbuf_cstr(&text));
     import->counts.points += len;
@@ -242,10 +242,9 @@ write_end(struct page *page, const struct arrival *run, struct err *err)
     const struct tracker_note note = { .kind =
                                            run->here == NULL ? IMPORT_NEW : IMPORT_MORE,
                                        .name = run->id };
-    json_t *request = json_object();
-    json_put_str(request, "run_id", run->id);
-    import_copy(info, "status", request, "status");
-    import_copy(info, "end_time", request, "end_time");
+    json_t *request = json_object_with("run_id", run->id);
+    json_copy_member(info, "status", request, "status");
+    json_copy_member(info, "end_time", request, "end_time");
     json_put_bool(request, "deleted", is_deleted(run->there));
     return tracker_write(page->import->tracker, &note, EP_IMPORT_RUN_END, request, err);
 }
@@ -258,9 +257,9 @@ static const char *parent_of(const json_t *run)
     json_t *tag = NULL;
     json_array_foreach(part(run, "data", "tags"), i, tag)
     {
-        const char *key = import_text(tag, "key");
+        const char *key = json_str(tag, "key");
         if (key != NULL && strcmp(key, PARENT_TAG) == 0) {
-            return import_text(tag, "value");
+            return json_str(tag, "value");
         }
     }
     return NULL;
@@ -290,8 +289,7 @@ enum err_code import_late_children(struct import *import, struct err *err)
                                                .name = child->run };
             json_t *request = json_object();
             json_t *tags = json_array();
-            json_t *tag = json_object();
-            json_put_str(tag, "key", PARENT_TAG);
+            json_t *tag = json_object_with("key", PARENT_TAG);
             json_put_str(tag, "value", child->parent);
             json_push(tags, tag);
             json_put_str(request, "run_id", child->run);
@@ -314,8 +312,7 @@ static enum err_code bring_files(struct page *page, struct err *err)
     VEC(struct mlflow_holder) holders = { 0 };
     for (size_t i = 0; i < page->runs.len; i++) {
         const struct arrival *run = &page->runs.ptr[i];
-        const char *uri =
-            import_text(json_object_get(run->there, "info"), "artifact_uri");
+        const char *uri = json_str(json_object_get(run->there, "info"), "artifact_uri");
         if (!run->skipped && uri != NULL) {
             const struct mlflow_holder holder = { page->experiment_id, run->id, uri };
             vec_push(&holders, holder);
@@ -336,9 +333,9 @@ static void meet(struct page *page, const json_t *runs)
     struct import *import = page->import;
     json_array_foreach(runs, i, there)
     {
-        struct arrival run = {
-            .there = there, .id = import_text(json_object_get(there, "info"), "run_id")
-        };
+        struct arrival run = { .there = there,
+                               .id =
+                                   json_str(json_object_get(there, "info"), "run_id") };
         if (run.id == NULL || !run_id_is_valid(run.id)) {
             AUTO_FREE char *what = mem_printf("run %s", run.id != NULL ? run.id : "?");
             import_left_out(import, what, "its id is not 32 hexadecimal digits");

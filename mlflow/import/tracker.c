@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/vec.h"
@@ -151,8 +152,7 @@ enum err_code tracker_find_file(struct tracker *tracker,
                                 char **hash_out)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
-    json_t *request = json_object();
-    json_put_str(request, "run_id", holder);
+    json_t *request = json_object_with("run_id", holder);
     json_put_str(request, "path", path);
     enum err_code code = read_text(tracker, EP_ARTIFACT_FIND, request, &text, NULL);
     if (code == ERR_OK) {
@@ -175,7 +175,7 @@ bool tracker_is_clients(struct tracker *tracker, const char *run_id)
         || store_query(tracker->reader, "resolve", args, &found, NULL) != ERR_OK) {
         return false;
     }
-    const char *kind = json_string_value(json_object_get(found, "kind"));
+    const char *kind = json_str(found, "kind");
     return kind != NULL && strcmp(kind, "run") == 0;
 }
 
@@ -215,8 +215,8 @@ static enum err_code write_through_client(struct tracker *tracker, struct err *e
     json_put(args, "requests", requests);
     for (size_t i = 0; i < tracker->waiting.len; i++) {
         const struct waiting *waiting = &tracker->waiting.ptr[i];
-        json_t *request = json_object();
-        json_put_str(request, "endpoint", endpoint_get(waiting->endpoint)->name);
+        json_t *request =
+            json_object_with("endpoint", endpoint_get(waiting->endpoint)->name);
         json_put(request, "request", json_incref(waiting->request));
         json_push(requests, request);
     }

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 #include "mlflow/registry/model_files.h"
 #include "mlflow/registry/model_ref.h"
 
@@ -22,8 +23,7 @@ find_folder(const json_t *files, const char *run, char **out, struct err *err)
     size_t count = 0;
     for (size_t i = 0; i < json_array_size(files); i++) {
         const char *path = json_text(json_array_get(files, i), "path");
-        const char *slash = strrchr(path, '/');
-        bool is_mark = strcmp(slash != NULL ? slash + 1 : path, mark) == 0;
+        bool is_mark = strcmp(text_base_name(path), mark) == 0;
         found = is_mark ? path : found;
         count += is_mark ? 1 : 0;
     }
@@ -71,9 +71,7 @@ static enum err_code put_artifact(const struct model_add *add,
     AUTO_JSON json_t *shown = NULL;
     AUTO_FREE char *folder = mem_strdup(path);
     json_put_str(args, "run", run);
-    if (path != NULL) {
-        json_put_str(args, "path", path);
-    }
+    json_put_optional(args, "path", path);
     enum err_code code = look_query(add->look, "artifacts", args, &files, err);
     if (code == ERR_OK && path == NULL) {
         code = find_folder(files, run, &folder, err);
@@ -205,9 +203,7 @@ model_add_version(const struct model_add *add, int64_t *version_out, struct err 
     /* All that can be wrong is found before anything is made. */
     enum err_code code = put_source(add, request, &files, err);
     json_put_str(request, "name", add->name);
-    if (add->description != NULL) {
-        json_put_str(request, "description", add->description);
-    }
+    json_put_optional(request, "description", add->description);
     if (code == ERR_OK) {
         code = ensure_model(add, add->name, err);
     }

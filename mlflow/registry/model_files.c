@@ -14,6 +14,7 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "base/sys/memory_file.h"
+#include "base/text.h"
 #include "coordinator/client/upload.h"
 #include "coordinator/files/artifact_files.h"
 #include "coordinator/files/packages.h"
@@ -171,8 +172,7 @@ enum err_code model_files_find(const char *path,
             return code;
         }
     } else {
-        const char *slash = strrchr(path, '/');
-        add_file(&files, slash != NULL ? slash + 1 : path, path);
+        add_file(&files, text_base_name(path), path);
     }
     const struct model_file *mlmodel = find_mlmodel(&files);
     enum err_code code = mlmodel != NULL ? check_mlmodel(mlmodel->from, warn, err)

@@ -54,8 +54,7 @@ static enum err_code not_found(struct look *look, const char *name, struct err *
     enum err_code code = look_track(look, EP_MODEL_SEARCH, request, &answer, err);
     const json_t *all = json_object_get(answer, "registered_models");
     for (size_t i = 0; i < json_array_size(all); i++) {
-        vec_push(&names,
-                 json_string_value(json_object_get(json_array_get(all, i), "name")));
+        vec_push(&names, json_str(json_array_get(all, i), "name"));
     }
     if (code == ERR_OK) {
         const char *near = str_nearest(str_from(name), names.ptr, names.len);
@@ -81,7 +80,7 @@ static int64_t find_latest(const json_t *model, const char *word)
     int64_t found = 0;
     for (size_t i = 0; i < json_array_size(latest); i++) {
         const json_t *row = json_array_get(latest, i);
-        const char *stage = json_string_value(json_object_get(row, "current_stage"));
+        const char *stage = json_str(row, "current_stage");
         bool fits = strcasecmp(word, "latest") == 0 || strcasecmp(word, stage) == 0;
         int64_t version = fits ? version_of(row) : 0;
         found = version > found ? version : found;
@@ -94,7 +93,7 @@ static int64_t find_alias(const json_t *model, const char *alias)
     const json_t *aliases = json_object_get(model, "aliases");
     for (size_t i = 0; i < json_array_size(aliases); i++) {
         const json_t *row = json_array_get(aliases, i);
-        if (strcmp(json_string_value(json_object_get(row, "alias")), alias) == 0) {
+        if (strcmp(json_str(row, "alias"), alias) == 0) {
             return version_of(row);
         }
     }
@@ -152,7 +151,7 @@ model_find(struct look *look, const char *text, struct model_ref *out, struct er
     if (code != ERR_OK) {
         return code == ERR_NOTFOUND ? not_found(look, name, err) : code;
     }
-    ref.name = json_string_value(json_object_get(ref.model, "name"));
+    ref.name = json_str(ref.model, "name");
     if (mark != NULL) {
         code = find_version(look, &ref, kind, mark + 1, err);
     }
@@ -183,8 +182,7 @@ enum err_code model_find_version(struct look *look,
 
 json_t *model_ref_args(const struct model_ref *ref)
 {
-    json_t *args = json_object();
-    json_put_str(args, "name", ref->name);
+    json_t *args = json_object_with("name", ref->name);
     if (ref->version != 0) {
         json_put_i64(args, "version", ref->version);
     }

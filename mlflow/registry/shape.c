@@ -108,7 +108,7 @@ json_t *version_shape(const json_t *version)
     return row;
 }
 
-json_t *request_shape(const json_t *request)
+static json_t *request_shape(const json_t *request)
 {
     json_t *row = json_object();
     models_take(row, "stage", request, "to_stage");

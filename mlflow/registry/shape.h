@@ -11,7 +11,6 @@ void models_take(json_t *to, const char *as, const json_t *from, const char *nam
 /* These convert objects of MLflow's interface, and return new objects. */
 json_t *model_shape(const json_t *model);
 json_t *version_shape(const json_t *version);
-json_t *request_shape(const json_t *request);
 json_t *event_shape(const json_t *event);
 
 /* Looks up a version; *out is a new object as from version_shape, and is what the other

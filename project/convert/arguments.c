@@ -2,8 +2,6 @@
 /* arguments.c – appends converted parameters to a command as arguments. */
 #include "project/convert/arguments.h"
 
-#include <string.h>
-
 #include "base/json.h"
 #include "base/limits.h"
 

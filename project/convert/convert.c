@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 #include "project/infer/distribution.h"
 #include "project/infer/find.h"
 
@@ -53,7 +54,7 @@ static enum err_code parse_config(struct str text,
 {
     /* JSON may be indented with tabs, which YAML rejects; its strings contain none. */
     char *AUTO_FREE copy = mem_strndup(text.ptr, text.len);
-    if (char_at(str_trim(text), 0) == '{') {
+    if (str_at(str_trim(text), 0) == '{') {
         replace_char(copy, '\t', ' ');
     }
     return yaml_parse_aliases(copy, text.len, source, out, err);

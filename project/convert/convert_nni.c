@@ -4,12 +4,10 @@
  * https://nni.readthedocs.io/en/stable/hpo/search_space.html. */
 #include "project/convert/convert.h"
 
-#include <math.h>
 #include <string.h>
 #include <strings.h>
 
 #include "base/limits.h"
-#include "base/num.h"
 #include "core/spec/spec_sections.h"
 #include "project/convert/arguments.h"
 #include "project/infer/distribution.h"

@@ -4,7 +4,6 @@
 #include "project/convert/convert.h"
 
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/limits.h"

@@ -143,7 +143,7 @@ struct change change_find(const struct space *space,
         .on_bound = { is_on_bound(evidence->findings, p->name, SIDE_LOWER),
                       is_on_bound(evidence->findings, p->name, SIDE_UPPER) },
     };
-    change.fixed = json_is_true(json_object_get(range, "flat")) && !isnan(change.guess)
+    change.fixed = json_flag(range, "flat") && !isnan(change.guess)
                    && !change.on_bound[SIDE_LOWER] && !change.on_bound[SIDE_UPPER]
                    && space_cardinality(space, param) != 1 && !is_named(space, param)
                    && is_unimportant(evidence->importance, p->name);

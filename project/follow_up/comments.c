@@ -7,6 +7,7 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/vec.h"
 #include "base/yaml.h"
 
@@ -30,10 +31,7 @@ struct outline {
 
 static void outline_fini(struct outline *outline)
 {
-    for (size_t i = 0; i < outline->anchors.len; i++) {
-        mem_free(outline->anchors.ptr[i].name);
-    }
-    vec_fini(&outline->anchors);
+    vec_free_members(&outline->anchors, name);
     vec_fini(&outline->comments);
 }
 

@@ -111,8 +111,7 @@ static enum err_code
 read_sweep(struct look *look, struct follow_up *next, struct err *err)
 {
     const char *ref = next->config->sweep;
-    AUTO_JSON json_t *args = json_object();
-    json_put_str(args, "sweep", ref);
+    AUTO_JSON json_t *args = json_object_with("sweep", ref);
     json_put_bool(args, "ranges", true);
     if (look_query(look, "findings", args, &next->findings, err) != ERR_OK
         || look_ask(look, "show", "ref", ref, &next->sweep, err) != ERR_OK) {
@@ -325,13 +324,11 @@ static void note_space(struct follow_up *next, const struct err *parse_error)
     AUTO_STRBUF struct strbuf note = STRBUF_INIT(YAML_BYTES_MAX);
     const char *name = json_text(next->sweep, "name");
     const json_t *trials = json_object_get(next->sweep, "trials");
-    long long results = json_integer_value(json_object_get(trials, "finished"))
-                        + json_integer_value(json_object_get(trials, "pruned"));
+    long long results = json_int(trials, "finished") + json_int(trials, "pruned");
     if (next->guesses) {
-        strbuf_addf(
-            &note, "the guesses are trial %lld of %s, the best%s\n",
-            (long long)json_integer_value(json_object_get(next->best, "number")), name,
-            next->spec->more_len > 0 ? " in the first objective" : "");
+        strbuf_addf(&note, "the guesses are trial %lld of %s, the best%s\n",
+                    (long long)json_int(next->best, "number"), name,
+                    next->spec->more_len > 0 ? " in the first objective" : "");
     } else {
         strbuf_adds(&note,
                     "no guesses, because the best trial is not valid in this file: ");

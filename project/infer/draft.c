@@ -7,13 +7,13 @@
 #include <stdarg.h>
 #include <stdint.h>
 #include <string.h>
-#include <strings.h>
 
+#include "base/ascii.h"
 #include "base/assert.h"
 #include "base/json.h"
 #include "base/limits.h"
+#include "base/text.h"
 #include "core/spec/spec_sections.h"
-#include "project/infer/find.h"
 
 enum {
     LINE_MAX_CHARS = 100,
@@ -71,7 +71,7 @@ static char *clean_name(struct str text, const char *allowed)
 {
     char *name = mem_strndup(text.ptr, text.len);
     for (char *at = name; *at != '\0'; at++) {
-        if (!is_letter_or_digit(*at) && strchr(allowed, *at) == NULL) {
+        if (!ascii_is_alnum(*at) && strchr(allowed, *at) == NULL) {
             *at = '_';
         }
     }
@@ -80,21 +80,20 @@ static char *clean_name(struct str text, const char *allowed)
 
 void draft_set_name(struct draft *draft, const char *text)
 {
-    const char *slash = strrchr(text, '/');
-    struct str base = str_from(slash != NULL ? slash + 1 : text);
+    struct str base = str_from(text_base_name(text));
     const char *point = strrchr(base.ptr, '.');
     base.len =
         point != NULL && point != base.ptr ? (size_t)(point - base.ptr) : base.len;
     base = str_sub(base, 0, 64);
     char *AUTO_FREE name = clean_name(base, "._-");
-    bool good = is_letter_or_digit(name[0]) && strcmp(name, "last") != 0;
+    bool good = ascii_is_alnum(name[0]) && strcmp(name, "last") != 0;
     draft->name = draft_keep(draft, "%s%s", good ? "" : "sweep-", name);
 }
 
 /* As in WINNOW_PARAM_<NAME>. */
 static int variable_char(char c)
 {
-    return is_letter_or_digit(c) ? toupper((unsigned char)c) : '_';
+    return ascii_is_alnum(c) ? toupper((unsigned char)c) : '_';
 }
 
 /* Whether both names map to the same environment variable. */
@@ -110,10 +109,8 @@ static bool share_variable(const char *a, const char *b)
 bool draft_is_taken(const struct draft *draft, const char *name)
 {
     static const char *const reserved[] = { "and", "or", "not", "in", "true", "false" };
-    for (size_t i = 0; i < ARRAY_LEN(reserved); i++) {
-        if (strcmp(name, reserved[i]) == 0) {
-            return true;
-        }
+    if (text_is_one_of(name, reserved, ARRAY_LEN(reserved))) {
+        return true;
     }
     for (size_t i = 0; i < draft->space.len; i++) {
         if (share_variable(draft->space.ptr[i].name, name)) {

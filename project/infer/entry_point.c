@@ -3,7 +3,6 @@
  * configuration. Neither file is validated here. */
 #include "project/infer/entry_point.h"
 
-#include <math.h>
 #include <stdio.h>
 #include <string.h>
 

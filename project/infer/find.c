@@ -36,19 +36,6 @@ bool finds(const char *pattern, struct str text)
     return find(pattern, text, &match);
 }
 
-char char_at(struct str text, size_t at)
-{
-    if (at >= text.len) {
-        return '\0';
-    }
-    return text.ptr[at];
-}
-
-bool is_letter_or_digit(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-}
-
 void replace_char(char *text, char from, char to)
 {
     for (char *at = strchr(text, from); at != NULL; at = strchr(at, from)) {

@@ -20,11 +20,6 @@ bool find(const char *pattern, struct str text, struct pattern_match *out);
 /* Whether the pattern matches. */
 bool finds(const char *pattern, struct str text);
 
-/* '\0' beyond the end. */
-char char_at(struct str text, size_t at);
-/* ASCII only, whatever the locale. */
-bool is_letter_or_digit(char c);
-
 /* Replaces each `from` with `to`. */
 void replace_char(char *text, char from, char to);
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text.h"
 #include "project/infer/find.h"
 
 #define NUM "[-+]?(?:[0-9]+\\.?[0-9]*|\\.[0-9]+)(?:[eE][-+]?[0-9]+)?"
@@ -16,7 +17,7 @@
  * the next bracket or separator. */
 static struct str value_at(struct str text)
 {
-    char first = char_at(text, 0);
+    char first = str_at(text, 0);
     if (first == '\'' || first == '"') {
         size_t end = str_chr(str_sub(text, 1, SIZE_MAX), first);
         return str_sub(text, 0, end + 2);

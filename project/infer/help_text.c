@@ -12,6 +12,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "project/infer/find.h"
 
 /* ---- cleaning ---- */
@@ -78,8 +79,8 @@ static size_t spaces_at(struct str line, size_t at)
  * --help", "--lr       <float>". */
 static bool head_continues(struct str line, size_t at)
 {
-    return char_at(line, at) == '<'
-           || (char_at(line, at) == '-' && finds("^--?[A-Za-z]", str_sub(line, at, 8)));
+    return str_at(line, at) == '<'
+           || (str_at(line, at) == '-' && finds("^--?[A-Za-z]", str_sub(line, at, 8)));
 }
 
 /* Length of the head that the line begins with. */
@@ -89,7 +90,7 @@ static size_t head_len(struct str line)
     while (i < line.len) {
         char c = line.ptr[i];
         size_t blanks = spaces_at(line, i);
-        if (c == '(' && char_at(line, i + 1) != '=') {
+        if (c == '(' && str_at(line, i + 1) != '=') {
             return i; /* gflags: "-lr (learning rate)" */
         }
         if (c == ':' && (i + 1 == line.len || line.ptr[i + 1] == ' ')) {
@@ -183,14 +184,14 @@ static void end_entry(struct entry *entry, struct settings *out)
 static bool is_option(struct str line, size_t indent, size_t least)
 {
     return finds("^--?[A-Za-z?\\[]", str_sub(line, indent, 8))
-           && (indent <= least || char_at(line, indent + 1) == '-');
+           && (indent <= least || str_at(line, indent + 1) == '-');
 }
 
 static void begin_entry(struct entry *entry, struct str line, size_t indent)
 {
     struct str text = str_sub(line, indent, SIZE_MAX);
     size_t len = head_len(text);
-    bool colon = char_at(text, len) == ':';
+    bool colon = str_at(text, len) == ':';
     entry->head = str_trim(str_sub(text, 0, len));
     entry->touching =
         colon && entry->head.len == len && str_chr(entry->head, ' ') == len;

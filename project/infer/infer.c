@@ -6,9 +6,9 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/json.h"
 #include "base/limits.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 #include "project/infer/command_draft.h"
 #include "project/infer/entry_point.h"
 #include "project/infer/sweep_check.h"
@@ -47,16 +47,12 @@ static const char *typed(struct init *init)
 
 /* ---- programs ---- */
 
-static bool holds(struct str text, const char *words)
-{
-    return str_find(text, str_from(words)) < text.len;
-}
-
 /* Training output may also have lines that begin with dashes, but not these words. */
 static bool is_help(struct str text)
 {
-    return holds(text, "sage:") || holds(text, "ptions") || holds(text, "--help")
-           || holds(text, "lags from") || holds(text, "Hydra");
+    return str_contains(text, "sage:") || str_contains(text, "ptions")
+           || str_contains(text, "--help") || str_contains(text, "lags from")
+           || str_contains(text, "Hydra");
 }
 
 static struct str last_line(struct str text)
@@ -111,8 +107,8 @@ static void read_help(struct init *init, enum err_code code)
     if (code == ERR_TIMEOUT || !is_help(text)) {
         return;
     }
-    if (holds(text, "owered by Hydra")
-        || holds(strbuf_str(&init->source), "hydra.main(")) {
+    if (str_contains(text, "owered by Hydra")
+        || str_contains(strbuf_str(&init->source), "hydra.main(")) {
         read_hydra(init);
     } else {
         help_read(text, &init->settings);
@@ -161,8 +157,7 @@ static enum err_code inspect_program(struct init *init, struct err *err)
 
 static bool is_xgboost(const struct program *program)
 {
-    const char *slash = strrchr(program->words[0], '/');
-    return strcmp(slash != NULL ? slash + 1 : program->words[0], "xgboost") == 0
+    return strcmp(text_base_name(program->words[0]), "xgboost") == 0
            && program->words[1] != NULL;
 }
 
@@ -209,9 +204,7 @@ static enum err_code draft_program(struct init *init, struct err *err)
  * NULL if there is none. */
 static char *find_mlproject(const char *word)
 {
-    const char *slash = strrchr(word, '/');
-    if (strcasecmp(slash != NULL ? slash + 1 : word, "MLproject") == 0
-        && fsx_exists(word)) {
+    if (strcasecmp(text_base_name(word), "MLproject") == 0 && fsx_exists(word)) {
         return mem_strdup(word);
     }
     char *AUTO_FREE inside = fsx_path_join(word, "MLproject");

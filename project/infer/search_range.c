@@ -7,6 +7,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/ascii.h"
 #include "base/num.h"
 #include "core/spec/spec_sections.h"
 #include "project/infer/distribution.h"
@@ -38,10 +39,10 @@ static void normal_name(const char *flag, char name[NAME_SIZE])
     name[0] = '_';
     for (const char *at = flag; *at != '\0' && len + 3 < NAME_SIZE; at++) {
         bool capital = *at >= 'A' && *at <= 'Z';
-        if (!is_letter_or_digit(*at) || (low && capital)) {
+        if (!ascii_is_alnum(*at) || (low && capital)) {
             end_word(name, &len);
         }
-        if (is_letter_or_digit(*at)) {
+        if (ascii_is_alnum(*at)) {
             name[len++] = to_lower(*at);
         }
         low = *at >= 'a' && *at <= 'z';

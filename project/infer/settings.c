@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "project/infer/find.h"
+#include "base/text.h"
 
 void settings_init(struct settings *settings)
 {
@@ -88,7 +88,7 @@ struct setting *settings_add(struct settings *settings, const struct setting *se
 static struct str without_quotes(struct str text)
 {
     text = str_trim(text);
-    char first = char_at(text, 0);
+    char first = str_at(text, 0);
     bool quoted = text.len > 1 && (first == '\'' || first == '"')
                   && text.ptr[text.len - 1] == first;
     return quoted ? str_sub(text, 1, text.len - 2) : text;
@@ -97,7 +97,7 @@ static struct str without_quotes(struct str text)
 size_t setting_parts(struct str text, struct str *parts, size_t max)
 {
     text = str_trim(text);
-    char first = char_at(text, 0);
+    char first = str_at(text, 0);
     if (text.len > 1 && (first == '[' || first == '(' || first == '{')) {
         text = str_trim(str_sub(text, 1, text.len - 2));
     }

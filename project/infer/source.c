@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text.h"
 #include "project/infer/find.h"
 
 enum {
@@ -226,18 +227,13 @@ static bool find_declared(struct str source, const char *flag, struct str *args_
     return false;
 }
 
-static bool contains(struct str source, const char *text)
-{
-    return str_find(source, str_from(text)) < source.len;
-}
-
 void source_describe(struct str source, struct settings *settings)
 {
     /* An option that the help hides may look like an abbreviation of another. */
-    bool abbreviates = contains(source, "add_argument(")
-                       && !contains(source, "allow_abbrev=False")
-                       && !contains(source, "help=argparse.SUPPRESS")
-                       && !contains(source, "help=SUPPRESS");
+    bool abbreviates = str_contains(source, "add_argument(")
+                       && !str_contains(source, "allow_abbrev=False")
+                       && !str_contains(source, "help=argparse.SUPPRESS")
+                       && !str_contains(source, "help=SUPPRESS");
     for (size_t i = 0; i < settings->list.len; i++) {
         struct setting *setting = &settings->list.ptr[i];
         struct str args = { 0 };
@@ -289,7 +285,7 @@ bool source_takes_options(struct str source)
         "getopt", "docopt", "tyro",  "CLI",     "Args",       "$1",
     };
     for (size_t i = 0; i < ARRAY_LEN(words); i++) {
-        if (contains(source, words[i])) {
+        if (str_contains(source, words[i])) {
             return true;
         }
     }

@@ -5,8 +5,8 @@
 #include "project/infer/source.h"
 
 #include <stdio.h>
-#include <string.h>
 
+#include "base/text.h"
 #include "project/infer/find.h"
 
 enum {
@@ -108,11 +108,6 @@ static void find_names(struct str line, struct candidates *out)
     }
 }
 
-static bool holds(struct str source, const char *text)
-{
-    return str_find(source, str_from(text)) < source.len;
-}
-
 /* Some frameworks print metrics without a call in the source. */
 static bool find_framework(struct str source, struct inferred_objective *out)
 {
@@ -127,9 +122,10 @@ static bool find_framework(struct str source, struct inferred_objective *out)
           "eval_loss" },
     };
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
-        if (holds(source, table[i].uses[0]) && holds(source, table[i].uses[1])) {
-            out->sure = holds(source, table[i].held_out[0])
-                        || holds(source, table[i].held_out[1]);
+        if (str_contains(source, table[i].uses[0])
+            && str_contains(source, table[i].uses[1])) {
+            out->sure = str_contains(source, table[i].held_out[0])
+                        || str_contains(source, table[i].held_out[1]);
             (void)snprintf(out->metric, sizeof out->metric, "%s",
                            out->sure ? table[i].metric : "loss");
             return true;
@@ -146,13 +142,13 @@ static bool find_xgboost(struct str source, struct inferred_objective *out)
     struct str data = { 0 };
     struct str metric = { 0 };
     struct pattern_match match;
-    bool uses = holds(source, "xgboost");
+    bool uses = str_contains(source, "xgboost");
     while (uses && str_split_next(&source, '\n', &line)) {
         line = str_sub(line, 0, SOURCE_LINE_MAX);
         if (find("\\bevals *= *\\[.*[\"'](?<name>[\\w-]+)[\"'] *\\) *\\]", line,
                  &match)) {
             data = match.groups[0];
-        } else if (data.len == 0 && holds(line, "eval_set")) {
+        } else if (data.len == 0 && str_contains(line, "eval_set")) {
             data = STR_LIT("validation_0");
         }
         if (find("eval_metric[\"']? *[:=] *(?:\\[[^\\]]*)?[\"'](?<name>[\\w@-]+)[\"']",

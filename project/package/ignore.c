@@ -11,6 +11,7 @@
 #include "base/glob.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "base/vec.h"
 
 #include <string.h>
@@ -79,10 +80,8 @@ bool ignore_matches(const struct ignore *ignore, const char *path, bool is_folde
 {
     struct str whole = str_from(path);
     struct str name = last_segment(whole);
-    for (size_t i = 0; i < ARRAY_LEN(always); i++) {
-        if (str_eq_c(name, always[i])) {
-            return true;
-        }
+    if (str_is_one_of(name, always, ARRAY_LEN(always))) {
+        return true;
     }
     for (size_t i = ignore == NULL ? 0 : ignore->rules.len; i > 0; i--) {
         const struct rule *rule = &ignore->rules.ptr[i - 1];

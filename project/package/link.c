@@ -12,7 +12,6 @@
 #include "base/mem.h"
 #include "base/strbuf.h"
 
-#include <string.h>
 #include <unistd.h>
 
 /* As many as Linux follows. */

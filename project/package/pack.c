@@ -9,7 +9,6 @@
  * it has. */
 #include "project/package/pack.h"
 
-#include "base/limits.h"
 #include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
@@ -171,13 +170,6 @@ static enum err_code write_once(const char *folder,
     return code;
 }
 
-static void pause_ms(int64_t ms)
-{
-    struct timespec time = { .tv_sec = (time_t)(ms / 1000),
-                             .tv_nsec = (long)(ms % 1000 * 1000000) };
-    nanosleep(&time, NULL); /* woken early: the next try comes early */
-}
-
 enum err_code package_measure(const char *folder,
                               const struct package_limits *limits,
                               struct package_info *info_out,
@@ -209,7 +201,7 @@ enum err_code package_pack(const char *folder,
     }
     code = write_once(folder, limits, path, &info, err);
     for (int tries = 1; code == ERR_AGAIN && tries < TRIES_MAX; tries++) {
-        pause_ms((int64_t)PAUSE_MS << (tries - 1));
+        clock_sleep_ms((int64_t)PAUSE_MS << (tries - 1));
         code = write_once(folder, limits, path, &info, err);
     }
     if (code == ERR_OK && blob_size(blob_dir, &info.hash, NULL, NULL) != ERR_OK) {

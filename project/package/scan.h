@@ -5,7 +5,6 @@
 #define PROJECT_PACKAGE_SCAN_H
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <sys/stat.h>
 

@@ -4,6 +4,7 @@
 #include "project/package/show.h"
 
 #include "base/assert.h"
+#include "base/text.h"
 
 #include <string.h>
 
@@ -13,26 +14,9 @@
  */
 static size_t char_len(const char *at)
 {
-    unsigned char c = (unsigned char)at[0];
-    if (c < 0x80) {
-        return c >= 0x20 && c != 0x7f ? 1 : 0;
-    }
-    size_t len = c >= 0xF0 ? 4 : c >= 0xE0 ? 3 : 2;
-    if (c < 0xC2 || c > 0xF4) {
-        return 0;
-    }
-    for (size_t i = 1; i < len; i++) {
-        if (((unsigned char)at[i] & 0xC0U) != 0x80) {
-            return 0;
-        }
-    }
-    unsigned char second = (unsigned char)at[1];
-    /* Longer than needed, surrogates, beyond U+10FFFF, and the controls from U+0080 on.
-     */
-    int bad = (c == 0xE0 && second < 0xA0) || (c == 0xED && second >= 0xA0)
-              || (c == 0xF0 && second < 0x90) || (c == 0xF4 && second >= 0x90)
-              || (c == 0xC2 && second < 0xA0);
-    return bad ? 0 : len;
+    size_t len = str_utf8_len(str_from_n(at, strnlen(at, 4)));
+    uint32_t c = len > 0 ? str_code_point(str_from_n(at, len)) : 0;
+    return c < 0x20 || (c >= 0x7F && c < 0xA0) ? 0 : len;
 }
 
 struct shown show_path_in(const char *path, size_t bytes_max)

@@ -7,7 +7,6 @@
 #ifndef PROJECT_PACKAGE_TAR_H
 #define PROJECT_PACKAGE_TAR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/strbuf.h"

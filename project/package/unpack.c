@@ -10,7 +10,6 @@
 #define _GNU_SOURCE /* syncfs */
 #include "project/package/unpack.h"
 
-#include "base/limits.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/sys/clock.h"

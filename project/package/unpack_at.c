@@ -5,6 +5,7 @@
 
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/strbuf.h"
 #include "base/sys/fsx.h"
 #include "project/package/show.h"
@@ -14,14 +15,10 @@
 #include <stdbool.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 void path_list_fini(struct path_list *list)
 {
-    for (size_t i = 0; i < list->all.len; i++) {
-        mem_free(list->all.ptr[i]);
-    }
-    vec_fini(&list->all);
+    vec_destroy_all(&list->all, mem_free);
 }
 
 const char *unpack_clean_path(const char *path, char **clean_out)

@@ -9,6 +9,7 @@
 
 #include "base/num.h"
 #include "base/strbuf.h"
+#include "base/text.h"
 #include "project/package/show.h"
 
 #include <inttypes.h>
@@ -34,13 +35,6 @@ static uint64_t weight_of(const struct weigher *w, size_t at)
     return w->by_count ? 1 : w->scan->entries.ptr[at].size;
 }
 
-/* Does the entry lie in the folder? */
-static bool lies_in(const char *path, const char *folder)
-{
-    size_t len = strlen(folder);
-    return strncmp(path, folder, len) == 0 && path[len] == '/';
-}
-
 /* Keeps the heaviest, in order. */
 static void keep(struct heap top[NAMED_MAX], struct heap heap)
 {
@@ -61,7 +55,8 @@ weigh(const struct weigher *w, size_t from, size_t to, struct heap top[NAMED_MAX
     for (size_t i = from; i < to;) {
         const char *path = w->scan->entries.ptr[i].path;
         struct heap heap = { .first = i, .weight = weight_of(w, i) };
-        for (i++; i < to && lies_in(w->scan->entries.ptr[i].path, path); i++) {
+        for (i++; i < to && text_has_head(w->scan->entries.ptr[i].path, path, '/');
+             i++) {
             heap.weight += weight_of(w, i);
         }
         keep(top, heap);
@@ -73,7 +68,8 @@ static size_t end_of(const struct scan *scan, size_t at)
 {
     size_t end = at + 1;
     while (end < scan->entries.len
-           && lies_in(scan->entries.ptr[end].path, scan->entries.ptr[at].path)) {
+           && text_has_head(scan->entries.ptr[end].path, scan->entries.ptr[at].path,
+                            '/')) {
         end++;
     }
     return end;

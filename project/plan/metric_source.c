@@ -6,11 +6,8 @@
  * the nearest preceding line that contains the name. */
 #include "project/plan/metric_source.h"
 
-#include <string.h>
-
 #include "agent/metrics/metric_line.h"
 #include "base/limits.h"
-#include "base/mem.h"
 #include "base/printable.h"
 #include "base/times.h"
 #include "core/output_guess.h"

@@ -5,6 +5,7 @@
 #include "project/plan/rungs.h"
 
 #include "base/compiler.h"
+#include "base/json_reader.h"
 #include "core/pruner.h"
 #include "core/sampler.h"
 #include "pruners/pruners.h"
@@ -56,8 +57,7 @@ static bool depends_on_length(const struct stop_rule *rule)
 
 static json_t *row_of(const struct stop_rule *rule, uint16_t bracket)
 {
-    json_t *row = json_object();
-    json_put_str(row, "rule", rule->ops->name);
+    json_t *row = json_object_with("rule", rule->ops->name);
     json_put_i64(row, "bracket", bracket);
     return row;
 }
@@ -152,7 +152,7 @@ void plan_print_savings(const struct sweep_spec *spec, struct strbuf *out)
 
 static int64_t bracket_at(const json_t *rungs, size_t i)
 {
-    return json_integer_value(json_object_get(json_array_get(rungs, i), "bracket"));
+    return json_int(json_array_get(rungs, i), "bracket");
 }
 
 static void print_steps(const json_t *row, struct strbuf *out)
@@ -166,15 +166,14 @@ static void print_steps(const json_t *row, struct strbuf *out)
         strbuf_addf(out, "%s%lld", i > 0 ? ", " : "step ",
                     (long long)json_integer_value(json_array_get(steps, i)));
     }
-    strbuf_adds(out, json_is_true(json_object_get(row, "more")) ? ", …\n" : "\n");
+    strbuf_adds(out, json_flag(row, "more") ? ", …\n" : "\n");
 }
 
 void plan_print_rungs(const json_t *rungs, struct strbuf *out)
 {
     for (size_t i = 0; i < json_array_size(rungs); i++) {
         const json_t *row = json_array_get(rungs, i);
-        strbuf_addf(out, "# rungs of %s",
-                    json_string_value(json_object_get(row, "rule")));
+        strbuf_addf(out, "# rungs of %s", json_str(row, "rule"));
         if (bracket_at(rungs, i) > 0 || bracket_at(rungs, i + 1) > 0) {
             strbuf_addf(out, ", bracket %lld", (long long)bracket_at(rungs, i));
         }

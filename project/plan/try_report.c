@@ -81,8 +81,8 @@ static enum err_code read_chunk(struct strbuf *log,
     enum err_code code = look_query(look, "log", args, &chunk, err);
     if (code == ERR_OK) {
         strbuf_adds(log, json_text(chunk, "data"));
-        *offset = json_integer_value(json_object_get(chunk, "next"));
-        *size_out = json_integer_value(json_object_get(chunk, "size"));
+        *offset = json_int(chunk, "next");
+        *size_out = json_int(chunk, "size");
     }
     return code;
 }
@@ -132,8 +132,8 @@ static void put_end(const json_t *trial, json_t *report)
     const json_t *attempts = json_object_get(trial, "attempts_list");
     const json_t *attempt = json_array_get(attempts, 0);
     const char *end = json_text(attempt, "end");
-    json_int_t start = json_integer_value(json_object_get(attempt, "start_time"));
-    json_int_t stop = json_integer_value(json_object_get(attempt, "end_time"));
+    json_int_t start = json_int(attempt, "start_time");
+    json_int_t stop = json_int(attempt, "end_time");
     bool exited = strcmp(end, "exited") == 0;
     bool stopped = strcmp(end, "timeout") == 0 || strcmp(end, "preempted") == 0;
     json_put_str(report, "end", exited ? "ended" : stopped ? "stopped" : "failed");

@@ -7,9 +7,11 @@
 #include <string.h>
 
 #include "base/json.h"
-#include "base/limits.h"
+#include "base/json_reader.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/owned.h"
+#include "base/text.h"
 #include "core/spec/point.h"
 #include "project/points/point_columns.h"
 #include "project/points/points_file.h"
@@ -290,10 +292,8 @@ static enum err_code find_own(const struct points_file *file,
 static bool
 is_own(const struct sweep_spec *spec, const struct own_names *own, const char *name)
 {
-    for (size_t i = 0; i < ARRAY_LEN(own_columns); i++) {
-        if (strcmp(name, own_columns[i]) == 0) {
-            return true;
-        }
+    if (text_is_one_of(name, own_columns, ARRAY_LEN(own_columns))) {
+        return true;
     }
     return strcmp(name, spec->stop_metric) == 0
            || (own->config != NULL && strcmp(name, own->config) == 0)
@@ -382,10 +382,9 @@ find_attempts(const json_t *rows, const char *metric, struct map_str *attempts)
 {
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
-        const char *key = json_string_value(json_object_get(row, "key"));
-        const char *run = json_string_value(json_object_get(row, "run_id"));
-        uintptr_t attempt =
-            (uintptr_t)json_integer_value(json_object_get(row, "attempt")) + 1;
+        const char *key = json_str(row, "key");
+        const char *run = json_str(row, "run_id");
+        uintptr_t attempt = (uintptr_t)json_int(row, "attempt") + 1;
         if (key != NULL && run != NULL && strcmp(key, metric) == 0
             && attempt > (uintptr_t)map_str_get(attempts, str_from(run))) {
             /* A number in its place. NOLINTNEXTLINE(performance-no-int-to-ptr) */
@@ -406,17 +405,15 @@ static void choose_exported(struct points_file *file, const char *metric)
     find_attempts(rows, metric, &attempts);
     for (size_t i = 0; i < json_array_size(rows); i++) {
         json_t *row = json_array_get(rows, i);
-        const char *key = json_string_value(json_object_get(row, "key"));
-        const char *run = json_string_value(json_object_get(row, "run_id"));
-        uintptr_t attempt =
-            (uintptr_t)json_integer_value(json_object_get(row, "attempt")) + 1;
+        const char *key = json_str(row, "key");
+        const char *run = json_str(row, "run_id");
+        uintptr_t attempt = (uintptr_t)json_int(row, "attempt") + 1;
         if (key == NULL || run == NULL || strcmp(key, metric) != 0
             || attempt != (uintptr_t)map_str_get(&attempts, str_from(run))) {
             continue;
         }
         AUTO_FREE char *point =
-            mem_printf("%s %lld", run,
-                       (long long)json_integer_value(json_object_get(row, "step")));
+            mem_printf("%s %lld", run, (long long)json_int(row, "step"));
         if (!map_str_has(&seen, str_from(point))) {
             map_str_set(&seen, str_from(point), NULL);
             json_push(chosen, json_incref(row));
@@ -512,7 +509,7 @@ enum err_code curves_file_read(const char *path,
 static void
 add_points(const json_t *trial, const json_t *points, const char *metric, json_t *rows)
 {
-    json_int_t began = json_integer_value(json_object_get(trial, "start_time"));
+    json_int_t began = json_int(trial, "start_time");
     const json_t *before = NULL;
     for (size_t i = 0; i < json_array_size(points); i++) {
         const json_t *point = json_array_get(points, i);
@@ -520,7 +517,7 @@ add_points(const json_t *trial, const json_t *points, const char *metric, json_t
         if (before != NULL && json_equal(before, step)) {
             continue;
         }
-        json_int_t now = json_integer_value(json_object_get(point, "timestamp"));
+        json_int_t now = json_int(point, "timestamp");
         json_t *row = json_object();
         json_put(row, "config", json_incref(json_object_get(trial, "number")));
         json_put(row, "params", json_incref(json_object_get(trial, "params")));
@@ -542,8 +539,7 @@ static enum err_code fetch_points(struct look *look,
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *points = NULL;
     AUTO_FREE char *run =
-        mem_printf("%s/%lld", sweep,
-                   (long long)json_integer_value(json_object_get(trial, "number")));
+        mem_printf("%s/%lld", sweep, (long long)json_int(trial, "number"));
     json_put_str(args, "run", run);
     json_put_str(args, "key", metric);
     enum err_code code = look_query(look, "metrics", args, &points, err);
@@ -590,9 +586,6 @@ enum err_code curves_file_ask(const struct where *where,
 
 void curves_file_fini(struct curves_file *file)
 {
-    for (size_t i = 0; i < file->curves.len; i++) {
-        sim_curve_fini(&file->curves.ptr[i]);
-    }
-    vec_fini(&file->curves);
+    vec_fini_all(&file->curves, sim_curve_fini);
     mem_free(file->no_points);
 }

@@ -35,6 +35,5 @@ enum err_code curves_file_ask(const struct where *where,
                               struct curves_file *out,
                               struct err *err) MUST_USE;
 void curves_file_fini(struct curves_file *file);
-#define AUTO_CURVES_FILE CLEANUP(curves_file_fini)
 
 #endif

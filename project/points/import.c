@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
@@ -299,8 +300,8 @@ enum err_code import_read_all(const struct import_target *target,
         import_report_add(report, "imported",
                           (long long)(json_array_size(items) - before));
         /* In a chain of follow-up sweeps the ranges may have left the oldest behind. */
-        bool outgrown = before > 0 && import_report_count(report, "outside") > 0
-                        && source->sweep != NULL;
+        bool outgrown =
+            before > 0 && json_int(report, "outside") > 0 && source->sweep != NULL;
         if (code != ERR_OK
             || (!outgrown && import_report_check(report, err) != ERR_OK)) {
             return err_wrap(err, "%s", strbuf_cstr(&line));

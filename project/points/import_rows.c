@@ -7,6 +7,7 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "core/spec/results.h"
@@ -29,19 +30,9 @@ static const struct {
 
 /* ---- the report ---- */
 
-static const char *text_in(const json_t *object, const char *key)
-{
-    return json_string_value(json_object_get(object, key));
-}
-
-long long import_report_count(const json_t *report, const char *key)
-{
-    return json_integer_value(json_object_get(report, key));
-}
-
 void import_report_add(json_t *report, const char *key, long long count)
 {
-    json_put_i64(report, key, import_report_count(report, key) + count);
+    json_put_i64(report, key, json_int(report, key) + count);
 }
 
 void import_report_note(json_t *report, const char *fmt, ...)
@@ -57,39 +48,30 @@ void import_report_note(json_t *report, const char *fmt, ...)
     json_push(json_object_get(report, "notes"), json_utf8(strbuf_cstr(&text)));
 }
 
-static void copy_key(const json_t *from, const char *key, json_t *to)
-{
-    json_t *value = json_object_get(from, key);
-    if (value != NULL && !json_is_null(value)) {
-        json_put(to, key, json_incref(value));
-    }
-}
-
 void import_report_merge(json_t *report, const json_t *response)
 {
     static const char *const counts[] = { "imported", "outside", "no_value",
                                           "repeated" };
-    copy_key(response, "id", report);
-    copy_key(response, "name", report);
-    copy_key(response, "state", report);
+    json_copy_member(response, "id", report, "id");
+    json_copy_member(response, "name", report, "name");
+    json_copy_member(response, "state", report, "state");
     for (size_t i = 0; i < ARRAY_LEN(counts); i++) {
-        import_report_add(report, counts[i], import_report_count(response, counts[i]));
+        import_report_add(report, counts[i], json_int(response, counts[i]));
     }
-    copy_key(response, "over_budget", report);
+    json_copy_member(response, "over_budget", report, "over_budget");
     for (size_t i = 0; i < ARRAY_LEN(reasons); i++) {
         if (json_object_get(report, reasons[i][0]) == NULL) {
-            copy_key(response, reasons[i][0], report);
+            json_copy_member(response, reasons[i][0], report, reasons[i][0]);
         }
     }
 }
 
 static void print_skipped(const json_t *report, struct strbuf *out)
 {
-    long long repeated = import_report_count(report, "repeated");
-    long long over_budget = import_report_count(report, "over_budget");
+    long long repeated = json_int(report, "repeated");
+    long long over_budget = json_int(report, "over_budget");
     strbuf_addf(out, "%lld outside the space, %lld without a value",
-                import_report_count(report, "outside"),
-                import_report_count(report, "no_value"));
+                json_int(report, "outside"), json_int(report, "no_value"));
     if (repeated > 0) {
         strbuf_addf(out, ", %lld repeated", repeated);
     }
@@ -100,10 +82,10 @@ static void print_skipped(const json_t *report, struct strbuf *out)
 
 void import_report_print(const json_t *report, struct strbuf *out)
 {
-    long long imported = import_report_count(report, "imported");
+    long long imported = json_int(report, "imported");
     if (json_object_get(report, "related") != NULL) {
         strbuf_addf(out, "%lld point%s queued of %lld ranked, ", imported,
-                    imported == 1 ? "" : "s", import_report_count(report, "related"));
+                    imported == 1 ? "" : "s", json_int(report, "related"));
     } else {
         strbuf_addf(out, "%lld imported, ", imported);
     }
@@ -129,7 +111,7 @@ void import_report_details(const json_t *report, json_t *lines)
         }
     }
     for (size_t i = 0; i < ARRAY_LEN(reasons); i++) {
-        const char *first = text_in(report, reasons[i][0]);
+        const char *first = json_str(report, reasons[i][0]);
         if (first != NULL) {
             AUTO_FREE char *line = mem_printf("%s: %s", reasons[i][1], first);
             json_push(lines, json_utf8(line));
@@ -142,11 +124,11 @@ enum err_code import_report_check(const json_t *report, struct err *err)
 {
     AUTO_STRBUF struct strbuf counts = STRBUF_INIT(ERR_MSG_SIZE);
     const char *first = NULL;
-    if (import_report_count(report, "imported") > 0) {
+    if (json_int(report, "imported") > 0) {
         return ERR_OK;
     }
     for (size_t i = 0; i < ARRAY_LEN(reasons) && first == NULL; i++) {
-        first = text_in(report, reasons[i][0]);
+        first = json_str(report, reasons[i][0]);
     }
     print_skipped(report, &counts);
     return err_set(err, ERR_INVALID, "nothing was imported: %s%s%s",

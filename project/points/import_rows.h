@@ -30,7 +30,6 @@ void import_row_skip(const struct points_for *points,
                      const char *reason,
                      json_t *report);
 
-long long import_report_count(const json_t *report, const char *key);
 void import_report_add(json_t *report, const char *key, long long count);
 /* Adds a line that shows the user how the source was interpreted. */
 void import_report_note(json_t *report, const char *fmt, ...) PRINTF_LIKE(2, 3);

@@ -9,6 +9,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/num.h"
@@ -707,7 +708,7 @@ enum err_code point_columns_check_values(const struct point_columns *columns,
 const char *point_columns_objective(const struct point_columns *columns,
                                     const json_t *row)
 {
-    const char *name = json_string_value(json_object_get(row, OBJECTIVE_COLUMN));
+    const char *name = json_str(row, OBJECTIVE_COLUMN);
     double number = 0;
     bool is_named = name != NULL && columns->value != NULL
                     && !is_param(columns, OBJECTIVE_COLUMN)

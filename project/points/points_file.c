@@ -5,9 +5,9 @@
 
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/loose_json.h"
-#include "base/mem.h"
 #include "base/plain_text.h"
 #include "base/str.h"
 #include "base/strbuf.h"
@@ -24,7 +24,7 @@ static void unfold_cells(struct csv_table *table)
     for (size_t i = 0; i < json_array_size(table->rows) * ARRAY_LEN(names); i++) {
         json_t *row = json_array_get(table->rows, i / ARRAY_LEN(names));
         const char *name = names[i % ARRAY_LEN(names)];
-        const char *text = json_string_value(json_object_get(row, name));
+        const char *text = json_str(row, name);
         AUTO_STRBUF struct strbuf strict = STRBUF_INIT(JSON_BYTES_MAX);
         json_t *value = NULL;
         if (text == NULL || text[0] != '{') {

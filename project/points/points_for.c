@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "coordinator/client/run_origins.h"
 #include "pruners/registry.h"
@@ -92,10 +93,10 @@ enum err_code points_for_find_origins(struct points_for *points,
     }
     for (size_t i = 0; i < json_array_size(rows) && origins != NULL; i++) {
         json_t *row = json_array_get(rows, i);
-        const char *run = json_string_value(json_object_get(row, column));
+        const char *run = json_str(row, column);
         const json_t *origin = run != NULL ? json_object_get(origins, run) : NULL;
-        const char *sweep = json_string_value(json_object_get(origin, "sweep"));
-        const char *metric = json_string_value(json_object_get(origin, "metric"));
+        const char *sweep = json_str(origin, "sweep");
+        const char *metric = json_str(origin, "metric");
         if (sweep != NULL && sweep_id != NULL && strcmp(sweep, sweep_id) == 0
             && points->repeats[i] == NULL) {
             points->repeats[i] = mem_strdup("it is a trial of this sweep");
@@ -142,7 +143,7 @@ enum err_code stored_sweep_read(const struct where *where,
                                       .command_optional = true };
     code = sweep_spec_parse(&input, spec_out, err);
     if (code == ERR_OK) {
-        *id_out = mem_strdup(json_string_value(json_object_get(shown, "id")));
+        *id_out = mem_strdup(json_str(shown, "id"));
     }
     return code;
 }

@@ -9,9 +9,11 @@
 
 #include <string.h>
 
+#include "base/ascii.h"
 #include "base/limits.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/str.h"
 #include "base/strbuf.h"
 #include "project/points/param_cell.h"
@@ -81,26 +83,6 @@ struct state_column {
 
 /* ---- words ---- */
 
-static bool is_upper(char c)
-{
-    return c >= 'A' && c <= 'Z';
-}
-
-static bool is_lower(char c)
-{
-    return c >= 'a' && c <= 'z';
-}
-
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
-static char to_lower(char c)
-{
-    return (char)(is_upper(c) ? c - 'A' + 'a' : c);
-}
-
 static bool list_has(const char *list, const char *word)
 {
     size_t len = strlen(word);
@@ -123,12 +105,12 @@ static void cell_word(const json_t *cell, char word[WORD_SIZE])
         text = "oom"; /* frameworks report it within a longer message */
     }
     text += strspn(text, " <");
-    bool may_be_enum = is_upper(text[0]);
+    bool may_be_enum = ascii_is_upper(text[0]);
     for (; *text != '\0' && strchr(":(", *text) == NULL && len < WORD_SIZE; text++) {
-        if (*text == '.' && may_be_enum && is_upper(text[1])) {
+        if (*text == '.' && may_be_enum && ascii_is_upper(text[1])) {
             len = 0;
         } else if (strchr(" _-\t", *text) == NULL) {
-            word[len++] = to_lower(*text);
+            word[len++] = ascii_lower(*text);
         }
     }
     word[len < WORD_SIZE ? len : 0] = '\0';
@@ -258,10 +240,11 @@ static bool next_word(const char **name, struct strbuf *word)
     strbuf_reset(word);
     at += strspn(at, " _-./:?");
     for (; *at != '\0' && strchr(" _-./:?", *at) == NULL; at++) {
-        if (word->len > 0 && is_upper(*at) && (is_lower(at[-1]) || is_digit(at[-1]))) {
+        if (word->len > 0 && ascii_is_upper(*at)
+            && (ascii_is_lower(at[-1]) || ascii_is_digit(at[-1]))) {
             break;
         }
-        strbuf_addc(word, to_lower(*at));
+        strbuf_addc(word, ascii_lower(*at));
     }
     *name = at;
     return word->len > 0;
@@ -462,10 +445,7 @@ void row_states_find(const json_t *rows,
 
 void row_states_fini(struct row_states *states)
 {
-    for (size_t i = 0; i < states->columns.len; i++) {
-        column_destroy(states->columns.ptr[i]);
-    }
-    vec_fini(&states->columns);
+    vec_destroy_all(&states->columns, column_destroy);
 }
 
 struct row_state row_states_read(const struct row_states *states, const json_t *row)

@@ -4,8 +4,6 @@
 #ifndef PROJECT_POINTS_ROW_STATE_H
 #define PROJECT_POINTS_ROW_STATE_H
 
-#include <stdbool.h>
-
 #include "base/json.h"
 #include "base/vec.h"
 

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/bits.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "proto/wire/parts.h"
@@ -22,7 +23,7 @@ enum err_code wire_pack_log(const struct msg_log *log,
     body.key = wire_key_write(&key, log->key);
     WIRE_PUT(&body, offset, log->offset);
     body.has_data = 1;
-    body.data.data = wire_lend(log->data);
+    body.data.data = unconst(log->data);
     body.data.len = log->len;
     return codec_pack(&env, data_out, len_out, err);
 }
@@ -52,8 +53,8 @@ enum err_code wire_pack_assign(const struct msg_assign *assign,
     uint32_t gpus[GPUS_PER_AGENT_MAX];
     codec_init_assign(&env, &body);
     body.key = wire_key_write(&key, assign->key);
-    body.run_id = wire_lend(assign->run_id.hex);
-    body.params = wire_lend(assign->x);
+    body.run_id = unconst(assign->run_id.hex);
+    body.params = unconst(assign->x);
     body.n_params = assign->x_len;
     body.gpus = gpus;
     body.n_gpus = wire_gpus_write(assign->gpu_mask, gpus);
@@ -96,7 +97,7 @@ enum err_code wire_pack_stop(const struct msg_stop *stop,
     body.key = wire_key_write(&key, stop->key);
     WIRE_PUT(&body, reason, (uint32_t)stop->reason);
     WIRE_FLAG(&body, only_unstarted, stop->only_unstarted);
-    body.cause = wire_lend(stop->cause);
+    body.cause = unconst(stop->cause);
     return codec_pack(&env, data_out, len_out, err);
 }
 
@@ -167,7 +168,7 @@ wire_read_log_ack(const Winnow__LogAck *from, struct msg_log_ack *out, struct er
 static void limit_write(Winnow__Limit *to, const struct limit *from)
 {
     winnow__limit__init(to);
-    to->rule = wire_lend(from->rule);
+    to->rule = unconst(from->rule);
     WIRE_PUT(to, kind, (uint32_t)from->kind);
     WIRE_PUT(to, rung, from->rung);
     to->has_reports = from->reports != 0;
@@ -206,7 +207,7 @@ enum err_code wire_pack_limits(const struct limits *limits,
         list[i] = &items[i];
     }
     body.key = wire_key_write(&key, limits->key);
-    body.metric = wire_lend(limits->metric);
+    body.metric = unconst(limits->metric);
     WIRE_FLAG(&body, maximize, limits->maximize);
     body.limits = list;
     body.n_limits = limits->len;
@@ -250,12 +251,12 @@ enum err_code wire_pack_posted(const struct msg_posted *posted,
     codec_init_posted(&env, &body);
     body.key = wire_key_write(&key, posted->key);
     WIRE_PUT(&body, ticket, posted->ticket);
-    body.names = wire_lend(points->names);
+    body.names = unconst(points->names);
     body.n_names = points->names_len;
-    body.point_name = wire_lend(points->name);
-    body.point_step = wire_lend(points->step);
-    body.point_time_ms = wire_lend(points->time_ms);
-    body.point_value = wire_lend(points->value);
+    body.point_name = unconst(points->name);
+    body.point_step = unconst(points->step);
+    body.point_time_ms = unconst(points->time_ms);
+    body.point_value = unconst(points->value);
     body.n_point_name = body.n_point_step = points->len;
     body.n_point_time_ms = body.n_point_value = points->len;
     return codec_pack(&env, data_out, len_out, err);

@@ -2,6 +2,7 @@
 /* files.c – encodes and decodes the messages that carry files. */
 #include "proto/wire/files.h"
 
+#include "base/bits.h"
 #include "proto/wire/parts.h"
 
 /* ---- an agent asks for a piece ---- */
@@ -14,7 +15,7 @@ enum err_code wire_pack_blob_get(const struct msg_blob_get *get,
     Winnow__Envelope env;
     Winnow__BlobGet body;
     codec_init_blob_get(&env, &body);
-    body.hash = wire_lend(get->hash);
+    body.hash = unconst(get->hash);
     WIRE_PUT(&body, offset, get->offset);
     WIRE_PUT(&body, window, get->window);
     return codec_pack(&env, data_out, len_out, err);
@@ -42,13 +43,13 @@ enum err_code wire_pack_blob_data(const struct msg_blob_data *piece,
     Winnow__Envelope env;
     Winnow__BlobData body;
     codec_init_blob_data(&env, &body);
-    body.hash = wire_lend(piece->hash);
+    body.hash = unconst(piece->hash);
     WIRE_PUT(&body, offset, piece->offset);
     WIRE_PUT(&body, size, piece->size);
     body.has_data = piece->len > 0;
-    body.data.data = wire_lend(piece->data);
+    body.data.data = unconst(piece->data);
     body.data.len = piece->len;
-    body.error = wire_lend(piece->error);
+    body.error = unconst(piece->error);
     return codec_pack(&env, data_out, len_out, err);
 }
 
@@ -72,12 +73,12 @@ enum err_code wire_pack_blob_put(const struct msg_blob_put *put,
     Winnow__Envelope env;
     Winnow__BlobPut body;
     codec_init_blob_put(&env, &body);
-    body.hash = wire_lend(put->hash);
+    body.hash = unconst(put->hash);
     WIRE_PUT(&body, size, put->size);
     if (put->len > 0) {
         WIRE_PUT(&body, offset, put->offset);
         body.has_data = 1;
-        body.data.data = wire_lend(put->data);
+        body.data.data = unconst(put->data);
         body.data.len = put->len;
     }
     return codec_pack(&env, data_out, len_out, err);
@@ -107,12 +108,12 @@ enum err_code wire_pack_blob_have(const struct msg_blob_have *have,
     Winnow__Envelope env;
     Winnow__BlobHave body;
     codec_init_blob_have(&env, &body);
-    body.hash = wire_lend(have->hash);
+    body.hash = unconst(have->hash);
     WIRE_PUT(&body, have, have->have);
     WIRE_FLAG(&body, resend, have->resend);
     body.has_refused = have->refused != ERR_OK;
     body.refused = (uint32_t)have->refused;
-    body.text = wire_lend(have->text);
+    body.text = unconst(have->text);
     return codec_pack(&env, data_out, len_out, err);
 }
 

@@ -34,13 +34,6 @@ const char *wire_keep(struct wire_memory *memory, char *text)
     return text;
 }
 
-void *wire_lend(const void *only_read)
-{
-    void *out = NULL;
-    memcpy(&out, &only_read, sizeof out);
-    return out;
-}
-
 Winnow__AttemptKey *wire_key_write(Winnow__AttemptKey *to, struct attempt_key key)
 {
     winnow__attempt_key__init(to);

@@ -22,9 +22,6 @@
 #define WIRE_FLAG(message, field, flag)                                                \
     ((message)->has_##field = (flag), (message)->field = (flag))
 
-/* Generated structs have no const; codec_pack only reads. */
-void *wire_lend(const void *only_read);
-
 /* Gives `to`, filled. */
 Winnow__AttemptKey *wire_key_write(Winnow__AttemptKey *to, struct attempt_key key);
 /* ERR_INVALID: it is missing, or names no attempt. */

@@ -6,8 +6,7 @@
  * must be converted goes into reused vectors. */
 #include "proto/wire/report.h"
 
-#include <string.h>
-
+#include "base/bits.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/num.h"
@@ -45,15 +44,15 @@ points_write(Winnow__Report *to, const struct rec_points *from, int64_t *offsets
     for (size_t i = 0; i < from->len; i++) {
         offsets[i] = from->time_ms[i] - from->time_ms[0];
     }
-    to->names = wire_lend(from->names);
+    to->names = unconst(from->names);
     to->n_names = from->names_len;
-    to->point_name = wire_lend(from->name);
+    to->point_name = unconst(from->name);
     to->n_point_name = from->len;
-    to->point_step = wire_lend(from->step);
+    to->point_step = unconst(from->step);
     to->n_point_step = from->len;
     to->point_time_ms = offsets;
     to->n_point_time_ms = from->len;
-    to->point_value = wire_lend(from->value);
+    to->point_value = unconst(from->value);
     to->n_point_value = from->len;
 }
 
@@ -89,7 +88,7 @@ static enum err_code points_read(struct wire_memory *memory,
         return err_set(err, ERR_INVALID, "the columns of the points differ in length");
     }
     for (size_t i = 0; i < from->n_names; i++) {
-        from->names[i] = wire_lend(name_read(memory, ENTRY_METRIC, from->names[i]));
+        from->names[i] = unconst(name_read(memory, ENTRY_METRIC, from->names[i]));
     }
     vec_reset(&memory->times);
     vec_reserve(&memory->times, len);
@@ -116,8 +115,8 @@ static void note_write(Winnow__Note *to, const struct rec_note *from)
 {
     winnow__note__init(to);
     WIRE_PUT(to, kind, (uint32_t)from->kind);
-    to->name = wire_lend(from->name);
-    to->value = wire_lend(from->value);
+    to->name = unconst(from->name);
+    to->value = unconst(from->value);
     if (from->kind == NOTE_FILE) {
         WIRE_PUT(to, size, from->size);
         WIRE_PUT(to, time_ms, from->time_ms);
@@ -216,7 +215,7 @@ static void ended_write(Winnow__Ended *to, const struct report *report)
     WIRE_PUT(to, time_ms, from->end_ms);
     WIRE_PUT(to, exit_status, from->exit_status);
     WIRE_PUT(to, signal, from->signal);
-    to->cause = wire_lend(report->cause);
+    to->cause = unconst(report->cause);
     WIRE_PUT(to, user_cpu_ms, from->user_cpu_ms);
     WIRE_PUT(to, system_cpu_ms, from->system_cpu_ms);
     WIRE_PUT(to, max_rss_bytes, from->max_rss_bytes);
@@ -257,7 +256,7 @@ ended_read(const Winnow__Ended *from, struct rec_ended *out, struct err *err)
 static void stopped_write(Winnow__StoppedBy *to, const struct rec_verdict *from)
 {
     winnow__stopped_by__init(to);
-    to->rule = wire_lend(from->rule);
+    to->rule = unconst(from->rule);
     WIRE_PUT(to, rung, from->rung);
     WIRE_PUT(to, step, from->step);
     WIRE_PUT(to, value, from->value);
@@ -319,7 +318,7 @@ enum err_code wire_pack_report(const struct report *report,
         stopped_write(&stopped_by, &report->stopped_by);
         ended.stopped_by = &stopped_by;
     }
-    message.posted = wire_lend(report->posted);
+    message.posted = unconst(report->posted);
     message.n_posted = report->posted_len;
     if (report->judged) {
         WIRE_PUT(&message, judged, 1);

@@ -3,6 +3,7 @@
  * description of itself. */
 #include "proto/wire/session.h"
 
+#include "base/bits.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "proto/wire/parts.h"
@@ -73,13 +74,13 @@ enum err_code wire_pack_hello(const struct msg_hello *hello,
     AUTO_FREE Winnow__Held **list = mem_alloc_array(len, sizeof(void *));
     codec_init_hello(&env, &body);
     body.agent_id =
-        wire_lend(hello->key_name != NULL ? hello->key_name : hello->agent_id);
-    body.own_id = wire_lend(hello->key_name != NULL ? hello->agent_id : NULL);
-    body.host = wire_lend(hello->host);
-    body.program = wire_lend(hello->program);
-    body.job = wire_lend(hello->job);
-    body.job_id = wire_lend(hello->job_id);
-    body.job_node = wire_lend(hello->job_node);
+        unconst(hello->key_name != NULL ? hello->key_name : hello->agent_id);
+    body.own_id = unconst(hello->key_name != NULL ? hello->agent_id : NULL);
+    body.host = unconst(hello->host);
+    body.program = unconst(hello->program);
+    body.job = unconst(hello->job);
+    body.job_id = unconst(hello->job_id);
+    body.job_node = unconst(hello->job_node);
     WIRE_FLAG(&body, may_take_name, hello->may_take_name);
     WIRE_PUT(&body, boot, hello->boot);
     WIRE_PUT(&body, time_ms, hello->time_ms);
@@ -92,7 +93,7 @@ enum err_code wire_pack_hello(const struct msg_hello *hello,
     }
     body.gpus = gpus;
     body.n_gpus = wire_gpus_write(hello->gpu_mask, gpus);
-    body.home_id = wire_lend(hello->home_id);
+    body.home_id = unconst(hello->home_id);
     for (size_t i = 0; i < len; i++) {
         list[i] = held_write(&blocks[i], &hello->held[i]);
     }
@@ -214,7 +215,7 @@ wire_pack_bye(const char *cause, uint8_t **data_out, size_t *len_out, struct err
     Winnow__Envelope env;
     Winnow__Bye body;
     codec_init_bye(&env, &body);
-    body.cause = wire_lend(cause);
+    body.cause = unconst(cause);
     return codec_pack(&env, data_out, len_out, err);
 }
 
@@ -278,7 +279,7 @@ enum err_code wire_pack_welcome(const struct msg_welcome *welcome,
     }
     body.verdicts = list;
     body.n_verdicts = len;
-    body.home_id = wire_lend(welcome->home_id);
+    body.home_id = unconst(welcome->home_id);
     WIRE_PUT(&body, lease_ms, welcome->lease_ms);
     WIRE_PUT(&body, window_bytes, welcome->window_bytes);
     WIRE_PUT(&body, log_window_bytes, welcome->log_window_bytes);
@@ -323,7 +324,7 @@ enum err_code wire_pack_refuse(const struct msg_refuse *refuse,
     Winnow__Refuse body;
     codec_init_refuse(&env, &body);
     WIRE_PUT(&body, code, (uint32_t)refuse->code);
-    body.text = wire_lend(refuse->text);
+    body.text = unconst(refuse->text);
     return codec_pack(&env, data_out, len_out, err);
 }
 

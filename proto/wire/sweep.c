@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/bits.h"
 #include "proto/wire/parts.h"
 
 /* ---- kept ---- */
@@ -16,8 +17,8 @@ enum err_code wire_pack_kept(const struct msg_kept *kept,
     Winnow__Envelope env;
     Winnow__Kept body;
     codec_init_kept(&env, &body);
-    body.sweep_id = wire_lend(kept->sweep_id);
-    body.trials = wire_lend(kept->trials);
+    body.sweep_id = unconst(kept->sweep_id);
+    body.trials = unconst(kept->trials);
     body.n_trials = kept->len;
     return codec_pack(&env, data_out, len_out, err);
 }
@@ -45,12 +46,12 @@ enum err_code wire_pack_sweep(const struct msg_sweep *sweep,
     codec_init_sweep(&env, &body);
     WIRE_PUT(&body, sweep, sweep->sweep);
     WIRE_PUT(&body, revision, sweep->revision);
-    body.sweep_id = wire_lend(sweep->sweep_id);
-    body.name = wire_lend(sweep->name);
-    body.spec = wire_lend(sweep->spec);
-    body.directory = wire_lend(sweep->directory);
-    body.mlproject = wire_lend(sweep->mlproject);
-    body.project = wire_lend(sweep->project);
+    body.sweep_id = unconst(sweep->sweep_id);
+    body.name = unconst(sweep->name);
+    body.spec = unconst(sweep->spec);
+    body.directory = unconst(sweep->directory);
+    body.mlproject = unconst(sweep->mlproject);
+    body.project = unconst(sweep->project);
     body.has_project_bytes = sweep->project_bytes > 0;
     body.project_bytes = sweep->project_bytes;
     return codec_pack(&env, data_out, len_out, err);
@@ -80,9 +81,9 @@ enum err_code wire_pack_drop(const struct msg_drop *drop,
     Winnow__Drop body;
     codec_init_drop(&env, &body);
     WIRE_PUT(&body, sweep, drop->sweep);
-    body.sweep_id = wire_lend(drop->sweep_id.hex);
-    body.path = wire_lend(drop->path);
-    body.trials = wire_lend(drop->trials);
+    body.sweep_id = unconst(drop->sweep_id.hex);
+    body.path = unconst(drop->path);
+    body.trials = unconst(drop->trials);
     body.n_trials = drop->len;
     return codec_pack(&env, data_out, len_out, err);
 }

@@ -2,9 +2,8 @@
 /* coords.c – converts between parameter values and CMA-ES coordinates. */
 #include "samplers/cma/coords.h"
 
-#include <math.h>
-
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "samplers/cma/margin.h"
 
 /* Widths at which a coordinate has converged, as shares of its range or of a cell. */
@@ -98,12 +97,6 @@ bool coords_defined(const struct coords *coords,
     return true;
 }
 
-static double within(double v, double low, double high)
-{
-    v = v > low ? v : low;
-    return v < high ? v : high;
-}
-
 /* Arithmetic for many values at once, used for one. */
 static double place_of(const struct axis *axis, double value)
 {
@@ -112,7 +105,7 @@ static double place_of(const struct axis *axis, double value)
         lanes[i] = value;
     }
     axis_coordinates(axis, score_best(), SCORE_LANES, lanes, lanes);
-    return within(lanes[0], 0, 1);
+    return min_f64(max_f64(lanes[0], 0), 1);
 }
 
 void coords_of(const struct coords *coords,
@@ -134,7 +127,8 @@ void coords_snap(const struct coords *coords,
         const struct axis *axis = &coords->axes[k];
         if (axis->kind == AXIS_STEPPED) {
             double mean = evolution->mean[k];
-            double tried = within(mean + coords->stretch[k] * (at[k] - mean), 0, 1);
+            double tried =
+                min_f64(max_f64(mean + coords->stretch[k] * (at[k] - mean), 0), 1);
             at[k] = place_of(axis, axis_value(axis, tried));
         }
     }
@@ -159,7 +153,7 @@ static struct cell cell_at(const struct axis *axis, double at)
     double lanes[SCORE_LANES];
     double low[SCORE_LANES];
     double high[SCORE_LANES];
-    double value = axis_value(axis, within(at, 0, 1));
+    double value = axis_value(axis, min_f64(max_f64(at, 0), 1));
     for (size_t i = 0; i < SCORE_LANES; i++) {
         lanes[i] = value;
     }
@@ -178,7 +172,9 @@ static double draw_within(struct cell cell, double mean, double width, struct rn
     score_best()->ndtr(SCORE_LANES, ends, share);
     double p = share[0] + rng_uniform(rng) * (share[1] - share[0]);
     double z = p > 1e-300 && p < 1 ? rng_normal_quantile(p) : to;
-    return within(mean + side * width * within(z, from, to), cell.low, cell.high);
+    return min_f64(
+        max_f64(mean + side * width * min_f64(max_f64(z, from), to), cell.low),
+        cell.high);
 }
 
 void coords_spread(const struct coords *coords,

@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "core/spec/logscale.h"
 #include "samplers/cma/eigen.h"
 
@@ -23,11 +24,6 @@
 size_t evolution_population(size_t dims)
 {
     return 4 + (size_t)floor(3 * logscale_log((double)dims));
-}
-
-static double smaller(double a, double b)
-{
-    return a < b ? a : b;
 }
 
 /* (sum w)^2 / sum w^2. */
@@ -64,12 +60,12 @@ rates_full(struct evolution_rates *rates, double n, size_t population, double *w
     while (above < population && weight[above] >= 0) {
         above++;
     }
-    rates->rank_mu = smaller(1 - rates->rank_one - 1e-8,
+    rates->rank_mu = min_f64(1 - rates->rank_one - 1e-8,
                              2 * (mass - 2 + 1 / mass) / ((n + 2) * (n + 2) + mass));
     double against = mass_of(weight + parents, population - parents);
     double most =
-        smaller(1 + rates->rank_one / rates->rank_mu, 1 + 2 * against / (mass + 2));
-    most = smaller(most, (1 - rates->rank_one - rates->rank_mu) / (n * rates->rank_mu));
+        min_f64(1 + rates->rank_one / rates->rank_mu, 1 + 2 * against / (mass + 2));
+    most = min_f64(most, (1 - rates->rank_one - rates->rank_mu) / (n * rates->rank_mu));
     scale_to(weight, above, 1);
     scale_to(weight + above, population - above, -most);
     rates->path_sigma = (mass + 2) / (n + mass + 5);
@@ -87,7 +83,7 @@ static void rates_separable(struct evolution_rates *rates,
     double root = n + sqrt(2);
     scale_to(weight, rates->parents, 1);
     memset(weight + rates->parents, 0, (population - rates->parents) * sizeof *weight);
-    double all = smaller(1, (2 * mass - 1) / ((n + 2) * (n + 2) + mass));
+    double all = min_f64(1, (2 * mass - 1) / ((n + 2) * (n + 2) + mass));
     rates->rank_mu = (n + 2) / 3 * (2 / (mass * root * root) + (1 - 1 / mass) * all);
     rates->path_sigma = (mass + 2) / (n + mass + 3);
     rates->path_c = 4 / (n + 4);
@@ -208,7 +204,7 @@ void evolution_move(struct evolution *evolution,
     for (size_t k = 0; k < n; k++) {
         volume += logscale_log(e->width[k] > 0 ? e->width[k] : WIDTH_LEAST);
     }
-    e->sigma = smaller(logscale_exp(volume / (double)n), SIGMA_MOST);
+    e->sigma = min_f64(logscale_exp(volume / (double)n), SIGMA_MOST);
     for (size_t i = 0; i < n * n; i++) {
         e->covariance[i] /= e->sigma * e->sigma;
     }
@@ -320,7 +316,7 @@ static bool follow_sigma(struct evolution *e, const double *step, double *work)
     double n = (double)e->dims;
     e->fade *= keep * keep;
     double change = rates->path_sigma / rates->damping * (length / rates->expected - 1);
-    e->sigma = smaller(e->sigma * logscale_exp(change), SIGMA_MOST);
+    e->sigma = min_f64(e->sigma * logscale_exp(change), SIGMA_MOST);
     return length / sqrt(1 - e->fade) < (1.4 + 2 / (n + 1)) * rates->expected;
 }
 

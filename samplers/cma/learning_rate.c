@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "core/spec/logscale.h"
 
 #define PLACE_FADE 0.1
@@ -46,11 +47,6 @@ void lra_reset(struct lra *lra)
     steps_reset(&lra->shape);
 }
 
-static double smaller(double a, double b)
-{
-    return a < b ? a : b;
-}
-
 /* Adds a step, measured as the old distribution sees it, and adapts the rate. */
 static void add_step(struct lra_steps *steps, const double *step)
 {
@@ -66,9 +62,9 @@ static void add_step(struct lra_steps *steps, const double *step)
     double noise = steps->power - common;
     double signal = common - b / (2 - b) * steps->power;
     double wanted = noise > 0 ? signal / noise / (SIGNAL * steps->rate) - 1 : 1;
-    wanted = wanted < -1 ? -1 : smaller(wanted, 1);
-    steps->rate *= logscale_exp(smaller(CHANGE * steps->rate, b) * wanted);
-    steps->rate = smaller(steps->rate, 1);
+    wanted = wanted < -1 ? -1 : min_f64(wanted, 1);
+    steps->rate *= logscale_exp(min_f64(CHANGE * steps->rate, b) * wanted);
+    steps->rate = min_f64(steps->rate, 1);
 }
 
 /* Writes the symmetric root of the inverse covariance, sigma included. */

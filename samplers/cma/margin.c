@@ -2,6 +2,7 @@
 /* margin.c – corrects the mean and the stretch of a stepped coordinate. */
 #include "samplers/cma/margin.h"
 
+#include "base/minmax.h"
 #include "samplers/tpe/score.h"
 
 #define LEAST_CHANCE 1e-10
@@ -14,12 +15,6 @@ static void shares_below(double a, double b, double *share_a, double *share_b)
     score_best()->ndtr(SCORE_LANES, at, share);
     *share_a = share[0];
     *share_b = share[1];
-}
-
-static double between(double v, double low, double high)
-{
-    v = v > low ? v : low;
-    return v < high ? v : high;
 }
 
 void margin_keep(
@@ -47,8 +42,8 @@ void margin_keep(
         (below + above + within - 1) / (below + above + within - 1.5 * least);
     below -= excess * (below - least / 2);
     above -= excess * (above - least / 2);
-    below = between(below, LEAST_CHANCE, 0.5 - LEAST_CHANCE);
-    above = between(above, LEAST_CHANCE, 0.5 - LEAST_CHANCE);
+    below = min_f64(max_f64(below, LEAST_CHANCE), 0.5 - LEAST_CHANCE);
+    above = min_f64(max_f64(above, LEAST_CHANCE), 0.5 - LEAST_CHANCE);
     double to_low = rng_normal_quantile(1 - below);
     double to_high = rng_normal_quantile(1 - above);
     *stretch = (high - low) / ((to_low + to_high) * sigma);

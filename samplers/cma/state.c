@@ -46,10 +46,9 @@ static bool is_inside(const struct coords *coords, const double *at)
     return true;
 }
 
-void cma_draw(const struct cma_state *cma,
-              double wider,
-              struct rng *rng,
-              double *at_out)
+/* Draws a place in the unit cube, that much wider than the distribution is. */
+static void
+cma_draw(const struct cma_state *cma, double wider, struct rng *rng, double *at_out)
 {
     size_t n = cma->coords.dims;
     const double *mean = cma->evolution.mean;

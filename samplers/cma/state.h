@@ -71,12 +71,6 @@ bool cma_retest_point(const struct cma_state *cma,
                       const struct suggest_request *request,
                       double *x);
 
-/* Draws a place in the unit cube, that much wider than the distribution is. */
-void cma_draw(const struct cma_state *cma,
-              double wider,
-              struct rng *rng,
-              double *at_out);
-
 /* With noisy results, some trials run at the mean, the best estimate of the optimum.
  * Writes it and returns true for those. */
 bool cma_sample_mean(const struct cma_state *cma, uint32_t trial, double *at_out);

@@ -11,11 +11,6 @@
 /* Deviations are taken to be this much wider than the model says. */
 #define EXPLORATION 1.4
 
-static struct matrix matrix_alloc(size_t rows, size_t stride)
-{
-    return (struct matrix){ mem_alloc_array(rows * stride, sizeof(double)), stride };
-}
-
 /* "Gaussian Processes for Machine Learning" by Rasmussen and Williams, equation 5.12,
  * has the leave-one-out formula. */
 static void add_means(struct ensemble_model *model, struct member *member)

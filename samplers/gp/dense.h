@@ -13,6 +13,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "base/mem.h"
+
 enum {
     DENSE_TILE = 8
 };
@@ -26,6 +28,11 @@ struct matrix {
     double *at;
     size_t stride;
 };
+
+static inline struct matrix matrix_alloc(size_t rows, size_t stride)
+{
+    return (struct matrix){ mem_alloc_array(rows * stride, sizeof(double)), stride };
+}
 
 static inline struct matrix matrix_from(struct matrix m, size_t row, size_t column)
 {

@@ -3,9 +3,8 @@
  * caches them with the history. */
 #include "samplers/gp/fit_cache.h"
 
-#include <string.h>
-
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/vec.h"
 #include "samplers/gp/dataset.h"
 #include "samplers/gp/fit.h"
@@ -28,10 +27,7 @@ struct known_fits {
 static void forget(void *data)
 {
     struct known_fits *fits = data;
-    for (size_t i = 0; i < fits->all.len; i++) {
-        mem_free(fits->all.ptr[i].logs);
-    }
-    vec_fini(&fits->all);
+    vec_free_members(&fits->all, logs);
     mem_free(fits);
 }
 

@@ -8,7 +8,6 @@
 #ifndef SAMPLERS_GP_LAYOUT_H
 #define SAMPLERS_GP_LAYOUT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "core/spec/space.h"

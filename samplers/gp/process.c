@@ -13,11 +13,6 @@
 /* Added to the variance, so that the deviation is never 0. */
 #define VARIANCE_LEAST 1e-12
 
-static struct matrix matrix_alloc(size_t rows, size_t stride)
-{
-    return (struct matrix){ mem_alloc_array(rows * stride, sizeof(double)), stride };
-}
-
 /* One row a dimension; choices stay what they are. */
 static void scale_places(const struct process *process,
                          size_t n,

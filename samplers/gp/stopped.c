@@ -5,7 +5,6 @@
 #include <math.h>
 #include <string.h>
 
-#include "base/compiler.h"
 #include "base/mem.h"
 #include "base/sort.h"
 #include "core/spec/space.h"

@@ -5,25 +5,15 @@
 
 #include <math.h>
 #include <stdbool.h>
-#include <string.h>
 
 #include "base/mem.h"
 #include "base/sort.h"
 #include "core/pareto.h"
 #include "samplers/archive.h"
 #include "samplers/gp/warp.h"
+#include "samplers/tpe/success_model.h"
 
 /* ---- which trials ---- */
-
-static bool has_point(const struct history *history, size_t row)
-{
-    for (size_t p = 0; p < history->dims; p++) {
-        if (!isnan(history->x[p][row])) {
-            return true;
-        }
-    }
-    return false;
-}
 
 int64_t training_last_step(const struct history *history, size_t rows)
 {
@@ -42,7 +32,7 @@ row_outcome(const struct history *history, size_t row, size_t rows, int64_t last
     bool finished = history->state[row] == TRIAL_FINISHED;
     bool stopped = history->state[row] == TRIAL_PRUNED;
     if (!(finished || stopped) || !history_is_newest(history, row, rows)
-        || !has_point(history, row)) {
+        || !row_has_point(history, row)) {
         return ROW_NONE;
     }
     bool whole = finished || (last_step > 0 && history->step[row] >= last_step);

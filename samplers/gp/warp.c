@@ -8,7 +8,6 @@
 #include "samplers/gp/warp.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/mem.h"
 #include "base/sort.h"

@@ -2,6 +2,7 @@
 /* parzen_draw.c – points from a density.
  * Owns candidates. Knows truncated normals and choices. Does not know scores. */
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "samplers/tpe/parzen.h"
 
 /* Candidates while one column after the other is drawn. */
@@ -54,12 +55,6 @@ static void draw_choices(const struct draw *draw,
     }
 }
 
-static double clamp(double v, double low, double high)
-{
-    v = v < low ? low : v;
-    return v > high ? high : v;
-}
-
 /* Inverts the truncated distribution function, on the side where its values are small,
  * so that both tails are exact. */
 static void draw_normals(const struct draw *draw,
@@ -82,9 +77,10 @@ static void draw_normals(const struct draw *draw,
     for (size_t i = 0; i < n; i++) {
         struct kernel kernel = parzen_kernel(parzen, column, draw->picks[i]);
         double share = draw->low[i] + rng_uniform(rng) * (draw->high[i] - draw->low[i]);
-        double t = rng_normal_quantile(clamp(share, 1e-300, 1 - 0x1p-53));
+        double t = rng_normal_quantile(clamp_f64(share, 1e-300, 1 - 0x1p-53));
         double away = t * draw->wider / kernel.inverse;
-        u[i] = clamp(kernel.mean < 0.5 ? kernel.mean - away : kernel.mean + away, 0, 1);
+        u[i] = clamp_f64(kernel.mean < 0.5 ? kernel.mean - away : kernel.mean + away, 0,
+                         1);
     }
 }
 

@@ -3,7 +3,6 @@
  * Owns nothing. Knows what each needs. Does not know the arithmetic. */
 #include "samplers/tpe/score.h"
 
-#include "base/compiler.h"
 #include "samplers/tpe/score_variants.h"
 
 /* Each list is a prefix of the next processor's. */

@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/sort.h"
 #include "base/vec.h"
 
 enum {
@@ -30,26 +31,10 @@ struct split_cache {
 
 /* ---- the two long lists, in the order of rows ---- */
 
-/* Where the row stands in the list or would stand. */
-static size_t place_of(const uint32_t *list, size_t len, uint32_t row)
-{
-    size_t low = 0;
-    size_t high = len;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (list[middle] < row) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
-}
-
 static void list_add(uint32_t **list, size_t *len, size_t *cap, uint32_t row)
 {
     *list = vec_grow(*list, cap, *len + 1, sizeof **list);
-    size_t at = place_of(*list, *len, row);
+    size_t at = lower_bound_u32(*list, *len, row);
     memmove(*list + at + 1, *list + at, (*len - at) * sizeof **list);
     (*list)[at] = row;
     ++*len;
@@ -57,7 +42,7 @@ static void list_add(uint32_t **list, size_t *len, size_t *cap, uint32_t row)
 
 static bool list_remove(uint32_t *list, size_t *len, uint32_t row)
 {
-    size_t at = place_of(list, *len, row);
+    size_t at = lower_bound_u32(list, *len, row);
     if (at == *len || list[at] != row) {
         return false;
     }

@@ -9,7 +9,6 @@
 
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/mem.h"
 #include "core/spec/logscale.h"
@@ -85,8 +84,7 @@ struct part {
     size_t depth;
 };
 
-/* False for a point that an edited space does not have. */
-static bool is_known(const struct history *history, uint32_t row)
+bool row_has_point(const struct history *history, size_t row)
 {
     for (size_t p = 0; p < history->dims; p++) {
         if (!isnan(history->x[p][row])) {
@@ -107,17 +105,17 @@ static size_t sample(struct growth *growth,
     for (size_t i = 0; i < split->below_len; i++) {
         rows[len] = split->below[i];
         growth->failed[len] = split_misses(history, rows[len]);
-        len += is_known(history, rows[len]);
+        len += row_has_point(history, rows[len]);
     }
     for (size_t i = 0; i < split->above_len; i += step) {
         rows[len] = split->above[i];
         growth->failed[len] = split_misses(history, rows[len]);
-        len += is_known(history, rows[len]);
+        len += row_has_point(history, rows[len]);
     }
     for (size_t i = 0; i < split->failed_len; i += step) {
         rows[len] = split->failed[i];
         growth->failed[len] = true;
-        len += is_known(history, rows[len]);
+        len += row_has_point(history, rows[len]);
     }
     return len;
 }

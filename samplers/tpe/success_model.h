@@ -57,4 +57,7 @@ void success_log_probability(const struct success_model *success,
                              const double *points,
                              double *out);
 
+/* False for a point that an edited space does not have. */
+bool row_has_point(const struct history *history, size_t row);
+
 #endif

@@ -6,7 +6,6 @@
 #include <math.h>
 #include <string.h>
 
-#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "mlflow/registry/check_tags.h"

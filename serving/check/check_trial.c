@@ -15,6 +15,7 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 #include "project/project_send.h"
 #include "project/spec_file.h"
 
@@ -34,19 +35,13 @@ void check_trial_fini(struct check_trial *trial)
 
 /* ---- the project ---- */
 
-static const char *base_name(const char *path)
-{
-    const char *slash = strrchr(path, '/');
-    return slash != NULL ? slash + 1 : path;
-}
-
 static enum err_code
 copy_data(const struct check_data *data, const char *project, struct err *err)
 {
     struct blob_hash hash;
     uint64_t size = 0;
     AUTO_FREE char *folder = fsx_path_join(project, DATA_FOLDER);
-    AUTO_FREE char *copy = fsx_path_join(folder, base_name(data->path));
+    AUTO_FREE char *copy = fsx_path_join(folder, text_base_name(data->path));
     AUTO_FD int fd = open(data->path, O_RDONLY | O_CLOEXEC);
     if (fd < 0) {
         return err_set_errno(err, errno, "cannot open '%s'", data->path);
@@ -98,7 +93,7 @@ static void write_file(const struct check_trial_config *config, struct strbuf *o
                 config->is_remote ? "true" : "false",
                 config->env != NULL ? config->env : "auto");
     add_param(out, "model", model);
-    add_param(out, "data", base_name(config->data->path));
+    add_param(out, "data", text_base_name(config->data->path));
     add_param(out, "label", config->data->label);
     add_param(out, "sha256", config->data->hash.hex);
 }

@@ -28,7 +28,6 @@ struct check_trial {
     char *run; /* once it has ended well */
 };
 void check_trial_fini(struct check_trial *trial);
-#define AUTO_CHECK_TRIAL CLEANUP(check_trial_fini)
 
 struct check_trial_config {
     const struct model_folder *folder;

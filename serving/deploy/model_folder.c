@@ -6,7 +6,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -14,6 +13,7 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 #include "core/tracking/artifact_path.h"
 #include "mlflow/registry/model_files.h"
 #include "mlflow/registry/model_ref.h"
@@ -88,8 +88,7 @@ static enum err_code
 logged_uri(struct look *look, const char *id, char **out, struct err *err)
 {
     static const char *const place[] = { "model", "info" };
-    json_t *request = json_object();
-    json_put_str(request, "model_id", id);
+    json_t *request = json_object_with("model_id", id);
     return request_uri(look, EP_LOGGED_MODEL_GET, request, place, out, err);
 }
 
@@ -244,8 +243,7 @@ static enum err_code take_native(const char *path, const char *folder, struct er
 {
     struct blob_hash hash;
     uint64_t size = 0;
-    const char *slash = strrchr(path, '/');
-    const char *name = slash != NULL ? slash + 1 : path;
+    const char *name = text_base_name(path);
     AUTO_FREE char *copy = fsx_path_join(folder, name);
     AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0) {

@@ -160,8 +160,7 @@ enum err_code workers_begin(const struct where *where,
 static enum err_code
 show(const struct where *where, const char *sweep, json_t **out, struct err *err)
 {
-    AUTO_JSON json_t *args = json_object();
-    json_put_str(args, "ref", sweep);
+    AUTO_JSON json_t *args = json_object_with("ref", sweep);
     return where_request(where, "show", args, out, err);
 }
 
@@ -188,7 +187,7 @@ workers_recover(const struct where *where, const char *sweep, struct err *err)
     const json_t *trials = json_object_get(found, "trials");
     json_put_str(args, "sweep", sweep);
     json_put_str(args, "cause", "the model is served");
-    if (code == ERR_OK && json_integer_value(json_object_get(trials, "failed")) > 0) {
+    if (code == ERR_OK && json_int(trials, "failed") > 0) {
         code = where_request(where, "retry", args, NULL, err);
     }
     if (code == ERR_OK && strcmp(json_text(found, "state"), "paused") == 0) {
@@ -199,8 +198,7 @@ workers_recover(const struct where *where, const char *sweep, struct err *err)
 
 void workers_end(const struct where *where, const char *sweep)
 {
-    AUTO_JSON json_t *args = json_object();
-    json_put_str(args, "sweep", sweep);
+    AUTO_JSON json_t *args = json_object_with("sweep", sweep);
     json_put_str(args, "cause", "not served any more");
     IGNORE_ERR(where_request(where, "stop", args, NULL, NULL),
                "it is over already, or its workers see themselves that nobody asks");
@@ -208,8 +206,7 @@ void workers_end(const struct where *where, const char *sweep)
 
 static void remove_sweep(const struct where *where, const char *sweep)
 {
-    AUTO_JSON json_t *args = json_object();
-    json_put_str(args, "run", sweep);
+    AUTO_JSON json_t *args = json_object_with("run", sweep);
     IGNORE_ERR(where_request(where, "remove", args, NULL, NULL), "the next one tries");
 }
 

@@ -5,7 +5,6 @@
 #define SERVING_DEPLOY_WORKERS_H
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 
 #include "base/compiler.h"

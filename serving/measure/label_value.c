@@ -8,15 +8,11 @@
 
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/owned.h"
 
 void label_value_texts_fini(struct label_value_texts *texts)
 {
-    size_t at = 0;
-    void *text = NULL;
-    while (map_str_next(&texts->map, &at, NULL, &text)) {
-        mem_free(text);
-    }
-    map_str_fini(&texts->map);
+    map_str_destroy_all(&texts->map, mem_free);
 }
 
 struct label_value label_value_text(struct label_value_texts *texts, const char *text)

@@ -10,7 +10,6 @@
 #include "serving/measure/measure.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/assert.h"
 #include "base/mem.h"

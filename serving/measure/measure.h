@@ -4,9 +4,6 @@
 #ifndef SERVING_MEASURE_MEASURE_H
 #define SERVING_MEASURE_MEASURE_H
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/json.h"

@@ -5,16 +5,14 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/owned.h"
 
 /* Different columns in one request; tables of genes have tens of thousands. */
 #define COLUMNS_MAX 100000
 
 void names_fini(struct names *names)
 {
-    for (size_t i = 0; i < names->list.len; i++) {
-        mem_free(names->list.ptr[i]);
-    }
-    vec_fini(&names->list);
+    vec_destroy_all(&names->list, mem_free);
     map_str_fini(&names->places);
     names->len = 0;
 }

@@ -4,11 +4,11 @@
 #include "serving/model/request.h"
 
 #include <string.h>
-#include <strings.h>
 
 #include "base/json.h"
 #include "base/json_view.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "serving/model/rows.h"
 
 /* Keys at the top that mean something. */
@@ -40,12 +40,6 @@ enum body_type {
     BODY_PARQUET
 };
 
-/* Upper and lower case are the same in content types. */
-static bool is_type(struct str name, const char *type)
-{
-    return name.len == strlen(type) && strncasecmp(name.ptr, type, name.len) == 0;
-}
-
 /* The only parameter allowed after a type is charset=utf-8. */
 static enum err_code check_parameters(struct str rest, struct err *err)
 {
@@ -53,9 +47,10 @@ static enum err_code check_parameters(struct str rest, struct err *err)
     while (str_split_next(&rest, ';', &part)) {
         part = str_trim(part);
         size_t equals = str_chr(part, '=');
-        if (is_type(str_sub(part, 0, equals), "charset")) {
+        if (str_eq_nocase_c(str_sub(part, 0, equals), "charset")) {
             struct str charset = str_sub(part, equals + 1, part.len);
-            if (!is_type(charset, "utf-8") && !is_type(charset, "\"utf-8\"")) {
+            if (!str_eq_nocase_c(charset, "utf-8")
+                && !str_eq_nocase_c(charset, "\"utf-8\"")) {
                 return err_set(err, ERR_UNSUPPORTED, "the charset must be UTF-8");
             }
         } else if (part.len > 0) {
@@ -82,7 +77,7 @@ static enum err_code read_type(const char *type, enum body_type *out, struct err
         [BODY_PARQUET] = "application/vnd.apache.parquet",
     };
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        if (is_type(name, names[i])) {
+        if (str_eq_nocase_c(name, names[i])) {
             *out = (enum body_type)i;
             return ERR_OK;
         }

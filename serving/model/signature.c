@@ -213,9 +213,7 @@ read_tensor(const json_t *node, const char *path, struct tensor *out, struct err
     out->field.name = mem_strdup(name);
     take_type(tensor_types, ARRAY_LEN(tensor_types), dtype, &out->field);
     AUTO_JSON json_t *head = json_object();
-    if (name != NULL) {
-        json_put_str(head, "name", name);
-    }
+    json_put_optional(head, "name", name);
     json_put_str(head, "dtype", dtype);
     out->field.head = head_of(head);
     out->rank = json_array_size(shape);

@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "serving/score/response_rows.h"
 
 /* Far above what one chunk gets to hold: rows are added until it is large enough. */
@@ -60,10 +61,7 @@ void chunk_destroy(struct chunk *chunk)
     if (chunk == NULL) {
         return;
     }
-    for (size_t i = 0; i < chunk->texts.len; i++) {
-        mem_free(chunk->texts.ptr[i]);
-    }
-    vec_fini(&chunk->texts);
+    vec_destroy_all(&chunk->texts, mem_free);
     vec_fini(&chunk->at);
     mem_free(chunk->replies);
     lines_fini(&chunk->sent);

@@ -13,6 +13,7 @@
 #include "base/assert.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/sys/clock.h"
 #include "serving/model/request.h"
 #include "serving/score/pace.h"
@@ -344,16 +345,8 @@ void pipeline_destroy(struct pipeline *pipeline)
     if (pipeline == NULL) {
         return;
     }
-    size_t pos = 0;
-    void *request = NULL;
-    while (map_u64_next(&pipeline->requests, &pos, NULL, &request)) {
-        mem_free(request);
-    }
-    map_u64_fini(&pipeline->requests);
-    for (size_t i = 0; i < pipeline->chunks.len; i++) {
-        chunk_destroy(pipeline->chunks.ptr[i]);
-    }
-    vec_fini(&pipeline->chunks);
+    map_u64_destroy_all(&pipeline->requests, mem_free);
+    vec_destroy_all(&pipeline->chunks, chunk_destroy);
     vec_fini(&pipeline->again);
     mem_free(pipeline);
 }

@@ -82,17 +82,12 @@ json_t *predictions_save(const struct predictions *predictions)
     json_t *columns = json_array();
     for (size_t i = 0; i < predictions->columns.list.len; i++) {
         const struct column *column = &predictions->columns.list.ptr[i];
-        json_t *item = json_object();
-        json_put_str(item, "name", column->name);
-        if (column->sent != NULL) {
-            json_put_str(item, "member", column->sent);
-        }
+        json_t *item = json_object_with("name", column->name);
+        json_put_optional(item, "member", column->sent);
         json_push(columns, item);
     }
     json_put(saved, "columns", columns);
-    if (predictions->error != NULL) {
-        json_put_str(saved, "error", predictions->error);
-    }
+    json_put_optional(saved, "error", predictions->error);
     return saved;
 }
 

@@ -7,7 +7,6 @@
 
 #include "base/json.h"
 #include "base/json_view.h"
-#include "base/mem.h"
 #include "base/strbuf.h"
 
 #define RESPONSE_BYTES_MAX ((size_t)256 * 1024 * 1024)

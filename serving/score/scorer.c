@@ -9,6 +9,7 @@
 #include <uv.h>
 
 #include "base/assert.h"
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "project/package/seal.h"
@@ -200,8 +201,8 @@ static uint32_t replicas_for(const struct where *where)
     }
     for (size_t i = 0; i < json_array_size(agents); i++) {
         const json_t *agent = json_array_get(agents, i);
-        if (json_is_true(json_object_get(agent, "connected"))) {
-            slots += json_integer_value(json_object_get(agent, "slots"));
+        if (json_flag(agent, "connected")) {
+            slots += json_int(agent, "slots");
         }
     }
     return slots < 1 ? 1 : slots < REPLICAS_MAX ? (uint32_t)slots : REPLICAS_MAX;

@@ -3,8 +3,6 @@
  * them. */
 #include "serving/score/titles.h"
 
-#include <string.h>
-
 #include "base/limits.h"
 
 /* Rows that are looked at; most of them belong to the table. */

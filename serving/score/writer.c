@@ -93,7 +93,7 @@ static json_t *about(const struct writer *writer, const char *model)
 /* Describes how this run differs from the previous one; owned. */
 static char *difference(const json_t *then, const json_t *now)
 {
-    const char *model = json_string_value(json_object_get(then, "model"));
+    const char *model = json_str(then, "model");
     if (model != NULL && strcmp(model, json_text(now, "model")) != 0) {
         return mem_printf("the partial output was written by %s", model);
     }

@@ -4,8 +4,6 @@
  * names. */
 #include "serving/server/prometheus.h"
 
-#include <inttypes.h>
-
 #include "base/mem.h"
 #include "serving/dispatcher.h"
 #include "serving/server/version_manager.h"

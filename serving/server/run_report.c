@@ -4,6 +4,7 @@
 #include "serving/server/run_report.h"
 
 #include "base/json.h"
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/clock.h"
 #include "serving/server/version_manager.h"
@@ -40,8 +41,7 @@ void run_report_take(struct run_report *report,
 
 static void push_tag(json_t *tags, const char *key, const char *value)
 {
-    json_t *tag = json_object();
-    json_put_str(tag, "key", key);
+    json_t *tag = json_object_with("key", key);
     json_put_str(tag, "value", value);
     json_push(tags, tag);
 }
@@ -60,8 +60,7 @@ static json_t *metrics_of(const struct model_stats *stats)
     };
     json_t *metrics = json_array();
     for (size_t i = 0; i < ARRAY_LEN(all); i++) {
-        json_t *metric = json_object();
-        json_put_str(metric, "key", all[i].name);
+        json_t *metric = json_object_with("key", all[i].name);
         json_put_f64(metric, "value", all[i].value);
         json_put_i64(metric, "timestamp", clock_wall().ms);
         json_put_i64(metric, "step", 0);

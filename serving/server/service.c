@@ -283,17 +283,8 @@ static const char *const refusals[ACCESS_NR] = {
 static bool admit_owner(struct service *service, struct http_request *request)
 {
     uid_t uid = 0;
-    const struct access_head head = {
-        .method = http_request_method(request),
-        .host = http_request_header(request, "Host"),
-        .origin = http_request_header(request, "Origin"),
-        .fetch_site = http_request_header(request, "Sec-Fetch-Site"),
-        .fetch_mode = http_request_header(request, "Sec-Fetch-Mode"),
-        .fetch_dest = http_request_header(request, "Sec-Fetch-Dest"),
-        .type = http_request_header(request, "Content-Type"),
-        .has_body = http_request_has_body(request),
-        .takes_file = true, /* request_read checks the content type */
-    };
+    /* Any content type passes here: request_read checks it. */
+    const struct access_head head = access_head_of(request, true);
     bool is_owner =
         http_request_owner(request, &uid) == ERR_OK && socket_owner_is_trusted(uid);
     enum access_verdict verdict = access_check(&head, is_owner);

@@ -9,13 +9,13 @@
  * at a time, so they stay in order. */
 #include "serving/server/version_manager.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 #include <uv.h>
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/sys/fsx.h"
 #include "base/vec.h"
 #include "serving/deploy/workers.h"
@@ -474,10 +474,7 @@ static void on_timer_closed(uv_handle_t *handle)
     struct version_manager *manager = handle->data;
     void (*closed)(void *) = manager->closed;
     void *ctx = manager->closed_ctx;
-    for (size_t i = 0; i < manager->versions.len; i++) {
-        served_version_destroy(manager->versions.ptr[i]);
-    }
-    vec_fini(&manager->versions);
+    vec_destroy_all(&manager->versions, served_version_destroy);
     mem_free(manager->said);
     mem_free(manager);
     closed(ctx);

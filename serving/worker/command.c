@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
 #include "serving/model/request.h"
@@ -98,8 +99,8 @@ static void read_head(struct command *command, const char *head)
     }
     AUTO_JSON json_t *form = NULL;
     IGNORE_ERR(json_parse(head, strlen(head), &form, NULL), "then nothing is said");
-    const char *name = json_string_value(json_object_get(form, "form"));
-    const char *header = json_string_value(json_object_get(form, "header"));
+    const char *name = json_str(form, "form");
+    const char *header = json_str(form, "header");
     mem_free(command->head);
     mem_free(command->header);
     command->head = mem_strdup(head);

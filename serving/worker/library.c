@@ -13,9 +13,11 @@
 
 #include "base/assert.h"
 #include "base/json.h"
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 #include "serving/worker/library_ops.h"
 #include "serving/worker/program_ops.h"
 #include "serving/worker/responses.h"
@@ -151,12 +153,7 @@ static bool is_number_type(const char *type)
 {
     static const char *const types[] = { "boolean", "integer", "long", "float",
                                          "double" };
-    for (size_t i = 0; i < ARRAY_LEN(types); i++) {
-        if (strcmp(type, types[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return text_is_one_of(type, types, ARRAY_LEN(types));
 }
 
 /* Names of the columns, if each has one and holds numbers. */
@@ -168,8 +165,8 @@ static enum err_code read_columns(struct library *library, struct err *err)
     library->names_len = len;
     for (size_t i = 0; i < len; i++) {
         const json_t *column = json_array_get(columns, i);
-        const char *type = json_string_value(json_object_get(column, "type"));
-        library->names[i] = json_string_value(json_object_get(column, "name"));
+        const char *type = json_str(column, "type");
+        library->names[i] = json_str(column, "name");
         if (type != NULL && !is_number_type(type)) {
             return err_set(err, ERR_USAGE,
                            "the model expects numbers, but column %zu is %s", i + 1,
@@ -205,7 +202,7 @@ static void read_head(struct library *library, const char *head)
     if (json_parse(head, strlen(head), &library->form, err) != ERR_OK) {
         return;
     }
-    const char *form = json_string_value(json_object_get(library->form, "form"));
+    const char *form = json_str(library->form, "form");
     if (form != NULL && strcmp(form, "columns") == 0) {
         IGNORE_ERR(read_columns(library, err), "each answer says it");
     } else if (form == NULL || strcmp(form, "tensor") != 0) {

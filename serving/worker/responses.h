@@ -5,7 +5,6 @@
 
 #include <stddef.h>
 
-#include "base/compiler.h"
 #include "base/strbuf.h"
 #include "base/vec.h"
 #include "serving/link.h"

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "serving/worker/library_ops.h"
 
@@ -131,13 +132,6 @@ static bool xgboost_reads(void *library, const char *release)
     return major > wrote_major || (major == wrote_major && minor >= wrote_minor);
 }
 
-static const char *text_at(const json_t *object, const char *a, const char *b)
-{
-    const char *text =
-        json_string_value(json_object_get(json_object_get(object, a), b));
-    return text != NULL ? text : "";
-}
-
 /* Booster of the Python module uses all iterations, its other classes the best ones. */
 static long last_iteration(const struct xgboost *self, const char *kind)
 {
@@ -163,15 +157,19 @@ read_config(struct xgboost *self, const char *class_name, struct err *err)
     }
     enum err_code code = json_parse(text, len, &config, err);
     const json_t *learner = json_object_get(config, "learner");
-    const char *kind = text_at(learner, "gradient_booster", "name");
+    const char *kind = json_text(json_object_get(learner, "gradient_booster"), "name");
     bool is_booster = ends_with(class_name, ".Booster");
     long last = is_booster ? 0 : last_iteration(self, kind);
     self->is_plain = is_booster || strcmp(kind, "gblinear") == 0;
     self->has_two_classes =
-        strtol(text_at(learner, "learner_model_param", "num_class"), NULL, 10) <= 2;
+        strtol(json_text(json_object_get(learner, "learner_model_param"), "num_class"),
+               NULL, 10)
+        <= 2;
     if (ends_with(class_name, "Classifier")) {
         bool is_softmax =
-            strcmp(text_at(learner, "objective", "name"), "multi:softmax") == 0;
+            strcmp(json_text(json_object_get(learner, "objective"), "name"),
+                   "multi:softmax")
+            == 0;
         self->response = is_softmax ? OUTPUT_SOFTMAX : OUTPUT_LABELS;
     }
     self->predict = mem_printf(PREDICT_TEXT, last);

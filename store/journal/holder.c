@@ -35,8 +35,7 @@ enum err_code holder_write(const char *dir, const char *work_dir, struct err *er
 {
     AUTO_FREE char *name = process_describe_self();
     AUTO_FREE char *identity = process_identity();
-    AUTO_JSON json_t *process = json_object();
-    json_put_str(process, "name", name);
+    AUTO_JSON json_t *process = json_object_with("name", name);
     json_put_str(process, "identity", identity);
     json_put_str(process, "work_dir", work_dir);
     AUTO_FREE char *text = json_dump_line(process);

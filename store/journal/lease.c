@@ -4,13 +4,11 @@
 #include "store/journal/lease.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/mem.h"

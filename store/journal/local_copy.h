@@ -9,7 +9,6 @@
 #ifndef STORE_JOURNAL_LOCAL_COPY_H
 #define STORE_JOURNAL_LOCAL_COPY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/compiler.h"

@@ -13,6 +13,7 @@
 #include "base/big_endian.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "base/sys/read_at.h"
 
 #define MAGIC        "winnowj1"
 #define MAGIC_BYTES  8u
@@ -178,21 +179,6 @@ void page_writer_close(struct page_writer *writer)
     }
 }
 
-/* Returns the number of bytes read, fewer than n at the end of the file; -1 with errno.
- */
-static ssize_t read_at(int fd, uint8_t *bytes, size_t n, uint64_t offset)
-{
-    size_t done = 0;
-    while (done < n) {
-        ssize_t got = pread(fd, bytes + done, n - done, (off_t)(offset + done));
-        if (got == 0 || (got < 0 && errno != EINTR)) {
-            return got < 0 ? got : (ssize_t)done;
-        }
-        done += got > 0 ? (size_t)got : 0;
-    }
-    return (ssize_t)done;
-}
-
 static uint64_t page_offset(uint32_t number)
 {
     return (uint64_t)(number - 1) * DB_PAGE_BYTES;
@@ -209,7 +195,7 @@ add_all_pages(struct page_writer *writer, int db_fd, struct err *err)
     uint32_t pages = (uint32_t)((uint64_t)status.st_size / DB_PAGE_BYTES);
     enum err_code code = ERR_OK;
     for (uint32_t number = 1; number <= pages && code == ERR_OK; number++) {
-        code = read_at(db_fd, page, sizeof page, page_offset(number))
+        code = read_all_at(db_fd, page, sizeof page, page_offset(number))
                        == (ssize_t)sizeof page
                    ? page_writer_add(writer, number, page, pages, err)
                    : err_set_errno(err, errno, "cannot read the database");
@@ -254,7 +240,7 @@ static enum err_code damaged(const struct page_reader *reader, const char *how)
 
 static enum err_code read_next(struct page_reader *reader, uint8_t *bytes, size_t n)
 {
-    ssize_t got = read_at(reader->fd, bytes, n, reader->offset);
+    ssize_t got = read_all_at(reader->fd, bytes, n, reader->offset);
     if (got < 0) {
         return err_set_errno(reader->err, errno, "cannot read '%s'", reader->path);
     }
@@ -333,7 +319,8 @@ static enum err_code apply_block(const struct page_reader *reader,
             return damaged(reader, "wrong page number");
         }
         memset(page, 0, sizeof page);
-        if (at[4] == 0 && read_at(db_fd, page, sizeof page, page_offset(number)) < 0) {
+        if (at[4] == 0
+            && read_all_at(db_fd, page, sizeof page, page_offset(number)) < 0) {
             return local_failure(reader, errno);
         }
         at = apply_runs(at + PAGE_HEAD_BYTES, end, page);

@@ -9,6 +9,7 @@
 
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/text.h"
 #include "core/states.h"
 #include "store/query/cache.h"
 
@@ -167,12 +168,8 @@ static double number_of(const char *text)
 
 static bool is_listed(const struct filter_clause *clause, const char *text)
 {
-    for (size_t i = 0; i < clause->list.len; i++) {
-        if (strcmp(clause->list.ptr[i], text) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return text_is_one_of(text, (const char *const *)clause->list.ptr,
+                          clause->list.len);
 }
 
 static bool text_fits(const struct filter_clause *clause, const char *text)

@@ -21,11 +21,6 @@ static double number_at(const json_t *object, const char *key)
     return number;
 }
 
-static bool is_set(const json_t *object, const char *key)
-{
-    return json_is_true(json_object_get(object, key));
-}
-
 static void print_bound(const json_t *findings, const json_t *bound, struct strbuf *out)
 {
     const char *name = json_text(bound, "parameter");
@@ -34,15 +29,15 @@ static void print_bound(const json_t *findings, const json_t *bound, struct strb
     if (json_object_get(bound, "objective") != NULL) {
         strbuf_addf(out, "for %s, ", json_text(bound, "objective"));
     }
-    if (is_set(bound, "exact")) {
+    if (json_flag(bound, "exact")) {
         strbuf_addf(out, "the best %s is on its %s bound, %g", name, side,
                     number_at(bound, "bound"));
     } else {
         strbuf_addf(out, "the best %s, %g, is near its %s bound, %g", name,
                     number_at(bound, "value"), side, number_at(bound, "bound"));
     }
-    strbuf_adds(out, is_set(bound, "natural") ? ", which is a natural limit"
-                     : is_set(bound, "last_step")
+    strbuf_adds(out, json_flag(bound, "natural") ? ", which is a natural limit"
+                     : json_flag(bound, "last_step")
                          ? ": a wider range needs a smaller step"
                          : ": a wider range may give better results");
 }
@@ -66,7 +61,7 @@ static void print_noise(const json_t *findings, const json_t *gap, struct strbuf
 
 static void print_lead(const json_t *findings, const json_t *lead, struct strbuf *out)
 {
-    if (is_set(lead, "within_noise")) {
+    if (json_flag(lead, "within_noise")) {
         strbuf_addf(out, "the lead of trial %.0f over trial %.0f, %.2g, ",
                     number_at(findings, "trial"), number_at(lead, "over"),
                     number_at(lead, "by"));
@@ -116,7 +111,7 @@ static void print_edit(const json_t *findings, const json_t *edit, struct strbuf
     strbuf_addf(out,
                 "some trials%s ran before an edit of the command or project, so their "
                 "values may be out of date",
-                is_set(edit, "best_before") ? ", including the best," : "");
+                json_flag(edit, "best_before") ? ", including the best," : "");
 }
 
 static void
@@ -142,7 +137,7 @@ static void print_gain(const json_t *findings, const json_t *guess, struct strbu
         double percent = 100 * gain / fabs(value);
         strbuf_addf(out, percent < 10 ? " (%.2g %%)" : " (%.0f %%)", percent);
     }
-    if (is_set(guess, "within_noise")) {
+    if (json_flag(guess, "within_noise")) {
         strbuf_adds(out, ", which ");
         print_noise(findings, guess, out);
     } else if (json_object_get(findings, "noise") == NULL) {
@@ -189,8 +184,7 @@ add_note(json_t *findings, const char *kind, const json_t *part, print_fn print)
         print(findings, part, &text);
     }
     if (text.len > 0) {
-        json_t *note = json_object();
-        json_put_str(note, "kind", kind);
+        json_t *note = json_object_with("kind", kind);
         json_put_str(note, "text", strbuf_cstr(&text));
         json_push(json_object_get(findings, "notes"), note);
     }

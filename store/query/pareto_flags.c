@@ -3,7 +3,6 @@
 #include "store/query/pareto_flags.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/map.h"
 #include "base/mem.h"

@@ -4,11 +4,12 @@
  */
 #include "store/query/reader.h"
 
-#include <math.h>
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/owned.h"
 #include "core/value.h"
 
 struct page arg_page(struct json_reader *args)
@@ -54,19 +55,14 @@ char *nearest_name(struct stmt *row, const char *text, const char *none)
     char *near = names.len == 0
                      ? mem_strdup(none)
                      : did_you_mean(text, (const char *const *)names.ptr, names.len);
-    for (size_t i = 0; i < names.len; i++) {
-        mem_free(names.ptr[i]);
-    }
-    vec_fini(&names);
+    vec_destroy_all(&names, mem_free);
     return near;
 }
 
 void put_col_text(json_t *object, const char *name, struct stmt *row, int column)
 {
     const char *text = col_text(row, column);
-    if (text != NULL) {
-        json_put_str(object, name, text);
-    }
+    json_put_optional(object, name, text);
 }
 
 void put_col_i64(json_t *object, const char *name, struct stmt *row, int column)

@@ -6,7 +6,6 @@
 #include "store/store.h"
 
 #include "store/query/reader.h"
-#include "store/store_internal.h"
 
 enum err_code
 store_agents_aside(struct store_reader *reader, struct strbuf *lines, struct err *err)

@@ -13,6 +13,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/vec.h"
 #include "core/states.h"
@@ -157,9 +158,7 @@ json_t *query_curves(struct store_reader *reader, struct json_reader *args)
     AUTO_COLUMNS struct columns columns = columns_read_runs(reader, sweep.run);
     json_t *result = json_object();
     put_objective(reader, result, sweep.run);
-    if (metric != NULL) {
-        json_put_str(result, "metric", metric);
-    }
+    json_put_optional(result, "metric", metric);
     json_put_i64(result, "trials", (int64_t)columns.rows);
     AUTO_TRIAL_RANKING struct trial_ranking own = { .spec = NULL };
     AUTO_FREE bool *missed =

@@ -8,8 +8,7 @@
  * it is older, all failures count. */
 #include "store/query/reader.h"
 
-#include <string.h>
-
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "core/error_line.h"
 #include "core/output_guess.h"
@@ -113,8 +112,6 @@ void put_failure(struct store_reader *reader, json_t *sweep, uint64_t run)
         error_line(strbuf_str(&tail), &words);
     }
     put_reason(failure, cause, exited, strbuf_cstr(&words));
-    if (advice != NULL) {
-        json_put_str(failure, "advice", advice);
-    }
+    json_put_optional(failure, "advice", advice);
     stmt_end(row);
 }

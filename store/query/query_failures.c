@@ -21,6 +21,7 @@
 #include <string.h>
 
 #include "analysis/failures.h"
+#include "base/json_reader.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/rng.h"
@@ -420,8 +421,7 @@ static void put_rule(struct store_reader *reader,
         strbuf_adds(&text, i > 0 ? " and " : "");
         print_condition(reader, columns->space, &rule.conditions[i], &text);
     }
-    json_t *object = json_object();
-    json_put_str(object, "text", strbuf_cstr(&text));
+    json_t *object = json_object_with("text", strbuf_cstr(&text));
     size_t others_failed = failed - rule.inside_failed;
     json_put_i64(object, "trials",
                  (int64_t)rule.inside_failed
@@ -439,8 +439,7 @@ static void put_rule(struct store_reader *reader,
 
 static json_t *cause_json(const struct cause *cause, const struct columns *columns)
 {
-    json_t *row = json_object();
-    json_put_str(row, "cause", cause->text);
+    json_t *row = json_object_with("cause", cause->text);
     if (cause->words[0] != '\0') {
         json_put_str(row, "words", cause->words);
     }

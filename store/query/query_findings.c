@@ -13,6 +13,7 @@
 #include "analysis/findings/ranges.h"
 #include "analysis/findings/surrogate.h"
 #include "analysis/forecast.h"
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "core/spec/guess.h"
 #include "core/spec/spec_reproduce.h"
@@ -553,8 +554,7 @@ static bool push_bounds(struct inquiry *inquiry, size_t objective, json_t *list)
         const struct bound *bound = &bounds.all[i];
         const struct param *param = &inquiry->trials.space->params[bound->param];
         double x = trials_point(&inquiry->trials, best)[bound->param];
-        json_t *item = json_object();
-        json_put_str(item, "parameter", param->name);
+        json_t *item = json_object_with("parameter", param->name);
         json_put_str(item, "side", side_name(bound->side));
         json_put_f64(item, "bound", limits_bound(param, bound->side));
         json_put_f64(item, "value", limits_number(param, x));

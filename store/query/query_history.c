@@ -9,6 +9,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "core/record.h"
 #include "core/states.h"
@@ -163,7 +164,7 @@ static bool count_prior(const struct record *record, const json_t *events)
     if (record->kind != REC_PRIOR || json_object_get(last, count) == NULL) {
         return false;
     }
-    json_put_i64(last, count, json_integer_value(json_object_get(last, count)) + 1);
+    json_put_i64(last, count, json_int(last, count) + 1);
     return true;
 }
 
@@ -176,12 +177,8 @@ json_t *history_event(struct stmt *row, const struct record *record)
         json_put_i64(event, "attempt", record->key.attempt);
     }
     const char *state = state_set_by(record);
-    if (state != NULL) {
-        json_put_str(event, "state", state);
-    }
-    if (record->cause != NULL) {
-        json_put_str(event, "cause", record->cause);
-    }
+    json_put_optional(event, "state", state);
+    json_put_optional(event, "cause", record->cause);
     put_details(event, row, record);
     return event;
 }
@@ -224,7 +221,7 @@ static void put_events(struct store_reader *reader, json_t *object, uint64_t run
 /* The newest attempt's number if it ended badly, else 0. */
 static uint32_t failed_attempt(const json_t *trial)
 {
-    const char *state = json_string_value(json_object_get(trial, "state"));
+    const char *state = json_str(trial, "state");
     const json_t *list = json_object_get(trial, "attempts_list");
     const json_t *last = json_array_get(list, json_array_size(list) - 1);
     bool went_well = strcmp(state, trial_state_name(TRIAL_FINISHED)) == 0
@@ -233,7 +230,7 @@ static uint32_t failed_attempt(const json_t *trial)
     if (went_well || last == NULL || json_object_get(last, "end") == NULL) {
         return 0;
     }
-    return (uint32_t)json_integer_value(json_object_get(last, "number"));
+    return (uint32_t)json_int(last, "number");
 }
 
 /* Cut so that at most TAIL_LINES are left, the first of them whole. */
@@ -272,7 +269,7 @@ static void put_tail(struct store_reader *reader, json_t *trial, const struct re
     json_put(trial, "log_tail", tail);
     json_put_i64(tail, "attempt", attempt);
     log_put_text(tail, "text", bytes, len);
-    const char *text = json_string_value(json_object_get(tail, "text"));
+    const char *text = json_str(tail, "text");
     AUTO_FREE char *lines = mem_strdup(last_lines(text, from == 0));
     json_put_str(tail, "text", lines);
 }

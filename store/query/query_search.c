@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/num.h"
 
 /* MLflow's limits and default. */
@@ -113,9 +114,7 @@ static json_t *answer(struct store_reader *reader,
     for (size_t i = 0; i < page.runs.len; i++) {
         push(reader, stmt_of(&reader->db, one, page.runs.ptr[i]), found);
     }
-    if (page.token != NULL) {
-        json_put_str(result, "next_page_token", page.token);
-    }
+    json_put_optional(result, "next_page_token", page.token);
     return result;
 }
 

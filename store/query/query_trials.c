@@ -10,6 +10,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "core/spec/sweep_spec.h"
 #include "core/states.h"
 
@@ -169,8 +170,7 @@ trial_is_better(const struct objective *objective, const json_t *a, const json_t
     double value_b = (double)NAN;
     IGNORE_ERR(json_f64_value(json_object_get(a, "value"), &value_a), "worst");
     IGNORE_ERR(json_f64_value(json_object_get(b, "value"), &value_b), "worst");
-    bool first = json_integer_value(json_object_get(a, "number"))
-                 < json_integer_value(json_object_get(b, "number"));
+    bool first = json_int(a, "number") < json_int(b, "number");
     return objective_better(objective, value_a, value_b)
            || (first && !objective_better(objective, value_b, value_a));
 }
@@ -266,7 +266,7 @@ static void measure(struct store_reader *reader, uint64_t sweep, json_t *trials)
     for (size_t i = 0; i < json_array_size(trials); i++) {
         json_t *trial = json_array_get(trials, i);
         struct stmt *run = stmt_of(&reader->db, SQL_REF_NUMBER, sweep);
-        bind_i64(run, json_integer_value(json_object_get(trial, "number")));
+        bind_i64(run, json_int(trial, "number"));
         put_metrics(reader, trial, stmt_u64(run));
     }
 }
@@ -284,15 +284,14 @@ struct best_ask {
 static bool is_refuted(const json_t *expected, const json_t *best)
 {
     const json_t *spread = json_object_get(best, "spread");
-    uint32_t runs = (uint32_t)json_integer_value(json_object_get(best, "runs"));
+    uint32_t runs = (uint32_t)json_int(best, "runs");
     if (runs < 2 || !json_is_number(spread)) {
         return false;
     }
     const struct noise noise = { .source = NOISE_REPEATS,
                                  .deviation = json_number_value(spread),
                                  .freedom = runs - 1 };
-    return fabs(json_number_value(json_object_get(expected, "value"))
-                - json_number_value(json_object_get(best, "value")))
+    return fabs(json_num(expected, "value") - json_num(best, "value"))
            > noise_margin(&noise, runs, 1);
 }
 

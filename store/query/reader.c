@@ -11,7 +11,6 @@
 #include "store/query/cache.h"
 #include "store/store.h"
 #include "store/track/search.h"
-#include "store/track/track.h"
 
 static const struct verb {
     const char *name;

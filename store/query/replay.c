@@ -10,10 +10,9 @@
  */
 #include "store/store.h"
 
-#include <string.h>
-
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "store/query/reader.h"
 #include "store/store_internal.h"
 
@@ -276,12 +275,7 @@ static void replay_mark(struct replay *replay, const struct live *live)
 
 static void replay_fini(struct replay *replay)
 {
-    size_t pos = 0;
-    void *value = NULL;
-    while (map_u64_next(&replay->sweeps, &pos, NULL, &value)) {
-        mem_free(value);
-    }
-    map_u64_fini(&replay->sweeps);
+    map_u64_destroy_all(&replay->sweeps, mem_free);
     columns_fini(&replay->points);
     event_scratch_fini(&replay->scratch);
     vec_fini(&replay->live);

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/str.h"
+#include "base/sys/environ.h"
 #include "store/s3/address.h"
 #include "store/s3/ini.h"
 #include "store/s3/profile.h"
@@ -24,7 +25,7 @@ static bool is_true(const char *text)
 
 static char *configured_endpoint(const struct aws_profile *profile)
 {
-    const char *for_s3 = aws_variable("AWS_ENDPOINT_URL_S3");
+    const char *for_s3 = environ_nonempty("AWS_ENDPOINT_URL_S3");
     struct str in_services =
         ini_nested(aws_section_get(profile->services, "s3"), "endpoint_url");
     if (is_true(aws_setting(profile, "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS",
@@ -34,14 +35,14 @@ static char *configured_endpoint(const struct aws_profile *profile)
     if (for_s3 != NULL) {
         return mem_strdup(for_s3);
     }
-    return aws_variable("AWS_ENDPOINT_URL") == NULL && in_services.len > 0
+    return environ_nonempty("AWS_ENDPOINT_URL") == NULL && in_services.len > 0
                ? mem_strndup(in_services.ptr, in_services.len)
                : mem_strdup(aws_setting(profile, "AWS_ENDPOINT_URL", "endpoint_url"));
 }
 
 static const char *configured_region(const struct aws_profile *profile)
 {
-    const char *region = aws_variable("AWS_REGION");
+    const char *region = environ_nonempty("AWS_REGION");
     region =
         region != NULL ? region : aws_setting(profile, "AWS_DEFAULT_REGION", "region");
     return region != NULL ? region : "us-east-1";

@@ -4,22 +4,18 @@
 
 #include <string.h>
 
+#include "base/ascii.h"
 #include "base/mem.h"
 
 #define SCHEME "s3://"
 
-static bool is_plain(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-}
-
 static enum err_code check_bucket(struct str bucket, struct err *err)
 {
-    bool good = bucket.len >= 3 && bucket.len <= 63 && is_plain(bucket.ptr[0])
-                && is_plain(bucket.ptr[bucket.len - 1]);
+    bool good = bucket.len >= 3 && bucket.len <= 63 && ascii_is_alnum(bucket.ptr[0])
+                && ascii_is_alnum(bucket.ptr[bucket.len - 1]);
     for (size_t i = 0; i < bucket.len && good; i++) {
         char c = bucket.ptr[i];
-        good = is_plain(c) || c == '-' || c == '_'
+        good = ascii_is_alnum(c) || c == '-' || c == '_'
                || (c == '.' && bucket.ptr[i - 1] != '.');
     }
     return good ? ERR_OK
@@ -89,19 +85,6 @@ char *bucket_address_print(const struct bucket_address *address)
 {
     return mem_printf(SCHEME "%s%s%s", address->bucket,
                       address->prefix[0] != '\0' ? "/" : "", address->prefix);
-}
-
-void bucket_escape(struct str text, bool path, struct strbuf *out)
-{
-    for (size_t i = 0; i < text.len; i++) {
-        char c = text.ptr[i];
-        if (is_plain(c) || c == '-' || c == '_' || c == '.' || c == '~'
-            || (path && c == '/')) {
-            strbuf_addc(out, c);
-        } else {
-            strbuf_addf(out, "%%%02X", (unsigned)(unsigned char)c);
-        }
-    }
 }
 
 char *bucket_url(const char *endpoint, const char *region, const char *bucket)

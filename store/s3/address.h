@@ -25,10 +25,6 @@ void bucket_address_fini(struct bucket_address *address);
 /* The canonical form of the address (mem_free). */
 char *bucket_address_print(const struct bucket_address *address) MUST_USE;
 
-/* Percent-encodes text as signatures require: everything but unreserved characters
- * and, with `path`, slashes. */
-void bucket_escape(struct str text, bool path, struct strbuf *out);
-
 /* The URL of a bucket without a trailing slash (mem_free). It is path-style for a
  * custom endpoint, and for names that Amazon's certificate does not cover. */
 char *bucket_url(const char *endpoint, const char *region, const char *bucket) MUST_USE;

@@ -3,6 +3,7 @@
 #include "store/s3/bucket.h"
 
 #include "base/mem.h"
+#include "base/text.h"
 #include "project/package/blob.h"
 #include "store/s3/bucket_internal.h"
 
@@ -45,7 +46,7 @@ char *bucket_key(const struct bucket *bucket, const char *folder, const char *na
 {
     AUTO_STRBUF struct strbuf key =
         STRBUF_INIT(3 * (size_t)BUCKET_PREFIX_BYTES_MAX + 256);
-    bucket_escape(str_from(bucket->address.prefix), true, &key);
+    url_escape(str_from(bucket->address.prefix), true, &key);
     strbuf_addf(&key, "%s%s/%s", key.len > 0 ? "/" : "", folder, name);
     return strbuf_take(&key);
 }

@@ -6,10 +6,12 @@
 
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
 #include "base/sys/clock.h"
 #include "base/sys/command.h"
+#include "base/sys/environ.h"
 #include "store/s3/ini.h"
 #include "store/s3/profile.h"
 
@@ -62,11 +64,11 @@ take_found(struct aws_credentials *out, const struct found *found, struct err *e
 
 static enum err_code from_environment(struct aws_credentials *out, struct err *err)
 {
-    const char *token = aws_variable("AWS_SESSION_TOKEN");
+    const char *token = environ_nonempty("AWS_SESSION_TOKEN");
     const struct found found = {
-        .key = aws_variable("AWS_ACCESS_KEY_ID"),
-        .secret = aws_variable("AWS_SECRET_ACCESS_KEY"),
-        .token = token != NULL ? token : aws_variable("AWS_SECURITY_TOKEN"),
+        .key = environ_nonempty("AWS_ACCESS_KEY_ID"),
+        .secret = environ_nonempty("AWS_SECRET_ACCESS_KEY"),
+        .token = token != NULL ? token : environ_nonempty("AWS_SECURITY_TOKEN"),
         .source = "the environment",
         .secret_name = "AWS_SECRET_ACCESS_KEY",
     };
@@ -117,7 +119,7 @@ take_output(struct aws_credentials *out, struct str text, struct err *err)
     struct wall now = clock_wall();
     struct wall expires = { INT64_MAX };
     if (json_parse(text.ptr, text.len, &output, NULL) != ERR_OK
-        || json_number_value(json_object_get(output, "Version")) != 1.0
+        || json_num(output, "Version") != 1.0
         || aws_section_get(output, "AccessKeyId") == NULL) {
         return err_set(err, ERR_DENIED,
                        "expected JSON with \"Version\": 1 and \"AccessKeyId\"");
@@ -204,7 +206,7 @@ static enum err_code refuse_any(const struct unsupported *sources,
                                 struct err *err)
 {
     for (const struct unsupported *at = sources; at->name != NULL; at++) {
-        if ((at->name[0] == 'A' ? aws_variable(at->name)
+        if ((at->name[0] == 'A' ? environ_nonempty(at->name)
                                 : aws_profile_get(profile, at->name))
             != NULL) {
             return err_set(err, ERR_DENIED,
@@ -222,7 +224,7 @@ enum err_code aws_credentials_update(struct aws_credentials *credentials,
                                      struct err *err)
 {
     bool has_process = aws_profile_get(profile, "credential_process") != NULL;
-    if (aws_variable("AWS_ACCESS_KEY_ID") != NULL) {
+    if (environ_nonempty("AWS_ACCESS_KEY_ID") != NULL) {
         return from_environment(credentials, err);
     }
     if (refuse_any(roles, profile, err) != ERR_OK

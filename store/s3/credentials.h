@@ -31,6 +31,5 @@ enum err_code aws_credentials_update(struct aws_credentials *credentials,
                                      struct err *err) MUST_USE;
 /* Leaves it zeroed. */
 void aws_credentials_fini(struct aws_credentials *credentials);
-#define AUTO_AWS_CREDENTIALS CLEANUP(aws_credentials_fini)
 
 #endif

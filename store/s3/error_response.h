@@ -3,7 +3,6 @@
 #ifndef STORE_S3_ERROR_RESPONSE_H
 #define STORE_S3_ERROR_RESPONSE_H
 
-#include "base/compiler.h"
 #include "base/err.h"
 #include "base/str.h"
 

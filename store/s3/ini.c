@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/ascii.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
 
@@ -126,17 +127,12 @@ struct str ini_nested(const char *value, const char *key)
     return found;
 }
 
-static bool is_space(char c)
-{
-    return c == ' ' || c == '\t' || c == '\n' || c == '\r';
-}
-
 /* Moves the first word of *rest to `word`. False: a quote or escape is not finished. */
 static bool take_word(struct str *rest, struct strbuf *word)
 {
     char quote = '\0';
     size_t i = 0;
-    for (; i < rest->len && (quote != '\0' || !is_space(rest->ptr[i])); i++) {
+    for (; i < rest->len && (quote != '\0' || !ascii_is_space(rest->ptr[i])); i++) {
         char c = rest->ptr[i];
         if (c == '\\' && quote != '\'') {
             if (++i == rest->len) {

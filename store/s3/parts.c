@@ -10,6 +10,7 @@
 
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 #include "project/package/blob.h"
 #include "store/s3/bucket_internal.h"
 
@@ -149,7 +150,7 @@ static enum err_code create_upload(struct bucket *bucket,
     if (code != ERR_OK) {
         return code;
     }
-    bucket_escape(bucket_element(strbuf_str(&response), "UploadId"), false, &id);
+    url_escape(bucket_element(strbuf_str(&response), "UploadId"), false, &id);
     if (id.len == 0) {
         return err_set(err, ERR_INVALID,
                        "the server returned no UploadId for a multipart upload");

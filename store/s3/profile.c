@@ -3,11 +3,12 @@
  * profile. */
 #include "store/s3/profile.h"
 
-#include <stdlib.h>
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
+#include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "store/s3/ini.h"
 
@@ -18,15 +19,9 @@ static const char *unless_empty(const char *text)
     return text != NULL && text[0] != '\0' ? text : NULL;
 }
 
-const char *aws_variable(const char *name)
-{
-    /* Nothing in this program changes the environment after start. */
-    return unless_empty(getenv(name)); /* NOLINT(concurrency-mt-unsafe) */
-}
-
 const char *aws_section_get(const json_t *section, const char *key)
 {
-    return unless_empty(json_string_value(json_object_get(section, key)));
+    return unless_empty(json_str(section, key));
 }
 
 const char *aws_profile_get(const struct aws_profile *profile, const char *key)
@@ -38,15 +33,16 @@ const char *aws_profile_get(const struct aws_profile *profile, const char *key)
 const char *
 aws_setting(const struct aws_profile *profile, const char *variable, const char *key)
 {
-    const char *value = aws_variable(variable);
+    const char *value = environ_nonempty(variable);
     return value != NULL ? value : aws_profile_get(profile, key);
 }
 
 /* The path in the variable, or else `usual`; mem_free. */
 static char *file_path(const char *variable, const char *usual)
 {
-    const char *path = aws_variable(variable) != NULL ? aws_variable(variable) : usual;
-    const char *home = aws_variable("HOME");
+    const char *path =
+        environ_nonempty(variable) != NULL ? environ_nonempty(variable) : usual;
+    const char *home = environ_nonempty("HOME");
     return strncmp(path, "~/", 2) == 0 && home != NULL ? fsx_path_join(home, path + 2)
                                                        : mem_strdup(path);
 }
@@ -95,8 +91,8 @@ enum err_code aws_profile_read(struct aws_profile *out, struct err *err)
     AUTO_JSON json_t *config = NULL;
     AUTO_JSON json_t *credentials = NULL;
     const char *variable =
-        aws_variable("AWS_PROFILE") != NULL ? "AWS_PROFILE" : "AWS_DEFAULT_PROFILE";
-    const char *named = aws_variable(variable);
+        environ_nonempty("AWS_PROFILE") != NULL ? "AWS_PROFILE" : "AWS_DEFAULT_PROFILE";
+    const char *named = environ_nonempty(variable);
     *out = (struct aws_profile){ .name = named != NULL ? named : "default" };
     enum err_code code = read_sections(config_path, &config, err);
     code = code == ERR_OK ? read_sections(credentials_path, &credentials, err) : code;

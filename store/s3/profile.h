@@ -23,7 +23,6 @@ void aws_profile_fini(struct aws_profile *profile);
 #define AUTO_AWS_PROFILE CLEANUP(aws_profile_fini)
 
 /* These return NULL for what is missing or empty. */
-const char *aws_variable(const char *name);
 const char *aws_section_get(const json_t *section, const char *key);
 /* The credentials file overrides the config file. */
 const char *aws_profile_get(const struct aws_profile *profile, const char *key);

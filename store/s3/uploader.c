@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/sys/clock.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
@@ -59,10 +60,7 @@ struct names {
 
 static void names_fini(struct names *names)
 {
-    for (size_t i = 0; i < names->items.len; i++) {
-        mem_free(names->items.ptr[i]);
-    }
-    vec_fini(&names->items);
+    vec_destroy_all(&names->items, mem_free);
 }
 #define AUTO_NAMES CLEANUP(names_fini)
 
@@ -389,12 +387,7 @@ enum err_code uploader_pass(struct uploader *uploader, struct err *err)
 
 void uploader_fini(struct uploader *uploader)
 {
-    size_t pos = 0;
-    void *changed = NULL;
-    while (map_str_next(&uploader->damaged, &pos, NULL, &changed)) {
-        mem_free(changed);
-    }
-    map_str_fini(&uploader->damaged);
+    map_str_destroy_all(&uploader->damaged, mem_free);
     bucket_close(uploader->bucket);
     uploader->bucket = NULL;
 }

@@ -2,9 +2,8 @@
 /* logged_metrics.c – the metrics of logged models: points with a `model_id`, and the
  * dataset they were measured on. track_data.c also stores them as points of their run.
  */
-#include <string.h>
 
-#include "base/mem.h"
+#include "base/json_reader.h"
 #include "store/track/track.h"
 
 /* Columns of SQL_LOGGED_METRICS. */
@@ -28,8 +27,8 @@ static void put_metric(struct track *t,
     int64_t key = names_key(t->store, json_text(metric, "key"));
     struct stmt *stmt = stmt_of(t->db, SQL_LOGGED_METRIC_PUT, model);
     bind_i64(stmt, key);
-    bind_i64(stmt, json_integer_value(json_object_get(metric, "timestamp")));
-    bind_i64(stmt, json_integer_value(json_object_get(metric, "step")));
+    bind_i64(stmt, json_int(metric, "timestamp"));
+    bind_i64(stmt, json_int(metric, "step"));
     bind_u64(stmt, run->run);
     bind_text(stmt, json_text(metric, "dataset_name"));
     bind_text(stmt, json_text(metric, "dataset_digest"));

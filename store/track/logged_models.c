@@ -3,6 +3,7 @@
  * parameters, tags and files, which are stored with the artifacts of runs. */
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "store/track/track.h"
 
@@ -53,7 +54,8 @@ static struct stmt *one_model(struct db *db, const char *id)
     return row;
 }
 
-uint64_t logged_model_find(struct db *db, const char *id)
+/* The number of a logged model; its files are listed under it. 0: there is none. */
+static uint64_t logged_model_find(struct db *db, const char *id)
 {
     static_assert(MODEL_KEY == 0, "as stmt_u64 reads it");
     return stmt_u64(one_model(db, id));
@@ -172,7 +174,7 @@ put_data(struct track *t, uint64_t key, enum data_kind kind, const char *name)
     const json_t *pair = NULL;
     json_array_foreach(json_object_get(t->request, name), i, pair)
     {
-        put_one(t, key, kind, text_of(pair, "key"), json_text(pair, "value"));
+        put_one(t, key, kind, json_str(pair, "key"), json_text(pair, "value"));
     }
 }
 

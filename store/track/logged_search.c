@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "base/num.h"
 #include "store/track/search.h"
 #include "store/track/track.h"
 

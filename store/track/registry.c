@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "store/track/track.h"
@@ -95,7 +96,7 @@ struct registry_model registry_insert(struct track *t)
 static void put_tag(struct track *t, int64_t model, int64_t version, const json_t *tag)
 {
     struct stmt *stmt = registry_stmt(t->db, SQL_MODEL_TAG_PUT, model, version);
-    bind_text(stmt, text_of(tag, "key"));
+    bind_text(stmt, json_str(tag, "key"));
     bind_text(stmt, json_text(tag, "value"));
     stmt_do(stmt);
 }

@@ -4,6 +4,7 @@
  *
  * A version number is never reused. A stage request stays open until it is approved or
  * rejected; the outcome is in the registry's events. */
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "store/track/track.h"
 
@@ -135,8 +136,7 @@ moving_stmt(struct track *t, enum sql_id id, const struct moving *moving)
 
 static void move(struct track *t, const struct moving *moving)
 {
-    bool archive =
-        json_is_true(json_object_get(t->request, "archive_existing_versions"));
+    bool archive = json_flag(t->request, "archive_existing_versions");
     bool active = moving->stage == STAGE_STAGING || moving->stage == STAGE_PRODUCTION;
     if (archive && !active) {
         db_fail(t->db, ERR_INVALID,

@@ -55,10 +55,6 @@ void search_row_fini(struct search_row *row, size_t values_len);
 void search_rows_fini(struct search_rows *rows);
 /* Forgets the rows. */
 void search_rows_reset(struct search_rows *rows);
-/* <0, 0, >0 as a stands before b. */
-int search_row_cmp(const struct filter_order *order,
-                   const struct search_row *a,
-                   const struct search_row *b);
 /* False: a row whose first value that is cannot be among the best. */
 bool search_rows_may_want(const struct search_rows *rows,
                           const struct search_value *first);

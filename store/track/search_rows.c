@@ -10,9 +10,9 @@
 #include "store/track/search.h"
 
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "base/ascii.h"
 #include "base/assert.h"
 #include "base/mem.h"
 #include "store/blob.h"
@@ -67,9 +67,10 @@ value_cmp(const struct search_value *a, const struct search_value *b, bool desce
     return descending ? -cmp : cmp;
 }
 
-int search_row_cmp(const struct filter_order *order,
-                   const struct search_row *a,
-                   const struct search_row *b)
+/* <0, 0, >0 as a stands before b. */
+static int search_row_cmp(const struct filter_order *order,
+                          const struct search_row *a,
+                          const struct search_row *b)
 {
     for (size_t i = 0; i < order->keys.len; i++) {
         int cmp =
@@ -201,11 +202,6 @@ char *search_token(const struct search_row *row, size_t values_len, uint64_t che
     return strbuf_take(&token);
 }
 
-static unsigned nibble(char c)
-{
-    return (unsigned)(c <= '9' ? c - '0' : c - 'a' + 10) & 15U;
-}
-
 static struct search_value read_value(struct blob_reader *in)
 {
     uint64_t head = blob_get_u64(in);
@@ -251,7 +247,8 @@ enum err_code search_token_parse(const char *text,
     AUTO_FREE uint8_t *bytes = mem_alloc(len + 1);
     uint64_t sum = 0;
     for (size_t i = 0; i < len; i++) {
-        bytes[i] = (uint8_t)(nibble(text[2 * i]) << 4 | nibble(text[2 * i + 1]));
+        bytes[i] =
+            (uint8_t)(ascii_nibble(text[2 * i]) << 4 | ascii_nibble(text[2 * i + 1]));
         sum = i < 8 ? sum << 8 | bytes[i] : sum;
     }
     good = good && sum == checksum(check, bytes + 8, len - 8)

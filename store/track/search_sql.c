@@ -20,6 +20,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/owned.h"
 #include "core/states.h"
 #include "store/track/track.h"
 
@@ -74,10 +75,7 @@ void sql_init(struct sql *sql)
 void sql_fini(struct sql *sql)
 {
     strbuf_fini(&sql->text);
-    for (size_t i = 0; i < sql->values.len; i++) {
-        mem_free(sql->values.ptr[i].text);
-    }
-    vec_fini(&sql->values);
+    vec_free_members(&sql->values, text);
 }
 
 void sql_add(struct sql *sql, const char *text)

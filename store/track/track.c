@@ -8,9 +8,9 @@
 
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/mem.h"
-#include "base/num.h"
 #include "core/tracking/metric_batch.h"
 
 /* One answer: a run may have many tags of 8,000 characters. */
@@ -97,11 +97,11 @@ static struct track_op *op_of_note(const struct rec_note *note)
     if (json_parse(note->value, strlen(note->value), &said, NULL) != ERR_OK) {
         return NULL;
     }
-    const char *id = json_string_value(json_object_get(said, "run_id"));
+    const char *id = json_str(said, "run_id");
     struct track_op *op = mem_alloc(sizeof *op);
     op->endpoint = endpoint_named(note->name);
     op->request = json_incref(json_object_get(said, "request"));
-    op->time_ms = json_integer_value(json_object_get(said, "time"));
+    op->time_ms = json_int(said, "time");
     op->run_key = note->run_key;
     bool good = json_is_object(op->request) && op->endpoint != EP_NR
                 && endpoint_get(op->endpoint)->writes
@@ -213,19 +213,14 @@ void track_op_destroy(struct track_op *op)
 
 /* ---- what many endpoints need ---- */
 
-const char *text_of(const json_t *object, const char *name)
-{
-    return json_string_value(json_object_get(object, name));
-}
-
 const char *track_text(const struct track *t, const char *name)
 {
-    return text_of(t->request, name);
+    return json_str(t->request, name);
 }
 
 int64_t track_i64(const struct track *t, const char *name)
 {
-    return json_integer_value(json_object_get(t->request, name));
+    return json_int(t->request, name);
 }
 
 static void read_run(struct stmt *row, struct track_run *out)

@@ -26,11 +26,11 @@ struct track {
  * looks at everything before it changes anything, so that an error leaves no trace. */
 typedef void (*track_fn)(struct track *t);
 
-/* A text of an object, NULL when it has none of that name; json_text gives "". */
-const char *text_of(const json_t *object, const char *name);
-/* The same of the request, and a number; 0 without. */
+/* A text or a number of the request; NULL or 0 without. */
 const char *track_text(const struct track *t, const char *name);
 int64_t track_i64(const struct track *t, const char *name);
+/* The value of the last {"key", "value"} with this key; NULL without. */
+const char *track_tag_value(const json_t *tags, const char *key);
 
 /* A run as writes need it. */
 struct track_run {
@@ -109,8 +109,6 @@ void render_number(struct strbuf *out, const char *name, int64_t value);
 void render_pairs(struct strbuf *out, const char *name, struct stmt *row);
 void render_if(struct strbuf *out, const char *name, struct stmt *row, int column);
 
-/* The number of a logged model; its files are listed under it. 0: there is none. */
-uint64_t logged_model_find(struct db *db, const char *id);
 /* … ERR_NOTFOUND. */
 uint64_t logged_model_key(struct db *db, const char *id);
 

@@ -3,6 +3,7 @@
  * in MLflow's format. File contents are handled elsewhere. */
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/str.h"
 #include "core/tracking/artifact_path.h"
@@ -141,7 +142,7 @@ static void find(struct track *t)
         artifact_hash_print(&hash, hex);
     }
     strbuf_adds(t->out, hex);
-    if (json_is_true(json_object_get(t->request, "with_size"))) {
+    if (json_flag(t->request, "with_size")) {
         strbuf_addf(t->out, " %lld", (long long)col_i64(row, 1));
     }
     stmt_end(row);

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "base/mem.h"
+#include "base/json_reader.h"
 #include "core/value.h"
 
 /* ---- metrics ---- */
@@ -23,7 +23,7 @@ static void log_metric(struct track *t)
 static bool
 check_param(struct track *t, const struct track_run *run, const json_t *param)
 {
-    const char *key = text_of(param, "key");
+    const char *key = json_str(param, "key");
     const char *value = json_text(param, "value");
     struct stmt *row = stmt_of(t->db, SQL_PARAM_ONE, run->run);
     bind_text(row, key);
@@ -46,7 +46,7 @@ check_param(struct track *t, const struct track_run *run, const json_t *param)
 
 static void put_param(struct track *t, const struct track_run *run, const json_t *param)
 {
-    int64_t key = names_key(t->store, text_of(param, "key"));
+    int64_t key = names_key(t->store, json_str(param, "key"));
     /* One that is there already stays. */
     struct stmt *stmt = stmt_of(t->db, SQL_PARAM_INSERT, run->run);
     bind_i64(stmt, key);
@@ -73,7 +73,7 @@ check_params(struct track *t, const struct track_run *run, const json_t *params)
     map_str_init(&seen);
     for (size_t i = 0; i < json_array_size(params) && db_ok(t->db); i++) {
         json_t *param = json_array_get(params, i);
-        struct str key = str_from(text_of(param, "key"));
+        struct str key = str_from(json_str(param, "key"));
         if (map_str_set(&seen, key, param) != NULL) {
             db_fail(t->db, ERR_INVALID,
                     "Duplicate parameter keys have been submitted: ['%.100s']. "

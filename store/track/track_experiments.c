@@ -4,6 +4,7 @@
  * runs. */
 #include "store/track/track.h"
 
+#include "base/json_reader.h"
 #include "base/num.h"
 
 /* ---- looking up ---- */
@@ -68,7 +69,7 @@ static void get_by_name(struct track *t)
 
 static void put_tag(struct track *t, int64_t experiment, const json_t *tag)
 {
-    int64_t name = names_key(t->store, text_of(tag, "key"));
+    int64_t name = names_key(t->store, json_str(tag, "key"));
     struct stmt *stmt = stmt_of(t->db, SQL_EXPERIMENT_TAG_PUT, (uint64_t)experiment);
     bind_i64(stmt, name);
     bind_text(stmt, json_text(tag, "value"));

@@ -9,6 +9,7 @@
 
 #include <math.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "core/point_text.h"
@@ -34,7 +35,7 @@ static int64_t make_experiment(struct track *t)
     int64_t id = choose_id(t);
     track_experiment_insert(t, id);
     struct stmt *stmt = stmt_of(t->db, SQL_EXPERIMENT_TIMES, (uint64_t)id);
-    bind_i64(stmt, json_is_true(json_object_get(t->request, "deleted")) ? 1 : 0);
+    bind_i64(stmt, json_flag(t->request, "deleted") ? 1 : 0);
     bind_i64(stmt, track_i64(t, "creation_time"));
     bind_i64(stmt, track_i64(t, "last_update_time"));
     stmt_do(stmt);
@@ -165,7 +166,7 @@ static void import_run_end(struct track *t)
 {
     struct track_run run = clients_run(t);
     put_end(t, run.run, track_i64(t, "status"), track_i64(t, "end_time"));
-    if (json_is_true(json_object_get(t->request, "deleted"))) {
+    if (json_flag(t->request, "deleted")) {
         stmt_do(lifecycle(t, run.run, true));
     }
 }

@@ -4,6 +4,7 @@
  * an experiment. Does not know the registry. */
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "core/tracking/listed.h"
 #include "store/track/track.h"
@@ -66,8 +67,8 @@ static struct stmt *
 dataset_stmt(struct db *db, enum sql_id id, int64_t experiment, const json_t *dataset)
 {
     struct stmt *stmt = stmt_of(db, id, (uint64_t)experiment);
-    bind_text(stmt, text_of(dataset, "name"));
-    bind_text(stmt, text_of(dataset, "digest"));
+    bind_text(stmt, json_str(dataset, "name"));
+    bind_text(stmt, json_str(dataset, "digest"));
     return stmt;
 }
 
@@ -79,10 +80,10 @@ static int64_t put_dataset(struct db *db, int64_t experiment, const json_t *data
         return id;
     }
     struct stmt *stmt = dataset_stmt(db, SQL_DATASET_INSERT, experiment, dataset);
-    bind_text(stmt, text_of(dataset, "source_type"));
-    bind_text(stmt, text_of(dataset, "source"));
-    bind_text(stmt, text_of(dataset, "schema"));
-    bind_text(stmt, text_of(dataset, "profile"));
+    bind_text(stmt, json_str(dataset, "source_type"));
+    bind_text(stmt, json_str(dataset, "source"));
+    bind_text(stmt, json_str(dataset, "schema"));
+    bind_text(stmt, json_str(dataset, "profile"));
     stmt_do(stmt);
     id = stmt_i64(dataset_stmt(db, SQL_DATASET_ONE, experiment, dataset), 0);
     if (id == 0) {
@@ -90,19 +91,6 @@ static int64_t put_dataset(struct db *db, int64_t experiment, const json_t *data
                 "a dataset is missing from the store after it was written");
     }
     return id;
-}
-
-/* The value of the tag that says what a dataset was for: "training". */
-static const char *context_of(const json_t *tags)
-{
-    const char *context = NULL;
-    for (size_t i = 0; i < json_array_size(tags); i++) {
-        const json_t *tag = json_array_get(tags, i);
-        if (strcmp(text_of(tag, "key"), "mlflow.data.context") == 0) {
-            context = text_of(tag, "value");
-        }
-    }
-    return context;
 }
 
 static void log_inputs(struct track *t)
@@ -118,7 +106,8 @@ static void log_inputs(struct track *t)
         struct stmt *stmt = stmt_of(t->db, SQL_INPUT_INSERT, run.run);
         bind_i64(stmt, id);
         bind_text(stmt, text);
-        bind_text(stmt, context_of(tags));
+        /* This tag says what the dataset was for: "training". */
+        bind_text(stmt, track_tag_value(tags, "mlflow.data.context"));
         stmt_do(stmt);
     }
     add_models(t, &run, &input_models);

@@ -4,12 +4,13 @@
  * statement has a thing's tags. Does not know how anything is shown. */
 #include "store/track/track_match.h"
 
-#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/owned.h"
+#include "base/text.h"
 
 /* Models that hold prompts are left out unless a filter names this tag. */
 #define PROMPT_TAG "mlflow.prompt.is_prompt"
@@ -112,12 +113,8 @@ static bool is_like(const char *text, const char *pattern, bool fold)
 
 static bool is_in(const struct filter_clause *clause, const char *text)
 {
-    for (size_t i = 0; i < clause->list.len; i++) {
-        if (strcmp(clause->list.ptr[i], text) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return text_is_one_of(text, (const char *const *)clause->list.ptr,
+                          clause->list.len);
 }
 
 static bool compares(enum filter_op op, double order)
@@ -326,10 +323,7 @@ void match_answer(struct matches *matches, const char *name, match_render_fn ren
 
 void match_fini(struct matches *matches)
 {
-    for (size_t i = 0; i < matches->items.len; i++) {
-        item_fini(&matches->items.ptr[i]);
-    }
-    vec_fini(&matches->items);
+    vec_fini_all(&matches->items, item_fini);
     filter_fini(&matches->filter);
     filter_order_fini(&matches->order);
 }

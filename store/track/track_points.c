@@ -9,8 +9,8 @@
 #include "store/track/track.h"
 
 #include <math.h>
-#include <string.h>
 
+#include "base/bits.h"
 #include "core/tracking/metric_batch.h"
 
 /* Above every sequence number of points that an attempt reported; sql.def knows it. */
@@ -18,17 +18,10 @@
 /* Of the rest so many belong to the value, the others to the time. */
 #define POINT_VALUE_BITS 20
 
-static uint64_t bits_of(double value)
-{
-    uint64_t bits = 0;
-    memcpy(&bits, &value, sizeof bits);
-    return bits;
-}
-
 /* The same for equal points, whatever process asks. */
 static uint64_t point_seq(const struct metric_point *point)
 {
-    uint64_t bits = bits_of(point->value);
+    uint64_t bits = f64_bits(point->value);
     uint64_t hash = str_hash64(str_from_n((const char *)&bits, sizeof bits));
     return POINT_SEQ_FIRST
            | ((uint64_t)point->time_ms << POINT_VALUE_BITS & (POINT_SEQ_FIRST - 1))
@@ -73,7 +66,7 @@ static bool is_there(struct track *t, uint64_t run, const struct point_row *poin
     bind_i64(row, point->attempt);
     bind_u64(row, point->seq);
     bool same = stmt_next(row) && col_i64(row, 0) == point->time_ms
-                && bits_of(col_f64(row, 1)) == bits_of(point->value);
+                && f64_bits(col_f64(row, 1)) == f64_bits(point->value);
     stmt_end(row);
     return same;
 }

@@ -3,13 +3,14 @@
  * Knows the names of the request's fields. Does not know how runs are found. */
 #include "store/track/track.h"
 
+#include "base/json_reader.h"
 #include "base/num.h"
 #include "store/track/search.h"
 
 static enum search_view view_of(const json_t *request)
 {
     /* MLflow's ViewType: 1 active, 2 deleted, 3 all. */
-    json_int_t view = json_integer_value(json_object_get(request, "run_view_type"));
+    json_int_t view = json_int(request, "run_view_type");
     return view == 3 ? SEARCH_ALL : view == 2 ? SEARCH_DELETED : SEARCH_ACTIVE;
 }
 

@@ -10,6 +10,7 @@
 
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "core/tracking/run_name.h"
 #include "store/track/search.h"
@@ -33,26 +34,12 @@ static void get(struct track *t)
 
 /* ---- making ---- */
 
-/* The value of a tag in the request, or NULL. */
-static const char *given_tag(const struct track *t, const char *key)
-{
-    const json_t *tags = json_object_get(t->request, "tags");
-    const char *value = NULL;
-    for (size_t i = 0; i < json_array_size(tags); i++) {
-        const json_t *tag = json_array_get(tags, i);
-        if (strcmp(text_of(tag, "key"), key) == 0) {
-            value = text_of(tag, "value");
-        }
-    }
-    return value;
-}
-
 /* What the new run is called: run_name and the tag must not contradict each other.
  * Owned. */
 static char *name_of_new(const struct track *t)
 {
     const char *name = json_text(t->request, "run_name");
-    const char *tag = given_tag(t, NAME_TAG);
+    const char *tag = track_tag_value(json_object_get(t->request, "tags"), NAME_TAG);
     if (name[0] != '\0' && tag != NULL && strcmp(name, tag) != 0) {
         db_fail(t->db, ERR_INVALID,
                 "Both 'run_name' argument and 'mlflow.runName' tag are specified, "
@@ -188,7 +175,7 @@ void track_put_tags(struct track *t, const struct track_run *run)
     const json_t *tags = json_object_get(t->request, "tags");
     for (size_t i = 0; i < json_array_size(tags); i++) {
         const json_t *tag = json_array_get(tags, i);
-        track_put_tag(t, run, text_of(tag, "key"), text_of(tag, "value"));
+        track_put_tag(t, run, json_str(tag, "key"), json_str(tag, "value"));
     }
 }
 
@@ -225,4 +212,16 @@ track_fn track_runs_fn(enum endpoint_id id)
         [EP_RUN_DELETE_TAG] = delete_tag,
     };
     return fns[id];
+}
+
+const char *track_tag_value(const json_t *tags, const char *key)
+{
+    const char *value = NULL;
+    for (size_t i = 0; i < json_array_size(tags); i++) {
+        const json_t *tag = json_array_get(tags, i);
+        if (strcmp(json_str(tag, "key"), key) == 0) {
+            value = json_str(tag, "value");
+        }
+    }
+    return value;
 }

@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "agent/metrics/formats/tensorboard.pb-c.h"
+#include "base/bits.h"
 #include "base/limits.h"
 #include "base/num.h"
 #include "core/entry.h"
@@ -51,21 +52,12 @@ static uint32_t crc32c(const uint8_t *bytes, size_t len)
     return ~crc;
 }
 
-static uint64_t little_endian(const uint8_t *bytes, size_t len)
-{
-    uint64_t value = 0;
-    for (size_t i = len; i > 0; i--) {
-        value = value << 8 | bytes[i - 1];
-    }
-    return value;
-}
-
 /* The checksum behind `len` bytes is theirs. */
 static bool crc_fits(const uint8_t *bytes, size_t len)
 {
     uint32_t crc = crc32c(bytes, len);
     uint32_t masked = (crc >> 15 | crc << 17) + 0xa282ead8U;
-    return little_endian(bytes + len, CRC_BYTES) == masked;
+    return little_endian_get(bytes + len, CRC_BYTES) == masked;
 }
 
 static double f32_of(uint64_t bits)
@@ -117,7 +109,7 @@ static bool content_number(const Tensorboard__Tensor *tensor, double *value_out)
 {
     const uint8_t *bytes = tensor->tensor_content.data;
     size_t len = tensor->tensor_content.len;
-    uint64_t bits = len == 4 || len == 8 ? little_endian(bytes, len) : 0;
+    uint64_t bits = len == 4 || len == 8 ? little_endian_get(bytes, len) : 0;
     if (tensor->dtype == DT_FLOAT && len == 4) {
         *value_out = f32_shortest(f32_of(bits));
     } else if (tensor->dtype == DT_INT32 && len == 4) {
@@ -265,7 +257,7 @@ bool event_reader_feed(struct event_reader *reader,
             return true;
         }
         const uint8_t *record = (const uint8_t *)reader->record.ptr;
-        uint64_t len = little_endian(record, 8);
+        uint64_t len = little_endian_get(record, 8);
         if (!crc_fits(record, 8) || len > INT64_MAX) {
             return false;
         }

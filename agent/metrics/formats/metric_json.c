@@ -3,13 +3,13 @@
  * rows. */
 #include "agent/metrics/formats/metric_json.h"
 
-#include <math.h>
 #include <string.h>
 
 #include "agent/metrics/state/scan.h"
 #include "base/json.h"
 #include "base/limits.h"
 #include "base/loose_json.h"
+#include "base/text.h"
 
 struct metric_json {
     struct metric_rows *rows; /* borrowed */
@@ -145,12 +145,7 @@ static json_t *curve_of(const json_t *value)
 static bool is_config(const char *name)
 {
     static const char *const words[] = { "config", "params", "hparams", "args" };
-    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
-        if (strcmp(name, words[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return text_is_one_of(name, words, ARRAY_LEN(words));
 }
 
 static struct members look_at(const json_t *object)

@@ -10,10 +10,10 @@
 #include "agent/metrics/formats/metric_table.h"
 
 #include <string.h>
-#include <strings.h>
 
 #include "agent/metrics/state/scan.h"
 #include "base/limits.h"
+#include "base/text.h"
 #include "core/table/cell_reader.h"
 #include "core/table/header.h"
 
@@ -100,11 +100,6 @@ static void waiting_reset(struct waiting *lines, size_t *len)
 /* ---- names ------------------------------------------------------------------------
  */
 
-static bool has_name(struct str name, struct str cell)
-{
-    return name.len == cell.len && strncasecmp(name.ptr, cell.ptr, name.len) == 0;
-}
-
 /* Names of metrics often have one of these signs, words of a sentence do not. */
 static bool has_mark(struct str text)
 {
@@ -116,7 +111,7 @@ static bool is_wanted_column(const struct metric_names *names, struct str cell)
 {
     bool meant = metric_step_rank(cell) < STEP_NONE;
     for (size_t i = 0; i < names->wanted.len && !meant; i++) {
-        meant = has_name(names->wanted.ptr[i].name, cell);
+        meant = str_eq_nocase(names->wanted.ptr[i].name, cell);
     }
     return meant;
 }
@@ -372,7 +367,7 @@ static struct look look_at(struct metric_table *table, struct str line)
         look.texts |= is == CELL_TEXT;
         look.row |= is == CELL_TEXT && words;
         look.renames |= is == CELL_TEXT && column != NULL
-                        && (has_name(str_from(row_column_name(column)), cell)
+                        && (str_eq_nocase(str_from(row_column_name(column)), cell)
                             || (!words && has_mark(cell)));
     }
     look.same = at == table->columns.len + (table->index ? 1 : 0);

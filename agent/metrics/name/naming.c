@@ -14,7 +14,8 @@
 #include "agent/metrics/name/qualifier.h"
 #include "agent/metrics/name/shape_learn.h"
 #include "agent/metrics/state/wanted.h"
-#include "base/num.h"
+#include "base/ascii.h"
+#include "base/text.h"
 
 /* Preceding words that may be added to a duplicate name. */
 #define WORDS_MAX 3
@@ -32,7 +33,7 @@ static bool is_value(struct str word)
     bool value = word.len >= 3
                  && (strncasecmp(word.ptr, "nan", 3) == 0
                      || strncasecmp(word.ptr, "inf", 3) == 0);
-    return value && (word.len == 3 || !metric_is_name_first(word.ptr[3]));
+    return value && (word.len == 3 || !ascii_starts_name(word.ptr[3]));
 }
 
 /* The name and up to `words` words before it. */
@@ -42,7 +43,7 @@ static struct str with_words(const struct metric_pair *pair, size_t words)
     size_t begin = line.len - pair->name.len;
     while (words-- > 0) {
         size_t end = begin;
-        while (end > 0 && metric_is_blank(line.ptr[end - 1])) {
+        while (end > 0 && ascii_is_blank(line.ptr[end - 1])) {
             end--;
         }
         end -= end > 0 && end < begin && line.ptr[end - 1] == ':'; /* Val: loss=1 */
@@ -52,7 +53,7 @@ static struct str with_words(const struct metric_pair *pair, size_t words)
             at--;
         }
         struct str word = str_sub(line, at, end - at);
-        if (end == begin || word.len == 0 || !metric_is_name_first(word.ptr[0])
+        if (end == begin || word.len == 0 || !ascii_starts_name(word.ptr[0])
             || metric_word_char(word) == 0 || is_value(word)) {
             break;
         }
@@ -81,7 +82,7 @@ static struct str joined(struct strbuf *out, struct str heading, struct str name
 {
     strbuf_reset(out);
     for (size_t i = 0; i < heading.len; i++) {
-        if (!metric_is_blank(heading.ptr[i]) && heading.ptr[i] != ':') {
+        if (!ascii_is_blank(heading.ptr[i]) && heading.ptr[i] != ':') {
             strbuf_addc(out, heading.ptr[i]);
         } else if (out->len > 0 && out->ptr[out->len - 1] != ' ') {
             strbuf_addc(out, ' ');
@@ -167,11 +168,6 @@ static bool is_wanted_entry(const struct metric_names *names, struct str name)
     return false;
 }
 
-static bool equal_ignoring_case(struct str a, struct str b)
-{
-    return a.len == b.len && strncasecmp(a.ptr, b.ptr, a.len) == 0;
-}
-
 /* A pair and its name, unless it matches a metric of the sweep file. */
 struct candidate {
     const struct metric_pair *pair;
@@ -184,7 +180,7 @@ struct candidate {
 static enum qualifier match_rank(const struct candidate *candidate, struct str wanted)
 {
     const struct metric_pair *pair = candidate->pair;
-    if (!candidate->duplicated && equal_ignoring_case(pair->name, wanted)) {
+    if (!candidate->duplicated && str_eq_nocase(pair->name, wanted)) {
         bool plain = candidate->qualifier == QUALIFIER_NONE
                      || candidate->qualifier == QUALIFIER_FOLD;
         if (plain && !str_eq(pair->name, wanted)) {
@@ -276,8 +272,8 @@ static void step_before(struct line_scan *scan, struct str text)
     text = str_sub(text, 0, STEP_WITHIN);
     for (size_t at = 0; at < text.len; at++) {
         size_t begin = at;
-        while (at < text.len && metric_lower(text.ptr[at]) >= 'a'
-               && metric_lower(text.ptr[at]) <= 'z') {
+        while (at < text.len && ascii_lower(text.ptr[at]) >= 'a'
+               && ascii_lower(text.ptr[at]) <= 'z') {
             at++;
         }
         size_t rank = at - begin >= 4 && at - begin <= 9

@@ -6,6 +6,9 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/ascii.h"
+#include "base/text.h"
+
 /* So many such words are part of a name. */
 #define HEADING_WORDS_MAX 3
 /* A sentence that names what it measures is no longer. */
@@ -35,11 +38,6 @@ static const char *const measures[] = {
     "reward",   "return", "bleu", "map",   "iou",       "dice",
 };
 
-static bool is_word(struct str text, const char *word)
-{
-    return strlen(word) == text.len && strncasecmp(word, text.ptr, text.len) == 0;
-}
-
 /* QUALIFIER_NONE: it is any other word. "valid_0" is "valid". */
 static enum qualifier heading_of(struct str word)
 {
@@ -47,7 +45,7 @@ static enum qualifier heading_of(struct str word)
         word.len--;
     }
     for (size_t i = 0; i < ARRAY_LEN(headings) && word.len > 2; i++) {
-        if (is_word(word, headings[i].word)) {
+        if (str_eq_nocase_c(word, headings[i].word)) {
             return headings[i].qualifier;
         }
     }
@@ -57,7 +55,7 @@ static enum qualifier heading_of(struct str word)
 /* The last word of the text, without the blanks behind it; empty: it ends otherwise. */
 static struct str last_word(struct str text)
 {
-    while (text.len > 0 && metric_is_blank(text.ptr[text.len - 1])) {
+    while (text.len > 0 && ascii_is_blank(text.ptr[text.len - 1])) {
         text.len--;
     }
     size_t begin = text.len;
@@ -105,7 +103,7 @@ enum qualifier pair_qualifier(const struct metric_pair *pair, size_t *bytes_out)
 static bool is_measure(struct str word)
 {
     for (size_t i = 0; i < ARRAY_LEN(measures); i++) {
-        if (is_word(word, measures[i])) {
+        if (str_eq_nocase_c(word, measures[i])) {
             return true;
         }
     }
@@ -114,15 +112,17 @@ static bool is_measure(struct str word)
 
 static bool is_preposition(struct str word)
 {
-    return is_word(word, "of") || is_word(word, "on") || is_word(word, "for")
-           || is_word(word, "over") || is_word(word, "in");
+    return str_eq_nocase_c(word, "of") || str_eq_nocase_c(word, "on")
+           || str_eq_nocase_c(word, "for") || str_eq_nocase_c(word, "over")
+           || str_eq_nocase_c(word, "in");
 }
 
 /* "score is: 0.5" */
 static void skip_verb(struct metric_pair *pair)
 {
     struct str word = last_word(pair->before);
-    if ((is_word(pair->name, "is") || is_word(pair->name, "was")) && word.len > 0) {
+    if ((str_eq_nocase_c(pair->name, "is") || str_eq_nocase_c(pair->name, "was"))
+        && word.len > 0) {
         pair->name = word;
         pair->before = str_sub(pair->before, 0, (size_t)(word.ptr - pair->before.ptr));
     }
@@ -133,13 +133,13 @@ void pair_rename_from_sentence(struct metric_pair *pair)
     skip_verb(pair);
     struct str text = pair->before;
     if (text.len < 6 || text.len > SENTENCE_MAX
-        || !metric_is_blank(text.ptr[text.len - 1])) {
+        || !ascii_is_blank(text.ptr[text.len - 1])) {
         return;
     }
     struct str last = { 0 };
     for (size_t at = 0; at < text.len;) {
         size_t begin = at;
-        while (at < text.len && !metric_is_blank(text.ptr[at])) {
+        while (at < text.len && !ascii_is_blank(text.ptr[at])) {
             at++;
         }
         struct str word = str_sub(text, begin, at - begin);
@@ -149,7 +149,7 @@ void pair_rename_from_sentence(struct metric_pair *pair)
             return;
         }
         last = word;
-        while (at < text.len && metric_is_blank(text.ptr[at])) {
+        while (at < text.len && ascii_is_blank(text.ptr[at])) {
             at++;
         }
     }

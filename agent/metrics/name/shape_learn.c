@@ -8,6 +8,8 @@
 
 #include <string.h>
 
+#include "base/ascii.h"
+
 void shape_begin(struct metric_names *names, struct str line)
 {
     names->learned.len = 0;
@@ -41,7 +43,7 @@ static bool is_number_word(struct str line, size_t at)
             return false;
         }
     }
-    return !metric_is_name_first(line.ptr[at]);
+    return !ascii_starts_name(line.ptr[at]);
 }
 
 /* The number at `at` was none, but with other digits it might be: "loss=12,34.5". Of
@@ -57,7 +59,7 @@ static bool might_be_value(struct str line, size_t at)
         begin--;
     }
     bool behind = begin > 0 && strchr("=:(", line.ptr[begin - 1]) != NULL;
-    bool clock = behind && begin > 1 && metric_is_digit(line.ptr[begin - 2]);
+    bool clock = behind && begin > 1 && ascii_is_digit(line.ptr[begin - 2]);
     return !clock && (behind || marks > 1);
 }
 
@@ -79,7 +81,7 @@ static void add_digits(struct metric_names *names, struct str line)
                                || !might_be_value(line, at);
         }
         size_t end = at;
-        while (end < line.len && metric_is_digit(line.ptr[end])) {
+        while (end < line.len && ascii_is_digit(line.ptr[end])) {
             end++;
         }
         if (end > at && free) {

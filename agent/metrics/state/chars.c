@@ -8,8 +8,10 @@
 
 #include <string.h>
 
+#include "base/ascii.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "base/text.h"
 
 /* Marks, symbols, spaces and pictures; in order. */
 static const struct {
@@ -22,28 +24,13 @@ static const struct {
               { 0xFF3B, 0xFF40 },   { 0xFF5B, 0xFF65 },   { 0xFFE0, 0xFFFF },
               { 0x1F000, 0x1FAFF }, { 0xE0000, 0x10FFFF } };
 
-static uint32_t code_of(struct str text, size_t len)
-{
-    uint32_t code = (unsigned char)text.ptr[0] & (0x7FU >> len);
-    for (size_t i = 1; i < len; i++) {
-        code = code << 6 | ((unsigned char)text.ptr[i] & 0x3FU);
-    }
-    return code;
-}
-
-static bool is_ascii_word(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9')
-           || c == '_';
-}
-
 size_t metric_word_char(struct str text)
 {
     size_t len = str_utf8_len(text);
     if (len <= 1) {
-        return len == 1 && is_ascii_word(text.ptr[0]) ? 1 : 0;
+        return len == 1 && ascii_is_word(text.ptr[0]) ? 1 : 0;
     }
-    uint32_t code = code_of(text, len);
+    uint32_t code = str_code_point(str_sub(text, 0, len));
     for (size_t i = 0; i < ARRAY_LEN(marks) && marks[i].first <= code; i++) {
         if (code <= marks[i].last) {
             return 0;

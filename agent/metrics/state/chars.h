@@ -6,38 +6,15 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "base/ascii.h"
 #include "base/compiler.h"
 #include "base/str.h"
 
-static inline bool metric_is_blank(char c)
-{
-    return c == ' ' || c == '\t';
-}
-
-static inline char metric_lower(char c)
-{
-    if (c >= 'A' && c <= 'Z') {
-        return (char)(c - 'A' + 'a');
-    }
-    return c;
-}
-
-static inline bool metric_is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
 /* Accepts all non-ASCII bytes; metric_word_char checks them once the name is complete.
  */
-static inline bool metric_is_name_first(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_'
-           || (unsigned char)c >= 0x80;
-}
-
 static inline bool metric_is_name_char(char c)
 {
-    return metric_is_name_first(c) || (c >= '0' && c <= '9') || c == '.' || c == '/'
+    return ascii_starts_name(c) || (c >= '0' && c <= '9') || c == '.' || c == '/'
            || c == '-' || c == '@';
 }
 

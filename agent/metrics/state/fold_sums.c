@@ -3,6 +3,7 @@
 #include "agent/metrics/state/fold_sums.h"
 
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/str.h"
 
 /* Values that wait for their other folds; further ones are left out. Training of
@@ -16,12 +17,7 @@ struct sum {
 
 void metric_folds_fini(struct metric_folds *folds)
 {
-    size_t pos = 0;
-    void *sum = NULL;
-    while (map_str_next(&folds->sums, &pos, NULL, &sum)) {
-        mem_free(sum);
-    }
-    map_str_fini(&folds->sums);
+    map_str_destroy_all(&folds->sums, mem_free);
     *folds = (struct metric_folds){ .len = 0 };
 }
 

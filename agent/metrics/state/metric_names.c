@@ -8,6 +8,7 @@
 
 #include "agent/metrics/state/scan.h"
 #include "base/limits.h"
+#include "base/owned.h"
 #include "core/entry.h"
 
 /* Distinct refused names that are told apart; more are not counted. */
@@ -101,12 +102,7 @@ void metric_names_destroy(struct metric_names *names)
     if (names == NULL) {
         return;
     }
-    size_t pos = 0;
-    void *value = NULL;
-    while (map_str_next(&names->entries, &pos, NULL, &value)) {
-        mem_free(value);
-    }
-    map_str_fini(&names->entries);
+    map_str_destroy_all(&names->entries, mem_free);
     map_str_fini(&names->refused);
     for (size_t i = 0; i < names->presets_len; i++) {
         preset_memory_fini(&names->presets[i]);
@@ -128,10 +124,7 @@ void metric_names_destroy(struct metric_names *names)
     strbuf_fini(&names->phrase);
     strbuf_fini(&names->header);
     vec_fini(&names->held);
-    for (size_t i = 0; i < names->remarks.len; i++) {
-        mem_free(names->remarks.ptr[i]);
-    }
-    vec_fini(&names->remarks);
+    vec_destroy_all(&names->remarks, mem_free);
     mem_free(names);
 }
 

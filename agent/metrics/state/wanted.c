@@ -2,10 +2,12 @@
 /* wanted.c – matches printed names against the metric names in the sweep file. Pure. */
 #include "agent/metrics/state/wanted.h"
 
+#include "base/ascii.h"
+
 /* Separators between the words of a name; they are interchangeable. */
 static bool is_separator(char c)
 {
-    return metric_is_blank(c) || c == '_' || c == '-' || c == '.' || c == '/'
+    return ascii_is_blank(c) || c == '_' || c == '-' || c == '.' || c == '/'
            || c == ':';
 }
 
@@ -27,7 +29,7 @@ size_t wanted_suffix_len(struct str text, struct str name)
         char is = text.ptr[at - 1];
         char wanted = name.ptr[left - 1];
         if (!is_separator(wanted)) {
-            if (metric_lower(is) != metric_lower(wanted)) {
+            if (ascii_lower(is) != ascii_lower(wanted)) {
                 return 0;
             }
             at--;

@@ -10,6 +10,7 @@
 
 #include "agent/metrics/state/wanted.h"
 #include "agent/metrics/tokenize/number.h"
+#include "base/ascii.h"
 
 /* Longer lines are no headers. */
 #define HEADER_BYTES_MAX 1000u
@@ -27,7 +28,7 @@ static bool is_gap(struct str line, size_t at, size_t blanks)
         return true;
     }
     for (size_t i = 0; i < blanks; i++) {
-        if (at + i < line.len && !metric_is_blank(line.ptr[at + i])) {
+        if (at + i < line.len && !ascii_is_blank(line.ptr[at + i])) {
             return false;
         }
     }
@@ -38,7 +39,7 @@ static void split(struct str line, size_t blanks, struct cells *out)
 {
     out->len = 0;
     for (size_t at = 0; at < line.len && out->len < COLUMNS_MAX;) {
-        while (at < line.len && metric_is_blank(line.ptr[at])) {
+        while (at < line.len && ascii_is_blank(line.ptr[at])) {
             at++;
         }
         size_t begin = at;
@@ -90,7 +91,7 @@ take_row(struct line_scan *scan, const struct cells *columns, const struct cells
         bool is = metric_number(cell, &scan->names->decimal, &number) == NUMBER_READ
                   && (number.len == cell.len
                       || str_eq_c(str_sub(cell, number.len, cell.len), "%"));
-        if (is && metric_is_name_first(columns->at[i].ptr[0])) {
+        if (is && ascii_starts_name(columns->at[i].ptr[0])) {
             struct metric_pair pair = { .name = columns->at[i], .value = number.value };
             vec_push(&scan->names->pairs, pair);
         }

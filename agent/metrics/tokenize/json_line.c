@@ -4,6 +4,7 @@
 #include "agent/metrics/tokenize/json_line.h"
 
 #include "agent/metrics/tokenize/number.h"
+#include "base/ascii.h"
 #include "base/num.h"
 
 struct json_scan {
@@ -13,7 +14,7 @@ struct json_scan {
 
 static void json_blanks(struct json_scan *json)
 {
-    while (json->at < json->text.len && metric_is_blank(json->text.ptr[json->at])) {
+    while (json->at < json->text.len && ascii_is_blank(json->text.ptr[json->at])) {
         json->at++;
     }
 }
@@ -71,7 +72,7 @@ static bool json_skip_nested(struct json_scan *json)
 
 static bool is_word_end(char c)
 {
-    return c == ',' || c == '}' || c == ']' || metric_is_blank(c);
+    return c == ',' || c == '}' || c == ']' || ascii_is_blank(c);
 }
 
 /* A bare word: number, NaN, Infinity, true, false, null. */

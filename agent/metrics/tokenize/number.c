@@ -7,26 +7,13 @@
 
 #include <string.h>
 
-#include "agent/metrics/state/chars.h"
+#include "base/ascii.h"
 #include "base/num.h"
+#include "base/text.h"
 #include "core/table/number.h"
 
 /* Longer ones are no numbers. */
 #define NUMBER_BYTES_MAX 64
-
-static bool is_letter(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-}
-
-/* NUL behind the end. */
-static char char_at(struct str text, size_t at)
-{
-    if (at < text.len) {
-        return text.ptr[at];
-    }
-    return '\0';
-}
 
 /* ---- what stands behind it --------------------------------------------------------
  */
@@ -42,10 +29,10 @@ static size_t parting_len(struct str text, size_t at)
         struct str sign = str_from(signs[i]);
         if (str_starts(rest, sign)) {
             at = sign.len;
-            bool three = metric_is_digit(char_at(rest, at))
-                         && metric_is_digit(char_at(rest, at + 1))
-                         && metric_is_digit(char_at(rest, at + 2));
-            return three && !metric_is_digit(char_at(rest, at + 3)) ? at : 0;
+            bool three = ascii_is_digit(str_at(rest, at))
+                         && ascii_is_digit(str_at(rest, at + 1))
+                         && ascii_is_digit(str_at(rest, at + 2));
+            return three && !ascii_is_digit(str_at(rest, at + 3)) ? at : 0;
         }
     }
     return 0;
@@ -54,15 +41,15 @@ static size_t parting_len(struct str text, size_t at)
 /* "12 345,67" is one number, but "3 123", "3 123.4" and "3 100,000" may be two. */
 static bool is_parted_by_blank(struct str text, size_t at)
 {
-    while (char_at(text, at) == ' ' && metric_is_digit(char_at(text, at + 1))
-           && metric_is_digit(char_at(text, at + 2))
-           && metric_is_digit(char_at(text, at + 3))) {
+    while (str_at(text, at) == ' ' && ascii_is_digit(str_at(text, at + 1))
+           && ascii_is_digit(str_at(text, at + 2))
+           && ascii_is_digit(str_at(text, at + 3))) {
         at += 4;
         size_t end = at + 1;
-        while (metric_is_digit(char_at(text, end))) {
+        while (ascii_is_digit(str_at(text, end))) {
             end++;
         }
-        if (char_at(text, at) == ',') {
+        if (str_at(text, at) == ',') {
             return end > at + 1 && end != at + 4;
         }
     }
@@ -73,32 +60,32 @@ static bool is_parted_by_blank(struct str text, size_t at)
 static bool is_ratio(struct str text, size_t slash)
 {
     size_t at = slash + 1;
-    while (char_at(text, at) == ' ') {
+    while (str_at(text, at) == ' ') {
         at++;
     }
     size_t digits = at;
-    while (metric_is_digit(char_at(text, at))) {
+    while (ascii_is_digit(str_at(text, at))) {
         at++;
     }
-    return at > digits && char_at(text, at) != '/' && !is_letter(char_at(text, at));
+    return at > digits && str_at(text, at) != '/' && !ascii_is_letter(str_at(text, at));
 }
 
 /* Behind "%": "40%|███   | 2/5" is how far a program is, not a result. */
 static bool is_progress(struct str text, size_t at)
 {
-    if (char_at(text, at) != '|') {
+    if (str_at(text, at) != '|') {
         return false;
     }
     do {
         at++;
-    } while (char_at(text, at) == ' ');
-    return at < text.len && !is_letter(text.ptr[at]);
+    } while (str_at(text, at) == ' ');
+    return at < text.len && !ascii_is_letter(text.ptr[at]);
 }
 
 static bool is_end(struct str text, size_t at)
 {
-    char c = char_at(text, at);
-    char next = char_at(text, at + 1);
+    char c = str_at(text, at);
+    char next = str_at(text, at + 1);
     switch (c) {
     case '\0':
     case ' ':
@@ -107,13 +94,13 @@ static bool is_end(struct str text, size_t at)
     case '%':
         return !is_progress(text, at + 1);
     case '.':
-        return !metric_is_digit(next) && !is_letter(next);
+        return !ascii_is_digit(next) && !ascii_is_letter(next);
     case '\'': /* 1'234 */
-        return !metric_is_digit(next);
+        return !ascii_is_digit(next);
     case '/':
         return is_ratio(text, at);
     case '+': /* 0.25+0.01, 0.25+/-0.01: the deviation */
-        return metric_is_digit(next) || next == '/';
+        return ascii_is_digit(next) || next == '/';
     default:
         return (unsigned char)c >= 0x80 ? parting_len(text, at) == 0
                                         : c == '\0' || strchr(" \t,;|()[]{}<>\"*!", c);
@@ -130,13 +117,13 @@ static size_t unit_len(struct str text, size_t at)
         "W J V C x px fps pts points percent ";
     size_t end = at;
     bool rate = false;
-    while (is_letter(char_at(text, end)) || char_at(text, end) == '/') {
+    while (ascii_is_letter(str_at(text, end)) || str_at(text, end) == '/') {
         rate |= text.ptr[end] == '/';
         end++;
     }
     char word[16];
     size_t len = end - at;
-    if (len == 0 || len + 3 > sizeof word || char_at(text, at) == '/') {
+    if (len == 0 || len + 3 > sizeof word || str_at(text, at) == '/') {
         return 0;
     }
     word[0] = ' ';
@@ -151,9 +138,9 @@ static size_t unit_len(struct str text, size_t at)
 /* Behind the last of the digits and the marks between them. */
 static size_t digits_end(struct str text, size_t at)
 {
-    while (metric_is_digit(char_at(text, at))
-           || ((char_at(text, at) == '.' || char_at(text, at) == ',')
-               && metric_is_digit(char_at(text, at + 1)))) {
+    while (ascii_is_digit(str_at(text, at))
+           || ((str_at(text, at) == '.' || str_at(text, at) == ',')
+               && ascii_is_digit(str_at(text, at + 1)))) {
         at++;
     }
     return at;
@@ -162,12 +149,12 @@ static size_t digits_end(struct str text, size_t at)
 static size_t exponent_end(struct str text, size_t at)
 {
     size_t digits = at + 1;
-    if (char_at(text, at) != 'e' && char_at(text, at) != 'E') {
+    if (str_at(text, at) != 'e' && str_at(text, at) != 'E') {
         return at;
     }
-    digits += char_at(text, digits) == '-' || char_at(text, digits) == '+';
+    digits += str_at(text, digits) == '-' || str_at(text, digits) == '+';
     size_t end = digits;
-    while (metric_is_digit(char_at(text, end))) {
+    while (ascii_is_digit(str_at(text, end))) {
         end++;
     }
     return end > digits ? end : at;
@@ -202,7 +189,7 @@ read_marked(struct str text, struct str digits, char *decimal, struct number *ou
 static enum number_is read_word(struct str text, size_t sign, struct number *out)
 {
     size_t end = sign;
-    while (is_letter(char_at(text, end)) && end - sign <= 8) {
+    while (ascii_is_letter(str_at(text, end)) && end - sign <= 8) {
         end++;
     }
     out->len = end;
@@ -222,19 +209,19 @@ static bool read_plain(struct str text, size_t at, double *value_out, size_t *en
     int64_t digits = 0;
     for (; at < text.len && at - from < ARRAY_LEN(scales); at++) {
         char c = text.ptr[at];
-        if (metric_is_digit(c)) {
+        if (ascii_is_digit(c)) {
             digits = digits * 10 + (c - '0');
-        } else if (c == '.' && dot == 0 && metric_is_digit(char_at(text, at + 1))) {
+        } else if (c == '.' && dot == 0 && ascii_is_digit(str_at(text, at + 1))) {
             dot = at + 1;
         } else {
             break;
         }
     }
-    char c = char_at(text, at);
+    char c = str_at(text, at);
     *end_out = at;
     *value_out = (double)digits / scales[dot > 0 ? at - dot : 0];
-    return at > from && !metric_is_digit(c) && c != '.' && c != 'e' && c != 'E'
-           && (c != ',' || !metric_is_digit(char_at(text, at + 1)));
+    return at > from && !ascii_is_digit(c) && c != '.' && c != 'e' && c != 'E'
+           && (c != ',' || !ascii_is_digit(str_at(text, at + 1)));
 }
 
 /* Exponents, many digits, and marks for thousands. */
@@ -274,7 +261,7 @@ read_parted(struct str text, size_t sign, char *decimal, struct number *out)
     while (len < sizeof joined && at < text.len) {
         size_t skip = len > sign ? parting_len(text, at) : 0;
         skip = skip == 0 && len > sign && is_parted_by_blank(text, at) ? 1 : skip;
-        if (skip == 0 && at >= sign && !metric_is_digit(text.ptr[at])
+        if (skip == 0 && at >= sign && !ascii_is_digit(text.ptr[at])
             && text.ptr[at] != ',' && text.ptr[at] != '.') {
             break;
         }
@@ -294,7 +281,7 @@ read_parted(struct str text, size_t sign, char *decimal, struct number *out)
 
 enum number_is metric_number(struct str text, char *decimal, struct number *out)
 {
-    char first = char_at(text, 0);
+    char first = str_at(text, 0);
     size_t sign = first == '-' || first == '+';
     if (!read_plain(text, sign, &out->value, &out->len)) {
         return read_long(text, sign, decimal, out);

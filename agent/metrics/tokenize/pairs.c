@@ -9,6 +9,8 @@
 #include <string.h>
 
 #include "agent/metrics/tokenize/number.h"
+#include "base/ascii.h"
+#include "base/text.h"
 
 /* A name in quotes or a parenthesis behind it is looked for so far. */
 #define QUOTED_MAX 300u
@@ -22,7 +24,7 @@ struct place {
 
 static size_t skip_blanks(struct str line, size_t at)
 {
-    while (at < line.len && metric_is_blank(line.ptr[at])) {
+    while (at < line.len && ascii_is_blank(line.ptr[at])) {
         at++;
     }
     return at;
@@ -30,7 +32,7 @@ static size_t skip_blanks(struct str line, size_t at)
 
 static size_t skip_blanks_back(struct str line, size_t end)
 {
-    while (end > 0 && metric_is_blank(line.ptr[end - 1])) {
+    while (end > 0 && ascii_is_blank(line.ptr[end - 1])) {
         end--;
     }
     return end;
@@ -127,9 +129,9 @@ static bool name_before(struct place *place, size_t sep)
     place->quoted = false;
     place->begin = begin;
     place->end = end;
-    return begin < end && metric_is_name_first(line.ptr[begin])
+    return begin < end && ascii_starts_name(line.ptr[begin])
            && (begin == 0 || (unsigned char)line.ptr[begin - 1] >= 0x80
-               || metric_is_blank(line.ptr[begin - 1])
+               || ascii_is_blank(line.ptr[begin - 1])
                || strchr(",;:|([{<>*\"'", line.ptr[begin - 1]) != NULL);
 }
 
@@ -151,10 +153,8 @@ static bool is_place(const struct place *place, size_t number)
         number++;
     }
     bool fraction = number < place->line.len && place->line.ptr[number] == '.';
-    for (size_t i = 0; i < ARRAY_LEN(devices); i++) {
-        if (str_eq_c(name, devices[i])) {
-            return true;
-        }
+    if (str_is_one_of(name, devices, ARRAY_LEN(devices))) {
+        return true;
     }
     return before == '\'' || before == '"'
            || (!fraction
@@ -203,9 +203,9 @@ static bool read_number(struct line_scan *scan,
                         struct behind *out)
 {
     bool closed = text.ptr[0] == '\'' || text.ptr[0] == '[';
-    size_t wrapped = closed                              ? 1
-                     : metric_is_name_first(text.ptr[0]) ? wrapper_len(text)
-                                                         : 0;
+    size_t wrapped = closed                           ? 1
+                     : ascii_starts_name(text.ptr[0]) ? wrapper_len(text)
+                                                      : 0;
     struct str inner = wrapped > 0 ? str_sub(text, wrapped, text.len) : text;
     struct number number = { 0 };
     enum number_is is = metric_number(inner, &scan->names->decimal, &number);
@@ -288,7 +288,7 @@ static bool is_list(struct str line, size_t at)
         }
         more++;
     }
-    return more >= 2 && (at >= line.len || metric_is_blank(line.ptr[at]));
+    return more >= 2 && (at >= line.len || ascii_is_blank(line.ptr[at]));
 }
 
 /* The pair around `sep`, if there is one; where to go on. */
@@ -329,7 +329,7 @@ static void take_cell(struct line_scan *scan, struct str line, size_t from, size
 {
     size_t end = skip_blanks_back(line, to);
     size_t number = end;
-    while (number > from && !metric_is_blank(line.ptr[number - 1])) {
+    while (number > from && !ascii_is_blank(line.ptr[number - 1])) {
         number--;
     }
     struct place place = { .line = line };

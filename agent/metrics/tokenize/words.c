@@ -10,37 +10,29 @@
 
 #include "agent/metrics/state/wanted.h"
 #include "agent/metrics/tokenize/number.h"
+#include "base/ascii.h"
+#include "base/text.h"
 
 /* Words before a number, of which the last ones may be its name. */
 #define WORDS_MAX 5u
 
 static struct str next_token(struct str line, size_t *at)
 {
-    while (*at < line.len && metric_is_blank(line.ptr[*at])) {
+    while (*at < line.len && ascii_is_blank(line.ptr[*at])) {
         *at += 1;
     }
     size_t begin = *at;
-    while (*at < line.len && !metric_is_blank(line.ptr[*at])) {
+    while (*at < line.len && !ascii_is_blank(line.ptr[*at])) {
         *at += 1;
     }
     return str_sub(line, begin, *at - begin);
-}
-
-static bool is_any(struct str word, const char *const *words, size_t len)
-{
-    for (size_t i = 0; i < len; i++) {
-        if (str_eq_c(word, words[i])) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* "accuracy is 0.9" */
 static bool is_verb(struct str word)
 {
     static const char *const words[] = { "is", "was", "at" };
-    return is_any(word, words, ARRAY_LEN(words));
+    return str_is_one_of(word, words, ARRAY_LEN(words));
 }
 
 /* "epoch 3 of 10", "after 5" name nothing. */
@@ -48,7 +40,7 @@ static bool names_nothing(struct str word)
 {
     static const char *const words[] = { "of",   "in",    "to",   "and", "for", "on",
                                          "with", "after", "from", "by",  "the", "a" };
-    return is_any(word, words, ARRAY_LEN(words));
+    return str_is_one_of(word, words, ARRAY_LEN(words));
 }
 
 static bool is_word(struct str token)
@@ -58,7 +50,7 @@ static bool is_word(struct str token)
             return false;
         }
     }
-    return token.len > 0 && metric_is_name_first(token.ptr[0]);
+    return token.len > 0 && ascii_starts_name(token.ptr[0]);
 }
 
 /* The number that a token is, maybe with a unit and a sign of the sentence behind it.
@@ -85,7 +77,7 @@ static bool is_number(struct line_scan *scan, struct str token, double *out)
 static void skip_mean(struct str line, size_t *at)
 {
     size_t next = *at;
-    while (next < line.len && metric_is_blank(line.ptr[next])) {
+    while (next < line.len && ascii_is_blank(line.ptr[next])) {
         next++;
     }
     size_t end = next + str_chr(str_sub(line, next, line.len), ')');

@@ -11,9 +11,6 @@
  */
 #include "coordinator/engine/agents/exclusion.h"
 
-#include <string.h>
-
-#include "base/compiler.h"
 #include "base/mem.h"
 #include "coordinator/engine/schedule/placement.h"
 

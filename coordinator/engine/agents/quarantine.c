@@ -32,7 +32,6 @@
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/schedule/placement.h"
 #include "coordinator/engine/trials/engine_stop.h"
-#include "coordinator/engine/trials/engine_trial.h"
 #include "coordinator/engine/trials/repeats.h"
 
 #define NAME_BYTES_SHOWN 40

@@ -32,6 +32,7 @@
 #include "base/assert.h"
 #include "base/compiler.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "coordinator/engine/agents/exclusion.h"
 #include "coordinator/engine/agents/failure_streak.h"
 #include "coordinator/engine/apply/apply_edit.h"
@@ -738,10 +739,7 @@ void sweep_destroy(struct sweep *sweep)
         return;
     }
     heap_fini(&sweep->holds);
-    for (size_t i = 0; i < sweep->trials.len; i++) {
-        trial_destroy(sweep->trials.ptr[i]);
-    }
-    vec_fini(&sweep->trials);
+    vec_destroy_all(&sweep->trials, trial_destroy);
     map_str_fini(&sweep->names);
     knowledge_destroy(sweep->known);
     knowledge_destroy(sweep->lent);

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
@@ -251,7 +252,7 @@ static bool read_imported_point(const struct sweep *sweep,
 /* The name of the related task that the item is a point of; NULL: it is a result. */
 static const char *related_task(const json_t *item)
 {
-    return json_string_value(json_object_get(item, "related"));
+    return json_str(item, "related");
 }
 
 /* Points that the file lists and that have no trial yet will get one. */

@@ -7,7 +7,6 @@
  * it. */
 #include "coordinator/engine/agents/failure_streak.h"
 #include "coordinator/engine/apply/apply.h"
-#include "coordinator/engine/schedule/active_sweeps.h"
 
 #include "base/assert.h"
 

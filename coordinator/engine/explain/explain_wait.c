@@ -6,8 +6,6 @@
  */
 #include "coordinator/engine/explain/explain_internal.h"
 
-#include <string.h>
-
 #include "base/compiler.h"
 #include "base/mem.h"
 #include "coordinator/engine/engine_sweep.h"

@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/bits.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/strbuf.h"
@@ -87,25 +88,17 @@ static void tell(struct replay_check *check,
     check->config.fn(check->config.ctx, &found);
 }
 
-static uint64_t bits_of(double value)
-{
-    uint64_t bits = 0;
-    static_assert(sizeof bits == sizeof value, "a double has 64 bits");
-    memcpy(&bits, &value, sizeof bits);
-    return bits;
-}
-
 /* What people call the value; unlike space_value it takes any double. */
 static void put_value(const struct param *param, double value, struct strbuf *out)
 {
     bool inside = value >= 0.0 && value < (double)param->items_len;
     if (isnan(value)) {
         strbuf_adds(out, "inactive");
-        if (bits_of(value) != bits_of((double)NAN)) {
-            strbuf_addf(out, " (bits %016llx)", (unsigned long long)bits_of(value));
+        if (f64_bits(value) != f64_bits((double)NAN)) {
+            strbuf_addf(out, " (bits %016llx)", (unsigned long long)f64_bits(value));
         }
     } else if (param->kind == PARAM_CHOICE && inside
-               && bits_of(value) == bits_of((double)(size_t)value)) {
+               && f64_bits(value) == f64_bits((double)(size_t)value)) {
         value_print(param->items[(size_t)value], out);
     } else {
         char text[NUM_TEXT_SIZE];
@@ -117,8 +110,8 @@ static void put_value(const struct param *param, double value, struct strbuf *ou
 /* The same bits; an inactive parameter is the plain NaN whatever NaN was derived. */
 static bool same_value(double stored, double derived)
 {
-    return bits_of(stored) == bits_of(derived)
-           || (isnan(derived) && bits_of(stored) == bits_of((double)NAN));
+    return f64_bits(stored) == f64_bits(derived)
+           || (isnan(derived) && f64_bits(stored) == f64_bits((double)NAN));
 }
 
 static void compare_point(struct replay_check *check,

@@ -15,7 +15,6 @@
 
 #include <stdint.h>
 
-#include "base/compiler.h"
 #include "base/vec.h"
 #include "core/ids.h"
 #include "core/pruner.h"

@@ -22,7 +22,6 @@
 #include "base/compiler.h"
 #include "base/sort.h"
 #include "coordinator/engine/engine_model.h"
-#include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/schedule/placement.h"
 #include "coordinator/engine/schedule/sched.h"
 #include "coordinator/engine/trials/engine_limits.h"

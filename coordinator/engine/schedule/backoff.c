@@ -8,7 +8,6 @@
  * on the monotonic clock and never longer than the back-off, whatever the wall clock
  * does. That it is over is not recorded: before a restart or after it, time says so.
  */
-#include <string.h>
 
 #include "base/assert.h"
 #include "base/compiler.h"

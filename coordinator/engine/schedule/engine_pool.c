@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "base/json.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "coordinator/engine/apply/apply.h"

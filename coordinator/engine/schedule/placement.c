@@ -20,6 +20,7 @@
 #include "base/assert.h"
 #include "base/compiler.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/priority_set.h"
 #include "coordinator/engine/agents/failure_streak.h"
 #include "coordinator/engine/agents/quarantine.h"
@@ -36,11 +37,6 @@ uint32_t gpus_in(uint64_t mask)
         n++;
     }
     return n;
-}
-
-static uint64_t at_most(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
 }
 
 static struct trial *queue_head(const struct sweep *sweep)
@@ -124,20 +120,20 @@ static uint64_t room_beside(const struct agent *agent,
     }
     /* A quarantined agent is chosen last: for a probe, or when no other can run the
      * trial. */
-    room = agent->quarantined ? at_most(room, 1) : room;
+    room = agent->quarantined ? min_u64(room, 1) : room;
     if (need->cpus > 0) {
         uint64_t left = left_of(agent->cpus, agent->used_cpus, kept.cpus);
-        room = at_most(room, left / need->cpus);
+        room = min_u64(room, left / need->cpus);
     }
     if (need->memory_bytes > 0) {
         uint64_t left =
             left_of(agent->memory_bytes, agent->used_memory, kept.memory_bytes);
-        room = at_most(room, left / need->memory_bytes);
+        room = min_u64(room, left / need->memory_bytes);
     }
     if (need->gpus > 0) {
         uint64_t left =
             left_of(gpus_in(agent->gpu_mask), gpus_in(agent->used_gpus), kept.gpus);
-        room = at_most(room, left / need->gpus);
+        room = min_u64(room, left / need->gpus);
     }
     return room;
 }
@@ -590,7 +586,7 @@ static struct resources least_needs(const struct engine *engine)
         if (engine->needs.ptr[i].busy > 0) {
             least.cpus = next->cpus < least.cpus ? next->cpus : least.cpus;
             least.gpus = next->gpus < least.gpus ? next->gpus : least.gpus;
-            least.memory_bytes = at_most(next->memory_bytes, least.memory_bytes);
+            least.memory_bytes = min_u64(next->memory_bytes, least.memory_bytes);
             least.nodes = next->nodes < least.nodes ? next->nodes : least.nodes;
         }
     }

@@ -23,6 +23,7 @@
 #include "base/compiler.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "coordinator/engine/agents/failure_streak.h"
 #include "coordinator/engine/agents/quarantine.h"
 #include "coordinator/engine/apply/apply.h"
@@ -43,11 +44,6 @@
 #define SUGGEST_MAX 256u
 /* Slots that wait for points at once: each is looked for anew in every step. */
 #define PROMISES_MAX 64u
-
-static uint64_t at_most(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 /* ---- what a sweep wants ---- */
 
@@ -74,7 +70,7 @@ uint64_t sweep_wants(const struct engine *engine, const struct sweep *sweep)
         return 0;
     }
     uint64_t most = sweep->exhausted ? sweep_enqueued_left(sweep) : UINT64_MAX;
-    return at_most(sweep_budget_left(sweep), most);
+    return min_u64(sweep_budget_left(sweep), most);
 }
 
 bool sweep_below_parallel(const struct sweep *sweep)
@@ -100,7 +96,7 @@ uint64_t sweep_slots_left(const struct engine *engine, const struct sweep *sweep
     uint64_t left = user_slots_left(engine, sweep->user);
     return parallel == 0
                ? left
-               : at_most(left, parallel - at_most(parallel, sweep->occupying));
+               : min_u64(left, parallel - min_u64(parallel, sweep->occupying));
 }
 
 bool sweep_may_run(const struct engine *engine, const struct sweep *sweep)
@@ -445,7 +441,7 @@ static void ask_for_promised(struct engine *engine, struct effects *effects)
         struct sweep *sweep = engine_sweep(engine, engine->promises.ptr[i].sweep);
         if (!sweep->suggesting && sweep_may_run(engine, sweep)) {
             engine_ask_sampler(engine, sweep,
-                               (uint32_t)at_most(sweep->promised, SUGGEST_MAX),
+                               (uint32_t)min_u64(sweep->promised, SUGGEST_MAX),
                                effects);
         }
     }
@@ -612,10 +608,10 @@ void engine_recall_prefetched(struct engine *engine,
 static uint64_t queue_target(const struct engine *engine, const struct sweep *sweep)
 {
     uint64_t room =
-        at_most(engine_room(engine, sweep), sweep_slots_left(engine, sweep));
+        min_u64(engine_room(engine, sweep), sweep_slots_left(engine, sweep));
     uint64_t slots = engine_slots(engine);
     if (sweep->spec->run.parallel > 0) {
-        slots = at_most(slots, sweep->spec->run.parallel);
+        slots = min_u64(slots, sweep->spec->run.parallel);
     }
     bool learns = sweep->spec->sampler->learns;
     uint64_t target = learns || slots < room ? room : slots;
@@ -629,7 +625,7 @@ static uint64_t queue_lacks(const struct engine *engine, const struct sweep *swe
     uint64_t target = queue_target(engine, sweep);
     uint64_t queued = sweep->queue.len - sweep->waiting;
     bool low = sweep->spec->sampler->learns ? queued < target : queued * 2 < target;
-    return low ? at_most(at_most(target - queued, sweep_wants(engine, sweep)),
+    return low ? min_u64(min_u64(target - queued, sweep_wants(engine, sweep)),
                          SUGGEST_MAX)
                : 0;
 }

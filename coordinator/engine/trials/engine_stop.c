@@ -16,13 +16,11 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "base/num.h"
 #include "base/strbuf.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/apply/apply_edit.h"
 #include "coordinator/engine/schedule/engine_suggest.h"
 #include "coordinator/engine/trials/engine_promote.h"
-#include "coordinator/engine/trials/engine_trial.h"
 #include "coordinator/engine/trials/repeats.h"
 
 /* ---- what rules look at ---- */
@@ -423,11 +421,12 @@ void engine_stop_attempt(struct engine *engine,
     }
 }
 
-void engine_stop_pruned(struct engine *engine,
-                        struct attempt *attempt,
-                        const struct rec_stop_requested *stop,
-                        const char *cause,
-                        struct effects *effects)
+/* Requests that a live attempt stop because of a pruner's verdict. */
+static void engine_stop_pruned(struct engine *engine,
+                               struct attempt *attempt,
+                               const struct rec_stop_requested *stop,
+                               const char *cause,
+                               struct effects *effects)
 {
     if (may_stop(attempt, stop->reason)) {
         send_stop(engine, attempt, *stop, cause, effects);

@@ -44,12 +44,6 @@ size_t trial_limits(const struct trial *trial,
                     struct limit *out,
                     size_t max);
 
-/* Requests that a live attempt stop because of a pruner's verdict. */
-void engine_stop_pruned(struct engine *engine,
-                        struct attempt *attempt,
-                        const struct rec_stop_requested *stop,
-                        const char *cause,
-                        struct effects *effects);
 /* A live attempt was stopped by its agent alone; unless it had been asked to stop. */
 void engine_stopped_by_agent(struct engine *engine,
                              const struct attempt *attempt,

@@ -11,7 +11,6 @@
 #include "coordinator/engine/trials/engine_trial.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/assert.h"
 #include "base/compiler.h"

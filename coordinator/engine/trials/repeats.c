@@ -10,7 +10,6 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
-#include "base/mem.h"
 #include "base/strbuf.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/engine_sweep.h"

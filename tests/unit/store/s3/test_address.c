@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/text.h"
 #include "store/s3/address.h"
 
 static void assert_reads(const char *text,
@@ -61,8 +62,8 @@ static void escapes_as_signatures_want_it(void **state)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(1000);
     UNUSED(state);
-    bucket_escape(str_from("epoch=3-a_b.c~d/e f+ü%"), true, &out);
-    bucket_escape(str_from("/"), false, &out);
+    url_escape(str_from("epoch=3-a_b.c~d/e f+ü%"), true, &out);
+    url_escape(str_from("/"), false, &out);
     assert_string_equal(strbuf_cstr(&out), "epoch%3D3-a_b.c~d/e%20f%2B%C3%BC%25%2F");
 }
 
