@@ -75,7 +75,7 @@ def watch(lab):
     top.wait("2 of 2 slots busy")
     top.type("/state = 'queued'\r")
     top.wait("filter: state = 'queued'")
-    assert b"finished" not in top.written.split(b"only state")[-1], top.written
+    assert b"finished" not in top.written.split(b"filter: state")[-1], top.written
     top.type("/\x15vale > 1\r")  # Ctrl-U takes away what is there
     top.wait("did you mean 'value'?")
     top.type("p")
