@@ -76,7 +76,9 @@ static int answer(const double *weights, long terms)
         char *row = rows;
         len += (size_t)n;
         for (char *end; (end = memchr(row, '\n', len)) != NULL; row = end + 1) {
-            if (!is_head) {
+            if (!is_head && row == end) {
+                puts("null"); /* a missing value is an empty cell */
+            } else if (!is_head) {
                 printf("%.9g\n", value(weights, terms, strtod(row, NULL)));
             }
             is_head = false;
