@@ -63,18 +63,36 @@ grid_from_columns(struct grid *grid, const struct output_column *columns, size_t
     }
 }
 
-/* Columns of trials have the same positions whether or not they ran in batch jobs. */
-static void grid_move_job_last(struct grid *grid)
+/* Moves the columns with this key, or with members of it, to the end. */
+static void grid_move_last(struct grid *grid, const char *key)
 {
-    static const char *const paths[] = { "node", "job", "unused_gpus" };
-    for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
-        for (size_t c = 0; c < grid->paths.len; c++) {
-            char *path = grid->paths.ptr[c];
-            if (strcmp(path, paths[i]) == 0) {
-                vec_remove_at(&grid->paths, c);
-                vec_push(&grid->paths, path);
-                break;
-            }
+    size_t len = strlen(key);
+    for (size_t c = 0, left = grid->paths.len; left > 0; left--) {
+        char *path = grid->paths.ptr[c];
+        if (strncmp(path, key, len) == 0 && (path[len] == '\0' || path[len] == '.')) {
+            vec_remove_at(&grid->paths, c);
+            vec_push(&grid->paths, path);
+        } else {
+            c++;
+        }
+    }
+}
+
+/* Optional keys that were added after a release must not shift the older columns. */
+static void grid_move_added_last(struct grid *grid, const json_t *first_row)
+{
+    static const struct {
+        const char *rows_with, *key;
+    } added[] = { { "run_id", "node" },
+                  { "run_id", "job" },
+                  { "run_id", "unused_gpus" },
+                  { "importance", "important" },
+                  { "importance", "headline" },
+                  { "importance", "metric" },
+                  { "importance", "by_objective" } };
+    for (size_t i = 0; i < ARRAY_LEN(added); i++) {
+        if (json_object_get(first_row, added[i].rows_with) != NULL) {
+            grid_move_last(grid, added[i].key);
         }
     }
 }
@@ -103,9 +121,7 @@ static void grid_from_rows(struct grid *grid, const json_t *rows)
         }
     }
     map_str_fini(&seen);
-    if (json_object_get(json_array_get(rows, 0), "run_id") != NULL) {
-        grid_move_job_last(grid);
-    }
+    grid_move_added_last(grid, json_array_get(rows, 0));
 }
 
 static void add_csv_value(const json_t *value, char sep, struct strbuf *out)

@@ -67,6 +67,10 @@ budget: {trials: 16}
 """)).out
     assert "most important parameters for error: a (100 %)\n" in text, text
     assert "most important parameters for latency: b (100 %)\n" in text, text
+    header = lab.winnow("importance", "-o", "csv").out.split("\n")[0].split(",")
+    added = [name.split(".")[0] in ("important", "headline", "metric", "by_objective")
+             for name in header]
+    equal(added, sorted(added), "new columns come last")
     equal([(row["parameter"], row["metric"], round(row["by_objective"]["latency"]))
            for row in lab.json("importance", "two")], [("a", "error", 0), ("b", "error", 1)])
     equal(lab.json("importance", "two", "--metric", "latency")[0]["parameter"], "b")
