@@ -367,7 +367,7 @@ static void tell_held_until_end(struct trial *trial)
             times_format_span(now_ms, span);
             AUTO_FREE char *what =
                 mem_printf("all values of '%s' arrived when the program exited, after "
-                           "%s, so its output was buffered",
+                           "%s, so its output was probably buffered",
                            trial->outputs[i].held.name, span);
             warn_buffering(trial, what);
         }

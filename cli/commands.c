@@ -406,6 +406,7 @@ static const struct verb commands[] = {
               "  slice [SWEEP] [PARAM…]     results against each parameter\n"
               "  contour [SWEEP] [A B]      results against two parameters\n"
               "  curves [SWEEP]             learning curves of the objective or --metric\n"
+              "  front [SWEEP]              two objectives, with the Pareto front\n"
               "  importance [SWEEP]         parameter importance\n"
               "  rungs [SWEEP]              steps at which trials were pruned\n"
               "  timeline [SWEEP]           trials on each agent over time\n\n"

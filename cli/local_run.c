@@ -515,9 +515,10 @@ static void say_state(const json_t *sweep, const char *state)
     const char *name = json_str(sweep, "name");
     if (strcmp(state, "paused") == 0) {
         say_failure(sweep, name);
-        output_say("sweep %s paused: %s; check winnow trials and winnow logs, then "
-                   "continue with winnow resume %s",
-                   name, cause != NULL ? cause : "no cause given", name);
+        output_say(
+            "sweep %s paused: %s; check winnow trials and winnow logs, then continue "
+            "with winnow resume %s, or correct the file and run it with --new",
+            name, cause != NULL ? cause : "no cause given", name);
     } else if (strcmp(state, "finished") != 0 && strcmp(state, "running") != 0) {
         output_say("sweep %s %s%s%s", name, state, cause != NULL ? ": " : "",
                    cause != NULL ? cause : "");

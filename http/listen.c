@@ -84,8 +84,10 @@ listen_on(const struct addrinfo *info, const char *name, int *fd_out, struct err
                "then a restart waits for old connections");
     if (bind(fd, info->ai_addr, info->ai_addrlen) != 0 || listen(fd, BACKLOG) != 0) {
         return errno == EADDRINUSE
-                   ? err_set(err, ERR_EXISTS,
-                             "cannot listen on '%s': the port is in use", name)
+                   ? err_set(
+                       err, ERR_EXISTS,
+                       "cannot listen on '%s': the port is in use; choose another one",
+                       name)
                    : err_set_errno(err, errno, "cannot listen on '%s'", name);
     }
     *fd_out = fsx_fd_take(&fd);

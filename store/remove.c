@@ -68,8 +68,8 @@ static void check_below(struct store *store, uint64_t root, struct removal *remo
     row = stmt_use(&store->db, SQL_GONE_VERSION);
     if (stmt_next(row)) {
         IGNORE_ERR(err_set(refuse(removal, ERR_STATE), ERR_STATE,
-                           "version %lld of model '%s' was registered from it: delete "
-                           "that version first",
+                           "version %lld of model '%s' was registered from one of "
+                           "these runs: delete that version first",
                            (long long)col_i64(row, 1), col_text(row, 0)),
                    "it is the outcome");
         stmt_end(row);

@@ -137,7 +137,8 @@ enum err_code plot_rungs(struct plot *plot, struct err *err)
     plot_caption(plot, INK_STRONG,
                  json_array_size(rungs) > 0
                      ? "%s: trials promoted at each rung, of those that reached it"
-                     : "%s: no trial has been pruned",
+                     : "%s: no trial was pruned at a rung; winnow trials lists those "
+                       "pruned otherwise",
                  json_text(response, "name"));
     for (size_t i = 0; i < json_array_size(rungs); i++) {
         draw_rung(plot, json_array_get(rungs, i), most);

@@ -182,7 +182,7 @@ void plot_legend(const struct plot *plot,
         open += !ended && !isnan(trials_value(trials, i)) ? 1 : 0;
     }
     strbuf_adds(&text, "o finished");
-    strbuf_adds(&text, open > 0 ? "  . stopped or running" : "");
+    strbuf_adds(&text, open > 0 ? "  . pruned or running" : "");
     strbuf_adds(&text, forecasts ? " (forecast)" : "");
     strbuf_adds(&text, missed ? "  ! violates a constraint" : "");
     strbuf_adds(&text, failed > 0 ? "  x failed" : "");

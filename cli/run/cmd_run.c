@@ -53,6 +53,13 @@ static enum err_code read_pool(const struct opts *opts, char **out, struct err *
                        "run: --set sets a pool option and needs --pool; to change the "
                        "sweep, edit its file or use winnow edit");
     }
+    static const enum opt_id pool_options[] = { POOL_OPTIONS };
+    for (size_t i = 0; i < ARRAY_LEN(pool_options); i++) {
+        if (opt_given(opts, pool_options[i])) {
+            output_say("%s applies to batch jobs and is ignored without --pool",
+                       opt_name(pool_options[i]));
+        }
+    }
     return opts->args_len == 1
                ? ERR_OK
                : err_set(err, ERR_USAGE,

@@ -618,9 +618,10 @@ void engine_on_steer(struct engine *engine,
     }
     enum sweep_state to = steer_target(steer->verb);
     if (sweep_state_is_final(sweep->state) && sweep->state != to) {
-        engine_reply(effects, event->token, ERR_STATE,
-                     mem_printf("sweep '%s' is %s", sweep->spec->name,
-                                sweep_state_name(sweep->state)));
+        engine_reply(
+            effects, event->token, ERR_STATE,
+            mem_printf("sweep '%s' is %s; to continue it, use winnow edit --resume",
+                       sweep->spec->name, sweep_state_name(sweep->state)));
         return;
     }
     if (sweep->state != to) {

@@ -66,7 +66,8 @@ admit_token(struct http_thread *http, struct http_request *request, const char *
     static const struct http_header ask = { "WWW-Authenticate", "Bearer" };
     static const char text[] =
         "{\"error_code\": \"UNAUTHENTICATED\", \"message\": \"the server requires "
-        "authentication: send its token\"}";
+        "authentication: send its token as 'Authorization: Bearer TOKEN' "
+        "(MLFLOW_TRACKING_TOKEN)\"}";
     if ((token != NULL && http_token_eq(http->token, token))
         || strcmp(http_request_path(request), "/health") == 0
         || page_is_asked(request)) {
