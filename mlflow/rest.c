@@ -59,11 +59,11 @@ struct rest {
     struct transfer transfers[REST_REQUESTS_MAX];
 };
 
-void rest_request_fini(struct rest_request *question)
+void rest_request_fini(struct rest_request *request)
 {
-    mem_free(question->path);
-    mem_free(question->body);
-    *question = (struct rest_request){ .path = NULL };
+    mem_free(request->path);
+    mem_free(request->body);
+    *request = (struct rest_request){ .path = NULL };
 }
 
 /* ---- configuration ---- */

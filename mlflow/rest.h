@@ -10,7 +10,7 @@
 #include "base/err.h"
 #include "base/json.h"
 
-/* Questions of one call; they share connections and go side by side. */
+/* Requests of one call; they share connections and run concurrently. */
 #define REST_REQUESTS_MAX 256
 
 struct rest;
@@ -19,25 +19,25 @@ struct rest_request {
     char *path; /* behind the server's URL, with its query; owned */
     char *body; /* JSON to be posted; NULL: GET; owned */
 };
-void rest_request_fini(struct rest_request *question);
+void rest_request_fini(struct rest_request *request);
 
-/* The server at `url`; who asks is in MLflow's variables of the environment. Nothing is
- * asked yet. ERR_NOTFOUND: libcurl is missing. */
+/* A client for the server at `url`, with credentials from MLflow's environment
+ * variables. Sends nothing yet. ERR_NOTFOUND: libcurl is missing. */
 enum err_code rest_open(const char *url, struct rest **out, struct err *err) MUST_USE;
 /* NULL is fine. */
 void rest_close(struct rest *rest);
 
-/* Asks up to REST_REQUESTS_MAX questions. An answer may have so many bytes (0: as many
- * as the largest JSON that is read). What came of each is asked for below, until the
- * next call. ERR_CLOSED: nobody answers there. */
+/* Sends up to REST_REQUESTS_MAX requests. A response may have `bytes_max` bytes (0: the
+ * limit for JSON), and is available until the next call. ERR_CLOSED: the server cannot
+ * be reached. */
 enum err_code rest_send(struct rest *rest,
-                        const struct rest_request *questions,
+                        const struct rest_request *requests,
                         size_t len,
                         uint64_t bytes_max,
                         struct err *err) MUST_USE;
 
-/* Answer `at` as JSON (a new reference), or the error that it is, in the server's
- * words: ERR_NOTFOUND, ERR_DENIED, ERR_INVALID. */
+/* Response `at` as JSON (a new reference), or its error with the server's message:
+ * ERR_NOTFOUND, ERR_DENIED, ERR_INVALID. */
 enum err_code
 rest_json(struct rest *rest, size_t at, json_t **out, struct err *err) MUST_USE;
 /* The same with its bytes as an open file. */

@@ -4,6 +4,7 @@
  * packages lie. Does not know: what is in a package. */
 #include "coordinator/requests/origin.h"
 
+#include "base/bits.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/str.h"
@@ -27,7 +28,7 @@ static void read_tags(struct json_reader *r,
         return;
     }
     held->tags = mem_alloc_array(json_object_size(tags), sizeof *held->tags);
-    json_object_foreach((json_t *)(uintptr_t)tags, key, value)
+    json_object_foreach(unconst(tags), key, value)
     {
         const char *text = json_string_value(value);
         if (text == NULL || key[0] == '\0'

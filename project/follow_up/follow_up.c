@@ -508,9 +508,10 @@ static enum err_code draft(struct follow_up *next, struct strbuf *out, struct er
 {
     AUTO_LOOK struct look *look = NULL;
     const char *name = next->config->name;
-    if (look_open(next->config->where, &look, err) != ERR_OK
-        || read_sweep(look, next, err) != ERR_OK) {
-        return err->code;
+    enum err_code code = look_open(next->config->where, &look, err);
+    code = code == ERR_OK ? read_sweep(look, next, err) : code;
+    if (code != ERR_OK) {
+        return code;
     }
     next->name = name != NULL ? mem_strdup(name)
                               : next_name(look, json_text(next->sweep, "name"));

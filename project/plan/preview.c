@@ -98,7 +98,9 @@ static struct suggest_answer first_points(const struct sweep_spec *spec,
     history_init(&history, dims);
     for (size_t i = 0; i < given->len; i++) {
         tried_add(&tried, given->x.ptr + i * dims, (uint32_t)i);
-        memcpy(open + i * dims, given->x.ptr + i * dims, dims * sizeof *open);
+    }
+    if (given->x.ptr != NULL) {
+        memcpy(open, given->x.ptr, given->x.len * sizeof *open);
     }
     struct suggest_known known = { .spec = spec,
                                    .history = &history,

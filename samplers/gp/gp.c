@@ -91,14 +91,15 @@ static double best_pending_mean(const struct process *process,
     return most;
 }
 
+/* `search` comes with its data and the number of stopped trials to avoid. */
 static bool maximize_acquisition(const struct suggest_request *request,
                                  const struct training_set *training,
                                  const struct layout *layout,
                                  const struct process *processes,
-                                 const struct dataset *data,
-                                 size_t avoided,
+                                 struct search search,
                                  double *x_out)
 {
+    const struct dataset *data = search.data;
     struct success_model success;
     struct ray ray;
     double incumbent = -HUGE_VAL;
@@ -124,20 +125,22 @@ static bool maximize_acquisition(const struct suggest_request *request,
         .best = incumbent,
         .ray = &ray,
     };
-    struct search search = { .scorer = scorer_of(request, layout, &success),
-                             .known = best,
-                             .known_len = 1,
-                             .data = data,
-                             .stopped = avoided };
+    search.scorer = scorer_of(request, layout, &success);
+    search.known = best;
+    search.known_len = 1;
     search.scorer.acquisition = &acquisition;
     return search_point(&search, x_out);
 }
 
+struct stopped_trials {
+    size_t len;
+    double ceiling; /* of their targets */
+};
+
 /* Conditions the process of one output. Objectives come first, then constraints. */
 static void condition_output(const struct training_set *training,
                              size_t output,
-                             size_t stopped,
-                             bool previous,
+                             struct stopped_trials stopped,
                              struct dataset *data,
                              const double *logs,
                              struct process *process)
@@ -145,11 +148,10 @@ static void condition_output(const struct training_set *training,
     double *AUTO_FREE targets = NULL;
     data->y = training_targets(training, output);
     data->observed = training->len;
-    if (output < training->objectives && stopped > 0) {
-        targets = stopped_targets(data, stopped, logs,
-                                  previous ? HUGE_VAL : stopped_ceiling(training));
+    if (output < training->objectives && stopped.len > 0) {
+        targets = stopped_targets(data, stopped.len, logs, stopped.ceiling);
         data->y = targets;
-        data->observed += stopped;
+        data->observed += stopped.len;
     }
     process_init(process, dense_best(), data, logs);
 }
@@ -168,13 +170,18 @@ static bool suggest_learned(const struct suggest_request *request,
     dataset_init(&data, &layout, request->history, training, unfinished.points,
                  unfinished.len);
     const double *logs = fit_cache_get(request, &layout);
+    const struct stopped_trials stopped = { unfinished.stopped,
+                                            previous ? HUGE_VAL
+                                                     : stopped_ceiling(training) };
     for (size_t k = 0; k < output; k++) {
-        condition_output(training, k, unfinished.stopped, previous, &data,
-                         logs + k * (layout.dims + 2), &processes[k]);
+        condition_output(training, k, stopped, &data, logs + k * (layout.dims + 2),
+                         &processes[k]);
     }
     data.observed = training->len + unfinished.stopped;
-    bool found = maximize_acquisition(request, training, &layout, processes, &data,
-                                      previous ? 0 : unfinished.stopped, x_out);
+    const struct search search = { .data = &data,
+                                   .stopped = previous ? 0 : stopped.len };
+    bool found =
+        maximize_acquisition(request, training, &layout, processes, search, x_out);
     for (size_t k = 0; k < output; k++) {
         process_fini(&processes[k]);
     }
@@ -201,8 +208,8 @@ double gp_held_out_error(const struct suggest_request *request)
     }
     layout_init(&layout, request->space);
     dataset_init(&data, &layout, request->history, &training, NULL, 0);
-    condition_output(&training, 0, 0, false, &data, fit_cache_get(request, &layout),
-                     &process);
+    condition_output(&training, 0, (struct stopped_trials){ 0 }, &data,
+                     fit_cache_get(request, &layout), &process);
     for (size_t i = 0; i < training.len; i++) {
         const double *row = process.transposed.at + i * process.len;
         double error = process.alpha[i] / process.ops->dot(process.len, row, row);
