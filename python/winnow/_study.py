@@ -72,7 +72,7 @@ class Trial(Mapping[str, Any]):
         if self._study is None:
             raise WinnowError(f"trial {self.number} has ended")
         response = self._study._request({"report": self.number, "step": step,
-                                       "value": float(value)})
+                                        "value": float(value)})
         self._stop = self._stop or bool(response["stop"])
         if self._stop and self._raises:
             raise TrialPruned(f"trial {self.number} was pruned at step {step}")
