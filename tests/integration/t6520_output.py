@@ -134,13 +134,16 @@ def flushing_is_the_users(lab):
     equal(got[2:], ["PYTHONUNBUFFERED=", "nothing", "value=1"])
 
 
+# "At exit" means the last 2 % of the run time. To stay within that on a busy machine, the program
+# runs for 16 s and skips the interpreter's shutdown.
 HELD_BACK = """
-import sys, time
+import os, time
 held = []
 for step in range(32):
     held.append(f"value={step}")
-    time.sleep(0.1)
-sys.stdout.write("\\n".join(held))
+    time.sleep(0.5)
+os.write(1, "\\n".join(held).encode())
+os._exit(0)
 """
 
 
