@@ -104,8 +104,9 @@ class Cluster:
         due = began + every_s
         while self.state() == "running":
             if every_s > 0 and time.monotonic() >= due:
-                due += every_s
                 self.kill_coordinator()
+                # If a restart takes the whole interval, still leave time for some work.
+                due = max(due + every_s, time.monotonic() + every_s / 2)
             time.sleep(0.02)
 
     def span_s(self):

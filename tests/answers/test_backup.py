@@ -28,10 +28,12 @@ def goes_on(lab):
     """Also with the agent that the old coordinator had."""
     coordinator, endpoint = lab.coordinator()
     agent = lab.agent(endpoint, "a", "--slots", "2")
-    lab.winnow("submit", lab.write("s.yaml", SWEEP))
+    held = f"until [ {{x}} -lt 9 -o -e {lab.path('go')} ]; do sleep 0.1; done; sleep"
+    lab.winnow("submit", lab.write("s.yaml", SWEEP.replace("sleep", held)))
     wait_for("some results", lambda: len(finished(lab)) >= 3)
     copy = lab.path("copy")
     lab.winnow("backup", copy + "/")
+    lab.write("go", "")
     done = finished(lab, {"WINNOW_HOME": copy})
     assert 3 <= len(done) < 12, done
     wait_for("more results", lambda: len(finished(lab)) > len(done) + 1)

@@ -19,9 +19,11 @@ def attempts_ended(lab):
 
 
 def pause_and_resume(lab):
-    run = lab.start("run", lab.write("sweep.yaml", grid("g", 10, 4, SLOW)), "--slots", "2")
+    script = SLOW + "; until [ $WINNOW_TRIAL -lt 30 -o -e paused ]; do sleep 0.1; done"
+    run = lab.start("run", lab.write("sweep.yaml", grid("g", 10, 4, script)), "--slots", "2")
     wait_for("progress", lambda: lab.counts().get("finished", 0) >= 3)
     equal(lab.winnow("pause", "last").out, "g paused\n")
+    lab.write("paused", "")
     equal(lab.state(), "paused")
     wait_for("running ones to end", lambda: attempts_ended(lab))
     done = lab.counts()["finished"]

@@ -71,12 +71,12 @@ def errors_reach_the_terminal(lab):
     lab.fails("run", "s.yaml", "--detach", "--pool", "slurm", status=1, says="winnow move-home")
 
 
-def start_with_pool(lab):
+def start_with_pool(lab, *words):
     site = lab.write("site", SITE)
     os.chmod(site, 0o755)
     lab.write("s.yaml", grid("s", 1, 1, WAITS))
     run = lab.start("run", "s.yaml", "--http", "none", "--listen", "tcp://127.0.0.1:*",
-                    "--pool", site)
+                    "--pool", site, *words)
     wait_for("the trial", lambda: lab.executing())
     return run, int(lab.read([name for name in os.listdir(lab.folder) if ".pid" in name][0]))
 
@@ -116,7 +116,7 @@ def each_sweep_remembers_its_pool(lab):
 
 
 def a_backup_remembers_the_pool(lab):
-    run, _ = start_with_pool(lab)
+    run, _ = start_with_pool(lab, "--max-jobs", "1")  # so that t cannot start before its pause
     lab.winnow("submit", lab.write("t.yaml", grid("t", 1, 1)))
     lab.winnow("pause", "t")
     lab.write("go", "")
