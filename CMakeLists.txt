@@ -30,7 +30,12 @@ add_compile_definitions(_POSIX_C_SOURCE=200809L)
 add_compile_options(
   -ffp-contract=off -fstack-protector-strong -fPIE -fno-common
   "-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=")
-add_link_options(-pie -Wl,-z,relro,-z,now)
+if(WINNOW_SANITIZE)
+  # Relocating the sanitizers' tables would take a fifth of a short command's time.
+  add_link_options(-no-pie)
+else()
+  add_link_options(-pie -Wl,-z,relro,-z,now)
+endif()
 include_directories("${PROJECT_SOURCE_DIR}")
 
 # The program itself lies at the top of the build folder.

@@ -11,7 +11,7 @@ run_tests() {
     shift 2
     printf '== testing %s\n' "$preset"
     # Many tests wait more than they compute.
-    ctest --preset "$preset" -j "$((2 * $(nproc)))" "$@"
+    ctest --preset "$preset" -j "$((2 * $(nproc) + 1))" "$@"
     [ "${CI-}" = true ] || return 0
     if grep -a '^skipped: ' "$directory/Testing/Temporary/LastTest.log" |
         grep -v 'only root\|no [a-z]* namespaces\|control groups\|one CPU'; then
@@ -28,7 +28,10 @@ build=$!
 trap 'kill "$build" 2>/dev/null || true; rm -f "$log"' EXIT
 run_tests release build
 wait "$build" || { cat "$log"; exit 1; }
-# Sanitizers add nothing to checks of the source, to tests that mostly run other programs, or
-# to long series of ordinary suggestions (test_sampler_history has the unusual ones).
-run_tests dev build-dev \
-    -E '^tidy_|^first_sweep_|_docs$|_python_env$|_sklearn$|_sampler_contract$|_samplers_relate$'
+# These tests run only once, because they gain little from sanitizers. They check the source,
+once='^tidy_|_docs$|_help$'
+# mostly run other programs,
+once="$once|^first_sweep_|^pool_(programs|slurm|ssh)$|_(python_env|sklearn|containers)$"
+# or repeat many times what unit and fuzz tests do under sanitizers.
+once="$once|_(sampler_contract|samplers_relate|samplers_tpe_failures)$|^t41(15|16|20)_"
+run_tests dev build-dev -E "$once"

@@ -31,12 +31,19 @@ static const char *const spaces[][2] = {
       "forbid: [a > 0.9 and k == w]\n" },
 };
 
-/* ASKED suggestions, or as many as the sampler has to give. */
+/* The sanitizers are there for the unusual histories, which every suggestion reads. */
+#ifdef __SANITIZE_ADDRESS__
+#define ASKED_AFTER 2
+#else
+#define ASKED_AFTER ASKED
+#endif
+
+/* ASKED_AFTER suggestions, or as many as the sampler has to give. */
 static void ask_some(struct sampler_rig *rig)
 {
     const struct sampler_ops *ops = rig->spec->sampler;
     uint64_t count = ops->count != NULL ? ops->count(rig->spec->space) : ASKED;
-    for (size_t i = 0; i < ASKED && i < count; i++) {
+    for (size_t i = 0; i < ASKED_AFTER && i < count; i++) {
         sampler_next_checked(rig);
     }
 }

@@ -12,7 +12,7 @@ target_link_libraries(winnow-sim PRIVATE sim_objects)
 set_target_properties(winnow-sim PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/tests/bin")
 
-# About 20 s, also with sanitizers: those get through fewer seeds.
+# With sanitizers, fewer seeds fit into the time.
 add_test(NAME sim COMMAND winnow-sim --seeds 1..5000 --seconds 40)
 add_test(NAME sim_same COMMAND
   "${CMAKE_CURRENT_SOURCE_DIR}/same.sh" $<TARGET_FILE:winnow-sim>)

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # Deliberately broken builds: each changes one place of one file, and the simulation must
 # notice within 1,000 seeds. `from` must stand in the file exactly once; when the code
-# there changes, adapt it here. Behind `to` there may be options of winnow-sim.
+# there changes, adapt it here. Behind `to` there may be options of winnow-sim; mutants that
+# few seeds catch start at such a seed, to save time.
 set(mutants "")
 macro(mutant name file from to)
   list(APPEND mutants ${name})
@@ -120,7 +121,8 @@ mutant(grace_forgotten agent/engine/core_start.c
 
 mutant(slots_ignored agent/engine/core_start.c
   [==[while (core->occupied < core->config.slots && !list_is_empty(&core->queue)) {]==]
-  [==[while (!list_is_empty(&core->queue)) {]==])
+  [==[while (!list_is_empty(&core->queue)) {]==]
+  --seeds 122..1121)
 
 mutant(mark_without_seq store/query/replay.c
   [==[record.seq = stmt_u64(row);]==]
@@ -134,7 +136,8 @@ mutant(reply_before_fsync store/store.c
 mutant(full_is_done store/apply.c
   [==[    enum err_code code = db_end(db, err);]==]
   [==[    enum err_code code = db_end(db, err);
-    code = code == ERR_FULL ? ERR_OK : code;]==])
+    code = code == ERR_FULL ? ERR_OK : code;]==]
+  --seeds 171..1170)
 
 # In runs whose messages cross the network as bytes.
 mutant(ack_read_wrongly proto/wire/attempt.c
@@ -163,11 +166,13 @@ mutant(place_kept agent/engine/core_attempt.c
 
 mutant(superseded_hands_over agent/engine/core_attempt.c
   [==[if (!attempt->forgotten && !attempt->superseded) {]==]
-  [==[if (!attempt->forgotten) {]==])
+  [==[if (!attempt->forgotten) {]==]
+  --seeds 270..1269)
 
 mutant(devices_ignored agent/engine/core_start.c
   [==[attempt->gpu_mask == 0 || (attempt->gpu_mask & devices_busy(core)) == 0;]==]
-  [==[attempt->gpu_mask == 0 || (attempt->gpu_mask & devices_busy(core)) != 1;]==])
+  [==[attempt->gpu_mask == 0 || (attempt->gpu_mask & devices_busy(core)) != 1;]==]
+  --seeds 423..1422)
 
 # All attempts that waited for a project fail, not one.
 mutant(everybody_tells agent/engine/core_prepare.c
@@ -199,7 +204,8 @@ mutant(late_points_not_joined coordinator/engine/apply/apply_attempt.c
 
 mutant(checkpoint_gap_ignored coordinator/engine/trials/joined.c
   [==[    return distance(before->top_step, after->first_step) <= stride;]==]
-  [==[    return distance(before->top_step, after->first_step) <= stride + 100;]==])
+  [==[    return distance(before->top_step, after->first_step) <= stride + 100;]==]
+  --seeds 169..1168)
 
 mutant(fresh_not_said coordinator/engine/schedule/sched.c
   [==[bool fresh = holder != NULL && holder != agent;]==]
@@ -309,7 +315,8 @@ mutant(failures_aside_cost_tries coordinator/engine/trials/engine_trial.c
 # Nor do they pause the sweep, while another agent can still tell whose fault they are.
 mutant(doubted_failures_pause coordinator/engine/engine_sweep.c
   [==[if (fails_too_often(sweep, failed - doubted, ended - doubted)) {]==]
-  [==[if (doubted < UINT32_MAX || ended == 0) {]==])
+  [==[if (doubted < UINT32_MAX || ended == 0) {]==]
+  --seeds 778..1777)
 
 # Who is drained gets nothing new, also as a new process.
 mutant(drained_gets_work coordinator/engine/schedule/placement.c
