@@ -40,9 +40,10 @@ struct msg_hello {
     uint32_t pid;
     uint32_t slots, cpus;
     uint64_t memory_bytes;
-    uint64_t gpu_mask;   /* bit i: device index i */
-    uint32_t nodes;      /* machines of its job; 0: 1 */
-    const char *home_id; /* NULL when nothing is held */
+    uint64_t gpu_mask;    /* bit i: device index i */
+    uint32_t nodes;       /* machines of its job; 0: 1 */
+    bool sets_experiment; /* it passes a sweep's experiment on to the trials */
+    const char *home_id;  /* NULL when nothing is held */
     const struct held_attempt *held;
     size_t held_len;
     /* Not sent; the receiver fills these in. */
@@ -115,6 +116,9 @@ struct msg_sweep {
     const char *directory;
     const char *project; /* hash of the project's package, NULL: its folder is used */
     uint64_t project_bytes; /* of the package; 0: the coordinator does not have it */
+    const char *experiment; /* its name in the sweep file; NULL: Default */
+    int64_t experiment_id;
+    const char *experiment_location; /* of its runs' artifacts; NULL: the home */
 };
 
 struct msg_assign {

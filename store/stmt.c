@@ -15,6 +15,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "store/internal_sweep.h"
 
 static const char *const sql_texts[SQL_NR] = {
 #define X(name, text) [SQL_##name] = (text),

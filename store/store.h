@@ -33,6 +33,7 @@
 struct metric_batch; /* core/tracking/metric_batch.h */
 struct store;
 struct store_reader;
+struct sweep_experiments; /* store/sweep_experiments.h */
 
 /* Locks and opens the home for writing, creating and migrating as needed.
  * - ERR_LOCKED: another process holds it; the message gives its pid
@@ -131,7 +132,8 @@ struct store_batch {
     size_t records_len;
     struct track_op *const *ops;
     size_t ops_len;
-    struct removal *removal; /* carried out last; NULL: none */
+    struct removal *removal;           /* carried out last; NULL: none */
+    struct sweep_experiments *created; /* receives those of new sweeps; may be NULL */
 };
 enum err_code store_write(struct store *store,
                           const struct store_batch *batch,

@@ -219,6 +219,7 @@ struct pool_spec;
 
 struct sweep_spec {
     char *name;
+    char *experiment; /* the name of its MLflow experiment; NULL: Default */
     char *text; /* the file as it is stored: without the password of its project */
     struct project project;
     struct command_template *command; /* from `command:` or the MLproject entry point;
