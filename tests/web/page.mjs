@@ -2,17 +2,13 @@
 // Each view of the page in a browser, against a coordinator with a sweep running: what people
 // click, drag and type.
 import assert from "node:assert/strict";
-import { execFileSync, spawn } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer, request as ask } from "node:http";
-import { createRequire } from "node:module";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { after, before, test } from "node:test";
-import { chromium } from "playwright-core";
+import { before, test } from "node:test";
+import { assertAccessible, browser, directory, HOSTILE, open, page, saved, settled, setUp, start,
+  startAgent, track, url, winnow } from "./harness.mjs";
 
-const WINNOW = process.env.WINNOW;
-const HOSTILE = "<img src=x onerror=window.broken=1>";
 const TRAIN = `import math, os, sys, time
 lr, depth, name = float(sys.argv[1]), int(sys.argv[2]), sys.argv[3]
 print("begins with ${HOSTILE}")
@@ -34,62 +30,13 @@ run: {parallel: 2, resources: {cpus: 0}}
 budget: {trials: TRIALS, failures: {first: 0, max: 100%}}
 `;
 
-const folder = mkdtempSync(join(tmpdir(), "winnow-page-"));
-const options = { cwd: folder, env: { ...process.env, WINNOW_HOME: join(folder, "home") } };
-const processes = [];
-let url;
-let browser;
-let page;
-
-function winnow(...words) {
-  return execFileSync(WINNOW, words, { ...options, encoding: "utf8", stdio: ["ignore", "pipe", "pipe"] });
-}
-
-/** Starts it and gives the match in what it prints. */
-function start(pattern, ...words) {
-  const child = spawn(WINNOW, words, options);
-  processes.push(child);
-  return new Promise((resolve, reject) => {
-    let text = "";
-    child.stdout.on("data", (piece) => {
-      text += piece;
-      const found = pattern.exec(text);
-      if (found !== null) {
-        resolve(found);
-      }
-    });
-    child.on("exit", () => reject(new Error(`${words[0]} ended: ${text}`)));
-  });
-}
-
-async function open(path) {
-  await page.goto("about:blank");
-  await page.goto(`${url}/#/${path}`);
-}
-
 before(async () => {
-  writeFileSync(join(folder, "train.py"), TRAIN);
-  writeFileSync(join(folder, "first.yaml"), SWEEP.replace("TRIALS", "60"));
+  writeFileSync(join(directory, "train.py"), TRAIN);
+  writeFileSync(join(directory, "first.yaml"), SWEEP.replace("TRIALS", "60"));
   winnow("run", "-q", "first.yaml");
-  cpSync(join(folder, "home"), join(folder, "other"), { recursive: true });
-  const found = await start(/ready: (tcp:\S+),.*?(http:\S+)/, "coordinator", "--listen",
-    "tcp://127.0.0.1:*", "--http", "127.0.0.1:0");
-  url = found[2].replace(/\/$/, "");
-  const program = process.env.CHROMIUM ?? execFileSync("sh", ["-c", "command -v chromium"],
-    { encoding: "utf8" }).trim();
-  browser = await chromium.launch({ executablePath: program });
-  page = await browser.newPage({ viewport: { width: 1400, height: 1000 } });
-  page.on("pageerror", (error) => assert.fail(error));
-  page.on("dialog", (dialog) => dialog.accept());
-  const agent = spawn(WINNOW, ["agent", "--connect", found[1], "--slots", "2"], options);
-  processes.push(agent);
-});
-
-after(async () => {
-  await browser?.close();
-  processes.reverse().forEach((child) => child.kill());
-  await Promise.all(processes.map((child) => child.exitCode ?? new Promise((end) => child.on("exit", end))));
-  rmSync(folder, { recursive: true, force: true });
+  cpSync(join(directory, "home"), join(directory, "other"), { recursive: true });
+  await setUp();
+  startAgent();
 });
 
 test("a sweep answers without a click", async () => {
@@ -143,11 +90,6 @@ test("the filter says what may come next", async () => {
   await page.waitForFunction(() => /filter=params/.test(location.hash));
 });
 
-async function saved(button) {
-  const [file] = await Promise.all([page.waitForEvent("download"), button.click()]);
-  return readFileSync(await file.path());
-}
-
 test("tables and plots are saved as files", async () => {
   await open("sweeps/digits?filter=params.depth+%3D+3&sort=number");
   await page.waitForFunction(() => document.querySelector(".window")?.ariaBusy === "false" &&
@@ -200,8 +142,8 @@ space: {n: {int: [1, 8]}, m: {int: [0, 1]}}
 search: {sampler: grid}
 run: {resources: {cpus: 0}}
 `;
-  writeFileSync(join(folder, "one.yaml"), sweep("limited", "objective: {metric: err, goal: min}"));
-  writeFileSync(join(folder, "two.yaml"),
+  writeFileSync(join(directory, "one.yaml"), sweep("limited", "objective: {metric: err, goal: min}"));
+  writeFileSync(join(directory, "two.yaml"),
     sweep("front", "objectives: [{metric: err, goal: min}, {metric: size, goal: min}]"));
   winnow("submit", "one.yaml");
   winnow("submit", "two.yaml");
@@ -244,14 +186,6 @@ test("links that MLflow's clients print", async () => {
   await open(`experiments/0/runs/${run}`);
   await page.getByRole("heading", { name: "digits/5" }).waitFor();
 });
-
-/** Asks the interface of MLflow's clients. */
-async function track(method, path, body) {
-  const answer = await fetch(`${url}/api/2.0/mlflow/${path}`, { method,
-    headers: { "Content-Type": "application/json" }, body: body && JSON.stringify(body) });
-  assert.equal(answer.status, 200, path);
-  return answer.json();
-}
 
 test("a run beside the best, its children, notes and tags", async () => {
   const run = JSON.parse(winnow("show", "digits/5", "-o", "json")).run_id;
@@ -339,7 +273,7 @@ test("models: stage, alias, a request, and who did it", async () => {
 });
 
 test("models: what is served, and why questions are rejected", async () => {
-  const model = join(folder, "double");
+  const model = join(directory, "double");
   mkdirSync(model);
   writeFileSync(join(model, "MLmodel"), `flavors: {command: {run: cat}}
 signature: {inputs: '[{"name": "x", "type": "double"}]'}
@@ -370,7 +304,7 @@ async function proxy(to, cut) {
 }
 
 test("behind a proxy, with a token that is asked for once", async () => {
-  writeFileSync(join(folder, "token"), "secret-words\n", { mode: 0o600 });
+  writeFileSync(join(directory, "token"), "secret-words\n", { mode: 0o600 });
   const [, direct] = await start(/ready: .*?(http:[^\s/]*\/\/[^\s/]+)/, "coordinator", "--home", "other",
     "--listen", "tcp://127.0.0.1:*", "--http", "127.0.0.1:0", "--http-token-file", "token",
     "--http-prefix", "/lab");
@@ -403,7 +337,7 @@ test("behind a proxy, with a token that is asked for once", async () => {
 });
 
 test("a table's formulas stay text in spreadsheets", async () => {
-  writeFileSync(join(folder, "formulas.yaml"), `sweep: 1
+  writeFileSync(join(directory, "formulas.yaml"), `sweep: 1
 name: formulas
 command: [echo, "acc=1"]
 objective: {metric: acc, goal: max}
@@ -429,7 +363,7 @@ test("the output of the best trial with one click", async () => {
 });
 
 test("a running sweep is followed and steered", async () => {
-  writeFileSync(join(folder, "second.yaml"),
+  writeFileSync(join(directory, "second.yaml"),
     SWEEP.replace("TRIALS", "5000").replace("name: digits", "name: live"));
   winnow("submit", "second.yaml");
   await open("sweeps/live");
@@ -451,42 +385,28 @@ test("hostile text stays text, and nothing is asked elsewhere", async () => {
   page.on("request", (request) => asked.push(request.url()));
   for (const path of ["sweeps", "sweeps/digits", "sweeps/digits/0", "compare/digits/0,1", "models"]) {
     await open(path);
-    await page.waitForTimeout(300);
+    await settled();
     assert.equal(await page.evaluate(() => window.broken), undefined, path);
   }
   assert.deepEqual(asked.filter((to) => !to.startsWith(url) && !/^(about|data|blob):/.test(to)), []);
 });
 
 test("no serious finding of axe", async () => {
-  const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
-  for (const [width, colorScheme] of [[1400, "light"], [1400, "dark"], [400, "light"]]) {
-    await page.setViewportSize({ width, height: 1000 });
-    await page.emulateMedia({ colorScheme });
-    for (const path of ["sweeps", "sweeps/digits", "sweeps/digits/0", "compare/digits/0,1", "agents",
-      "models"]) {
-      await open(path);
-      await page.waitForTimeout(700);
-      await page.evaluate(axe);
-      const { violations } = await page.evaluate(() => window.axe.run());
-      const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
-      const place = `${path}, ${width}, ${colorScheme}`;
-      assert.deepEqual(serious.map(({ id, nodes }) => `${id}: ${nodes[0].html}`), [], place);
-      assert.equal(await page.evaluate(() => document.documentElement.scrollWidth > innerWidth), false,
-        `${place} is wider than the window`);
-    }
+  for (const path of ["sweeps", "sweeps/digits", "sweeps/digits/0", "compare/digits/0,1", "agents",
+    "models"]) {
+    await open(path);
+    await assertAccessible();
   }
-  await page.setViewportSize({ width: 1400, height: 1000 });
-  await page.emulateMedia({ colorScheme: null });
 });
 
 test("a report opens without a server", async () => {
   winnow("report", "digits", "-o", "report.html");
-  await page.goto(`file://${folder}/report.html`);
+  await page.goto(`file://${directory}/report.html`);
   await page.getByRole("heading", { name: "digits" }).waitFor();
   await page.locator(".window td.line").getByText(/^acc=/).first().waitFor();
   const [failed] = JSON.parse(winnow("trials", "digits", "--state", "failed", "-o", "json"));
   const { id } = JSON.parse(winnow("show", "digits", "-o", "json"));
-  await page.goto(`file://${folder}/report.html#/sweeps/${id}/${failed.number}`);
+  await page.goto(`file://${directory}/report.html#/sweeps/${id}/${failed.number}`);
   await page.locator("pre").getByText("ValueError: too deep").first().waitFor();
   await page.getByRole("link", { name: "winnow" }).click();
   await page.getByLabel("best trial").getByRole("link", { name: /^trial/ }).click();

@@ -1,28 +1,104 @@
 // SPDX-License-Identifier: Apache-2.0
-// Formats numbers and times.
+// Formats numbers and times. Tables, text, axes and tooltips all use the same number format.
 
-/** Six digits, as in the terminal. */
-export function digits(number: number | null | undefined): string {
-  return number === null || number === undefined || Number.isNaN(number)
-    ? "" : String(Number(number.toPrecision(6)));
+/** As in the terminal, so that a value can be recognised in both. */
+const PRECISION = 6;
+/** Enough to distinguish any two doubles. */
+const PRECISION_MAX = 17;
+/** Smaller magnitudes get an exponent, because leading zeros are hard to count. */
+const PLAIN_MIN = 1e-3;
+
+const NON_FINITE = new Set(["NaN", "Infinity", "-Infinity"]);
+/** A fraction or an exponent as programs print them. Integers, `007` and hashes do not match. */
+const DECIMAL = /^-?((0|[1-9]\d*)\.\d+|\d(\.\d+)?e[+-]?\d{1,3})$/i;
+/** `3.10` is more often a version than the number 3.1. */
+const VERSION = /^[1-9]\d*\.\d0$/;
+
+function exponential(number: number): string {
+  return number.toExponential().replace("e+", "e");
 }
 
-/** For an axis, which has little room: "1e-5". */
+function format(number: number, precision: number): string {
+  if (!Number.isFinite(number)) {
+    return String(number).replace("Infinity", "∞");
+  }
+  if (Number.isSafeInteger(number)) {
+    return String(number);
+  }
+  const size = Math.abs(number);
+  if (size > Number.MAX_SAFE_INTEGER) {
+    return exponential(Number(number.toPrecision(precision)));
+  }
+  const rounded = size >= 10 ** precision ? Math.round(number)
+    : Number(number.toPrecision(precision));
+  return Math.abs(rounded) < PLAIN_MIN ? exponential(rounded) : String(rounded);
+}
+
+/** The number that a value is or spells. JSON has NaN and the infinities as strings, and MLflow
+ * has all parameters as strings. Strings of integers stay strings, which keeps all their digits. */
+function numberOf(value: unknown): number | undefined {
+  if (typeof value !== "string") {
+    return typeof value === "number" ? value : undefined;
+  }
+  const number = Number(value);
+  const decimal = DECIMAL.test(value) && !VERSION.test(value) && Number.isFinite(number);
+  return decimal || NON_FINITE.has(value) ? number : undefined;
+}
+
+/** A parameter or metric with all its digits, for tooltips. */
+export function exact(value: unknown): string {
+  return value === undefined ? "" : typeof value === "string" ? value
+    : typeof value === "number" ? String(value) : JSON.stringify(value);
+}
+
+function formatValue(value: unknown, precision: number): string {
+  const number = numberOf(value);
+  return number === undefined ? exact(value) : format(number, precision);
+}
+
+/** Six significant digits: `0.971235`, `6.59489e-6`, `NaN`, `∞`. Integers are never rounded, and
+ * a missing value is "". */
+export function digits(number: number | string | null | undefined): string {
+  return formatValue(number ?? undefined, PRECISION);
+}
+
+/** For an axis, which has little room: as `digits`, but 2500000 is `2.5e6`. */
 export function tick(number: number): string {
   const text = digits(number);
-  const short = number.toExponential().replace("e+", "e");
-  return short.length < text.length ? short : text;
+  const short = exponential(number);
+  return Math.abs(number) >= 1e6 && short.length < text.length ? short : text;
 }
 
-/** The numbers in a text of the server, which has all their digits. */
-export function shortened(text: string): string {
-  return text.replace(/\d+\.\d{6,}(e[+-]?\d+)?/g, (number) => digits(Number(number)));
-}
-
-/** A parameter's value. */
+/** A parameter's or a metric's value of any type. */
 export function cell(value: unknown): string {
-  return typeof value === "number" ? digits(value)
-    : value === undefined ? "" : typeof value === "string" ? value : JSON.stringify(value);
+  return formatValue(value, PRECISION);
+}
+
+/** As `cell` for values that are compared, with as many digits as it takes to distinguish them. */
+export function apart(values: readonly unknown[]): string[] {
+  const numbers = [...new Set(values.map(numberOf))].filter((number) => number !== undefined);
+  const distinct = (precision: number): boolean =>
+    new Set(numbers.map((number) => format(number, precision))).size === numbers.length;
+  let precision = PRECISION;
+  while (precision < PRECISION_MAX && !distinct(precision)) {
+    precision++;
+  }
+  return values.map((value) => formatValue(value, precision));
+}
+
+/** "0.943 ± 0.0051": two digits of a deviation are all that it is good for. */
+export function spread(mean: number | string | undefined, deviation?: number | string): string {
+  return deviation === undefined ? digits(mean) : `${digits(mean)} ± ${formatValue(deviation, 2)}`;
+}
+
+/** Formats the numbers in a sentence from the server, which has all their digits. */
+export function shortened(text: string): string {
+  return text.replace(/(?<![\w.])\d+(\.\d+)?(e[+-]?\d+)?(?!\w|\.\d)/g, (number) => cell(number));
+}
+
+/** "1 run", "12,000 runs". */
+export function count(number: number, noun: string, plural = noun + "s"): string {
+  return `${number.toLocaleString("en-US")} ${number === 1 ? noun : plural}`;
 }
 
 const SPANS: [number, string][] = [[86_400, "d"], [3600, "h"], [60, "min"], [1, "s"]];
@@ -46,8 +122,15 @@ export function span(ms: number | undefined): string {
   return parts.join(" ");
 }
 
+/** Local time as "2025-03-09 14:05:00", which lines up in a column. */
 export function time(ms: number | undefined): string {
-  return ms === undefined ? "" : new Date(ms).toLocaleString();
+  const date = new Date(ms ?? NaN);
+  if (Number.isNaN(date.getTime())) {
+    return "";
+  }
+  const two = (number: number): string => String(number).padStart(2, "0");
+  return `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())} ` +
+    [date.getHours(), date.getMinutes(), date.getSeconds()].map(two).join(":");
 }
 
 const SIZES = ["bytes", "kB", "MB", "GB", "TB"];

@@ -49,9 +49,9 @@ export function Save({ choices }: Props): JSX.Element {
   };
   return (
     <span class="save">
-      <span class="quiet">save as</span>
+      <span class="quiet">Save as</span>
       {choices.map(([name, save]) => (
-        <button key={name} onClick={() => void act(save)}>{name}</button>
+        <button key={name} class="plain" onClick={() => void act(save)}>{name}</button>
       ))}
       {said === "" ? null : <span role="status">{said}</span>}
     </span>

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+// What the browser tests share: a temporary home, a coordinator and a page in Chromium. A test file
+// calls `before(setUp)`; `page`, `url` and `browser` are set from then on, and everything is
+// removed after its last test.
+import assert from "node:assert/strict";
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { createRequire } from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after } from "node:test";
+import { chromium } from "playwright-core";
+
+const WINNOW = process.env.WINNOW;
+/** Sets `window.broken` if it is ever taken for HTML. */
+export const HOSTILE = "<img src=x onerror=window.broken=1>";
+
+/** The working directory of all commands; the home is below it. */
+export const directory = mkdtempSync(join(tmpdir(), "winnow-page-"));
+export let url;
+export let browser;
+export let page;
+
+const options = { cwd: directory, env: { ...process.env, WINNOW_HOME: join(directory, "home") } };
+const processes = [];
+const pendingRequests = new Set();
+let agentEndpoint;
+
+/** Runs a command and returns its output. */
+export function winnow(...words) {
+  return execFileSync(WINNOW, words, { ...options, encoding: "utf8", stdio: ["ignore", "pipe", "pipe"] });
+}
+
+/** Starts a command that keeps running, and returns the match of `pattern` in its output. */
+export function start(pattern, ...words) {
+  const child = spawn(WINNOW, words, options);
+  processes.push(child);
+  return new Promise((resolve, reject) => {
+    let text = "";
+    child.stdout.on("data", (chunk) => {
+      text += chunk;
+      const found = pattern.exec(text);
+      if (found !== null) {
+        resolve(found);
+      }
+    });
+    child.on("exit", () => reject(new Error(`${words[0]} exited: ${text}`)));
+  });
+}
+
+/** Starts the coordinator and the browser. Sweeps can be run with `winnow("run", …)` before. */
+export async function setUp() {
+  const found = await start(/ready: (tcp:\S+),.*?(http:\S+)/, "coordinator", "--listen",
+    "tcp://127.0.0.1:*", "--http", "127.0.0.1:0");
+  agentEndpoint = found[1];
+  url = found[2].replace(/\/$/, "");
+  const executablePath = process.env.CHROMIUM ??
+    execFileSync("sh", ["-c", "command -v chromium"], { encoding: "utf8" }).trim();
+  browser = await chromium.launch({ executablePath });
+  page = await browser.newPage({ viewport: { width: 1400, height: 1000 } });
+  page.on("pageerror", (error) => assert.fail(error));
+  page.on("dialog", (dialog) => dialog.accept());
+  page.on("request", (request) => pendingRequests.add(request));
+  page.on("requestfinished", (request) => pendingRequests.delete(request));
+  page.on("requestfailed", (request) => pendingRequests.delete(request));
+}
+
+/** Starts an agent with two slots, for sweeps that are submitted. */
+export function startAgent() {
+  processes.push(spawn(WINNOW, ["agent", "--connect", agentEndpoint, "--slots", "2"], options));
+}
+
+after(async () => {
+  await browser?.close();
+  const running = processes.filter((child) => child.exitCode === null && child.signalCode === null);
+  running.reverse().forEach((child) => child.kill());
+  await Promise.all(running.map((child) => once(child, "exit")));
+  rmSync(directory, { recursive: true, force: true });
+});
+
+/** Opens the view at `#/path` with no state left from the previous one. */
+export async function open(path) {
+  await page.goto("about:blank");
+  pendingRequests.clear();
+  await page.goto(`${url}/#/${path}`);
+}
+
+/** Waits until the view has loaded and drawn everything that it requested. */
+export async function settled() {
+  for (let idle = 0; idle < 3;) {
+    const busy = await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() =>
+      setTimeout(() => resolve(document.querySelector('[aria-busy="true"]') !== null), 20))));
+    idle = busy || pendingRequests.size > 0 ? 0 : idle + 1;
+  }
+}
+
+/** Sends a request to MLflow's REST API and returns the response, which must be a success. */
+export async function track(method, path, body) {
+  const response = await fetch(`${url}/api/2.0/mlflow/${path}`, { method,
+    headers: { "Content-Type": "application/json" }, body: body && JSON.stringify(body) });
+  const text = await response.text();
+  assert.equal(response.status, 200, `${path}: ${text}`);
+  return JSON.parse(text);
+}
+
+/** Logs a run as MLflow's clients do and returns its id. A metric is a value, or an array with a
+ * value for each step. */
+export async function logRun({ experiment = "0", name, parent, params = {}, metrics = {}, tags = {},
+  status = "FINISHED" }) {
+  const pairs = (object) => Object.entries(object).map(([key, value]) => ({ key, value: String(value) }));
+  const now = Date.now();
+  const { run } = await track("POST", "runs/create", { experiment_id: experiment, run_name: name,
+    start_time: now, tags: pairs(parent === undefined ? tags : { ...tags, "mlflow.parentRunId": parent }) });
+  const { run_id } = run.info;
+  await track("POST", "runs/log-batch", { run_id, params: pairs(params),
+    metrics: Object.entries(metrics).flatMap(([key, values]) =>
+      [values].flat().map((value, step) => ({ key, value, step, timestamp: now + step }))) });
+  if (status !== "RUNNING") {
+    await track("POST", "runs/update", { run_id, status, end_time: Date.now() });
+  }
+  return run_id;
+}
+
+/** Clicks a button or link and returns the contents of the file that it downloads. */
+export async function saved(button) {
+  const [file] = await Promise.all([page.waitForEvent("download"), button.click()]);
+  return readFileSync(await file.path());
+}
+
+async function assertNoViolation(place, runOnly) {
+  const serious = await page.evaluate(async (only) => {
+    const { violations } = await window.axe.run({ ...only, resultTypes: ["violations"] });
+    return violations.filter(({ impact }) => impact === "serious" || impact === "critical")
+      .map(({ id, nodes }) => `${id}: ${nodes[0].html} ${nodes[0].failureSummary}`);
+  }, runOnly === undefined ? {} : { runOnly });
+  assert.deepEqual(serious, [], place);
+  assert.equal(await page.evaluate(() => document.documentElement.scrollWidth > innerWidth), false,
+    `${place} is wider than the window`);
+}
+
+/** Checks the current view in light mode, in dark mode and at the width of a phone: axe has no
+ * serious finding, and the page does not scroll sideways. */
+export async function assertAccessible() {
+  const place = new URL(page.url()).hash;
+  await settled();
+  if (await page.evaluate(() => window.axe === undefined)) {
+    await page.evaluate(readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8"));
+  }
+  await assertNoViolation(`${place}, light`);
+  await page.emulateMedia({ colorScheme: "dark" });
+  await assertNoViolation(`${place}, dark`, ["color-contrast", "link-in-text-block"]);
+  await page.emulateMedia({ colorScheme: "light" });
+  await page.setViewportSize({ width: 400, height: 1000 });
+  await settled();
+  await assertNoViolation(`${place}, narrow`, ["scrollable-region-focusable", "link-name", "button-name"]);
+  await page.setViewportSize({ width: 1400, height: 1000 });
+}

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+// The components that all views share. Their styles are in components.css.
+export { StateBadge, stateName } from "./badge";
+export { Card } from "./card";
+export { Empty, Loading } from "./empty";
+export { Breadcrumbs, Facts, PageHeader } from "./header";
+export type { Crumb } from "./header";
+export { Legend, Swatch } from "./legend";
+export type { LegendItem } from "./legend";
+export { Navigation } from "./navigation";
+export { Value } from "./value";
