@@ -4,8 +4,9 @@ import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { linkTo } from "../address";
 import { searchRuns } from "../api";
-import { cell, digits, time } from "../format";
+import { cell, time } from "../format";
 import { Scroll } from "../scroll";
+import { Card, StateBadge, Value } from "../ui";
 
 interface Note {
   key: string;
@@ -18,7 +19,7 @@ interface Run {
 }
 
 const EVERY_MS = 5000;
-const COLUMNS = ["requests", "errors", "rejected", "rows"];
+const COLUMNS = ["Requests", "Errors", "Rejected", "Rows"];
 
 /** The latest servers, polled while the view is open. */
 function useServed(): Run[] {
@@ -47,12 +48,12 @@ function Row({ run: { info, data } }: { run: Run }): JSX.Element {
   return (
     <tr>
       <th scope="row"><a href={linkTo(["sweeps", info.run_id.slice(0, 8)])}>{tag("model")}</a></th>
-      <td>{info.status === "RUNNING" ? tag("state") : "ended"}</td>
-      <td>{time(info.start_time)}</td>
+      <td><StateBadge state={info.status === "RUNNING" ? tag("state") : "ended"} /></td>
+      <td class="quiet">{time(info.start_time)}</td>
       {COLUMNS.map((name) => (
-        <td key={name} class="number">{cell(valueOf(data.metrics, name))}</td>
+        <td key={name} class="number">{cell(valueOf(data.metrics, name.toLowerCase()))}</td>
       ))}
-      <td class="number">{digits(Number(valueOf(data.metrics, "latency_ms")))}</td>
+      <td class="number"><Value value={valueOf(data.metrics, "latency_ms")} /></td>
       <td class="words">{tag("trouble")}
         {rejected === "" ? null : (
           <details><summary>latest rejections</summary>
@@ -66,14 +67,13 @@ function Row({ run: { info, data } }: { run: Run }): JSX.Element {
 export function Served(): JSX.Element | null {
   const runs = useServed();
   return runs.length === 0 ? null : (
-    <section>
-      <h2>Model serving</h2>
+    <Card flush title="Model serving">
       <Scroll label="served models"><table class="rows">
-        <thead><tr><th>model</th><th>state</th><th>since</th>
+        <thead><tr><th>Model</th><th>State</th><th>Since</th>
           {COLUMNS.map((name) => <th key={name} class="number">{name}</th>)}
-          <th class="number">latency, ms</th><th>error</th></tr></thead>
+          <th class="number">Latency (ms)</th><th>Error</th></tr></thead>
         <tbody>{runs.map((run) => <Row key={run.info.run_id} run={run} />)}</tbody>
       </table></Scroll>
-    </section>
+    </Card>
   );
 }

@@ -5,7 +5,7 @@ import { useAct } from "../act";
 import { linkTo } from "../address";
 import { useTracking } from "../answer";
 import { change } from "../api";
-import { time } from "../format";
+import { shortened, time } from "../format";
 
 export interface Version {
   name: string;
@@ -70,18 +70,18 @@ function Aliases({ version, onChange }: Props): JSX.Element {
     });
   };
   return (
-    <form class="inline" onSubmit={add}>
+    <form class="aliases" onSubmit={add}>
       {(version.aliases ?? []).map((alias) => (
-        <span key={alias}>{alias} <button type="button" class="open"
+        <span key={alias} class="badge active">@{alias}<button type="button" class="plain"
           aria-label={`remove alias ${alias}`} onClick={() => {
             void act(`Remove the alias ${alias}?`, async () => {
               await change("registered-models/alias", { name, alias }, "DELETE");
               onChange();
               return undefined;
             });
-          }}>✕</button> </span>
+          }}>✕</button></span>
       ))}
-      <input name="alias" required size={8} placeholder="add"
+      <input name="alias" required size={9} placeholder="Add alias"
         aria-label={`new alias of version ${number}`} />
       {said}
     </form>
@@ -96,7 +96,7 @@ function Check({ version }: { version: Version }): JSX.Element | null {
   return run === undefined ? null : (
     <>
       <a href={linkTo(["runs", run])}>{found("result") ?? "measured"}</a>
-      <div class="quiet">{found("data")}: {found("metrics")}</div>
+      <div class="quiet">{found("data")}: {shortened(found("metrics") ?? "")}</div>
     </>
   );
 }
@@ -115,7 +115,7 @@ function Requests({ version, state, onChange }: Props): JSX.Element {
   return (
     <>
       {(found?.requests ?? []).map(({ to_stage: stage, comment }) => (
-        <div key={stage}>{stage}{comment === undefined || comment === "" ? "" : `: ${comment}`}{" "}
+        <div key={stage} class="request">{stage}{comment === undefined || comment === "" ? "" : `: ${comment}`}{" "}
           <button onClick={() => void decide("approve", stage)}>Approve</button>{" "}
           <button onClick={() => void decide("reject", stage)}>Reject</button></div>
       ))}
@@ -131,7 +131,7 @@ function Requests({ version, state, onChange }: Props): JSX.Element {
             return undefined;
           });
         }
-      }}><option value="">request…</option>
+      }}><option value="">Request…</option>
         {STAGES.filter((stage) => stage !== version.current_stage && stage !== "None")
           .map((stage) => <option key={stage}>{stage}</option>)}</select>
       {said}
@@ -143,14 +143,14 @@ export function VersionRow(props: Props): JSX.Element {
   const { version } = props;
   return (
     <tr>
-      <th scope="row" class="number">{version.version}</th>
+      <th scope="row">{version.version}</th>
       <td><Stage {...props} /></td>
       <td><Aliases {...props} /></td>
       <td class="words"><Check version={version} /></td>
-      <td><Requests {...props} /></td>
+      <td class="words"><Requests {...props} /></td>
       <td>{version.run_id === undefined || version.run_id === "" ? null
-        : <a href={linkTo(["runs", version.run_id])}>{version.run_id.slice(0, 8)}</a>}</td>
-      <td>{time(version.creation_timestamp)}</td>
+        : <a class="id" href={linkTo(["runs", version.run_id])}>{version.run_id.slice(0, 8)}</a>}</td>
+      <td class="quiet">{time(version.creation_timestamp)}</td>
       <td class="words">{version.description}</td>
     </tr>
   );

@@ -1,61 +1,105 @@
 // SPDX-License-Identifier: Apache-2.0
 // Nested runs, such as cross-validation folds, with their mean and standard deviation.
 import type { JSX } from "preact";
+import { useMemo } from "preact/hooks";
 import { linkTo } from "../address";
 import { useAnswer } from "../answer";
-import { digits } from "../format";
+import { apart, exact, spread } from "../format";
 import { Scroll } from "../scroll";
+import { Card, StateBadge, useListing, Value } from "../ui";
+import { SYSTEM } from "./metrics";
 
+/** A report holds the response for the same limit. */
 const CHILDREN_MAX = 1000;
+const ROWS = 50;
+/** Of metrics, and of parameters. The run table and the analysis offer the others. */
+const COLUMNS_MAX = 6;
 
-interface Child {
+export interface Child {
   run_id: string;
   name?: string;
   status?: string;
+  lifecycle_stage?: string;
+  params: Record<string, unknown>;
   metrics: Record<string, unknown>;
 }
 
-/** "0.943 ± 0.005", the deviation of a sample. */
-function spread(values: number[]): string {
-  const mean = values.reduce((sum, value) => sum + value, 0) / values.length;
-  const squares = values.reduce((sum, value) => sum + (value - mean) ** 2, 0);
-  return values.length < 2 ? digits(mean)
-    : `${digits(mean)} ± ${Number(Math.sqrt(squares / (values.length - 1)).toPrecision(2))}`;
+interface Family {
+  /** Without the deleted ones. */
+  runs: Child[];
+  /** There may be more. */
+  partial: boolean;
 }
 
-export function Children({ run, live }: { run: string; live: boolean }): JSX.Element | null {
-  const { data = [] } = useAnswer<Child[]>("runs", { parent: run, limit: CHILDREN_MAX },
-    live ? 3000 : 0);
-  if (data.length === 0) {
+export function useChildren(run: string, live: boolean): Family | undefined {
+  const { data, error } = useAnswer<Child[]>("runs", { parent: run, limit: CHILDREN_MAX },
+    live ? 5000 : 0);
+  return useMemo(() => (data === undefined && error === undefined ? undefined : {
+    runs: (data ?? []).filter((child) => child.lifecycle_stage !== "deleted"),
+    partial: data?.length === CHILDREN_MAX,
+  }), [data, error]);
+}
+
+/** The mean and the sample standard deviation. A NaN among the values shows in the result. */
+function summaryOf(logged: unknown[]): string {
+  const values = logged.filter((value) => value !== undefined).map(Number);
+  const mean = values.reduce((sum, value) => sum + value, 0) / values.length;
+  const squares = values.reduce((sum, value) => sum + (value - mean) ** 2, 0);
+  const text = spread(mean, values.length < 2 || !Number.isFinite(mean) ? undefined
+    : Math.sqrt(squares / (values.length - 1)));
+  return values.length < logged.length ? `${text} (n = ${values.length})` : text;
+}
+
+interface Column {
+  of: "metrics" | "params";
+  name: string;
+}
+
+/** Metrics, then the parameters that differ, and how many of them do not fit. */
+function columnsOf(runs: Child[]): { columns: Column[]; omitted: number } {
+  const all = (of: Column["of"]): Column[] =>
+    [...new Set(runs.flatMap((run) => Object.keys(run[of])))].map((name) => ({ of, name }));
+  const metrics = all("metrics").filter(({ name }) => !SYSTEM.test(name));
+  const params = all("params").filter(({ name }) =>
+    runs.some((run) => exact(run.params[name]) !== exact(runs[0]?.params[name])));
+  const columns = [...metrics.slice(0, COLUMNS_MAX), ...params.slice(0, COLUMNS_MAX)];
+  return { columns, omitted: metrics.length + params.length - columns.length };
+}
+
+const nameOf = (child: Child): string => child.name ?? child.run_id.slice(0, 8);
+
+export function Children({ runs, partial }: Family): JSX.Element | null {
+  const { shown, search, footer } = useListing(runs, nameOf, "child runs", ROWS);
+  const { columns, omitted } = useMemo(() => columnsOf(runs), [runs]);
+  if (runs.length === 0) {
     return null;
   }
-  const metrics = [...new Set(data.flatMap((child) => Object.keys(child.metrics)))];
-  const numbers = (name: string): number[] => data.map((child) => child.metrics[name])
-    .filter((value) => typeof value === "number");
+  const texts = columns.map(({ of, name }) => apart(shown.map((child) => child[of][name])));
+  const note = (partial ? `the first ${runs.length}` : String(runs.length)) +
+    (omitted === 0 ? "" : ` · ${columns.length} of ${columns.length + omitted} columns`);
   return (
-    <section>
-      <h2>Nested runs</h2>
-      <Scroll low label="children"><table class="rows narrow">
-        <thead><tr><th>run</th><th>status</th>
-          {metrics.map((name) => <th key={name} class="number">{name}</th>)}</tr></thead>
-        <tbody>
-          {data.map((child) => (
-            <tr key={child.run_id}>
-              <th scope="row"><a href={linkTo(["runs", child.run_id])}>
-                {child.name ?? child.run_id.slice(0, 8)}</a></th>
-              <td>{child.status?.toLowerCase()}</td>
-              {metrics.map((name) => <td key={name} class="number">
-                {digits(child.metrics[name] as number | undefined)}</td>)}
-            </tr>
-          ))}
-          {data.length < 2 ? null : (
-            <tr><th scope="row">mean ± std</th>
-              <td>{data.length === CHILDREN_MAX ? `of the first ${CHILDREN_MAX}` : ""}</td>
-              {metrics.map((name) => <td key={name} class="number">{spread(numbers(name))}</td>)}
-            </tr>
-          )}
-        </tbody>
+    <Card flush title="Child runs" note={note} actions={search}>
+      <Scroll low label="children"><table class="rows">
+        <thead><tr><th>Run</th><th>State</th>
+          {columns.map(({ of, name }) => <th key={of + name} class="number">{name}</th>)}
+        </tr></thead>
+        <tbody>{shown.map((child, row) => (
+          <tr key={child.run_id}>
+            <th scope="row">{window.winnowReport !== undefined ? nameOf(child)
+              : <a href={linkTo(["runs", child.run_id])}>{nameOf(child)}</a>}</th>
+            <td><StateBadge state={child.status ?? ""} /></td>
+            {columns.map(({ of, name }, i) => <td key={of + name} class="number">
+              <Value value={child[of][name]} text={texts[i]?.[row]} /></td>)}
+          </tr>
+        ))}</tbody>
+        {runs.length < 2 || columns[0]?.of !== "metrics" ? null : (
+          <tfoot><tr><th scope="row" colSpan={2}>Mean ± standard deviation</th>
+            {columns.map(({ of, name }) => <td key={of + name} class="number">
+              {of === "metrics" ? summaryOf(runs.map((child) => child.metrics[name])) : ""}</td>)}
+          </tr></tfoot>
+        )}
       </table></Scroll>
-    </section>
+      {footer}
+    </Card>
   );
 }

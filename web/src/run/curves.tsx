@@ -5,16 +5,19 @@ import type { EChartsCoreOption } from "echarts/core";
 import type { JSX } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
+import type { Answer } from "../answer";
 import { getTracking } from "../api";
-import { digits } from "../format";
+import { apart, count, exact, tick } from "../format";
 import { colors } from "../plots/colors";
 import { savePicture } from "../plots/picture";
 import { Save } from "../save";
+import { Card, seriesColor, Swatch, useDarkMode, useListing } from "../ui";
+import { SYSTEM } from "./metrics";
 
 const POINTS_MAX = 1000;
-const DARK = matchMedia("(prefers-color-scheme: dark)").matches;
-export const HUES = [DARK ? "#3d9be0" : "#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00",
-  "#56b4e9", "#8c6d31", "#7f7f7f"];
+/** Each plot takes a request, and a run can have 10,000 metrics. */
+const PLOTS = 12;
+const HEIGHT = 190;
 
 /** Between two marks of an axis of steps. */
 const WHOLE = Array.from({ length: 45 }, (_, i) => (i % 3) ** 2 + 1)
@@ -23,7 +26,8 @@ const WHOLE = Array.from({ length: 45 }, (_, i) => (i % 3) ** 2 + 1)
 interface Point {
   run_id: string;
   step: number;
-  value: number;
+  /** A string if it is not finite. */
+  value: number | string;
   timestamp: number;
 }
 
@@ -44,8 +48,8 @@ interface Look {
 }
 
 function useCurves(runs: CurvesOf[], metric: string, range: [number, number] | undefined,
-                   every: number): Curve[] {
-  const [curves, setCurves] = useState<Curve[]>([]);
+                   every: number): Answer<Curve[]> {
+  const [curves, setCurves] = useState<Answer<Curve[]>>({});
   const ids = runs.map((run) => run.run_id).join(",");
   useEffect(() => {
     const end = new AbortController();
@@ -61,13 +65,20 @@ function useCurves(runs: CurvesOf[], metric: string, range: [number, number] | u
       const answer = await getTracking<{ metrics?: Point[] }>(
         "metrics/get-history-bulk-interval", fields, end.signal);
       const points = answer.metrics ?? [];
-      setCurves(ids.split(",").map((run) => ({
-        run, points: points.filter((point) => point.run_id === run) })));
-      if (every > 0) {
-        timer = window.setTimeout(() => void look().catch(() => undefined), every);
+      setCurves({ data: ids.split(",").map((run) => ({
+        run, points: points.filter((point) => point.run_id === run) })) });
+    };
+    const poll = async (): Promise<void> => {
+      await look().catch((error: unknown) => {
+        if (!end.signal.aborted) {
+          setCurves((before) => ({ ...before, error: error as Error }));
+        }
+      });
+      if (every > 0 && !end.signal.aborted) {
+        timer = window.setTimeout(() => void poll(), every);
       }
     };
-    look().catch(() => undefined); // A metric that is not there yet has no curve.
+    void poll();
     return () => {
       end.abort();
       clearTimeout(timer);
@@ -97,15 +108,17 @@ function useSeen(place: { current: HTMLElement | null }): boolean {
 function pictureOf(metric: string, runs: CurvesOf[], data: uPlot.AlignedData,
                    look: Look): EChartsCoreOption {
   const { text, axis } = colors();
-  const style = { nameTextStyle: { color: text }, axisLabel: { color: text },
+  const style = { nameTextStyle: { color: text }, axisLabel: { color: text, formatter: tick },
     splitLine: { lineStyle: { color: axis } } };
   return {
-    grid: { left: 70, right: 20, top: 34, bottom: 40 },
+    grid: { left: 70, right: 20, top: 34, bottom: runs.length > 1 ? 70 : 40 },
+    legend: { show: runs.length > 1, bottom: 0, textStyle: { color: text } },
+    color: runs.map((_, i) => seriesColor(i)),
     xAxis: { type: "value", min: "dataMin", max: "dataMax", nameLocation: "middle", nameGap: 24,
       name: look.byTime ? "seconds" : "step", ...style },
     yAxis: { type: look.log ? "log" : "value", scale: true, name: metric, ...style },
     series: runs.map((run, i) => ({ type: "line", name: run.label, symbol: "none",
-      connectNulls: true, lineStyle: { width: 1.5, color: HUES[i % HUES.length] },
+      connectNulls: true, lineStyle: { width: 1.5 },
       data: Array.from(data[0], (at, row) => [at, data[i + 1]?.[row] ?? null]) })),
   };
 }
@@ -120,15 +133,110 @@ function smoothed(values: (number | null)[]): (number | null)[] {
   });
 }
 
+function isDrawable(value: number | string, look: Look): value is number {
+  return typeof value === "number" && (!look.log || value > 0);
+}
+
 /** Rows of uPlot: the places on the axis, then a column for each run. */
 function tableOf(curves: Curve[], look: Look): uPlot.AlignedData {
   const tables = curves.map(({ points }): uPlot.AlignedData => {
     const start = points[0]?.timestamp ?? 0;
     const at = points.map((point) => (look.byTime ? (point.timestamp - start) / 1000 : point.step));
-    const values = points.map((point) => (Number.isFinite(point.value) ? point.value : null));
+    const values = points.map((point) => (isDrawable(point.value, look) ? point.value : null));
     return [at, look.smooth ? smoothed(values) : values];
   });
   return tables.length === 0 ? [[], []] : uPlot.join(tables);
+}
+
+/** uPlot's options for everything but the size and the hooks. */
+function styleOf(runs: number, look: Look): Omit<uPlot.Options, "width" | "height"> {
+  const style = getComputedStyle(document.body);
+  const axis = { stroke: style.getPropertyValue("--quiet"), font: `11px ${style.fontFamily}`,
+    grid: { stroke: colors().axis, width: 1 }, ticks: { show: false }, gap: 4 };
+  // A logarithmic axis has null for the grid lines without a label.
+  const labels = (_: uPlot, ticks: (number | null)[]): string[] =>
+    apart(ticks.map((value) => value ?? undefined));
+  const width = (_: uPlot, texts: string[] | null): number =>
+    12 + 7 * Math.max(3, ...(texts ?? []).map((text) => text.length));
+  return {
+    legend: { show: false }, padding: [8, 12, 0, 0],
+    cursor: { sync: { key: "metrics" }, drag: { x: true, y: false }, y: false },
+    // Its enum has no values at run time.
+    // eslint-disable-next-line @typescript-eslint/no-unsafe-enum-assignment
+    scales: { x: { time: false }, y: { distr: look.log ? 3 : 1 } },
+    axes: [{ ...axis, ...(look.byTime ? {} : { incrs: WHOLE }), size: 24, space: 64,
+      values: (_, ticks) => ticks.map(tick) }, { ...axis, size: width, values: labels }],
+    series: [{}, ...Array.from({ length: runs }, (_, i): uPlot.Series => ({
+      width: 1.75, spanGaps: true, stroke: seriesColor(i),
+      points: { size: 4, fill: seriesColor(i), space: 14 } }))],
+  };
+}
+
+interface PlotProps {
+  data: uPlot.AlignedData;
+  label: string;
+  look: Look;
+  range: [number, number] | undefined;
+  onZoom: (range: [number, number]) => void;
+  /** With the row of `data` under the cursor. */
+  onCursor: (row: number | undefined) => void;
+}
+
+function Plot({ data, label, look, range, onZoom, onCursor }: PlotProps): JSX.Element {
+  const place = useRef<HTMLDivElement>(null);
+  const plot = useRef<uPlot>();
+  const inputs = [data.length, look.log, look.byTime, useDarkMode()];
+  useEffect(() => {
+    const element = place.current;
+    if (element === null) {
+      return;
+    }
+    plot.current = new uPlot({
+      ...styleOf(data.length - 1, look), width: element.clientWidth, height: HEIGHT,
+      hooks: {
+        setSelect: [(self) => {
+          const { left, width } = self.select;
+          if (width > 2) {
+            onZoom([self.posToVal(left, "x"), self.posToVal(left + width, "x")]);
+          }
+        }],
+        setCursor: [(self) => {
+          onCursor(self.cursor.idx ?? undefined);
+        }],
+      },
+    }, data, element);
+    const resize = new ResizeObserver(() => {
+      plot.current?.setSize({ width: element.clientWidth, height: HEIGHT });
+    });
+    resize.observe(element);
+    return () => {
+      resize.disconnect();
+      plot.current?.destroy();
+    };
+  }, inputs);
+  useEffect(() => {
+    plot.current?.setData(data, range === undefined);
+    if (range !== undefined) {
+      plot.current?.setScale("x", { min: range[0], max: range[1] });
+    }
+  }, [data, range, ...inputs]);
+  return <div ref={place} role="img" aria-label={label} style={{ height: HEIGHT }} />;
+}
+
+/** The legend, with each run's value under the cursor or else its last one. */
+function Readout({ runs, values, at }: { runs: CurvesOf[]; values: unknown[]; at: string }):
+JSX.Element {
+  const texts = apart(values);
+  return (
+    <ul class="legend" aria-label="legend">
+      <li>{at}</li>
+      {runs.map((run, i) => (
+        <li key={run.run_id}><Swatch color={seriesColor(i)} shape="line" />
+          {runs.length > 1 ? run.label + " " : ""}
+          <strong class="value" title={exact(values[i])}>{texts[i]}</strong></li>
+      ))}
+    </ul>
+  );
 }
 
 interface OneProps {
@@ -139,67 +247,37 @@ interface OneProps {
 }
 
 function Curve({ runs, metric, look, every }: OneProps): JSX.Element {
-  const place = useRef<HTMLDivElement>(null);
-  const plot = useRef<uPlot>();
+  const place = useRef<HTMLElement>(null);
   const [range, setRange] = useState<[number, number]>();
+  const [row, setRow] = useState<number>();
   const seen = useSeen(place);
-  const curves = useCurves(runs, metric, look.byTime ? undefined : range, seen ? every : 0);
-  const data = useMemo(() => tableOf(curves, look), [curves, look]);
-  const latest = useRef(data);
-  latest.current = data;
-  useEffect(() => {
-    const element = place.current;
-    if (element === null) {
-      return;
-    }
-    const color = colors();
-    const across = look.byTime ? "seconds" : "step";
-    const axis = { stroke: color.text, grid: { stroke: color.axis, width: 1 },
-      ticks: { stroke: color.axis, width: 1 } };
-    plot.current = new uPlot({
-      width: element.clientWidth, height: 200, title: metric,
-      cursor: { sync: { key: "metrics" }, drag: { x: true, y: false } },
-      // Its enum has no values at run time.
-      // eslint-disable-next-line @typescript-eslint/no-unsafe-enum-assignment
-      scales: { x: { time: false }, y: { distr: look.log ? 3 : 1 } },
-      axes: [{ ...axis, ...(look.byTime ? {} : { incrs: WHOLE }), label: across, labelSize: 18,
-        size: 34 },
-        { ...axis, size: 64, values: (_, ticks) => ticks.map(digits) }],
-      series: [{ label: across }, ...runs.map((run, i) => ({
-        label: run.label, width: 1.5, spanGaps: true, stroke: HUES[i % HUES.length] ?? "#000",
-        value: (_: uPlot, value: number | null): string => digits(value) }))],
-      hooks: { setSelect: [(self) => {
-        const { left, width } = self.select;
-        if (width > 2) {
-          setRange([self.posToVal(left, "x"), self.posToVal(left + width, "x")]);
-        }
-      }] },
-    }, latest.current, element);
-    const resize = new ResizeObserver(() => {
-      plot.current?.setSize({ width: element.clientWidth, height: 200 });
-    });
-    resize.observe(element);
-    return () => {
-      resize.disconnect();
-      plot.current?.destroy();
-    };
-  }, [metric, look.log, look.byTime, runs.map((run) => run.run_id).join(",")]);
-  useEffect(() => {
-    const zoomed = range !== undefined;
-    plot.current?.setData(data, !zoomed);
-    if (zoomed) {
-      plot.current?.setScale("x", { min: range[0], max: range[1] });
-    }
-  }, [data, range]);
+  const { data: curves, error } = useCurves(runs, metric, look.byTime ? undefined : range,
+    seen ? every : 0);
+  const data = useMemo(() => tableOf(curves ?? [], look), [curves, look]);
+  const hidden = useMemo(() => (curves ?? []).flatMap(({ points }) => points)
+    .filter(({ value }) => !isDrawable(value, look)).length, [curves, look]);
+  const x = row === undefined ? undefined : data[0][row];
+  const values = runs.map((_, i) => (row === undefined || x === undefined
+    ? curves?.[i]?.points.at(-1)?.value : data[i + 1]?.[row] ?? undefined));
   return (
-    <div class="curve">
-      <div ref={place} role="img" aria-label={`${metric} over ${look.byTime ? "time" : "steps"}`} />
-      {range === undefined ? null : <button onClick={() => {
-        setRange(undefined);
-      }}>Reset zoom</button>}
-      <Save choices={(["svg", "png"] as const).map((kind) => [kind.toUpperCase(), () =>
-        savePicture(metric, kind, pictureOf(metric, runs, latest.current, look), 300)])} />
-    </div>
+    <figure class="curve" ref={place}>
+      <figcaption><h3>{metric}</h3>
+        {range === undefined ? null : <button class="plain" onClick={() => {
+          setRange(undefined);
+        }}>Reset zoom</button>}
+        <Save choices={(["svg", "png"] as const).map((kind) => [kind.toUpperCase(), () =>
+          savePicture(metric, kind, pictureOf(metric, runs, data, look), 300)])} />
+      </figcaption>
+      {curves === undefined ? <div style={{ height: HEIGHT }} aria-busy={error === undefined} />
+        : <Plot {...{ data, look, range }} onZoom={setRange} onCursor={setRow}
+            label={`${metric} over ${look.byTime ? "time" : "steps"}`} />}
+      <Readout runs={runs} values={values}
+        at={x === undefined ? "last" : look.byTime ? `${tick(x)} s` : `step ${x}`} />
+      {hidden === 0 ? null : <p class="quiet">Not drawn: {count(hidden, "value")} that{" "}
+        {hidden === 1 ? "is" : "are"} NaN{look.log ? ", infinite or not positive" : " or infinite"}.
+      </p>}
+      {error === undefined ? null : <p class="failure" role="alert">{error.message}</p>}
+    </figure>
   );
 }
 
@@ -209,23 +287,34 @@ interface Props {
   live: boolean;
 }
 
-export function Curves({ runs, metrics, live }: Props): JSX.Element {
+export function Curves({ runs, metrics, live }: Props): JSX.Element | null {
   const [look, setLook] = useState<Look>({ log: false, smooth: false, byTime: false });
-  const box = (name: keyof Look, label: string): JSX.Element => (
-    <label><input type="checkbox" checked={look[name]} onChange={() => {
-      setLook({ ...look, [name]: !look[name] });
-    }} /> {label}</label>
-  );
+  const [system, setSystem] = useState(false);
+  const own = metrics.filter((name) => !SYSTEM.test(name));
+  const listed = system || own.length === 0 ? metrics : own;
+  const { shown, search, footer } = useListing(listed, (name) => name, "curves", PLOTS);
+  const box = (label: string, checked: boolean, onChange: () => void): JSX.Element =>
+    <label><input type="checkbox" {...{ checked, onChange }} /> {label}</label>;
+  const option = (name: keyof Look, label: string): JSX.Element => box(label, look[name], () => {
+    setLook({ ...look, [name]: !look[name] });
+  });
   // Many curves take turns, so that the page costs the same.
-  const every = live ? 1000 * Math.ceil(metrics.length / 6) : 0;
-  return (
-    <section>
-      <div class="tools">{box("log", "log")}{box("smooth", "smooth")}{box("byTime", "time")}</div>
+  const every = live ? 1000 * Math.ceil(shown.length / 6) : 0;
+  return metrics.length === 0 ? null : (
+    <Card title="Curves" note={`by ${look.byTime ? "seconds" : "step"}; drag to zoom`} actions={<>
+      {option("log", "Log scale")}{option("smooth", "Smooth")}{option("byTime", "By time")}
+      {own.length === 0 || own.length === metrics.length ? null
+        : box("System metrics", system, () => {
+          setSystem(!system);
+        })}
+      {search}</>}>
       <div class="curves">
-        {metrics.map((metric) => (
-          <Curve key={metric} runs={runs} metric={metric} look={look} every={every} />
+        {shown.map((metric) => (
+          // A zoomed range of steps means nothing on an axis of seconds.
+          <Curve key={`${String(look.byTime)} ${metric}`} {...{ runs, metric, look, every }} />
         ))}
       </div>
-    </section>
+      {footer}
+    </Card>
   );
 }

@@ -2,33 +2,37 @@
 // A run's artifacts, with previews of images and text.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { useTracking } from "../answer";
-import { useAct } from "../act";
 import { fileAddress, getFile, token } from "../api";
+import { Failure } from "../failure";
 import { bytes } from "../format";
+import { useLoad } from "../load";
+import { Card, Loading, useListing } from "../ui";
+import { ArtifactImage, IMAGE, listArtifacts } from "./images";
+import type { Artifact } from "./images";
 
-interface File {
-  path: string;
-  is_dir: boolean;
-  file_size?: number;
+const TEXT_MAX = 200_000;
+const ROWS = 100;
+
+interface FileProps {
+  run: string;
+  file: Artifact;
 }
 
-const PICTURE = /\.(png|jpe?g|gif|webp)$/i;
-const TEXT_MAX = 200_000;
-
-type Preview = { path: string; picture: string } | { path: string; text: string };
-
-async function previewOf(run: string, file: File): Promise<Preview> {
-  const { path } = file;
-  if (PICTURE.test(path)) {
-    return { path, picture: URL.createObjectURL(await getFile(run, path)) };
+function Text({ run, file }: FileProps): JSX.Element {
+  const { path, file_size: size = 1 } = file;
+  const { data, error } = useLoad(async () =>
+    (size === 0 ? "" : await (await getFile(run, path, TEXT_MAX)).text()), [run, path]);
+  if (data === undefined) {
+    return error === undefined ? <Loading /> : <Failure error={error} />;
   }
-  const text = file.file_size === 0 ? "" : await (await getFile(run, path, TEXT_MAX)).text();
-  return { path, text: text.includes("\0") ? "Binary file; no preview." : text };
+  return data.includes("\0") || data === ""
+    ? <p class="quiet">{data === "" ? "The file is empty." : "Binary file; save it to open it."}</p>
+    : <><pre class="output" tabIndex={0} aria-label={path}>{data}</pre>
+        {size > TEXT_MAX ? <p class="quiet">The first {bytes(TEXT_MAX)} are shown.</p> : null}</>;
 }
 
 /** A click that saves the file. With a token the browser cannot ask for it by itself. */
-function Save({ run, file }: { run: string; file: File }): JSX.Element {
+function Save({ run, file }: FileProps): JSX.Element {
   const name = file.path.split("/").pop() ?? "file";
   const save = async (event: MouseEvent): Promise<void> => {
     const link = event.currentTarget as HTMLAnchorElement;
@@ -42,56 +46,49 @@ function Save({ run, file }: { run: string; file: File }): JSX.Element {
     link.href = fileAddress(run, file.path);
   };
   return <a href={fileAddress(run, file.path)} download={name} aria-label={`save ${name}`}
-    onClick={(event) => void save(event)}>save</a>;
+    onClick={(event) => void save(event)}>Save</a>;
 }
 
-export function Files({ run, path = "" }: { run: string; path?: string }): JSX.Element | null {
-  const fields: Record<string, string> = path === "" ? { run_id: run } : { run_id: run, path };
-  const files = useTracking<{ files?: File[] }>("artifacts/list", fields)?.files ?? [];
-  const [open, setOpen] = useState(new Set<string>());
-  const [preview, setPreview] = useState<Preview>();
-  const { act, said } = useAct();
-  const look = (file: File): Promise<void> => act("", async () => {
-    if (preview !== undefined && "picture" in preview) {
-      URL.revokeObjectURL(preview.picture);
-    }
-    setPreview(preview?.path === file.path ? undefined : await previewOf(run, file));
-    return undefined;
-  });
-  const toggle = (name: string): void => {
-    const next = new Set(open);
-    if (!next.delete(name)) {
-      next.add(name);
-    }
-    setOpen(next);
-  };
-  if (files.length === 0) {
-    return null;
-  }
+function Directory({ run, file }: FileProps): JSX.Element {
+  const { data, error } = useLoad((signal) => listArtifacts(run, file.path, signal), [file.path]);
+  return data !== undefined ? <List run={run} files={data} />
+    : error === undefined ? <Loading /> : <Failure error={error} />;
+}
+
+function Entry({ run, file }: FileProps): JSX.Element {
+  const [open, setOpen] = useState(false);
   return (
-    <section>
-      {path === "" ? <h2>Files</h2> : null}
-      <ul class="files">
-        {files.map((file) => (
-          <li key={file.path}>
-            <button class="open" aria-expanded={file.is_dir ? open.has(file.path)
-              : preview?.path === file.path} onClick={() => {
-              if (file.is_dir) {
-                toggle(file.path);
-              } else {
-                void look(file);
-              }
-            }}>{file.path.split("/").pop()}{file.is_dir ? "/" : ""}</button>
-            {file.is_dir ? null : <> <span class="quiet">{bytes(file.file_size)}</span>{" "}
-              <Save run={run} file={file} /></>}
-            {open.has(file.path) ? <Files run={run} path={file.path} /> : null}
-          </li>
-        ))}
-      </ul>
-      {preview === undefined ? null : "picture" in preview
-        ? <img class="preview" src={preview.picture} alt={preview.path} />
-        : <pre class="output" tabIndex={0} aria-label={preview.path}>{preview.text}</pre>}
-      {said}
-    </section>
+    <li>
+      <div class="file">
+        <button class="plain" aria-expanded={open} onClick={() => {
+          setOpen(!open);
+        }}>{file.path.split("/").pop()}{file.is_dir ? "/" : ""}</button>
+        {file.is_dir ? null
+          : <><span class="quiet number">{bytes(file.file_size)}</span><Save {...{ run, file }} /></>}
+      </div>
+      {!open ? null : file.is_dir ? <Directory {...{ run, file }} />
+        : IMAGE.test(file.path) ? <ArtifactImage run={run} path={file.path} />
+        : <Text {...{ run, file }} />}
+    </li>
   );
+}
+
+interface Props {
+  run: string;
+  files: Artifact[];
+}
+
+function List({ run, files }: Props): JSX.Element {
+  const { shown, search, footer } = useListing(files, ({ path }) => path, "files", ROWS);
+  return (
+    <div class="files">
+      {search}
+      <ul>{shown.map((file) => <Entry key={file.path} run={run} file={file} />)}</ul>
+      {footer}
+    </div>
+  );
+}
+
+export function Files({ run, files }: Props): JSX.Element | null {
+  return files.length === 0 ? null : <Card title="Files"><List run={run} files={files} /></Card>;
 }

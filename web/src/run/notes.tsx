@@ -4,6 +4,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { useAct } from "../act";
 import { change } from "../api";
+import { Card } from "../ui";
 
 const NOTE = "mlflow.note.content";
 /** Made by winnow or by MLflow's clients: shown elsewhere, and not for people to write. */
@@ -12,10 +13,12 @@ const MADE = /^(mlflow|winnow)\./;
 interface Props {
   run: string;
   tags: Record<string, string>;
+  /** In a report, and of a deleted run. */
+  fixed: boolean;
   onChange: () => void;
 }
 
-function Note({ run, tags, onChange }: Props): JSX.Element {
+export function Notes({ run, tags, fixed, onChange }: Props): JSX.Element | null {
   const [text, setText] = useState<string>();
   const { act, said } = useAct();
   const note = tags[NOTE] ?? "";
@@ -25,14 +28,15 @@ function Note({ run, tags, onChange }: Props): JSX.Element {
     onChange();
     return undefined;
   });
-  const fixed = window.winnowReport !== undefined;
+  if (fixed && note === "") {
+    return null;
+  }
   return (
-    <section>
-      <div class="tools"><h2>Notes</h2>
-        {text !== undefined || fixed ? null : <button onClick={() => {
-          setText(note);
-        }}>{note === "" ? "Add note" : "Edit note"}</button>}</div>
-      {text === undefined ? (note === "" ? null : <p class="note">{note}</p>) : (
+    <Card title="Notes" actions={text !== undefined || fixed ? undefined : <button onClick={() => {
+      setText(note);
+    }}>{note === "" ? "Add note" : "Edit note"}</button>}>
+      {text === undefined ? (note === "" ? <p class="quiet">Add a note to record what this run
+        showed. MLflow's clients see it as the description.</p> : <p class="note">{note}</p>) : (
         <form onSubmit={(event) => {
           event.preventDefault();
           save();
@@ -41,20 +45,19 @@ function Note({ run, tags, onChange }: Props): JSX.Element {
             onInput={(event) => {
               setText(event.currentTarget.value);
             }} />
-          <button>Save</button> <button type="button" onClick={() => {
+          <button class="primary">Save</button> <button type="button" onClick={() => {
             setText(undefined);
           }}>Cancel</button>
         </form>
       )}
       {said}
-    </section>
+    </Card>
   );
 }
 
-function Tags({ run, tags, onChange }: Props): JSX.Element | null {
+export function Tags({ run, tags, fixed, onChange }: Props): JSX.Element | null {
   const { act, said } = useAct();
   const own = Object.entries(tags).filter(([name]) => !MADE.test(name));
-  const fixed = window.winnowReport !== undefined;
   const add = (event: SubmitEvent): void => {
     event.preventDefault();
     const form = event.currentTarget as HTMLFormElement;
@@ -71,11 +74,10 @@ function Tags({ run, tags, onChange }: Props): JSX.Element | null {
     return null;
   }
   return (
-    <section>
-      <h2>Tags</h2>
-      <dl class="tags">{own.map(([name, value]) => (
+    <Card title="Tags">
+      <dl class="chips">{own.map(([name, value]) => (
         <div key={name}><dt>{name}</dt><dd>{value}{" "}
-          {fixed ? null : <button class="open" aria-label={`remove tag ${name}`} onClick={() => {
+          {fixed ? null : <button class="plain" aria-label={`remove tag ${name}`} onClick={() => {
             void act(`Remove the tag ${name}?`, async () => {
               await change("runs/delete-tag", { run_id: run, key: name });
               onChange();
@@ -84,17 +86,13 @@ function Tags({ run, tags, onChange }: Props): JSX.Element | null {
           }}>✕</button>}</dd></div>
       ))}</dl>
       {fixed ? null : (
-        <form class="tools" onSubmit={add}>
-          <input name="key" required placeholder="name" aria-label="tag name" />
-          <input name="value" placeholder="value" aria-label="tag value" />
+        <form class="toolbar" onSubmit={add}>
+          <input name="key" required placeholder="Name" aria-label="tag name" />
+          <input name="value" placeholder="Value" aria-label="tag value" />
           <button>Add tag</button>
         </form>
       )}
       {said}
-    </section>
+    </Card>
   );
-}
-
-export function Notes(props: Props): JSX.Element {
-  return <div class="columns"><Note {...props} /><Tags {...props} /></div>;
 }

@@ -5,6 +5,7 @@ import { useState } from "preact/hooks";
 import { useAct } from "../act";
 import { get } from "../api";
 import type { RunDetails, Sweep } from "../types";
+import { Card } from "../ui";
 
 /** Of tags that winnow and MLflow's clients make, in this order. */
 const KNOWN: [string, string][] = [
@@ -23,7 +24,8 @@ const KNOWN: [string, string][] = [
   ["winnow.lines_unsearched", "lines not searched"],
 ];
 const NOT_HERE = new Set(["mlflow.note.content", "mlflow.runName", "mlflow.parentRunId",
-  "winnow.state", "winnow.agent", "winnow.source.diff", "mlflow.source.type"]);
+  "winnow.state", "winnow.agent", "winnow.source.diff", "mlflow.source.type",
+  "mlflow.log-model.history", "mlflow.loggedImages", "mlflow.loggedArtifacts"]);
 
 interface Whole extends Sweep {
   text?: string;
@@ -69,7 +71,13 @@ function Changes({ sweep }: { sweep: string }): JSX.Element {
   );
 }
 
-export function Origin({ run }: { run: RunDetails }): JSX.Element | null {
+interface Props {
+  run: RunDetails;
+  /** The sweep, if winnow ran the trial. */
+  sweep: string | undefined;
+}
+
+export function Origin({ run, sweep }: Props): JSX.Element | null {
   const tags = run.tags ?? {};
   const known = new Map(KNOWN);
   const others = Object.entries(tags)
@@ -82,13 +90,12 @@ export function Origin({ run }: { run: RunDetails }): JSX.Element | null {
     return null;
   }
   return (
-    <section>
-      <h2>Code and environment</h2>
-      <dl class="tags">{rows.map(([label, value]) => (
+    <Card title="Code and environment">
+      <dl class="properties">{rows.map(([label, value]) => (
         <div key={label}><dt>{label}</dt><dd>{value}</dd></div>
       ))}</dl>
-      {run.sweep_id === undefined || window.winnowReport !== undefined ? null
-        : <Changes sweep={run.sweep_id} />}
-    </section>
+      {sweep === undefined || window.winnowReport !== undefined ? null
+        : <Changes sweep={sweep} />}
+    </Card>
   );
 }

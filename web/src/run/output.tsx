@@ -4,6 +4,7 @@ import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { address } from "../address";
 import { get } from "../api";
+import { Card } from "../ui";
 import { append, NOTHING, trouble } from "./lines";
 import type { Lines } from "./lines";
 
@@ -65,7 +66,7 @@ interface Props {
 function Choice({ attempts, chosen, onChoose }: { attempts: number; chosen: number;
   onChoose: (attempt: number) => void; }): JSX.Element | null {
   return attempts < 2 || window.winnowReport !== undefined ? null : (
-    <label>attempt <select value={chosen} onChange={(event) => {
+    <label>Attempt <select value={chosen} onChange={(event) => {
       onChoose(Number(event.currentTarget.value));
     }}>
       <option value={0}>newest</option>
@@ -74,7 +75,7 @@ function Choice({ attempts, chosen, onChoose }: { attempts: number; chosen: numb
   );
 }
 
-export function Output({ run, attempts }: Props): JSX.Element {
+export function Output({ run, attempts }: Props): JSX.Element | null {
   const [attempt, setAttempt] = useState(0);
   const { lines, cut, live } = useOutput(run, attempt);
   const [search, setSearch] = useState("");
@@ -87,7 +88,7 @@ export function Output({ run, attempts }: Props): JSX.Element {
       place.current.scrollTop = place.current.scrollHeight;
     }
   }, [lines]);
-  const arrived = lines !== NOTHING;
+  const arrived = lines.some(({ text }) => text !== "");
   useEffect(() => { // a link may lead here
     if (arrived && address.value.fields.get("at") === "output") {
       place.current?.scrollIntoView({ block: "center" });
@@ -101,26 +102,26 @@ export function Output({ run, attempts }: Props): JSX.Element {
       element.scrollTop = top + block.offsetHeight * first.share - 40;
     }
   };
+  if (!arrived && attempts < 2) {
+    return null;
+  }
   return (
-    <section>
-      <div class="tools">
-        <h2>Output</h2>
+    <Card flush title="Output" note={live ? "live" : cut ? "the end of the log" : undefined}
+      actions={<>
         <Choice attempts={attempts} chosen={attempt} onChoose={setAttempt} />
-        {live ? <span class="state running">live</span> : null}
-        <input type="search" aria-label="search the output" placeholder="search" value={search}
-          onInput={(event) => {
-            setSearch(event.currentTarget.value);
-          }} />
         {first === undefined || search !== "" ? null : <button onClick={jump}>First error</button>}
-        {cut ? <span class="quiet">showing the end of the log</span> : null}
-      </div>
-      <pre class="output" ref={place} tabIndex={0} onScroll={(event) => {
+        <input type="search" aria-label="search the output" placeholder="Search output"
+          value={search} onInput={(event) => {
+            setSearch(event.currentTarget.value);
+          }} /></>}>
+      {arrived ? null : <p class="quiet">This attempt has no output.</p>}
+      <pre class="output" ref={place} tabIndex={0} hidden={!arrived} onScroll={(event) => {
         const element = event.currentTarget;
         follows.current = element.scrollTop + element.clientHeight > element.scrollHeight - 40;
       }}>{lines.map(({ number, text }) => (
         <div key={number}>{wanted === "" ? text : text.split("\n")
           .filter((line) => line.toLowerCase().includes(wanted)).join("\n")}</div>
       ))}</pre>
-    </section>
+    </Card>
   );
 }

@@ -3,12 +3,14 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { get } from "../api";
-import { cell, digits } from "../format";
+import { apart, cell } from "../format";
 import { Scroll } from "../scroll";
 import type { RunDetails, Sweep, Trial } from "../types";
+import { Card, Legend, useListing, Value } from "../ui";
 
 /** Enough to see a range, and few enough to ask for at once. */
 const BEST_MAX = 100;
+const ROWS = 50;
 
 /** The best tenth of the sweep, at most BEST_MAX trials; none while there are few. */
 function useBest(sweep: string | undefined): Trial[] {
@@ -47,7 +49,7 @@ function rangeOf(values: unknown[], own: unknown): Range {
   if (numbers.length === values.length && typeof own === "number") {
     const low = Math.min(...numbers);
     const high = Math.max(...numbers);
-    const text = low === high ? digits(low) : `${digits(low)} to ${digits(high)}`;
+    const text = low === high ? cell(low) : apart([low, high]).join(" to ");
     const least = Math.min(low, own);
     const most = Math.max(high, own);
     const log = least > 0 && most / least > 50;
@@ -61,7 +63,7 @@ function rangeOf(values: unknown[], own: unknown): Range {
     counts.set(cell(value), (counts.get(cell(value)) ?? 0) + 1);
   }
   const most = [...counts].sort((a, b) => b[1] - a[1]).slice(0, 3);
-  return { text: most.map(([name, count]) => `${name} ${count}×`).join(", ") };
+  return { text: most.map(([name, count]) => `${name} (${count})`).join(", ") };
 }
 
 const percent = (share: number): string => `${(100 * share).toFixed(1)}%`;
@@ -76,31 +78,43 @@ function Band({ places }: { places: NonNullable<Range["places"]> }): JSX.Element
   );
 }
 
-export function Params({ run }: { run: RunDetails }): JSX.Element | null {
-  const best = useBest(run.sweep_id);
-  const names = Object.keys(run.params);
-  if (names.length === 0) {
-    return null;
-  }
+function Row({ name, value, best }: { name: string; value: unknown; best: Trial[] }): JSX.Element {
+  const values = best.map((trial) => trial.params[name]).filter((other) => other !== undefined);
+  const range = values.length === 0 ? undefined : rangeOf(values, value);
   return (
-    <Scroll label="parameters">
-      <table class="rows narrow">
-        <thead><tr><th>parameter</th><th class="number">value</th>
-          {best.length === 0 ? null : <th colSpan={2}>best {best.length} trials</th>}</tr></thead>
-        <tbody>{names.map((name) => {
-          const values = best.map((trial) => trial.params[name])
-            .filter((value) => value !== undefined);
-          const range = values.length === 0 ? undefined : rangeOf(values, run.params[name]);
-          return (
-            <tr key={name}><th scope="row">{name}</th>
-              <td class="number">{cell(run.params[name])}</td>
-              {best.length === 0 ? null : <>
-                <td>{range?.text}</td>
-                <td>{range?.places === undefined ? null : <Band places={range.places} />}</td></>}
-            </tr>
-          );
-        })}</tbody>
-      </table>
-    </Scroll>
+    <tr><th scope="row" class="words">{name}</th>
+      <td class="number words"><Value value={value} /></td>
+      {best.length === 0 ? null : <>
+        <td class="quiet words">{range?.text}</td>
+        <td>{range?.places === undefined ? null : <Band places={range.places} />}</td></>}
+    </tr>
+  );
+}
+
+interface Props {
+  run: RunDetails;
+  /** The sweep, if winnow ran the trial. */
+  sweep: string | undefined;
+}
+
+export function Params({ run, sweep }: Props): JSX.Element | null {
+  const best = useBest(sweep);
+  const names = Object.keys(run.params);
+  const { shown, search, footer } = useListing(names, (name) => name, "parameters", ROWS);
+  const legend = best.length === 0 ? null : <Legend items={[
+    { label: "this trial", color: "var(--best)" },
+    { label: "best trials", color: "var(--finished)", shape: "square" }]} />;
+  return names.length === 0 ? null : (
+    <Card flush title="Parameters" note={names.length} actions={<>{legend}{search}</>}>
+      <Scroll low label="parameters"><table class="rows">
+        <thead><tr><th>Parameter</th><th class="number">Value</th>
+          {best.length === 0 ? null : <th colSpan={2}>In the best {best.length} trials</th>}
+        </tr></thead>
+        <tbody>{shown.map((name) => (
+          <Row key={name} name={name} value={run.params[name]} best={best} />
+        ))}</tbody>
+      </table></Scroll>
+      {footer}
+    </Card>
   );
 }

@@ -2,13 +2,10 @@
 // Explains a trial's state and lists its events.
 import type { JSX } from "preact";
 import { useAnswer } from "../answer";
-import { cell, time } from "../format";
+import { cell, shortened, time } from "../format";
 import { Scroll } from "../scroll";
-import type { Attempt } from "../types";
-
-/** There is room beside the parameters. */
-const BESIDE = matchMedia("(min-width: 900px)");
-const EVENTS_SHOWN = 12;
+import type { RunDetails } from "../types";
+import { Card } from "../ui";
 
 interface Reason {
   text: string;
@@ -28,8 +25,6 @@ interface Happened {
 
 interface History {
   events: Happened[];
-  attempts_list?: Attempt[];
-  log_tail?: { attempt: number; text: string };
 }
 
 /** What an event has beside its time and kind, in words. */
@@ -41,39 +36,45 @@ function detailsOf(event: Happened): string {
 }
 
 interface Props {
-  place: string;
+  run: RunDetails;
+  explanation: Explanation | undefined;
+}
+
+/** Why a trial waits, failed or was stopped. A finished one needs no explanation. */
+export function Why({ run, explanation }: Props): JSX.Element | null {
+  const explained = run.state === "finished" ? [] : explanation?.reasons ?? [];
+  const reasons: Reason[] = explained.length > 0 || run.cause === undefined ? explained
+    : [{ text: run.cause }];
+  return reasons.length === 0 ? null : (
+    <div class={run.state === "failed" ? "notice bad" : "notice"}>
+      {reasons.map(({ text, change }) => (
+        <div key={text}>{shortened(text)}{change === undefined ? null
+          : <>: <code>{change}</code></>}</div>
+      ))}
+    </div>
+  );
+}
+
+interface HistoryProps {
+  /** The API path of the trial. */
+  trial: string;
   live: boolean;
   explanation: Explanation | undefined;
 }
 
-export function Why({ place, live, explanation }: Props): JSX.Element | null {
-  const { data } = useAnswer<History>(`${place}/history`, {}, live ? 2000 : 0);
-  const reasons = explanation?.reasons ?? [];
+export function Events({ trial, live, explanation }: HistoryProps): JSX.Element | null {
+  const { data } = useAnswer<History>(`${trial}/history`, {}, live ? 2000 : 0);
   const suggested = explanation?.trial?.suggested;
-  if (data === undefined) {
-    return null;
-  }
-  return (
-    <section>
-      {reasons.map((reason) => (
-        <p key={reason.text}>{reason.text}{reason.change === undefined ? null
-          : <>: <code>{reason.change}</code></>}</p>
-      ))}
-      {suggested === undefined ? null : <p class="quiet">Sampler: {suggested}</p>}
-      {data.log_tail === undefined ? null : <>
-        <h2>Last lines of attempt {data.log_tail.attempt}</h2>
-        <pre class="output" tabIndex={0}>{data.log_tail.text}</pre></>}
-      <details open={BESIDE.matches && data.events.length <= EVENTS_SHOWN}>
-        <summary>History ({data.events.length})</summary>
-        <Scroll low label="history"><table class="rows">
-          <thead><tr><th>time</th><th>event</th><th>details</th></tr></thead>
-          <tbody>{data.events.map((event, i) => (
-            <tr key={i}><td>{time(event.time)}</td>
-              <td>{event.kind.toLowerCase().replaceAll("_", " ")}</td>
-              <td class="words">{detailsOf(event)}</td></tr>
-          ))}</tbody>
-        </table></Scroll>
-      </details>
-    </section>
+  return data === undefined ? null : (
+    <Card flush title="History" note={suggested === undefined ? undefined : `Sampler: ${suggested}`}>
+      <Scroll low label="history"><table class="rows">
+        <thead><tr><th>Time</th><th>Event</th><th>Details</th></tr></thead>
+        <tbody>{data.events.map((event, i) => (
+          <tr key={i}><td class="quiet">{time(event.time)}</td>
+            <td>{event.kind.toLowerCase().replaceAll("_", " ")}</td>
+            <td class="words">{detailsOf(event)}</td></tr>
+        ))}</tbody>
+      </table></Scroll>
+    </Card>
   );
 }

@@ -7,5 +7,7 @@ export { Breadcrumbs, Facts, PageHeader } from "./header";
 export type { Crumb } from "./header";
 export { Legend, Swatch } from "./legend";
 export type { LegendItem } from "./legend";
+export { useListing } from "./listing";
 export { Navigation } from "./navigation";
+export { seriesColor, useDarkMode } from "./theme";
 export { Value } from "./value";

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Agents with their resources and usage.
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
+import { useAct } from "../act";
 import { useAnswer } from "../answer";
 import { post } from "../api";
 import { Failure } from "../failure";
-import { Heading } from "../heading";
 import { Scroll } from "../scroll";
 import type { Agent } from "../types";
+import { Card, Empty, Facts, Loading, PageHeader, StateBadge } from "../ui";
 
 const GIB = 2 ** 30;
 
@@ -15,50 +15,71 @@ function share(used: number, all: number): string {
   return all === 0 ? "" : `${Number(used.toFixed(1))} of ${Number(all.toFixed(1))}`;
 }
 
+function Usage({ used, all }: { used: number; all: number }): JSX.Element {
+  return all === 0 ? <td class="quiet">–</td> : (
+    <td><span class="bar" aria-hidden="true">
+      <span style={{ width: `${Math.min(100, 100 * used / all)}%` }} /></span>{share(used, all)}</td>
+  );
+}
+
 function stateOf(agent: Agent): string {
   return !agent.connected ? "away" : agent.draining === true ? "draining"
     : agent.leaving ? "leaving" : agent.running > 0 ? "running" : "idle";
 }
 
+function Table({ agents, onDrain }: { agents: Agent[]; onDrain: (agent: Agent) => void }):
+JSX.Element {
+  return (
+    <Scroll label="agents"><table class="rows">
+      <thead><tr><th>Agent</th><th>Host</th><th>State</th><th>Trials</th><th>CPUs reserved</th>
+        <th>Memory reserved (GiB)</th><th>GPUs reserved</th><td /></tr></thead>
+      <tbody>{agents.map((agent) => (
+        <tr key={agent.id}>
+          <th scope="row">{agent.id}</th><td>{agent.host}</td>
+          <td><StateBadge state={stateOf(agent)} /></td>
+          <Usage used={agent.running} all={agent.slots} />
+          <Usage used={agent.used_cpus} all={agent.cpus} />
+          <Usage used={agent.used_memory / GIB} all={agent.memory / GIB} />
+          <Usage used={agent.used_gpus} all={agent.gpus} />
+          <td class="number">{agent.connected ? <button onClick={() => {
+            onDrain(agent);
+          }}>{agent.draining === true ? "Undrain" : "Drain"}</button> : null}</td>
+        </tr>
+      ))}</tbody>
+    </table></Scroll>
+  );
+}
+
 export function Agents(): JSX.Element {
   const { data, error } = useAnswer<Agent[]>("agents", {}, 1000);
-  const [said, say] = useState("");
-  if (data === undefined) {
-    return error === undefined ? <p class="quiet">…</p> : <Failure error={error} />;
-  }
-  const drain = async (agent: Agent): Promise<void> => {
+  const { act, said } = useAct();
+  const drain = (agent: Agent): void => {
     const undo = agent.draining === true;
-    if (undo || confirm(`Drain ${agent.id}? Running trials will finish.`)) {
-      try {
-        await post(`agents/${encodeURIComponent(agent.id)}/drain`, undo ? { undo } : {});
-        say("");
-      } catch (failure) {
-        say((failure as Error).message);
-      }
-    }
+    void act(undo ? "" : `Drain ${agent.id}? Running trials will finish.`, async () => {
+      await post(`agents/${encodeURIComponent(agent.id)}/drain`, undo ? { undo } : {});
+      return undefined;
+    });
   };
+  const connected = (data ?? []).filter((agent) => agent.connected);
+  const sum = (key: "running" | "slots" | "used_gpus" | "gpus"): number =>
+    connected.reduce((total, agent) => total + agent[key], 0);
   return (
     <>
-      <Heading text="Agents" />
-      {said === "" ? null : <p class="failure" role="alert">{said}</p>}
-      {data.length === 0 ? <p class="quiet">No agent has connected yet.</p> : null}
-      <Scroll label="agents"><table class="rows">
-        <thead><tr><th>agent</th><th>host</th><th>state</th><th class="number">trials</th>
-          <th class="number">CPUs</th><th class="number">memory, GiB</th>
-          <th class="number">GPUs</th><td /></tr></thead>
-        <tbody>{data.map((agent) => (
-          <tr key={agent.id}>
-            <td>{agent.id}</td><td>{agent.host}</td>
-            <td class={"state " + stateOf(agent)}>{stateOf(agent)}</td>
-            <td class="number">{share(agent.running, agent.slots)}</td>
-            <td class="number">{share(agent.used_cpus, agent.cpus)}</td>
-            <td class="number">{share(agent.used_memory / GIB, agent.memory / GIB)}</td>
-            <td class="number">{share(agent.used_gpus, agent.gpus)}</td>
-            <td>{agent.connected ? <button onClick={() => void drain(agent)}>
-              {agent.draining === true ? "Undrain" : "Drain"}</button> : null}</td>
-          </tr>
-        ))}</tbody>
-      </table></Scroll>
+      <PageHeader title="Agents">
+        {data === undefined || data.length === 0 ? null : <Facts items={[
+          ["Connected", share(connected.length, data.length)],
+          ["Slots in use", share(sum("running"), sum("slots"))],
+          ["GPUs in use", share(sum("used_gpus"), sum("gpus"))]]} />}
+        {said}
+      </PageHeader>
+      {error === undefined ? null : <Failure error={error} />}
+      {data === undefined ? (error === undefined ? <Loading /> : null) : (
+        <Card flush>{data.length > 0 ? <Table agents={data} onDrain={drain} /> : (
+          <Empty title="No agent has connected yet" command="winnow agent">
+            Agents run the trials. Start one in the coordinator's directory. For other machines,{" "}
+            <code>winnow coordinator --invite</code> prints the command to run there.</Empty>
+        )}</Card>
+      )}
     </>
   );
 }

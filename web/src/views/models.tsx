@@ -2,13 +2,21 @@
 // The model registry: models, versions and the audit log.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { linkTo } from "../address";
 import { useTracking } from "../answer";
+import { getTracking } from "../api";
+import { Failure } from "../failure";
 import { cell, time } from "../format";
-import { Heading } from "../heading";
+import { useLoad } from "../load";
 import { Served } from "../models/served";
 import { VersionRow } from "../models/version";
 import type { Version } from "../models/version";
 import { Scroll } from "../scroll";
+import { Card, Empty, Loading, PageHeader, useListing } from "../ui";
+
+/** Shown at first, because each model and each version takes a request. */
+const MODELS = 10;
+const VERSIONS = 5;
 
 interface Model {
   name: string;
@@ -31,18 +39,30 @@ interface Part {
 }
 
 function Versions({ name, state, onChange }: Part & { onChange: () => void }): JSX.Element {
-  const filter = `name='${name.replaceAll("'", "''")}'`;
-  const found = useTracking<{ model_versions?: Version[] }>("model-versions/search",
-    { filter, order_by: "version_number DESC" }, state);
-  return (
-    <Scroll label={`versions of ${name}`}><table class="rows">
-      <thead><tr><th class="number">version</th><th>stage</th><th>aliases</th>
-        <th>check</th><th>requests</th><th>run</th><th>created</th><th>description</th></tr></thead>
-      <tbody>{(found?.model_versions ?? []).map((version) => (
-        <VersionRow key={version.version} {...{ version, state, onChange }} />
-      ))}</tbody>
-    </table></Scroll>
-  );
+  const [limit, setLimit] = useState(VERSIONS);
+  const { data, error } = useLoad((signal) => getTracking<{ model_versions?: Version[] }>(
+    "model-versions/search", [["filter", `name='${name.replaceAll("'", "''")}'`],
+      ["order_by", "version_number DESC"], ["max_results", String(limit + 1)]], signal),
+  [name, state, limit]);
+  if (data === undefined) {
+    return error === undefined ? <Loading /> : <Failure error={error} />;
+  }
+  const versions = data.model_versions ?? [];
+  return versions.length === 0
+    ? <p class="quiet">No versions yet. Add one with <code>winnow models add NAME RUN</code>.</p> : (
+      <>
+        <Scroll label={`versions of ${name}`}><table class="rows versions">
+          <thead><tr><th>Version</th><th>Stage</th><th>Aliases</th><th>Check</th><th>Requests</th>
+            <th>Run</th><th>Created</th><th>Description</th></tr></thead>
+          <tbody>{versions.slice(0, limit).map((version) => (
+            <VersionRow key={version.version} {...{ version, state, onChange }} />
+          ))}</tbody>
+        </table></Scroll>
+        {versions.length <= limit ? null : <p class="more"><button onClick={() => {
+          setLimit(limit + 4 * VERSIONS);
+        }}>Show older versions</button></p>}
+      </>
+    );
 }
 
 /** What was asked for, without what stands beside it. */
@@ -56,10 +76,10 @@ function Log({ name, state }: Part): JSX.Element {
     { name, max_results: "100" }, state);
   return (
     <Scroll low label={`changes of ${name}`}><table class="rows">
-      <thead><tr><th>time</th><th>user</th><th class="number">version</th><th>action</th>
-        <th>details</th></tr></thead>
+      <thead><tr><th>Time</th><th>User</th><th class="number">Version</th><th>Action</th>
+        <th>Details</th></tr></thead>
       <tbody>{(found?.events ?? []).map((event) => (
-        <tr key={event.id}><td>{time(event.timestamp)}</td><td>{event.user_id}</td>
+        <tr key={event.id}><td class="quiet">{time(event.timestamp)}</td><td>{event.user_id}</td>
           <td class="number">{event.version}</td>
           <td>{event.action.replace("/", ": ").replaceAll("-", " ")}</td>
           <td class="words">{detailsOf(event)}</td></tr>
@@ -73,33 +93,52 @@ function ModelPart({ model }: { model: Model }): JSX.Element {
   const [open, setOpen] = useState(false);
   const { name, description } = model;
   return (
-    <section>
-      <h2>{name}</h2>
-      {description === undefined || description === "" ? null : <p>{description}</p>}
+    <Card flush title={<a href={linkTo(["models", name])}>{name}</a>} note={description}>
       <Versions name={name} state={state} onChange={() => {
         setState(state + 1);
       }} />
-      <details onToggle={(event) => {
+      <details class="audit" onToggle={(event) => {
         setOpen(event.currentTarget.open);
       }}>
         <summary>Audit log</summary>
         {open ? <Log name={name} state={state} /> : null}
       </details>
-    </section>
+    </Card>
   );
 }
 
-export function Models(): JSX.Element {
-  const found = useTracking<{ registered_models?: Model[] }>("registered-models/search", {});
-  const models = found?.registered_models ?? [];
+async function allModels(signal: AbortSignal): Promise<Model[]> {
+  const models: Model[] = [];
+  let page: [string, string][] = [];
+  do {
+    const found = await getTracking<{ registered_models?: Model[]; next_page_token?: string }>(
+      "registered-models/search", [["max_results", "1000"], ...page], signal);
+    models.push(...found.registered_models ?? []);
+    const { next_page_token: next = "" } = found;
+    page = next === "" ? [] : [["page_token", next]];
+  } while (page.length > 0);
+  return models;
+}
+
+/** `path` is empty, or begins with the name of the only model to show. */
+export function Models({ path: [only] }: { path: string[] }): JSX.Element {
+  const { data, error } = useLoad(allModels, []);
+  const models = (data ?? []).filter(({ name }) => only === undefined || name === only);
+  const { shown, search, footer } = useListing(models, ({ name }) => name, "models", MODELS);
   return (
     <>
-      <Heading text="Models" />
-      <Served />
-      {found === undefined || models.length > 0 ? null
-        : <p class="quiet">No model yet. Register one with
-            <code> winnow models add NAME RUN</code>.</p>}
-      {models.map((model) => <ModelPart key={model.name} model={model} />)}
+      <PageHeader title={only ?? "Models"} actions={search}
+        crumbs={only === undefined ? [] : [{ label: "Models", href: linkTo(["models"]) }]} />
+      {only === undefined ? <Served /> : null}
+      {data !== undefined ? null : error === undefined ? <Loading /> : <Failure error={error} />}
+      {data === undefined || models.length > 0 ? null : (
+        <Card><Empty command="winnow models add NAME RUN"
+          title={only === undefined ? "No registered models yet" : "No model has this name"}>
+          Register the model of a run with this command, or with{" "}
+          <code>mlflow.register_model()</code>.</Empty></Card>
+      )}
+      {shown.map((model) => <ModelPart key={model.name} model={model} />)}
+      {footer}
     </>
   );
 }

@@ -1,143 +1,130 @@
 // SPDX-License-Identifier: Apache-2.0
-// One run: its parameters, curves, children, output, attempts, files and notes.
+// One run, whether winnow ran it or a client logged it. Parts without content are left out.
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
-import { copy, useAct } from "../act";
+import { useEffect, useState } from "preact/hooks";
 import { linkTo } from "../address";
 import { useAnswer } from "../answer";
-import { post } from "../api";
+import { ApiError } from "../api";
 import { Failure } from "../failure";
-import { digits, span, time } from "../format";
-import { Heading } from "../heading";
-import { Children } from "../run/children";
+import { useLoad } from "../load";
+import { Attempts } from "../run/attempts";
+import { Children, useChildren } from "../run/children";
 import { Curves } from "../run/curves";
 import { Files } from "../run/files";
-import { Notes } from "../run/notes";
+import { Header } from "../run/header";
+import type { Position } from "../run/header";
+import { Images, listArtifacts } from "../run/images";
+import { Datasets, RunModels } from "../run/lineage";
+import { Metrics, useMetrics } from "../run/metrics";
+import { Notes, Tags } from "../run/notes";
 import { Origin } from "../run/origin";
 import { Output } from "../run/output";
 import { Params } from "../run/params";
-import { Why } from "../run/why";
+import { getRun } from "../run/tracked";
+import { Events, Why } from "../run/why";
 import type { Explanation } from "../run/why";
-import { Scroll } from "../scroll";
-import type { Attempt, RunDetails } from "../types";
+import type { RunDetails, Sweep } from "../types";
+import { Card, Empty, Loading, PageHeader, stateName } from "../ui";
 
-/** Measured by the agent, not said by the program. */
-const SYSTEM = /^system\//;
+const LIVE_MS = 2000;
+/** An ended run still changes when it is retried or tagged. */
+const ENDED_MS = 10_000;
 
-function Attempts({ attempts }: { attempts: Attempt[] }): JSX.Element {
+const stateOf = (run: RunDetails): string => stateName(run.state ?? run.status ?? "");
+const isLive = (run: RunDetails): boolean => ["running", "queued"].includes(stateOf(run));
+
+function NothingLogged({ live }: { live: boolean }): JSX.Element {
   return (
-    <section>
-      <h2>Attempts</h2>
-      <Scroll low label="attempts"><table class="rows">
-        <thead><tr><th class="number">#</th><th>agent</th><th>outcome</th>
-          <th class="number">time</th><th class="number">exit</th><th>cause</th></tr></thead>
-        <tbody>{attempts.map((attempt) => (
-          <tr key={attempt.number}>
-            <td class="number">{attempt.number}</td><td>{attempt.agent}</td>
-            <td>{attempt.end ?? "running"}</td>
-            <td class="number">{attempt.start_time === undefined ? ""
-              : span((attempt.end_time ?? Date.now()) - attempt.start_time)}</td>
-            <td class="number">{attempt.signal ?? attempt.exit_status}</td><td>{attempt.cause}</td>
-          </tr>
-        ))}</tbody>
-      </table></Scroll>
-    </section>
+    <Card><Empty title={live ? "Nothing logged yet" : "This run logged no parameters or metrics"}>
+      Values from <code>mlflow.log_param()</code> and <code>mlflow.log_metric()</code> appear here.
+    </Empty></Card>
   );
 }
 
-function Around({ run }: { run: RunDetails }): JSX.Element | null {
-  if (run.sweep_id === undefined || run.number === undefined) {
-    return null;
-  }
-  const to = (number: number, text: string): JSX.Element | null => (number < 0 ? null
-    : <a href={linkTo(["sweeps", run.sweep_id ?? "", number])}>{text}</a>);
-  return (
-    <span class="actions">{to(run.number - 1, `‹ ${run.number - 1}`)}
-      <a href={linkTo(["sweeps", run.sweep_id])}>sweep</a>
-      {to(run.number + 1, `${run.number + 1} ›`)}</span>
-  );
+interface Props {
+  run: RunDetails;
+  position: Position | undefined;
+  /** Grows with each change that this view makes. */
+  version: number;
+  onChange: () => void;
 }
 
-/** What can be done with a run of a sweep. */
-function Actions({ run, argv }: { run: RunDetails; argv: string[] | undefined }):
-JSX.Element | null {
-  const { act, said } = useAct();
-  if (run.sweep_id === undefined || run.number === undefined || window.winnowReport !== undefined) {
-    return null;
-  }
-  const place = `sweeps/${run.sweep_id}/trials/${run.number}`;
-  const again = (): Promise<void> => act(
-    `Rerun ${run.name ?? "this trial"} with its original files and parameters?`, async () => {
-      const made = await post<{ id: string; name: string }>(`${place}/reproduce`);
-      location.hash = linkTo(["sweeps", made.id]);
-      return undefined;
-    });
+function Run({ run, position, version, onChange }: Props): JSX.Element {
+  const { run_id: id, attempts_list: attempts, tags = {} } = run;
+  const state = stateOf(run);
+  const live = isLive(run);
+  const sweep = attempts === undefined ? undefined : run.sweep_id;
+  const trial = sweep === undefined ? undefined : `sweeps/${sweep}/trials/${run.number ?? 0}`;
+  const { data: explanation } = useAnswer<Explanation>(
+    trial === undefined ? undefined : `${trial}/explain`, {}, 0, state);
+  const { data: tracked } = useLoad((signal) => getRun(id, signal), [id, state, version]);
+  const { data: files } = useLoad((signal) => listArtifacts(id, "", signal), [id, state]);
+  const metrics = useMetrics(run, live);
+  const family = useChildren(id, live);
+  const hasChildren = family !== undefined && family.runs.length > 0;
+  const bare = metrics?.length === 0 && family?.runs.length === 0 && trial === undefined &&
+    Object.keys(run.params).length === 0;
+  const fixed = window.winnowReport !== undefined || tracked?.info.lifecycle_stage === "deleted";
   return (
     <>
-      <div class="tools">
-        <button onClick={() => void again()}>Reproduce</button>
-        {argv === undefined ? null : <button onClick={() => {
-          void act("", () => copy(argv.map(quoted).join(" ")));
-        }}>Copy command</button>}
-        <a class="button" href={linkTo(["compare", run.sweep_id, run.number])}>Compare</a>
+      <Header {...{ run, tracked, state, position, trial, hasChildren, onChange }}
+        argv={explanation?.trial?.argv} />
+      <Why run={run} explanation={explanation} />
+      {bare ? <NothingLogged live={live} /> : null}
+      <div class="grid"><Params run={run} sweep={sweep} /><Metrics metrics={metrics ?? []} /></div>
+      <Curves runs={[{ run_id: id, label: run.name ?? "" }]} live={state === "running"}
+        metrics={(metrics ?? []).filter(({ count }) => count !== 1).map(({ key }) => key)} />
+      {family === undefined ? null : <Children {...family} />}
+      {files === undefined ? null : <Images run={id} files={files} />}
+      {attempts === undefined ? null : <Output run={id} attempts={attempts.length} />}
+      <div class="grid">
+        {trial === undefined ? null : <Events {...{ trial, live, explanation }} />}
+        <Attempts attempts={attempts ?? []} />
+        {tracked === undefined ? null : <><Datasets run={tracked} /><RunModels run={tracked} /></>}
       </div>
-      {said}
+      <div class="grid"><Files run={id} files={files ?? []} /><Origin {...{ run, sweep }} /></div>
+      <div class="grid">
+        <Notes run={id} {...{ tags, fixed, onChange }} />
+        <Tags run={id} {...{ tags, fixed, onChange }} />
+      </div>
     </>
   );
 }
 
-/** A word as a shell reads it. */
-function quoted(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : "'" + word.replaceAll("'", "'\\''") + "'";
-}
-
-function Head({ run, state }: { run: RunDetails; state: string }): JSX.Element {
-  return (
-    <header class="sweep">
-      <Heading text={run.name ?? run.run_id.slice(0, 8)} />
-      <span class={"state " + state}>{state}</span>
-      {run.value === undefined ? null : <strong>{digits(run.value)}</strong>}
-      <span class="quiet">{time(run.start_time)}</span>
-      <Around run={run} />
-      {run.cause === undefined ? null : <p>{run.cause}</p>}
-    </header>
+function Missing({ error, sweep }: { error: Error; sweep: string | undefined }): JSX.Element {
+  return !(error instanceof ApiError && error.status === 404) ? <Failure error={error} /> : (
+    <>
+      <PageHeader title="Run not found" />
+      <Card><Empty title={error.message}>{sweep === undefined
+        ? <a class="button" href={linkTo(["experiments"])}>Browse experiments</a>
+        : <a class="button" href={linkTo(["sweeps", sweep])}>Show all trials</a>}</Empty></Card>
+    </>
   );
 }
 
 /** `path` is a run's id, or a sweep and the number of a trial. */
 export function RunView({ path }: { path: string[] }): JSX.Element {
-  const place = path.length === 2 ? `sweeps/${path[0] ?? ""}/trials/${path[1] ?? ""}`
-    : `runs/${path[0] ?? ""}`;
+  const [first = "", number] = path;
+  const place = number === undefined ? `runs/${encodeURIComponent(first)}`
+    : `sweeps/${encodeURIComponent(first)}/trials/${encodeURIComponent(number)}`;
   const [version, setVersion] = useState(0);
-  const { data: run, error } = useAnswer<RunDetails>(place, {}, 2000, version);
-  const trial = run?.sweep_id === undefined || run.number === undefined ? undefined
-    : `sweeps/${run.sweep_id}/trials/${run.number}`;
-  const { data: explanation } = useAnswer<Explanation>(
-    trial === undefined ? undefined : `${trial}/explain`, {}, 0, run?.state);
-  if (run === undefined) {
-    return error === undefined ? <p class="quiet">…</p> : <Failure error={error} />;
+  const [every, setEvery] = useState(ENDED_MS);
+  const { data, error } = useAnswer<RunDetails | Sweep>(place, {}, every, version);
+  useEffect(() => {
+    if (data !== undefined && "run_id" in data) {
+      setEvery(isLive(data) ? LIVE_MS : ENDED_MS);
+    } else if (data !== undefined) { // to MLflow, a sweep is a run too
+      location.replace(linkTo(["sweeps", data.id]));
+    }
+  }, [data]);
+  if (data === undefined || !("run_id" in data)) {
+    return error === undefined ? <Loading />
+      : <Missing error={error} sweep={number === undefined ? undefined : first} />;
   }
-  const state = run.state ?? run.status?.toLowerCase() ?? "";
-  const live = state === "running" || state === "queued";
-  const metrics = Object.keys(run.metrics ?? {}).filter((name) => !SYSTEM.test(name));
-  return (
-    <>
-      <Head run={run} state={state} />
-      <Actions run={run} argv={explanation?.trial?.argv} />
-      <div class="columns">
-        <Params run={run} />
-        {trial === undefined ? null : <Why place={trial} live={live} explanation={explanation} />}
-      </div>
-      <Curves runs={[{ run_id: run.run_id, label: run.name ?? "" }]} metrics={metrics}
-        live={state === "running"} />
-      <Children run={run.run_id} live={live} />
-      <Output run={run.run_id} attempts={run.attempts_list?.length ?? 0} />
-      {run.attempts_list === undefined ? null : <Attempts attempts={run.attempts_list} />}
-      <Files run={run.run_id} />
-      <Notes run={run.run_id} tags={run.tags ?? {}} onChange={() => {
-        setVersion(version + 1);
-      }} />
-      <Origin run={run} />
-    </>
-  );
+  const sweep = data.sweep_id ?? (number === undefined ? undefined : first);
+  const position = sweep === undefined ? undefined
+    : { sweep, number: data.number ?? Number(number) };
+  return <Run run={data} position={position} version={version} onChange={() => {
+    setVersion(version + 1);
+  }} />;
 }

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+// The executions of a trial.
+import type { JSX } from "preact";
+import { span } from "../format";
+import { Scroll } from "../scroll";
+import type { Attempt } from "../types";
+import { Card } from "../ui";
+
+export function Attempts({ attempts }: { attempts: Attempt[] }): JSX.Element | null {
+  return attempts.length === 0 ? null : (
+    <Card flush title="Attempts" note={attempts.length}>
+      <Scroll low label="attempts"><table class="rows">
+        <thead><tr><th class="number">#</th><th>Agent</th><th>Outcome</th>
+          <th class="number">Duration</th><th class="number">Exit</th><th>Cause</th></tr></thead>
+        <tbody>{attempts.map((attempt) => (
+          <tr key={attempt.number}>
+            <td class="number">{attempt.number}</td><td>{attempt.agent}</td>
+            <td>{attempt.end ?? "running"}</td>
+            <td class="number">{attempt.start_time === undefined ? ""
+              : span((attempt.end_time ?? Date.now()) - attempt.start_time)}</td>
+            <td class="number">{attempt.signal ?? attempt.exit_status}</td>
+            <td class="words">{attempt.cause}</td>
+          </tr>
+        ))}</tbody>
+      </table></Scroll>
+    </Card>
+  );
+}

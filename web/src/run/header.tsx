@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+// The top of the run view: where the run belongs, its state, and what can be done with it.
+import type { JSX } from "preact";
+import { copy, useAct } from "../act";
+import { linkTo } from "../address";
+import { change, post } from "../api";
+import { span, time } from "../format";
+import { useLoad } from "../load";
+import type { RunDetails } from "../types";
+import { Facts, PageHeader, StateBadge, Value } from "../ui";
+import type { Crumb } from "../ui";
+import { crumbsOf } from "./tracked";
+import type { TrackedRun } from "./tracked";
+
+/** A run's position among the trials of a sweep or the children of a logged run. */
+export interface Position {
+  sweep: string;
+  number: number;
+}
+
+interface Props {
+  run: RunDetails;
+  tracked: TrackedRun | undefined;
+  state: string;
+  position: Position | undefined;
+  /** The API path of the trial, if winnow ran it. */
+  trial: string | undefined;
+  argv: string[] | undefined;
+  hasChildren: boolean;
+  onChange: () => void;
+}
+
+/** A word as a shell reads it. */
+function quoted(word: string): string {
+  return /^[\w@%+=:,./-]+$/.test(word) ? word : "'" + word.replaceAll("'", "'\\''") + "'";
+}
+
+function Neighbours({ position: { sweep, number } }: { position: Position }): JSX.Element {
+  return (
+    <span class="segments">
+      {number === 0 ? null : <a class="button" rel="prev"
+        href={linkTo(["sweeps", sweep, number - 1])}>‹ {number - 1}</a>}
+      <a class="button" rel="next" href={linkTo(["sweeps", sweep, number + 1])}>{number + 1} ›</a>
+    </span>
+  );
+}
+
+function Actions({ run, trial, argv, hasChildren, act }:
+  Props & Pick<ReturnType<typeof useAct>, "act">): JSX.Element {
+  const reproduce = (place: string): Promise<void> => act(
+    `Rerun ${run.name ?? "this trial"} with its original files and parameters?`, async () => {
+      const made = await post<{ id: string }>(`${place}/reproduce`);
+      location.hash = linkTo(["sweeps", made.id]);
+      return undefined;
+    });
+  return (
+    <>
+      {argv === undefined ? null : <button onClick={() => {
+        void act("", () => copy(argv.map(quoted).join(" ")));
+      }}>Copy command</button>}
+      {trial === undefined ? null
+        : <button onClick={() => void reproduce(trial)}>Reproduce</button>}
+      <a class="button" href={linkTo(["compare"], { runs: run.run_id })}>Compare</a>
+      {hasChildren ? <a class="button primary" href={linkTo(["sweeps", run.run_id])}>
+        Analyze child runs</a> : null}
+    </>
+  );
+}
+
+function useCrumbs({ tracked, position }: Props): Crumb[] {
+  const { data } = useLoad(async (signal) =>
+    (tracked === undefined ? undefined : await crumbsOf(tracked, signal)), [tracked]);
+  // A report has only its sweep. Otherwise the first level holds the line until all are known.
+  return data ?? [window.winnowReport !== undefined && position !== undefined
+    ? { label: "All trials", href: linkTo(["sweeps", position.sweep]) }
+    : { label: "Experiments", href: linkTo(["experiments"]) }];
+}
+
+export function Header(props: Props): JSX.Element {
+  const { run, tracked, state, position, onChange } = props;
+  const { act, said } = useAct();
+  const deleted = tracked?.info.lifecycle_stage === "deleted";
+  const end = run.end_time ?? (state === "running" ? Date.now() : undefined);
+  const restore = (): Promise<void> => act("", async () => {
+    await change("runs/restore", { run_id: run.run_id });
+    onChange();
+    return undefined;
+  });
+  return (
+    <>
+      <PageHeader title={run.name ?? run.run_id.slice(0, 8)} crumbs={useCrumbs(props)}
+        badges={<><StateBadge state={state} />{deleted ? <StateBadge state="deleted" /> : null}</>}
+        actions={<>
+          {position === undefined ? null : <Neighbours position={position} />}
+          {window.winnowReport === undefined ? <Actions {...props} act={act} /> : null}</>}>
+        <Facts items={[
+          ["Objective", run.value === undefined ? undefined
+            : <strong><Value value={run.value} /></strong>],
+          ["Started", time(run.start_time)],
+          ["Duration", end === undefined || run.start_time === undefined ? undefined
+            : span(end - run.start_time)],
+          ["Agent", run.attempts_list?.at(-1)?.agent],
+          ["User", tracked?.info.user_id],
+          ["Run ID", <span class="id">{run.run_id}</span>],
+        ]} />
+        {said}
+      </PageHeader>
+      {deleted ? <p class="notice warn">This run is deleted: searches and analyses leave it out,
+        and <code>winnow gc</code> can remove it permanently.{" "}
+        <button onClick={() => void restore()}>Restore</button></p> : null}
+    </>
+  );
+}

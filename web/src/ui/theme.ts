@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+// The theme for canvases, which cannot use CSS variables.
+import { signal } from "@preact/signals";
+
+/** The number of --series-N in theme.css. */
+const SERIES = 8;
+
+const query = matchMedia("(prefers-color-scheme: dark)");
+const dark = signal(query.matches);
+query.addEventListener("change", () => (dark.value = query.matches));
+
+/** Renders the calling component again when the colour scheme changes. */
+export function useDarkMode(): boolean {
+  return dark.value;
+}
+
+/** The colour of the run at this index, the same in every plot and legend. */
+export function seriesColor(index: number): string {
+  useDarkMode();
+  return getComputedStyle(document.documentElement)
+    .getPropertyValue(`--series-${index % SERIES + 1}`).trim();
+}
