@@ -1,17 +1,35 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# run.sh SOURCE BUILD WINNOW – checks types and lint of web/, then tries the page.
+# run.sh SOURCE BUILD prepare          copies web/ and its tests to BUILD and installs the packages
+# run.sh SOURCE BUILD check            checks types and lint
+# run.sh SOURCE BUILD FILE.mjs WINNOW  runs one file of tests
 set -eu
 source=$1
-build=$2/web/check
-mkdir -p "$build"
-cp -r "$source/web/." "$build/"
-cp "$source/tests/web/"*.mjs "$build/"
-cd "$build"
-if ! npm ci --no-audit --no-fund >npm.log 2>&1; then
+mkdir -p "$2/web/check"
+cd "$2/web/check"
+
+# The copy of the lock file inside node_modules records what is installed there.
+installed() {
+    cmp -s "$source/web/package-lock.json" node_modules/installed-lock.json
+}
+
+if [ "$3" = prepare ]; then
+    rm -rf src
+    cp -r "$source/web/src" "$source/web/"*.js* "$source/tests/web/"*.mjs .
+    if ! installed; then
+        if npm ci --prefer-offline --no-audit --no-fund >npm.log 2>&1; then
+            cp package-lock.json node_modules/installed-lock.json
+        else
+            tail -3 npm.log
+        fi
+    fi
+fi
+if ! installed; then
     echo "skipped: npm is missing or could not fetch its packages"
-    tail -3 npm.log
     exit 0
 fi
-npm run --silent check
-WINNOW="$3" node --test --test-concurrency=1 page.mjs
+case $3 in
+prepare) ;;
+check) exec npm run --silent check ;;
+*) WINNOW=$4 exec node "$3" ;;
+esac

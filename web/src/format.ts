@@ -41,7 +41,8 @@ function numberOf(value: unknown): number | undefined {
     return typeof value === "number" ? value : undefined;
   }
   const number = Number(value);
-  const decimal = DECIMAL.test(value) && !VERSION.test(value) && Number.isFinite(number);
+  const inRange = Number.isFinite(number) && (number !== 0 || !/^[^e]*[1-9]/i.test(value));
+  const decimal = DECIMAL.test(value) && !VERSION.test(value) && inRange;
   return decimal || NON_FINITE.has(value) ? number : undefined;
 }
 

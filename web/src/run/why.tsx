@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Explains a trial's state and lists its events.
 import type { JSX } from "preact";
-import { useAnswer } from "../answer";
 import { cell, shortened, time } from "../format";
 import { Scroll } from "../scroll";
 import type { RunDetails } from "../types";
@@ -23,8 +22,9 @@ interface Happened {
   [more: string]: unknown;
 }
 
-interface History {
+export interface History {
   events: Happened[];
+  log_tail?: { attempt: number; text: string };
 }
 
 /** What an event has beside its time and kind, in words. */
@@ -38,38 +38,35 @@ function detailsOf(event: Happened): string {
 interface Props {
   run: RunDetails;
   explanation: Explanation | undefined;
+  history: History | undefined;
 }
 
 /** Why a trial waits, failed or was stopped. A finished one needs no explanation. */
-export function Why({ run, explanation }: Props): JSX.Element | null {
+export function Why({ run, explanation, history }: Props): JSX.Element | null {
   const explained = run.state === "finished" ? [] : explanation?.reasons ?? [];
   const reasons: Reason[] = explained.length > 0 || run.cause === undefined ? explained
     : [{ text: run.cause }];
-  return reasons.length === 0 ? null : (
+  const tail = history?.log_tail;
+  return reasons.length === 0 && tail === undefined ? null : (
     <div class={run.state === "failed" ? "notice bad" : "notice"}>
       {reasons.map(({ text, change }) => (
         <div key={text}>{shortened(text)}{change === undefined ? null
           : <>: <code>{change}</code></>}</div>
       ))}
+      {tail === undefined ? null : <>
+        <h2>Last lines of attempt {tail.attempt}</h2>
+        <pre class="output" tabIndex={0}>{tail.text}</pre></>}
     </div>
   );
 }
 
-interface HistoryProps {
-  /** The API path of the trial. */
-  trial: string;
-  live: boolean;
-  explanation: Explanation | undefined;
-}
-
-export function Events({ trial, live, explanation }: HistoryProps): JSX.Element | null {
-  const { data } = useAnswer<History>(`${trial}/history`, {}, live ? 2000 : 0);
+export function Events({ explanation, history }: Omit<Props, "run">): JSX.Element | null {
   const suggested = explanation?.trial?.suggested;
-  return data === undefined ? null : (
-    <Card flush title="History" note={suggested === undefined ? undefined : `Sampler: ${suggested}`}>
+  return history === undefined ? null : (
+    <Card flush title="History" note={suggested && `Sampler: ${suggested}`}>
       <Scroll low label="history"><table class="rows">
         <thead><tr><th>Time</th><th>Event</th><th>Details</th></tr></thead>
-        <tbody>{data.events.map((event, i) => (
+        <tbody>{history.events.map((event, i) => (
           <tr key={i}><td class="quiet">{time(event.time)}</td>
             <td>{event.kind.toLowerCase().replaceAll("_", " ")}</td>
             <td class="words">{detailsOf(event)}</td></tr>
