@@ -6,7 +6,7 @@ import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer, request as ask } from "node:http";
 import { join } from "node:path";
 import { before, test } from "node:test";
-import { assertAccessible, browser, directory, HOSTILE, open, page, saved, settled, setUp, start,
+import { assertAccessible, browser, directory, HOSTILE, logRun, open, page, saved, settled, setUp, start,
   startAgent, track, url, winnow } from "./harness.mjs";
 
 const TRAIN = `import math, os, sys, time
@@ -29,6 +29,10 @@ search: {sampler: random, seed: 5}
 run: {parallel: 2, resources: {cpus: 0}}
 budget: {trials: TRIALS, failures: {first: 0, max: 100%}}
 `;
+
+const crumbs = () => page.getByRole("navigation", { name: "breadcrumbs" }).getByRole("listitem");
+const card = (name) =>
+  page.locator(".card").filter({ has: page.getByRole("heading", { name, exact: true }) });
 
 before(async () => {
   writeFileSync(join(directory, "train.py"), TRAIN);
@@ -185,6 +189,8 @@ test("links that MLflow's clients print", async () => {
   const run = JSON.parse(winnow("show", "digits/5", "-o", "json")).run_id;
   await open(`experiments/0/runs/${run}`);
   await page.getByRole("heading", { name: "digits/5" }).waitFor();
+  await crumbs().getByRole("link", { name: "digits" }).click(); // the sweep's own run
+  await page.getByLabel("best trial").waitFor();
 });
 
 test("a run beside the best, its children, notes and tags", async () => {
@@ -216,6 +222,72 @@ test("a run beside the best, its children, notes and tags", async () => {
   await page.getByRole("status").getByText("python3 train.py").waitFor();
   await page.getByRole("button", { name: "Reproduce" }).click();
   await page.getByRole("heading", { name: "digits-5-again" }).waitFor();
+});
+
+test("a logged run: ancestors, children, datasets, models and images", async () => {
+  const { experiment_id: experiment } = await track("POST", "experiments/create", { name: "vision" });
+  const study = await logRun({ experiment, name: "study " + HOSTILE });
+  const run = await logRun({ experiment, name: "trial-0", parent: study,
+    params: { lr: "0.00000659489123", code: "007", seed: "12345678901234567890" },
+    metrics: { loss: [3, "NaN", 1], diverged: "Infinity" } });
+  const folds = [];
+  for (const [fold, score] of [0.12345671, 0.12345672, 9].entries()) {
+    folds.push(await logRun({ experiment, name: `fold-${fold}`, parent: run, metrics: { score } }));
+  }
+  await track("POST", "runs/delete", { run_id: folds[2] });
+  await track("POST", "runs/log-inputs", { run_id: run, datasets: [{ dataset: { name: "iris",
+    digest: "ab12", source_type: "local", source: '{"uri": "iris.csv"}', profile: '{"num_rows": 150}' } }] });
+  const { model } = await track("POST", "logged-models", { experiment_id: experiment, name: "forest" });
+  await track("POST", "runs/outputs", { run_id: run, models: [{ model_id: model.info.model_id, step: 0 }] });
+  await fetch(`${url}/api/2.0/mlflow-artifacts/artifacts/${experiment}/${run}/artifacts/plots/roc.svg`,
+    { method: "PUT", body: '<svg xmlns="http://www.w3.org/2000/svg" width="40" height="30"/>' });
+
+  await open(`runs/${run}`);
+  await card("Datasets").getByText("num rows 150").waitFor();
+  await card("Models").getByText("forest").waitFor();
+  await page.getByText("Not drawn: 1 value that is NaN").waitFor();
+  await page.waitForFunction(() => document.querySelector('img[alt="plots/roc.svg"]')?.naturalWidth === 40);
+  await assertAccessible();
+  assert.deepEqual((await card("Parameters").locator("td").allInnerTexts()).sort(),
+    ["007", "12345678901234567890", "6.59489e-6"]);
+  assert.equal(await page.getByText("6.59489e-6").getAttribute("title"), "0.00000659489123");
+  await card("Metrics").getByText("∞").waitFor();
+  assert.deepEqual((await card("Child runs").locator("tbody .value").allInnerTexts()).sort(),
+    ["0.12345671", "0.12345672"]);
+  assert.deepEqual(await card("Curves").locator("h3").allInnerTexts(), ["loss"]);
+  assert.equal(await card("Output").count(), 0);
+  assert.equal(await page.getByRole("link", { name: "Analyze child runs" }).getAttribute("href"),
+    `#/sweeps/${run}`);
+
+  await open(`runs/${folds[2]}`);
+  await crumbs().getByText("trial-0").waitFor();
+  assert.deepEqual(await crumbs().allInnerTexts(), ["Experiments", "vision", "study " + HOSTILE, "trial-0"]);
+  await page.getByText("This run is deleted").waitFor();
+  assert.equal(await page.getByRole("button", { name: "Add tag" }).count(), 0);
+  await page.getByRole("button", { name: "Restore" }).click();
+  await page.getByRole("button", { name: "Add tag" }).waitFor();
+  assert.equal(await page.evaluate(() => window.broken), undefined);
+});
+
+test("a run with a missing parent, in a cycle, or with 10,000 metrics", async () => {
+  const first = await logRun({ name: "first", parent: "f".repeat(32) });
+  await open(`runs/${first}`);
+  await crumbs().getByText("ffffffff (missing)").waitFor();
+  await page.getByText("This run logged no parameters or metrics").waitFor();
+  const second = await logRun({ name: "second", parent: first });
+  await track("POST", "runs/set-tag", { run_id: first, key: "mlflow.parentRunId", value: second });
+  for (let batch = 0; batch < 10; batch++) {
+    await track("POST", "runs/log-batch", { run_id: second, metrics: Array.from({ length: 1000 },
+      (_, i) => ({ key: `m${1000 * batch + i}`, value: i, timestamp: 1 })) });
+  }
+  await open(`runs/${second}`);
+  await crumbs().getByText("first").waitFor();
+  assert.deepEqual(await crumbs().allInnerTexts(), ["Experiments", "Default", "first"]);
+  await page.getByText("50 of 10,000 metrics").waitFor();
+  await page.getByLabel("search metrics").fill("m9876");
+  await card("Metrics").getByRole("cell", { name: "876", exact: true }).waitFor();
+  await open("runs/" + "e".repeat(32));
+  await page.getByRole("link", { name: "Browse experiments" }).waitFor();
 });
 
 test("a sweep's best trial stands in the tags of its run", async () => {

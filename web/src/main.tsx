@@ -2,8 +2,9 @@
 // The page frame: navigation, routing and the token prompt.
 import { render } from "preact";
 import type { JSX } from "preact";
-import { address, linkTo } from "./address";
+import { address } from "./address";
 import { setToken, token, tokenWanted } from "./api";
+import { Navigation } from "./ui";
 import { Agents } from "./views/agents";
 import { CompareView } from "./views/compare";
 import { Models } from "./views/models";
@@ -30,7 +31,7 @@ function viewOf([first, ...rest]: string[]): [View, string[]] {
     case "agents":
       return [Agents, []];
     case "models":
-      return [Models, []];
+      return [Models, rest];
     case "experiments": // #/experiments/0/runs/ID, as MLflow's clients print it
       return rest[1] === "runs" ? [RunView, rest.slice(2, 3)] : [Sweeps, []];
     default:
@@ -58,17 +59,7 @@ function Page(): JSX.Element {
   const [View, path] = viewOf(address.value.path);
   return (
     <>
-      <nav>
-        <a class="brand" href={linkTo([])}>winnow</a>
-        {window.winnowReport !== undefined ? null : ["Sweeps", "Agents", "Models"].map((name) => (
-          <a key={name} href={linkTo([name.toLowerCase()])}
-            aria-current={(address.value.path[0] ?? "sweeps") === name.toLowerCase() ? "page"
-              : undefined}>{name}</a>
-        ))}
-        {token.value === "" || tokenWanted.value ? null : <button class="aside" onClick={() => {
-          setToken("");
-        }}>Log out</button>}
-      </nav>
+      <Navigation />
       <main>{tokenWanted.value ? <Token /> : <View key={path.join("/")} path={path} />}</main>
     </>
   );

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // A run's artifacts, with previews of images and text.
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { address } from "../address";
 import { fileAddress, getFile, token } from "../api";
 import { Failure } from "../failure";
 import { bytes } from "../format";
@@ -56,7 +57,8 @@ function Directory({ run, file }: FileProps): JSX.Element {
 }
 
 function Entry({ run, file }: FileProps): JSX.Element {
-  const [open, setOpen] = useState(false);
+  const linked = (address.value.fields.get("file") ?? "") + "/";
+  const [open, setOpen] = useState(linked.startsWith(file.path + "/"));
   return (
     <li>
       <div class="file">
@@ -90,5 +92,12 @@ function List({ run, files }: Props): JSX.Element {
 }
 
 export function Files({ run, files }: Props): JSX.Element | null {
-  return files.length === 0 ? null : <Card title="Files"><List run={run} files={files} /></Card>;
+  const place = useRef<HTMLDivElement>(null);
+  useEffect(() => { // a link may lead here
+    if (address.value.fields.get("at") === "files") {
+      place.current?.scrollIntoView({ block: "center" });
+    }
+  }, [files.length > 0]);
+  return files.length === 0 ? null
+    : <Card title="Files"><div ref={place}><List run={run} files={files} /></div></Card>;
 }

@@ -106,7 +106,7 @@ export function Header(props: Props): JSX.Element {
         {said}
       </PageHeader>
       {deleted ? <p class="notice warn">This run is deleted: searches and analyses leave it out,
-        and <code>winnow gc</code> can remove it permanently.{" "}
+        and <code>winnow gc --deleted</code> can remove it permanently.{" "}
         <button onClick={() => void restore()}>Restore</button></p> : null}
     </>
   );

@@ -37,7 +37,8 @@ function useOutput(run: string, attempt: number): { lines: Lines; cut: boolean; 
       }
       const piece = await get<Piece>(`runs/${run}/log`, { ...which, offset: at, limit: PIECE },
         end.signal);
-      const whole = piece.ended && piece.next >= piece.size;
+      // A report returns its only piece for every offset.
+      const whole = window.winnowReport !== undefined || (piece.ended && piece.next >= piece.size);
       at = piece.next;
       setOutput((before) => ({ lines: append(before.lines, piece.data, CHARACTERS_MAX),
         cut: before.cut || piece.offset > 0 && before.lines === NOTHING, live: !whole }));

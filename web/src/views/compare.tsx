@@ -7,9 +7,10 @@ import { useAnswers } from "../answer";
 import { Failure } from "../failure";
 import { cell } from "../format";
 import { Heading } from "../heading";
-import { Curves, HUES } from "../run/curves";
+import { Curves } from "../run/curves";
 import { Scroll } from "../scroll";
 import type { RunDetails } from "../types";
+import { seriesColor } from "../ui";
 
 /** Numbers with as many digits as it takes to tell them apart. */
 export function apart(values: unknown[]): string[] {
@@ -70,7 +71,7 @@ export function CompareView({ path }: { path: string[] }): JSX.Element {
       <Scroll label="comparison"><table class="rows">
         <thead><tr><th />{runs.map((run, i) => (
           <th key={run.run_id} class="number">
-            <span style={{ color: HUES[i % HUES.length] }}>● </span>
+            <span style={{ color: seriesColor(i) }}>● </span>
             <a href={linkTo(["sweeps", sweep, run.number ?? 0])}>{run.name}</a>{" "}
             <a href={without(run.number)} aria-label={`leave out ${run.name ?? ""}`}>✕</a>
           </th>

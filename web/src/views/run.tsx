@@ -22,7 +22,7 @@ import { Output } from "../run/output";
 import { Params } from "../run/params";
 import { getRun } from "../run/tracked";
 import { Events, Why } from "../run/why";
-import type { Explanation } from "../run/why";
+import type { Explanation, History } from "../run/why";
 import type { RunDetails, Sweep } from "../types";
 import { Card, Empty, Loading, PageHeader, stateName } from "../ui";
 
@@ -57,6 +57,8 @@ function Run({ run, position, version, onChange }: Props): JSX.Element {
   const trial = sweep === undefined ? undefined : `sweeps/${sweep}/trials/${run.number ?? 0}`;
   const { data: explanation } = useAnswer<Explanation>(
     trial === undefined ? undefined : `${trial}/explain`, {}, 0, state);
+  const { data: history } = useAnswer<History>(
+    trial === undefined ? undefined : `${trial}/history`, {}, live ? LIVE_MS : 0);
   const { data: tracked } = useLoad((signal) => getRun(id, signal), [id, state, version]);
   const { data: files } = useLoad((signal) => listArtifacts(id, "", signal), [id, state]);
   const metrics = useMetrics(run, live);
@@ -69,7 +71,7 @@ function Run({ run, position, version, onChange }: Props): JSX.Element {
     <>
       <Header {...{ run, tracked, state, position, trial, hasChildren, onChange }}
         argv={explanation?.trial?.argv} />
-      <Why run={run} explanation={explanation} />
+      <Why {...{ run, explanation, history }} />
       {bare ? <NothingLogged live={live} /> : null}
       <div class="grid"><Params run={run} sweep={sweep} /><Metrics metrics={metrics ?? []} /></div>
       <Curves runs={[{ run_id: id, label: run.name ?? "" }]} live={state === "running"}
@@ -78,7 +80,7 @@ function Run({ run, position, version, onChange }: Props): JSX.Element {
       {files === undefined ? null : <Images run={id} files={files} />}
       {attempts === undefined ? null : <Output run={id} attempts={attempts.length} />}
       <div class="grid">
-        {trial === undefined ? null : <Events {...{ trial, live, explanation }} />}
+        {trial === undefined ? null : <Events {...{ explanation, history }} />}
         <Attempts attempts={attempts ?? []} />
         {tracked === undefined ? null : <><Datasets run={tracked} /><RunModels run={tracked} /></>}
       </div>
