@@ -15,7 +15,7 @@ installed() {
 
 if [ "$3" = prepare ]; then
     rm -rf src
-    cp -r "$source/web/src" "$source/web/"*.js* "$source/tests/web/"*.mjs .
+    cp -r "$source/web/src" "$source/web/"*js "$source/web/"*.json "$source/tests/web/"*.mjs .
     if ! installed; then
         if npm ci --prefer-offline --no-audit --no-fund >npm.log 2>&1; then
             cp package-lock.json node_modules/installed-lock.json
