@@ -2,6 +2,7 @@
 // The URL fragment holds the view and all its settings, so every view can be shared as a link:
 // #/sweeps/digits?filter=…&sort=-value.
 import { signal } from "@preact/signals";
+import { fromMlflow } from "./mlflow_links";
 
 export interface Address {
   /** Parts of the path: ["sweeps", "digits"]. */
@@ -9,26 +10,36 @@ export interface Address {
   fields: URLSearchParams;
 }
 
+/** A percent sign that starts no escape sequence is an ordinary character. */
+function decode(part: string): string {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    return part;
+  }
+}
+
 function read(): Address {
   const [path = "", query = ""] = location.hash.replace(/^#\/?/, "").split(/\?(.*)/s);
-  return {
-    path: path.split("/").filter((part) => part !== "").map(decodeURIComponent),
+  return fromMlflow({
+    path: path.split("/").filter((part) => part !== "").map(decode),
     fields: new URLSearchParams(query),
-  };
+  });
 }
 
 export const address = signal<Address>(read());
 addEventListener("hashchange", () => (address.value = read()));
 
-/** The link to a view. */
+/** The link to a view. Commas and colons are legal in a fragment, and easier to read unescaped. */
 export function linkTo(path: (string | number)[], fields: Record<string, string> = {}): string {
   const query = new URLSearchParams(fields).toString();
-  return "#/" + path.map((part) => encodeURIComponent(String(part))).join("/") +
+  const link = "#/" + path.map((part) => encodeURIComponent(String(part))).join("/") +
     (query === "" ? "" : "?" + query);
+  return link.replaceAll("%2C", ",").replaceAll("%3A", ":");
 }
 
-/** Changes fields of the present view; "" removes one. Does not add to the history. */
-export function choose(fields: Record<string, string>): void {
+/** The link to the present view with other fields; "" removes one. */
+export function linkWith(fields: Record<string, string>): string {
   const next = new URLSearchParams(address.value.fields);
   for (const [name, value] of Object.entries(fields)) {
     if (value === "") {
@@ -37,6 +48,21 @@ export function choose(fields: Record<string, string>): void {
       next.set(name, value);
     }
   }
-  history.replaceState(null, "", linkTo(address.value.path, Object.fromEntries(next)));
+  return linkTo(address.value.path, Object.fromEntries(next));
+}
+
+/** Changes fields of the present view; "" removes one. Does not add to the history. */
+export function choose(fields: Record<string, string>): void {
+  history.replaceState(null, "", linkWith(fields));
   address.value = read();
+}
+
+/** A field of the present view; "" if it is absent. */
+export function field(name: string): string {
+  return address.value.fields.get(name) ?? "";
+}
+
+/** The distinct items of a comma-separated list. */
+export function itemsOf(list: string): string[] {
+  return [...new Set(list.split(",").filter((item) => item !== ""))];
 }

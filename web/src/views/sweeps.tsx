@@ -1,42 +1,177 @@
 // SPDX-License-Identifier: Apache-2.0
-// All sweeps, newest first.
+// The start page: running and recent sweeps and parent runs, and the experiments.
 import type { JSX } from "preact";
-import { linkTo } from "../address";
+import { useState } from "preact/hooks";
+import { field, linkTo } from "../address";
 import { useAnswer } from "../answer";
+import { bestContent, nameOf } from "../experiments/columns";
+import type { Content } from "../experiments/columns";
+import { Toggle } from "../experiments/controls";
+import { byLastUse } from "../experiments/experiment";
+import { HowToLog } from "../experiments/getting_started";
+import { More } from "../experiments/more";
+import type { Experiment, Run, RunPage } from "../experiments/types";
 import { Failure } from "../failure";
-import { digits, time } from "../format";
-import { Heading } from "../heading";
+import { count, digits, exact, time } from "../format";
 import { Scroll } from "../scroll";
 import type { Sweep } from "../types";
+import { Card, Empty, Loading, PageHeader, StateBadge, stateName } from "../ui";
+
+const POLL_MS = 3000;
+const STEP = 25;
+/** The most rows that the server returns in one response. */
+const PARENTS_MAX = 1000;
+const EXPERIMENTS_LISTED = 12;
+
+interface ListedSweep extends Sweep {
+  internal?: boolean;
+  experiment_id?: string;
+}
+
+/** A sweep or a logged parent. */
+interface Entry {
+  id: string;
+  name: string;
+  origin: "" | "logged" | "internal";
+  state: string;
+  experiment: string;
+  children: number;
+  failed: number;
+  best: Content | undefined;
+  start: number | undefined;
+  cause: string | undefined;
+}
+
+function sweepEntry(sweep: ListedSweep): Entry {
+  const { id, name, trials, best } = sweep;
+  return { id, name, origin: sweep.internal === true ? "internal" : "",
+    state: sweep.interrupted === true ? "interrupted" : sweep.state,
+    experiment: sweep.experiment_id ?? "0", start: sweep.start_time, failed: trials.failed,
+    children: Object.values(trials).reduce((sum, number) => sum + number, 0),
+    best: best === undefined ? undefined
+      : { text: `${sweep.metric} ${digits(best)}`, detail: exact(best) },
+    cause: sweep.failure?.reason ?? (sweep.state === "finished" ? undefined : sweep.cause) };
+}
+
+function parentEntry(run: Run): Entry {
+  return { id: run.run_id, name: nameOf(run), origin: "logged", state: stateName(run.status),
+    experiment: run.experiment_id, start: run.start_time, children: run.children, failed: 0,
+    best: run.best === undefined ? undefined : bestContent(run.best), cause: undefined };
+}
+
+/** A logged run whose process was killed stays RUNNING, so only sweeps are moved to the top. */
+function byRelevance(entries: Entry[]): Entry[] {
+  const live = ({ state, origin }: Entry): number =>
+    Number(state === "running" && origin !== "logged");
+  return entries.toSorted((a, b) => live(b) - live(a) || (b.start ?? 0) - (a.start ?? 0));
+}
+
+function Line({ entry, experiment }: { entry: Entry; experiment: string }): JSX.Element {
+  const { best, origin } = entry;
+  return (
+    <tr>
+      <th scope="row" class="words">
+        <a href={linkTo(["sweeps", entry.id])}>{entry.name}</a>
+        {origin === "" ? null : <> <span class="badge">{origin}</span></>}
+        {entry.cause === undefined ? null : <div class="cause quiet">{entry.cause}</div>}
+      </th>
+      <td><StateBadge state={entry.state} /></td>
+      <td class="number">
+        {entry.failed === 0 ? null : <span class="failed-count">{entry.failed} failed of </span>}
+        {entry.children.toLocaleString("en-US")}</td>
+      <td class="words" title={best?.detail}>
+        {best?.href === undefined ? best?.text : <a href={best.href}>{best.text}</a>}</td>
+      <td class="words"><a href={linkTo(["experiments", entry.experiment])}>{experiment}</a></td>
+      <td class="quiet">{time(entry.start)}</td>
+    </tr>
+  );
+}
+
+function Entries({ entries, experiments }: { entries: Entry[]; experiments: Experiment[] }):
+JSX.Element {
+  const names = new Map(experiments.map(({ id, name }) => [id, name]));
+  return entries.length === 0 ? (
+    <Empty title="No sweeps or parent runs yet" command="winnow run sweep.yaml">
+      Start a sweep, or log runs with <code>nested=True</code>. All other runs are in their
+      experiments.
+    </Empty>
+  ) : (
+    <>
+      <Scroll label="sweeps"><table class="rows">
+        <thead><tr><th>Name</th><th>State</th><th class="number">Runs</th><th>Best</th>
+          <th>Experiment</th><th>Started</th></tr></thead>
+        <tbody>{entries.map((entry) => (
+          <Line key={entry.id} entry={entry} experiment={names.get(entry.experiment) ?? "…"} />
+        ))}</tbody>
+      </table></Scroll>
+      {entries.some(({ best }) => best?.text.endsWith("*") === true)
+        ? <p class="quiet">* The objective is a guess. Open the analysis to choose another.</p>
+        : null}
+    </>
+  );
+}
+
+function RecentExperiments({ experiments }: { experiments: Experiment[] }): JSX.Element {
+  return (
+    <Card flush title="Experiments" label="recent experiments"
+      actions={<a href={linkTo(["experiments"])}>All {experiments.length}</a>}>
+      <ul class="recent">
+        {byLastUse(experiments).slice(0, EXPERIMENTS_LISTED).map(({ id, name, runs }) => (
+          <li key={id}><a href={linkTo(["experiments", id])}>{name}</a>
+            <span class="quiet">{count(runs, "run")}</span></li>
+        ))}
+      </ul>
+    </Card>
+  );
+}
+
+function Welcome(): JSX.Element {
+  return (
+    <div class="grid">
+      <Card>
+        <Empty title="Run a sweep" command={"winnow init python train.py\nwinnow run sweep.yaml"}>
+          Describe your program's parameters in a sweep file, and winnow searches for the best.
+        </Empty>
+      </Card>
+      <Card><HowToLog title="Or log runs with MLflow" /></Card>
+    </div>
+  );
+}
 
 export function Sweeps(): JSX.Element {
-  const { data, error } = useAnswer<Sweep[]>("sweeps", {}, 2000);
-  if (error !== undefined && data === undefined) {
-    return <Failure error={error} />;
-  }
-  if (data?.length === 0) {
-    return <p class="quiet">No sweep yet. Start one with <code>winnow run sweep.yaml</code>.</p>;
-  }
+  const [limit, setLimit] = useState(STEP);
+  const sweeps = useAnswer<ListedSweep[]>("sweeps", {}, POLL_MS);
+  const parents = useAnswer<RunPage>("tree",
+    { parents: 1, columns: "[]", limit: Math.min(limit, PARENTS_MAX) }, POLL_MS);
+  const { data: experiments } = useAnswer<Experiment[]>("experiments", {}, 2 * POLL_MS);
+  const error = sweeps.error ?? parents.error;
+  const internal = sweeps.data?.filter((sweep) => sweep.internal === true).length ?? 0;
+  const { rows = [], total = 0 } = parents.data ?? {};
+  const entries = byRelevance([...(sweeps.data ?? []).map(sweepEntry),
+    ...rows.filter(({ kind }) => kind !== "sweep").map(parentEntry)])
+    .filter(({ origin }) => origin !== "internal" || field("internal") === "1");
+  const loaded = sweeps.data !== undefined && parents.data !== undefined;
+  const empty = loaded && sweeps.data?.length === 0 && experiments?.every(({ runs }) => runs === 0);
+  const unloaded = limit < PARENTS_MAX ? total - rows.length : 0;
   return (
-    <><Heading text="Sweeps" /><Scroll label="sweeps"><table class="rows">
-      <thead><tr>
-        <th>sweep</th><th>state</th><th class="number">best</th><th class="number">ended</th>
-        <th class="number">failed</th><th>started</th><th>cause</th>
-      </tr></thead>
-      <tbody>
-        {(data ?? []).map((sweep) => (
-          <tr key={sweep.id}>
-            <td><a href={linkTo(["sweeps", sweep.id])}>{sweep.name}</a></td>
-            <td class={"state " + sweep.state}>
-              {sweep.interrupted === true ? "interrupted" : sweep.state}</td>
-            <td class="number">{digits(sweep.best)}</td>
-            <td class="number">{sweep.trials.finished + sweep.trials.pruned}</td>
-            <td class="number">{sweep.trials.failed === 0 ? "" : sweep.trials.failed}</td>
-            <td>{time(sweep.start_time)}</td>
-            <td class="line">{sweep.failure?.reason ?? sweep.cause ?? ""}</td>
-          </tr>
-        ))}
-      </tbody>
-    </table></Scroll></>
+    <>
+      <PageHeader title="Sweeps" />
+      {error === undefined ? null : <Failure error={error} />}
+      {empty === true ? <Welcome /> : (
+        <div class="start">
+          <Card flush title="Running and recent" note="sweeps, and logged runs with children"
+            actions={internal === 0 ? undefined
+              : <Toggle name="internal" label={`Internal sweeps (${internal})`} />}>
+            {loaded ? <Entries entries={entries.slice(0, limit)} experiments={experiments ?? []} />
+              : error === undefined ? <Loading /> : null}
+            <More shown={limit} total={Math.max(entries.length, unloaded > 0 ? total : 0)}
+              onMore={() => {
+                setLimit(2 * limit);
+              }} />
+          </Card>
+          {experiments === undefined ? null : <RecentExperiments experiments={experiments} />}
+        </div>
+      )}
+    </>
   );
 }

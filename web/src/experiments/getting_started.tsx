@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+// How to log runs to this server.
+import type { JSX } from "preact";
+import { token } from "../api";
+import { Empty } from "../ui";
+
+function shellWord(word: string): string {
+  return /^[\w@%+=:,./-]+$/.test(word) ? word : "'" + word.replaceAll("'", "'\\''") + "'";
+}
+
+export function HowToLog({ title, experiment }: { title: string; experiment?: string | undefined }):
+JSX.Element {
+  const uri = location.origin + location.pathname.replace(/\/$/, "");
+  const lines = [`export MLFLOW_TRACKING_URI=${shellWord(uri)}`,
+    ...(token.value === "" ? [] : ["export MLFLOW_TRACKING_TOKEN=$(cat TOKEN_FILE)"]),
+    ...(experiment === undefined ? [] : [`export MLFLOW_EXPERIMENT_ID=${shellWord(experiment)}`]),
+    "python train.py"];
+  return (
+    <Empty title={title} command={lines.join("\n")}>
+      Point any script that uses MLflow at this server. Its runs appear here, and a run with nested
+      runs is analysed like a sweep.
+    </Empty>
+  );
+}

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+// The responses of the routes for browsing (docs/reference/http.md).
+
+/** NaN and the infinities are strings. */
+export type Metric = number | string;
+
+export interface Experiment {
+  id: string;
+  name: string;
+  lifecycle_stage: "active" | "deleted";
+  runs: number;
+  last_time?: number;
+}
+
+export interface BestChild {
+  metric: string;
+  goal: "min" | "max";
+  value: Metric;
+  run_id: string;
+  name?: string;
+  guessed: boolean;
+}
+
+export interface Run {
+  run_id: string;
+  name?: string;
+  kind: string;
+  status: string;
+  state?: string;
+  experiment_id: string;
+  lifecycle_stage: "active" | "deleted";
+  parent_id?: string;
+  parent_name?: string;
+  start_time?: number;
+  end_time?: number;
+  params: Record<string, unknown>;
+  metrics: Record<string, Metric>;
+  tags: Record<string, string>;
+  children: number;
+  best?: BestChild;
+}
+
+export interface RunPage {
+  total: number;
+  rows: Run[];
+}
+
+export interface Statistics {
+  count: number;
+  mean?: Metric | null;
+  deviation?: Metric | null;
+  min?: Metric | null;
+  max?: Metric | null;
+}
+
+export interface Group {
+  /** null: the runs that lack the key. */
+  value: string | null;
+  runs: number;
+  metrics: Record<string, Statistics>;
+}
+
+export interface Keys {
+  params: { name: string; varies: boolean }[];
+  metrics: { name: string }[];
+  tags: { name: string }[];
+  truncated: boolean;
+}
