@@ -1,10 +1,12 @@
 #!/usr/bin/env node
 // SPDX-License-Identifier: Apache-2.0
-// Measures the web page's latency, memory and CPU use on small and large sweeps; see bench/README.md.
+// Measures the web page's latency, memory and CPU use on sweeps and logged runs; see bench/README.md.
 //
-// usage: bench/page.mjs [BUILD_DIR] [--trials N,...] [--only size,points,live,tasks] [--home DIR]
+// usage: bench/page.mjs [BUILD_DIR] [--trials N,...] [--runs N]
+//                       [--only size,logged,points,live,tasks] [--home DIR]
 import { execFileSync, spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { Agent, request } from "node:http";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -12,7 +14,8 @@ import { parseArgs } from "node:util";
 
 const { values: options, positionals } = parseArgs({ allowPositionals: true, options: {
   trials: { type: "string", default: "1000,10000,100000" },
-  only: { type: "string", default: "size,points,live,tasks" },
+  runs: { type: "string", default: "100000" },
+  only: { type: "string", default: "size,logged,points,live,tasks" },
   home: { type: "string" }, // homes are made there once, and stay
 } });
 const build = resolve(positionals[0] ?? "build");
@@ -124,8 +127,8 @@ function settled(plots = false) {
     let since = 0;
     let frames = 0;
     const look = () => {
-      const table = document.querySelector(".window");
-      const rows = [...table?.querySelectorAll("tbody tr") ?? []];
+      const table = document.querySelector(".window, [role=treegrid], .start table");
+      const rows = [...table?.querySelectorAll("tbody tr:not(.spacer)") ?? []];
       const quiet = window.asked === 0 && !(plots && window.drawn) && rows.length > 0 &&
         table.getAttribute("aria-busy") !== "true" && rows.every((row) => row.cells.length > 3);
       since = quiet && frames > 0 ? since : performance.now();
@@ -307,6 +310,156 @@ async function live(browser) {
   await stop(server.child);
 }
 
+// ---- logged runs ----
+
+const STUDY = 1000;
+const WRITERS = 128;
+
+/** Returns a function that posts to MLflow's API. `fetch` would take several times the CPU. */
+function trackingClient(url) {
+  const agent = new Agent({ keepAlive: true });
+  return (path, body) => new Promise((resolve, reject) => {
+    request(`${url}/api/2.0/mlflow/${path}`, { method: "POST", agent,
+      headers: { "Content-Type": "application/json" } }, (response) => {
+      let text = "";
+      response.on("data", (chunk) => (text += chunk)).on("end", () =>
+        (response.statusCode === 200 ? resolve(JSON.parse(text)) : reject(new Error(text))));
+    }).on("error", reject).end(JSON.stringify(body));
+  });
+}
+
+/** 6 parameters and 20 metrics, of which the loss has `steps` points. */
+function loggedValues(i, steps) {
+  const uniform = (k) => ((i + 1) * Math.sqrt(k)) % 1;
+  const params = { lr: 10 ** (-5 * uniform(2)), depth: 1 + Math.floor(12 * uniform(3)),
+    dropout: uniform(5) / 2, momentum: 0.5 + uniform(7) / 2, opt: ["sgd", "adam", "lion"][i % 3],
+    batch: 16 << (i % 4) };
+  const loss = (Math.log10(params.lr) + 3) ** 2 / 9 + params.dropout / 5 + uniform(11) / 20;
+  const point = (key, value, step = 0) => ({ key, value, step, timestamp: 1 });
+  return { params: Object.entries(params).map(([key, value]) => ({ key, value: String(value) })),
+    metrics: [...Array.from({ length: steps }, (_, step) => point("loss", loss + 1 / (step + 1) - 1 / steps, step)),
+      ...Array.from({ length: 19 }, (_, k) => point(`m${k + 1}`, uniform(13.5 + k)))] };
+}
+
+/** Logs one experiment: a parent with half of the runs, a tenth without a parent, and the others
+ * in studies of 1,000. The last study has curves of 50 steps. */
+async function logRuns(url, total) {
+  const post = trackingClient(url);
+  const { experiment_id } = await post("experiments/create", { name: "large" });
+  let count = 0;
+  const log = async (run_name, parent, steps) => {
+    const i = count++;
+    const { run } = await post("runs/create", { experiment_id, run_name, start_time: Date.now(),
+      tags: parent === undefined ? [] : [{ key: "mlflow.parentRunId", value: parent }] });
+    const { run_id } = run.info;
+    if (steps > 0) {
+      await post("runs/log-batch", { run_id, ...loggedValues(i, steps) });
+    }
+    await post("runs/update", { run_id, status: "FINISHED", end_time: Date.now() });
+    return run_id;
+  };
+  const logAll = async (size, parent, steps) => {
+    let next = 0;
+    await Promise.all(Array.from({ length: WRITERS }, async () => {
+      while (next < size) {
+        await log(`${parent === undefined ? "run" : "trial"}-${next++}`, parent, steps);
+      }
+    }));
+  };
+  await logAll(total / 10, undefined, 1);
+  for (let study = 1; study < 0.4 * total / STUDY; study++) {
+    await logAll(STUDY, await log(`study-${study}`, undefined, 0), 1);
+  }
+  await logAll(total / 2, await log("half", undefined, 0), 1);
+  await logAll(STUDY, await log("curves", undefined, 0), 50);
+}
+
+/** In the page: runs `act`, and returns the milliseconds until the run table is up to date. */
+function measure(act) {
+  const begin = performance.now();
+  act();
+  return window.settled().then((end) => end - begin);
+}
+
+const sortsRuns = (i) => window.measure(() => {
+  const buttons = document.querySelectorAll("[role=treegrid] th button");
+  buttons[i % buttons.length].click();
+});
+
+const filtersRuns = (i) => window.measure(() => {
+  // New bounds each time, because a repeated filter could be served from a cache.
+  const texts = [`params.lr > 0.01${i}`, `metrics.loss < 0.1${i}`, `params.depth > 10.${i}`,
+    `params.opt = 'adam' AND metrics.loss < 0.5${i}`, `metrics.m3 > 0.99${i}`, `run_name LIKE 'trial-${i}%'`];
+  const field = document.querySelector(".filter input");
+  field.value = texts[i % texts.length];
+  field.dispatchEvent(new Event("input", { bubbles: true }));
+  field.dispatchEvent(new Event("change", { bubbles: true }));
+});
+
+/** Each time another parent, so that its children are not cached. */
+const expandsRuns = async (i) => {
+  document.querySelector(".twisty[aria-expanded=true]")?.click();
+  await window.settled();
+  const buttons = document.querySelectorAll("button.twisty");
+  return window.measure(() => buttons[i % buttons.length].click());
+};
+
+/** The median time of three visits with an empty cache, and the last visit's page. */
+async function visit(browser, address, ready) {
+  const times = [];
+  let page;
+  for (let i = 0; i < 3; i++) {
+    await page?.context().close();
+    page = await (await browser.newContext({ viewport: { width: 1400, height: 1000 } })).newPage();
+    await prepare(page);
+    await page.addInitScript(`window.measure = ${measure.toString()}`);
+    await page.goto(address);
+    times.push(await page.evaluate(ready));
+  }
+  return { page, time: ms(times.sort((a, b) => a - b)[1]) };
+}
+
+/** In the page: the bytes of all responses so far, as they were sent. */
+const transferred = () => [...performance.getEntriesByType("navigation"), ...performance.getEntriesByType("resource")]
+  .reduce((sum, { encodedBodySize }) => sum + encodedBodySize, 0);
+
+/** In the page: when the chart of all curves was painted. */
+const curvesPainted = () => new Promise((done) => {
+  const check = () => {
+    CURVES
+  };
+  check();
+});
+
+async function logged(browser, total) {
+  const name = `home-logged-${total}`;
+  const made = existsSync(join(folder, name));
+  const server = await serve(name);
+  if (!made) {
+    await logRuns(server.url, total);
+  }
+  const results = {};
+  for (const [view, path] of [["start page", ""], ["tree", "experiments/1"], ["flat list", "experiments/1?flat=1"]]) {
+    const { page, time } = await visit(browser, `${server.url}/#/${path}`, () => window.settled());
+    const row = results[view] = { "first paint": time,
+      transferred: `${Math.round(await page.evaluate(transferred) / 1000)} kB` };
+    if (view === "tree") {
+      row.expand = ms(await timed(page, 20, expandsRuns));
+    }
+    if (view !== "start page") {
+      row.sort = ms(await timed(page, 20, sortsRuns));
+      row.filter = ms(await timed(page, 18, filtersRuns));
+    }
+    await page.context().close();
+  }
+  const { page, time } = await visit(browser, `${server.url}/#/sweeps/curves`, curvesPainted);
+  results["1,000 curves"] = { "first paint": time,
+    transferred: `${Math.round(await page.evaluate(transferred) / 1000)} kB` };
+  await page.context().close();
+  console.table(results);
+  await stop(server.child);
+}
+
 // ---- what people come for ----
 
 /** 50 steps of three metrics. Too much of what costs memory, or of the learning rate, fails. */
@@ -390,6 +543,9 @@ try {
   const only = options.only.split(",");
   for (const trials of only.includes("size") ? options.trials.split(",").map(Number) : []) {
     await size(browser, trials);
+  }
+  if (only.includes("logged")) {
+    await logged(browser, Number(options.runs));
   }
   if (only.includes("points")) {
     await points(browser);

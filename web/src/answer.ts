@@ -59,25 +59,6 @@ export function useSteps(count: number | undefined, share: number, done: boolean
   return seen.current.step;
 }
 
-/** Several answers, once. */
-export function useAnswers<T>(paths: string[]): Answer<T[]> {
-  const [answer, setAnswer] = useState<Answer<T[]>>({});
-  useEffect(() => {
-    const end = new AbortController();
-    Promise.all(paths.map((path) => get<T>(path, {}, end.signal))).then((data) => {
-      setAnswer({ data });
-    }, (error: unknown) => {
-      if (!end.signal.aborted) {
-        setAnswer({ error: error as Error });
-      }
-    });
-    return () => {
-      end.abort();
-    };
-  }, [paths.join(" "), token.value]);
-  return answer;
-}
-
 /** The same of MLflow's part of the interface; undefined until it is there. Another `version`
  * asks again. */
 export function useTracking<T>(path: string, fields: Record<string, string>,

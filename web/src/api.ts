@@ -147,9 +147,14 @@ export function post<T>(path: string, body: Json = {}): Promise<T> {
   return send<T>(PREFIX + path, "POST", body);
 }
 
+/** A search of MLflow's API, which takes its fields in the body. */
+export function searchTracking<T>(path: string, body: Json): Promise<T> {
+  return send<T>(TRACKING + path, "POST", body);
+}
+
 /** The newest runs for which MLflow's filter holds. */
 export async function searchRuns<T>(filter: string, limit: number): Promise<T[]> {
-  const found = await send<{ runs?: T[] }>(TRACKING + "runs/search", "POST", {
+  const found = await searchTracking<{ runs?: T[] }>("runs/search", {
     experiment_ids: ["0"], filter, max_results: limit, order_by: ["attributes.start_time DESC"],
   });
   return found.runs ?? [];

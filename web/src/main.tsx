@@ -2,41 +2,71 @@
 // The page frame: navigation, routing and the token prompt.
 import { render } from "preact";
 import type { JSX } from "preact";
+import { useEffect, useErrorBoundary } from "preact/hooks";
 import { address } from "./address";
 import { setToken, token, tokenWanted } from "./api";
 import { Navigation } from "./ui";
 import { Agents } from "./views/agents";
 import { CompareView } from "./views/compare";
+import { Experiments } from "./views/experiments";
+import { LoggedModels, LoggedModelView } from "./views/logged_models";
 import { Models } from "./views/models";
+import { NotFound, UnknownAddress, Unsupported } from "./views/not_found";
 import { RunView } from "./views/run";
+import { RunsView } from "./views/runs";
 import { SweepView } from "./views/sweep";
 import { Sweeps } from "./views/sweeps";
 
 type View = (props: { path: string[] }) => JSX.Element;
+/** A view, with the part of the path that it reads. */
+type Route = [View, string[]];
 
-/** The view of a path, with what of the path is left for it. */
-function viewOf([first, ...rest]: string[]): [View, string[]] {
+/** Pages of MLflow's UI for its LLM features. */
+const LLM_PAGES = ["traces", "prompts", "chat-sessions", "datasets", "judges", "scorers",
+  "gateway"];
+
+function experimentRoute([ids, page, model]: string[]): Route {
+  if (ids === undefined || page === undefined) {
+    return ids === undefined ? [Experiments, []] : [RunsView, [ids]];
+  }
+  if (page === "models") {
+    return model === undefined ? [LoggedModels, [ids]] : [LoggedModelView, [model]];
+  }
+  return LLM_PAGES.includes(page) ? [Unsupported, [ids, page]] : [UnknownAddress, []];
+}
+
+function routeOf([first = "sweeps", ...rest]: string[]): Route {
   const report = window.winnowReport;
-  if (report !== undefined && rest.length === 0) { // it begins with its only sweep
+  if (report !== undefined && rest.length === 0 && first !== "compare") { // its only sweep
     return [SweepView, [report.sweep]];
   }
   switch (first) {
     case "sweeps":
       return rest.length === 0 ? [Sweeps, []] : rest.length === 1 ? [SweepView, rest]
-        : [RunView, rest];
+        : rest.length === 2 ? [RunView, rest] : [UnknownAddress, []];
     case "runs":
-      return [RunView, rest.slice(0, 1)];
+      return rest.length === 0 ? [Experiments, []] : [RunView, rest];
     case "compare":
       return [CompareView, rest];
     case "agents":
       return [Agents, []];
     case "models":
       return [Models, rest];
-    case "experiments": // #/experiments/0/runs/ID, as MLflow's clients print it
-      return rest[1] === "runs" ? [RunView, rest.slice(2, 3)] : [Sweeps, []];
+    case "experiments":
+      return experimentRoute(rest);
     default:
-      return [Sweeps, []];
+      return LLM_PAGES.includes(first) ? [Unsupported, ["", first]] : [UnknownAddress, []];
   }
+}
+
+/** Shows an error in a view instead of a blank page, until the address changes. */
+function Guarded({ route: [View, path] }: { route: Route }): JSX.Element {
+  const [error, reset] = useErrorBoundary((cause) => {
+    console.error(cause);
+  }) as [Error | undefined, () => void];
+  useEffect(reset, [address.value]);
+  return error === undefined ? <View key={path.join("/")} path={path} />
+    : <NotFound title="This view cannot be shown">{error.message}</NotFound>;
 }
 
 function Token(): JSX.Element {
@@ -56,11 +86,10 @@ function Token(): JSX.Element {
 }
 
 function Page(): JSX.Element {
-  const [View, path] = viewOf(address.value.path);
   return (
     <>
       <Navigation />
-      <main>{tokenWanted.value ? <Token /> : <View key={path.join("/")} path={path} />}</main>
+      <main>{tokenWanted.value ? <Token /> : <Guarded route={routeOf(address.value.path)} />}</main>
     </>
   );
 }

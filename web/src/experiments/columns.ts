@@ -102,7 +102,7 @@ const PARENT_COLUMNS: Column[] = [
     content: ofRun(({ best }) => (best === undefined ? undefined : bestContent(best))) },
   { id: "analysis", label: "Analysis", optional: true,
     content: ofRun((run) => (run.children === 0 || run.lifecycle_stage === "deleted" ? undefined
-      : { text: "Analyse", detail: `Analyse the children of ${nameOf(run)}`,
+      : { text: "Analyze", detail: `Analyze the children of ${nameOf(run)}`,
         href: linkTo(["sweeps", run.run_id]) })) },
 ];
 

@@ -18,7 +18,7 @@ JSX.Element {
   return (
     <Empty title={title} command={lines.join("\n")}>
       Point any script that uses MLflow at this server. Its runs appear here, and a run with nested
-      runs is analysed like a sweep.
+      runs is analyzed like a sweep.
     </Empty>
   );
 }

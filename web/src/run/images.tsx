@@ -29,7 +29,8 @@ export async function listArtifacts(run: string, path: string,
 }
 
 /** The paths of the images in `top` and below, breadth first. */
-async function findImages(run: string, top: Artifact[], signal: AbortSignal): Promise<string[]> {
+export async function findImages(run: string, top: Artifact[],
+                                 signal: AbortSignal): Promise<string[]> {
   let files = top;
   let level = top;
   for (let left = DIRECTORIES_MAX; level.length > 0;) {

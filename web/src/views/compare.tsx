@@ -1,86 +1,90 @@
 // SPDX-License-Identifier: Apache-2.0
-// Compares trials side by side and overlays their curves.
+// Compares any runs: their values side by side, their curves overlaid, and their images.
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
-import { linkTo } from "../address";
-import { useAnswers } from "../answer";
-import { Failure } from "../failure";
-import { cell } from "../format";
-import { Heading } from "../heading";
+import { address, choose, field, itemsOf, linkTo, linkWith } from "../address";
+import { get } from "../api";
+import { AddRun } from "../compare/add";
+import { ComparedImages } from "../compare/images";
+import { COMPARED_MAX, loadComparison } from "../compare/runs";
+import type { ComparedRun, Comparison } from "../compare/runs";
+import { ComparisonTable } from "../compare/table";
+import { contains, Search } from "../experiments/search";
+import { count } from "../format";
+import { useLoad } from "../load";
 import { Curves } from "../run/curves";
-import { Scroll } from "../scroll";
-import type { RunDetails } from "../types";
-import { seriesColor } from "../ui";
+import type { Metric } from "../run/metrics";
+import { Card, Empty, Loading, PageHeader } from "../ui";
 
-/** Numbers with as many digits as it takes to tell them apart. */
-export function apart(values: unknown[]): string[] {
-  const numbers = values.filter((value) => typeof value === "number");
-  const different = new Set(numbers).size;
-  for (let length = 4; length < 17; length++) {
-    const texts = numbers.map((number) => number.toPrecision(length));
-    if (new Set(texts).size === different) {
-      return values.map((value) => (typeof value === "number"
-        ? String(Number(value.toPrecision(length))) : cell(value)));
-    }
-  }
-  return values.map((value) => (typeof value === "number" ? String(value) : cell(value)));
+/** The metrics that have several points in some run. A report does not count them. */
+async function curveNames(runs: ComparedRun[], signal: AbortSignal): Promise<string[]> {
+  const lists = await Promise.all(runs.map((run) =>
+    get<Metric[]>(`runs/${run.run_id}/metrics`, {}, signal).then(
+      (metrics) => metrics.filter((metric) => metric.count !== 1).map(({ key }) => key),
+      () => Object.keys(run.metrics ?? {}))));
+  return [...new Set(lists.flat())];
 }
 
-interface Row {
-  name: string;
-  values: unknown[];
+function ComparedCurves({ runs, search }: { runs: ComparedRun[]; search: string }): JSX.Element {
+  const { data = [] } = useLoad((signal) => curveNames(runs, signal), [runs]);
+  return <Curves runs={runs} metrics={data.filter((name) => contains(name, search))}
+    live={runs.some(({ state, status }) => state === "running" || status === "RUNNING")} />;
 }
 
-function rowsOf(runs: RunDetails[], of: "params" | "metrics"): Row[] {
-  const names = new Set(runs.flatMap((run) => Object.keys(run[of] ?? {})));
-  return [...names].map((name) => ({ name, values: runs.map((run) => run[of]?.[name]) }));
-}
-
-function Rows({ rows, all }: { rows: Row[]; all: boolean }): JSX.Element {
+function Notices({ given, failures }: { given: number; failures: Comparison["failures"] }):
+JSX.Element {
   return (
-    <>{rows.filter(({ values }) => all || new Set(values.map((value) => JSON.stringify(value)))
-      .size > 1).map(({ name, values }) => (
-      <tr key={name}><th scope="row">{name}</th>
-        {apart(values).map((text, i) => <td key={i} class="number">{text}</td>)}</tr>
-    ))}</>
+    <>
+      {given <= COMPARED_MAX ? null : <p class="notice warn" role="status">
+        Only the first {COMPARED_MAX} of the {given} runs are compared, which is the limit.</p>}
+      {failures.map(({ reference, message }) => (
+        <p key={reference} class="notice bad" role="alert">{reference} is left out: {message}</p>
+      ))}
+    </>
   );
 }
 
-/** `path`: a sweep, and the numbers of trials with commas between. */
-export function CompareView({ path }: { path: string[] }): JSX.Element {
-  const sweep = path[0] ?? "last";
-  const [all, setAll] = useState(false);
-  const numbers = (path[1] ?? "").split(",").filter((number) => number !== "");
-  const { data: runs = [], error } = useAnswers<RunDetails>(
-    numbers.map((number) => `sweeps/${sweep}/trials/${number}`));
-  if (error !== undefined) {
-    return <Failure error={error} />;
-  }
-  const metrics = [...new Set(runs.flatMap((run) => Object.keys(run.metrics ?? {})))]
-    .filter((name) => !name.startsWith("system/"));
-  const without = (number: number | undefined): string => linkTo(["compare", sweep,
-    runs.map((run) => run.number).filter((other) => other !== number).join(",")]);
+/** The runs are in the field `runs`, or `path` has a sweep and the numbers of its trials. */
+export function CompareView({ path: [sweep, numbers = ""] }: { path: string[] }): JSX.Element {
+  const references = itemsOf(sweep === undefined ? field("runs") : numbers);
+  const { data } = useLoad((signal) =>
+    loadComparison(sweep, references.slice(0, COMPARED_MAX), signal), [references.join()]);
+  const { runs = [], failures = [] } = data ?? {};
+  const search = field("search");
+  const all = field("all") === "1" || runs.length === 1;
+  const served = window.winnowReport === undefined;
+  const without = (run: ComparedRun): string => {
+    const others = references.filter((reference) => reference !== run.reference).join(",");
+    return sweep === undefined ? linkWith({ runs: others })
+      : linkTo(["compare", sweep, others], Object.fromEntries(address.value.fields));
+  };
+  const linkOf = (run: ComparedRun): string =>
+    linkTo(sweep === undefined ? ["runs", run.run_id] : ["sweeps", sweep, run.reference]);
   return (
     <>
-      <div class="tools">
-        <Heading text="Compare" /><a href={linkTo(["sweeps", sweep])}>add trials</a>
-        <label><input type="checkbox" checked={!all} onChange={() => {
-          setAll(!all);
-        }} /> only differences</label>
-      </div>
-      <Scroll label="comparison"><table class="rows">
-        <thead><tr><th />{runs.map((run, i) => (
-          <th key={run.run_id} class="number">
-            <span style={{ color: seriesColor(i) }}>● </span>
-            <a href={linkTo(["sweeps", sweep, run.number ?? 0])}>{run.name}</a>{" "}
-            <a href={without(run.number)} aria-label={`leave out ${run.name ?? ""}`}>✕</a>
-          </th>
-        ))}</tr></thead>
-        <tbody><Rows rows={rowsOf(runs, "params")} all={all} />
-          <Rows rows={rowsOf(runs, "metrics")} all={all} /></tbody>
-      </table></Scroll>
-      {runs.length === 0 ? null : <Curves metrics={metrics} live={false}
-        runs={runs.map((run) => ({ run_id: run.run_id, label: run.name ?? run.run_id }))} />}
+      <PageHeader title={runs.length === 0 ? "Compare" : `Compare ${count(runs.length, "run")}`}
+        actions={<>
+          <Search label="Search names" value={search} onInput={(text) => {
+            choose({ search: text });
+          }} />
+          {served ? <AddRun ids={runs.map((run) => run.run_id)} /> : null}
+        </>} />
+      <Notices given={references.length} failures={failures} />
+      {data === undefined ? <Loading /> : runs.length === 0 ? (
+        <Card><Empty title="No runs to compare">Add a run, or select some in
+          an <a href={linkTo(["experiments"])}>experiment</a>.</Empty></Card>
+      ) : (
+        <>
+          <Card flush title="Values" note={<><mark>Marked</mark> values differ from the first run</>}
+            actions={<label><input type="checkbox" checked={!all} disabled={runs.length === 1}
+              onChange={() => {
+                choose({ all: all ? "" : "1" });
+              }} /> Only differences</label>}>
+            <ComparisonTable {...{ runs, search, all, linkOf, without }} />
+          </Card>
+          <ComparedCurves runs={runs} search={search} />
+          {served ? <ComparedImages runs={runs} search={search} /> : null}
+        </>
+      )}
     </>
   );
 }

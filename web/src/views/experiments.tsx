@@ -8,16 +8,15 @@ import { useAnswer } from "../answer";
 import { change } from "../api";
 import { Segments } from "../experiments/controls";
 import { analysisLink, byLastUse } from "../experiments/experiment";
-import { More } from "../experiments/more";
 import { contains, Search } from "../experiments/search";
 import type { Experiment } from "../experiments/types";
 import { Failure } from "../failure";
 import { time } from "../format";
 import { Scroll } from "../scroll";
-import { Card, Empty, Loading, PageHeader } from "../ui";
+import { Card, Empty, Loading, PageHeader, useListing } from "../ui";
 
 const POLL_MS = 5000;
-const STEP = 100;
+const ROWS = 200;
 
 interface RowsProps {
   experiments: Experiment[];
@@ -46,7 +45,7 @@ function Rows({ experiments, chosen, onChoose, onRestore }: RowsProps): JSX.Elem
             <td>{time(experiment.last_time)}</td>
             <td>{experiment.lifecycle_stage === "deleted" ? <button onClick={() => {
               onRestore(id);
-            }}>Restore</button> : runs === 0 ? null : <a href={analysisLink(experiment)}>Analyse</a>}
+            }}>Restore</button> : runs === 0 ? null : <a href={analysisLink(experiment)}>Analyze</a>}
             </td>
           </tr>
         );
@@ -58,13 +57,13 @@ function Rows({ experiments, chosen, onChoose, onRestore }: RowsProps): JSX.Elem
 export function Experiments(): JSX.Element {
   const [version, setVersion] = useState(0);
   const [chosen, setChosen] = useState<string[]>([]);
-  const [limit, setLimit] = useState(STEP);
   const { act, said } = useAct();
   const { data, error } = useAnswer<Experiment[]>("experiments", { view: "all" }, POLL_MS, version);
   const view = field("view") === "deleted" ? "deleted" : "active";
   const search = field("search");
   const matches = byLastUse(data ?? []).filter(({ id, name, lifecycle_stage: stage }) =>
     stage === view && (contains(name, search) || id === search.trim()));
+  const { shown, footer } = useListing(matches, ({ name }) => name, "experiments", ROWS);
   const onChoose = (id: string): void => {
     setChosen(chosen.includes(id) ? chosen.filter((other) => other !== id) : [...chosen, id]);
   };
@@ -92,12 +91,10 @@ export function Experiments(): JSX.Element {
         </div>
         {said}
         {data === undefined ? <Loading /> : matches.length > 0
-          ? <Rows experiments={matches.slice(0, limit)} {...{ chosen, onChoose, onRestore }} />
+          ? <Rows experiments={shown} {...{ chosen, onChoose, onRestore }} />
           : <Empty title={search === "" ? `No ${view} experiments`
             : `No ${view} experiment matches “${search}”`} />}
-        <More shown={limit} total={matches.length} onMore={() => {
-          setLimit(limit + 4 * STEP);
-        }} />
+        {footer}
       </Card>
     </>
   );

@@ -46,8 +46,8 @@ function Header({ ids, found }: { ids: string[]; found: Experiment[] }): JSX.Ele
         <>
           <a class="button" href={linkTo(["experiments", only.id, "models"])}>Logged models</a>
           {parent === ""
-            ? <a class="button primary" href={analysisLink(only)}>Analyse experiment</a>
-            : <a class="button primary" href={linkTo(["sweeps", parent])}>Analyse these runs</a>}
+            ? <a class="button primary" href={analysisLink(only)}>Analyze experiment</a>
+            : <a class="button primary" href={linkTo(["sweeps", parent])}>Analyze these runs</a>}
         </>
       )} />
   );

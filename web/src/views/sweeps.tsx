@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The start page: running and recent sweeps and parent runs, and the experiments.
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
 import { field, linkTo } from "../address";
 import { useAnswer } from "../answer";
 import { bestContent, nameOf } from "../experiments/columns";
@@ -9,18 +8,17 @@ import type { Content } from "../experiments/columns";
 import { Toggle } from "../experiments/controls";
 import { byLastUse } from "../experiments/experiment";
 import { HowToLog } from "../experiments/getting_started";
-import { More } from "../experiments/more";
 import type { Experiment, Run, RunPage } from "../experiments/types";
 import { Failure } from "../failure";
 import { count, digits, exact, time } from "../format";
 import { Scroll } from "../scroll";
 import type { Sweep } from "../types";
-import { Card, Empty, Loading, PageHeader, StateBadge, stateName } from "../ui";
+import { Card, Empty, Loading, PageHeader, StateBadge, stateName, useListing } from "../ui";
 
 const POLL_MS = 3000;
-const STEP = 25;
-/** The most rows that the server returns in one response. */
-const PARENTS_MAX = 1000;
+const ROWS = 25;
+/** The server looks for the best child of each. */
+const PARENTS_MAX = 50;
 const EXPERIMENTS_LISTED = 12;
 
 interface ListedSweep extends Sweep {
@@ -90,12 +88,7 @@ function Line({ entry, experiment }: { entry: Entry; experiment: string }): JSX.
 function Entries({ entries, experiments }: { entries: Entry[]; experiments: Experiment[] }):
 JSX.Element {
   const names = new Map(experiments.map(({ id, name }) => [id, name]));
-  return entries.length === 0 ? (
-    <Empty title="No sweeps or parent runs yet" command="winnow run sweep.yaml">
-      Start a sweep, or log runs with <code>nested=True</code>. All other runs are in their
-      experiments.
-    </Empty>
-  ) : (
+  return (
     <>
       <Scroll label="sweeps"><table class="rows">
         <thead><tr><th>Name</th><th>State</th><th class="number">Runs</th><th>Best</th>
@@ -108,6 +101,15 @@ JSX.Element {
         ? <p class="quiet">* The objective is a guess. Open the analysis to choose another.</p>
         : null}
     </>
+  );
+}
+
+function NoParents(): JSX.Element {
+  return (
+    <Empty title="No sweeps or parent runs yet" command="winnow run sweep.yaml">
+      Start a sweep, or log runs with <code>nested=True</code>. Runs without children are in their
+      experiments.
+    </Empty>
   );
 }
 
@@ -139,10 +141,9 @@ function Welcome(): JSX.Element {
 }
 
 export function Sweeps(): JSX.Element {
-  const [limit, setLimit] = useState(STEP);
   const sweeps = useAnswer<ListedSweep[]>("sweeps", {}, POLL_MS);
-  const parents = useAnswer<RunPage>("tree",
-    { parents: 1, columns: "[]", limit: Math.min(limit, PARENTS_MAX) }, POLL_MS);
+  const parents = useAnswer<RunPage>("tree", { parents: 1, columns: "[]", limit: PARENTS_MAX },
+    POLL_MS);
   const { data: experiments } = useAnswer<Experiment[]>("experiments", {}, 2 * POLL_MS);
   const error = sweeps.error ?? parents.error;
   const internal = sweeps.data?.filter((sweep) => sweep.internal === true).length ?? 0;
@@ -152,7 +153,7 @@ export function Sweeps(): JSX.Element {
     .filter(({ origin }) => origin !== "internal" || field("internal") === "1");
   const loaded = sweeps.data !== undefined && parents.data !== undefined;
   const empty = loaded && sweeps.data?.length === 0 && experiments?.every(({ runs }) => runs === 0);
-  const unloaded = limit < PARENTS_MAX ? total - rows.length : 0;
+  const { shown, search, footer } = useListing(entries, ({ name }) => name, "sweeps", ROWS);
   return (
     <>
       <PageHeader title="Sweeps" />
@@ -160,14 +161,13 @@ export function Sweeps(): JSX.Element {
       {empty === true ? <Welcome /> : (
         <div class="start">
           <Card flush title="Running and recent" note="sweeps, and logged runs with children"
-            actions={internal === 0 ? undefined
-              : <Toggle name="internal" label={`Internal sweeps (${internal})`} />}>
-            {loaded ? <Entries entries={entries.slice(0, limit)} experiments={experiments ?? []} />
-              : error === undefined ? <Loading /> : null}
-            <More shown={limit} total={Math.max(entries.length, unloaded > 0 ? total : 0)}
-              onMore={() => {
-                setLimit(2 * limit);
-              }} />
+            actions={<>{internal === 0 ? null
+              : <Toggle name="internal" label={`Internal sweeps (${internal})`} />}{search}</>}>
+            {!loaded ? (error === undefined ? <Loading /> : null) : entries.length === 0
+              ? <NoParents /> : <Entries entries={shown} experiments={experiments ?? []} />}
+            {footer}
+            {total <= rows.length ? null : <p class="quiet">Older logged runs are in
+              their <a href={linkTo(["experiments"])}>experiments</a>.</p>}
           </Card>
           {experiments === undefined ? null : <RecentExperiments experiments={experiments} />}
         </div>
