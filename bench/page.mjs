@@ -390,7 +390,7 @@ const filtersRuns = (i) => window.measure(() => {
   // New bounds each time, because a repeated filter could be served from a cache.
   const texts = [`params.lr > 0.01${i}`, `metrics.loss < 0.1${i}`, `params.depth > 10.${i}`,
     `params.opt = 'adam' AND metrics.loss < 0.5${i}`, `metrics.m3 > 0.99${i}`, `run_name LIKE 'trial-${i}%'`];
-  const field = document.querySelector(".filter input");
+  const field = document.querySelector(".completing input");
   field.value = texts[i % texts.length];
   field.dispatchEvent(new Event("input", { bubbles: true }));
   field.dispatchEvent(new Event("change", { bubbles: true }));
@@ -426,7 +426,13 @@ const transferred = () => [...performance.getEntriesByType("navigation"), ...per
 /** In the page: when the chart of all curves was painted. */
 const curvesPainted = () => new Promise((done) => {
   const check = () => {
-    CURVES
+    const chart = document.querySelector('[role=img][aria-label$="by step"]');
+    chart?.scrollIntoView({ block: "nearest" }); // A chart is drawn only near the window.
+    if (chart?.querySelector("canvas") == null) {
+      requestAnimationFrame(check);
+    } else {
+      requestAnimationFrame(() => requestAnimationFrame(() => done(performance.now())));
+    }
   };
   check();
 });

@@ -57,7 +57,7 @@ async function column(label) {
 }
 
 async function filter(text) {
-  const input = page.locator(".filter input");
+  const input = page.locator(".completing input");
   await input.fill(text);
   await input.press("Enter");
 }
@@ -158,7 +158,7 @@ test("the keyboard moves, expands, selects and opens", async () => {
 
 test("a filter finds runs at any depth, and reports errors and empty results", async () => {
   await go(`experiments/${experiments.vision}`);
-  await page.locator(".filter input").pressSequentially("dep");
+  await page.locator(".completing input").pressSequentially("dep");
   await page.getByRole("option", { name: "params.depth" }).waitFor();
   await filter("params.depth > 9 and metrics.loss < 0.3");
   assert.deepEqual(await column("Run"), [`trial-${BEST}`]);

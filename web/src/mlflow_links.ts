@@ -69,7 +69,8 @@ export function fromMlflow(address: Address): Address {
     case "compare-model-versions":
       return at(["compare"], { runs });
     case "metric":
-      return at(["compare"], { runs, search: stringsOf(fields.get("metric"))[0] ?? rest.join("/") });
+      return at(["compare"],
+        { runs, search: stringsOf(fields.get("metric"))[0] ?? rest.join("/") });
     case "runs":
       return rest.length > 1 ? runPage(rest) : address;
     default:

@@ -72,7 +72,7 @@ function SideBySide({ series, runs }: { series: Series; runs: ComparedRun[] }): 
           <figure key={reference}>
             <figcaption><Swatch color={seriesColor(i)} />{label}</figcaption>
             {path === undefined
-              ? <p class="quiet">{step === undefined ? "No such image" : "No image at this step"}</p>
+              ? <p class="quiet">No image{step === undefined ? "" : " at this step"}</p>
               : <a href={linkTo(["runs", run], { at: "files", file: path })}>
                   <ArtifactImage run={run} path={path} /></a>}
           </figure>

@@ -179,6 +179,7 @@ export function useWidths(columns: Column[], slots: Slot[], layout: string): Siz
     const header = Math.max(textWidth(column.label + " ▲"), textWidth(column.noun ?? ""));
     const width = id === "name" ? Math.min(NAME_WIDTH_MAX, Math.max(190, content + PADDING))
       : Math.min(WIDTH_MAX, Math.max(header, content) + PADDING);
-    return column.optional === true && content === 0 ? [] : [{ ...column, width: Math.ceil(width) }];
+    return column.optional === true && content === 0 ? []
+      : [{ ...column, width: Math.ceil(width) }];
   });
 }

@@ -45,8 +45,8 @@ export function Popover({ label, disabled = false, children }: Props): JSX.Eleme
         title={label} onClick={() => {
           setOpen(!open);
         }}>{label}</button>
-      {open ? <div class="popup" ref={panel} role="dialog" aria-label={label}>{children(close)}</div>
-        : null}
+      {!open ? null
+        : <div class="popup" ref={panel} role="dialog" aria-label={label}>{children(close)}</div>}
     </div>
   );
 }

@@ -74,7 +74,7 @@ export function CompareView({ path: [sweep, numbers = ""] }: { path: string[] })
           an <a href={linkTo(["experiments"])}>experiment</a>.</Empty></Card>
       ) : (
         <>
-          <Card flush title="Values" note={<><mark>Marked</mark> values differ from the first run</>}
+          <Card flush title="Values" note={<><mark>Marked</mark> if unlike the first run</>}
             actions={<label><input type="checkbox" checked={!all} disabled={runs.length === 1}
               onChange={() => {
                 choose({ all: all ? "" : "1" });

@@ -45,8 +45,8 @@ function Rows({ experiments, chosen, onChoose, onRestore }: RowsProps): JSX.Elem
             <td>{time(experiment.last_time)}</td>
             <td>{experiment.lifecycle_stage === "deleted" ? <button onClick={() => {
               onRestore(id);
-            }}>Restore</button> : runs === 0 ? null : <a href={analysisLink(experiment)}>Analyze</a>}
-            </td>
+            }}>Restore</button>
+              : runs === 0 ? null : <a href={analysisLink(experiment)}>Analyze</a>}</td>
           </tr>
         );
       })}</tbody>

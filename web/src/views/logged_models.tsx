@@ -86,7 +86,8 @@ export function LoggedModels({ path: [ids = ""] }: { path: string[] }): JSX.Elem
           {models.length === 0 ? <Empty title="No logged models">MLflow 3 creates one for each call
             of <code>log_model()</code>.</Empty> : (
             <Scroll label="logged models"><table class="rows">
-              <thead><tr><th>Model</th><th>Status</th><th>Source run</th><th>Created</th></tr></thead>
+              <thead><tr><th>Model</th><th>Status</th><th>Source run</th>
+                <th>Created</th></tr></thead>
               <tbody>{shown.map((model) => (
                 <tr key={model.info.model_id}>
                   <th scope="row" class="words">
