@@ -151,7 +151,7 @@ export function Sweeps(): JSX.Element {
   const entries = byRelevance([...(sweeps.data ?? []).map(sweepEntry),
     ...rows.filter(({ kind }) => kind !== "sweep").map(parentEntry)])
     .filter(({ origin }) => origin !== "internal" || field("internal") === "1");
-  const loaded = sweeps.data !== undefined && parents.data !== undefined;
+  const loaded = sweeps.data !== undefined && (parents.data ?? parents.error) !== undefined;
   const empty = loaded && sweeps.data?.length === 0 && experiments?.every(({ runs }) => runs === 0);
   const { shown, search, footer } = useListing(entries, ({ name }) => name, "sweeps", ROWS);
   return (
