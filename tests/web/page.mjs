@@ -154,12 +154,12 @@ run: {resources: {cpus: 0}}
   const row = page.locator(".window tbody tr");
   const shows = (name) => page.getByRole("cell", { name, exact: true });
   await open("sweeps/limited");
-  await page.getByText("16 ended").waitFor();
+  await page.getByText("16 finished").waitFor();
   await row.first().getByText("finished", { exact: true }).waitFor();
   await row.nth(8).getByText("misses size <= 4").waitFor();
   assert.match(await row.first().innerText(), /\t5\t4\t0\t/); // err, n and m
   await open("sweeps/front");
-  await page.getByText("16 ended").waitFor();
+  await page.getByText("16 finished").waitFor();
   await row.nth(3).getByText("front").waitFor();
   assert.equal(await shows("finished front").count(), 4);
   await page.getByRole("button", { name: "size" }).click();
@@ -418,7 +418,7 @@ search: {sampler: grid}
 `);
   winnow("submit", "formulas.yaml");
   await open("sweeps/formulas");
-  await page.getByText("5 ended").waitFor();
+  await page.getByText("5 finished").waitFor();
   await page.waitForFunction(() => document.querySelectorAll(".window tbody tr").length === 5);
   const cells = (text) => text.trim().split("\n").slice(1).map((line) => line.split(",")[2]).sort();
   const file = await saved(page.getByRole("button", { name: "CSV", exact: true }));
@@ -439,10 +439,10 @@ test("a running sweep is followed and steered", async () => {
     SWEEP.replace("TRIALS", "5000").replace("name: digits", "name: live"));
   winnow("submit", "second.yaml");
   await open("sweeps/live");
-  const ended = async () => Number(/(\d+) ended/.exec(await page.locator("header").innerText())?.[1]);
-  await page.waitForFunction(() => /[1-9]\d* ended/.test(document.querySelector("header")?.innerText));
+  const ended = async () => Number(/(\d+) finished/.exec(await page.locator("header").innerText())?.[1]);
+  await page.waitForFunction(() => /[1-9]\d* finished/.test(document.querySelector("header")?.innerText));
   const before = await ended();
-  await page.waitForFunction((than) => Number(/(\d+) ended/
+  await page.waitForFunction((than) => Number(/(\d+) finished/
     .exec(document.querySelector("header").innerText)?.[1]) > than, before);
   await page.getByRole("button", { name: "Pause" }).click();
   await page.getByText("paused").first().waitFor();

@@ -25,7 +25,8 @@ function keyOf(name: string): Key {
   if (param !== undefined) {
     return (trial) => trial.params[param];
   }
-  return (trial) => trial[name as keyof Trial];
+  const metric = /^metrics\.`?(.+?)`?$/.exec(name)?.[1];
+  return (trial) => (metric === undefined ? trial[name as keyof Trial] : trial.values?.[metric]);
 }
 
 /** What the page itself asks for: conditions with AND between. */
@@ -77,29 +78,67 @@ function order(trials: Trial[], filter: string, by: string | undefined): number[
       : sign * compare(key(a), key(b)))).map((trial) => trial.number);
 }
 
+function numbersOf(fields: URLSearchParams): Set<number> {
+  return new Set((fields.get("numbers") ?? "").split(",").map(Number));
+}
+
+/** A route below `sweeps/ID/`. The report has one metric and goal, so these fields are ignored. */
+function aboutSubject({ sweep, answers, trials }: Report, route: string, fields: URLSearchParams):
+unknown {
+  const embedded = answers[`sweeps/${sweep}/${route}`];
+  const wanted = numbersOf(fields);
+  switch (route) {
+    case "order":
+      return { number: order(trials, fields.get("filter") ?? "",
+        fields.has("best") ? undefined : fields.get("order_by") ?? "")
+        .slice(0, Number(fields.get("max_results") ?? trials.length)) };
+    case "rows":
+      return trials.filter(({ number }) => wanted.has(number));
+    case "trials":
+      return trials;
+    case "curves":
+      return embedded && { curves: (embedded as { curves: { number: number }[] }).curves
+        .filter(({ number }) => wanted.has(number)) };
+    case "effects":
+      return answers[["effects", fields.get("parameter"), ...fields.getAll("with")].join("\n")];
+    default:
+      return embedded;
+  }
+}
+
+/** The details of a trial are embedded under its number. */
+function aboutRun({ sweep, answers, trials }: Report, run: string, rest: string): unknown {
+  const trial = trials.find(({ run_id }) => run_id === run);
+  return answers[trial === undefined ? `sweeps/${run}${rest}`
+    : `sweeps/${sweep}/trials/${trial.number}${rest}`];
+}
+
+/** The children of a trial, as far as the table needs them. */
+function below({ answers }: Report, route: string, parent: string): unknown {
+  const key = Object.keys(answers).find((path) => path.startsWith(`runs?parent=${parent}&`));
+  const runs = answers[key ?? ""] as object[] | undefined;
+  return runs && (route === "keys" ? { metrics: [] }
+    : { total: runs.length, rows: runs.map((run) => ({ ...run, children: 0 })) });
+}
+
 /** undefined: the report does not hold it. */
-export function reported(report: Report, path: string, fields: URLSearchParams): unknown {
-  if (path === `sweeps/${report.sweep}/order`) {
-    const numbers = order(report.trials, fields.get("filter") ?? "",
-      fields.has("best") ? undefined : fields.get("order_by") ?? "");
-    return { number: numbers.slice(0, Number(fields.get("max_results") ?? numbers.length)) };
+export function reported(report: Report, encoded: string, fields: URLSearchParams): unknown {
+  const path = decodeURIComponent(encoded);
+  const prefix = `sweeps/${report.sweep}/`;
+  const [, run, rest = ""] = /^runs\/(\w{32})(.*)$/.exec(path) ?? [];
+  if (path.startsWith(prefix)) {
+    return aboutSubject(report, path.slice(prefix.length), fields);
   }
-  if (path === `sweeps/${report.sweep}/rows`) {
-    const wanted = new Set((fields.get("numbers") ?? "").split(",").map(Number));
-    return report.trials.filter((trial) => wanted.has(trial.number));
-  }
-  if (path === `sweeps/${report.sweep}/trials`) {
-    return report.trials;
-  }
-  if (path === `sweeps/${report.sweep}/summary`) {
-    return report.answers[`sweeps/${report.sweep}`];
+  if (path === "tree" || path === "keys") {
+    return below(report, path, fields.get("parent") ?? "");
   }
   if (path === "metrics/get-history-bulk-interval") {
     const metric = fields.get("metric_key") ?? "";
-    const curves = fields.getAll("run_ids").map((run) => report.answers[`curve ${run} ${metric}`]);
+    const curves = fields.getAll("run_ids").map((id) => report.answers[`curve ${id} ${metric}`]);
     return { metrics: curves.flatMap((curve) =>
       (curve as { metrics?: unknown[] } | undefined)?.metrics ?? []) };
   }
   const whole = path + (fields.size > 0 ? "?" + fields.toString() : "");
-  return report.answers[whole] ?? report.answers[path];
+  return report.answers[whole] ?? report.answers[path] ??
+    (run === undefined ? undefined : aboutRun(report, run, rest));
 }

@@ -24,8 +24,26 @@ export interface Sweep {
   failure?: { trial: number; reason: string; advice?: string };
 }
 
+export type ChoiceSource = "file" | "given" | "remembered" | "guessed" | "unknown";
+
+/** The `summary` of a sweep, a run with children or an experiment. */
+export interface Summary extends Omit<Sweep, "metric" | "goal"> {
+  kind?: "sweep" | "run" | "experiment";
+  experiment_id?: string;
+  /** Absent if no run has a metric. */
+  metric?: string;
+  goal?: "min" | "max";
+  metric_source?: ChoiceSource;
+  goal_source?: ChoiceSource;
+  /** Candidates for `metric`, the most useful first. */
+  metrics?: string[];
+  notes?: string[];
+}
+
 export interface Trial {
   number: number;
+  /** Only of logged runs. */
+  name?: string;
   state: TrialState;
   params: Record<string, unknown>;
   value?: number;

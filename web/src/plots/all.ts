@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 // The ECharts modules that the page uses. They form a separate bundle, loaded after the first
 // paint.
-import { LineChart, ParallelChart, ScatterChart } from "echarts/charts";
-import { BrushComponent, GridComponent, ParallelComponent, ToolboxComponent }
-  from "echarts/components";
-import { init, use } from "echarts/core";
+import { CustomChart, LineChart } from "echarts/charts";
+import { GridComponent } from "echarts/components";
+import { graphic, init, use } from "echarts/core";
 import { CanvasRenderer, SVGRenderer } from "echarts/renderers";
-import { drawParallelLines } from "./lines";
+import type { Tracer } from "./draw";
 
-use([
-  BrushComponent, CanvasRenderer, GridComponent, LineChart, ParallelChart, ParallelComponent,
-  ScatterChart, SVGRenderer, ToolboxComponent, // the brush asks for a toolbox
-]);
+use([CanvasRenderer, CustomChart, GridComponent, LineChart, SVGRenderer]);
 
-drawParallelLines();
+// The marks of draw.ts.
+graphic.registerShape("traced", graphic.extendShape({
+  shape: { tracer: null },
+  buildPath: (path, { tracer }) => {
+    (tracer as Tracer).trace(path);
+  },
+}));
 
 window.winnowPlots = { init };

@@ -1,63 +1,95 @@
 // SPDX-License-Identifier: Apache-2.0
-// An ECharts plot as a component.
+// An ECharts plot as a component, with its legend and the buttons that save it.
 import type { EChartsCoreOption, EChartsType } from "echarts/core";
-import type { JSX } from "preact";
-import { useEffect, useRef } from "preact/hooks";
+import type { ComponentChildren, JSX } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { Failure } from "../failure";
 import { Save } from "../save";
+import { Legend } from "../ui";
+import type { LegendItem } from "../ui";
 import { loadPlots } from "./load";
-import { savePicture } from "./picture";
+import { PICTURE_WIDTH, savePicture, withLegend } from "./picture";
 
 interface Props {
-  option: EChartsCoreOption;
+  /** The plot at a width in pixels. It is drawn again when this function changes. */
+  option: (width: number) => EChartsCoreOption;
   height: number;
   label: string;
-  /** After the plot was made: brushes and clicks are heard here. */
-  onReady?: (chart: EChartsType) => void;
-  /** Shows what is selected; called when the plot was made, and when `selected` changed. */
-  onSelect?: (chart: EChartsType) => void;
-  selected?: string;
+  legend: LegendItem[];
+  /** Laid over the plot. */
+  children: ComponentChildren;
+  /** Before the buttons that save. */
+  tools: ComponentChildren;
 }
 
-/** The plot follows its option; what the reader zoomed and selected stays. */
-export function Chart(props: Props): JSX.Element {
-  const { option, height, label, selected } = props;
-  const place = useRef<HTMLDivElement>(null);
-  const chart = useRef<EChartsType>();
-  const latest = useRef(props);
-  latest.current = props;
+/** The element's width while it is on the screen or near it, and otherwise 0. */
+function useVisibleWidth(place: { current: HTMLElement | null }): number {
+  const [width, setWidth] = useState(0);
+  const [visible, setVisible] = useState(false);
   useEffect(() => {
-    let gone = false;
-    const resize = new ResizeObserver(() => chart.current?.resize());
-    void loadPlots().then((library) => {
-      if (gone || place.current === null) {
-        return;
-      }
-      chart.current = library.init(place.current, null, { renderer: "canvas" });
-      chart.current.setOption(latest.current.option);
-      resize.observe(place.current);
-      latest.current.onReady?.(chart.current);
-      latest.current.onSelect?.(chart.current);
-    });
+    const observers = [
+      new ResizeObserver(() => {
+        setWidth(place.current?.clientWidth ?? 0);
+      }),
+      new IntersectionObserver((entries) => {
+        setVisible(entries.at(-1)?.isIntersecting ?? true);
+      }, { rootMargin: "400px" }),
+    ];
+    for (const observer of observers) {
+      observer.observe(place.current as Element);
+    }
     return () => {
-      gone = true;
-      resize.disconnect();
-      chart.current?.dispose();
+      for (const observer of observers) {
+        observer.disconnect();
+      }
     };
   }, []);
+  return visible ? width : 0;
+}
+
+export function Chart({ option, height, label, legend, children, tools }: Props): JSX.Element {
+  const place = useRef<HTMLDivElement>(null);
+  const width = useVisibleWidth(place);
+  const [chart, setChart] = useState<EChartsType>();
+  const [error, setError] = useState<Error>();
+  const drawn = useRef<[Props["option"], number]>();
   useEffect(() => {
-    chart.current?.setOption(option, { lazyUpdate: true });
-  }, [option]);
+    let made: EChartsType | undefined;
+    loadPlots().then((library) => {
+      if (place.current !== null) {
+        made = library.init(place.current, null, { renderer: "canvas" });
+        setChart(made);
+      }
+    }, setError);
+    return () => made?.dispose();
+  }, []);
   useEffect(() => {
-    if (chart.current !== undefined) {
-      latest.current.onSelect?.(chart.current);
+    const current = drawn.current?.[0] === option && drawn.current[1] === width;
+    if (chart === undefined || width === 0 || current) {
+      return;
     }
-  }, [selected]);
+    if (chart.getWidth() !== width || chart.getHeight() !== height) {
+      chart.resize({ width, height });
+    }
+    chart.setOption(option(width), { notMerge: true });
+    drawn.current = [option, width];
+  }, [chart, option, width, height]);
   const save = (kind: "svg" | "png") => (): Promise<void> =>
-    savePicture(label, kind, latest.current.option, height);
+    savePicture(label, kind, ...withLegend(option(PICTURE_WIDTH), Math.max(height, 400), legend));
   return (
     <figure class="plot">
-      <div ref={place} class="chart" role="img" aria-label={label} style={{ height }} />
-      <Save choices={[["SVG", save("svg")], ["PNG", save("png")]]} />
+      {error === undefined ? null : <Failure error={error} />}
+      <div class="canvas">
+        <div ref={place} class="chart" role="img" aria-label={label} style={{ height }}
+          aria-busy={chart === undefined && error === undefined} />
+        {children}
+      </div>
+      <figcaption>
+        <Legend items={legend} />
+        <span class="actions">
+          {tools}<Save choices={[["SVG", save("svg")], ["PNG", save("png")]]} />
+        </span>
+      </figcaption>
     </figure>
   );
 }

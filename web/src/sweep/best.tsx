@@ -1,54 +1,118 @@
 // SPDX-License-Identifier: Apache-2.0
-// The best trial with its parameters, or the Pareto front.
-import type { JSX } from "preact";
-import { linkTo } from "../address";
-import { useAnswer } from "../answer";
-import { get } from "../api";
-import { cell, digits } from "../format";
-import type { Sweep, Trial } from "../types";
+// The headline of the sweep page: the best trial with its parameters, or the Pareto front.
+import type { ComponentChildren, JSX } from "preact";
+import { useAct } from "../act";
+import { count, digits } from "../format";
+import type { Trial } from "../types";
+import { Card, Empty, Loading, Value } from "../ui";
+import type { Column } from "./columns";
+import { GoalButtons } from "./objective";
+import { compareLink, query, trialLink, trialName } from "./subject";
+import type { Subject } from "./subject";
 
-const BESIDE = 3;
-const LISTED = 6;
+const COMPARED = 3;
+const FRONT_LISTED = 5;
+const PARAMS_LISTED = 12;
 
-async function compareBest(sweep: Sweep): Promise<void> {
-  const { number } = await get<{ number: number[] }>(`sweeps/${sweep.id}/order`, {
-    filter: "state = 'finished'", best: 1, max_results: BESIDE });
-  location.hash = linkTo(["compare", sweep.id, number.join(",")]);
+async function compareBest(subject: Subject): Promise<undefined> {
+  const { number } = await query<{ number: number[] }>(subject, "order",
+    { filter: "state = 'finished'", best: 1, max_results: COMPARED });
+  const rows = await query<Trial[]>(subject, "rows", { numbers: number.join(",") });
+  const runs = new Map(rows.map((trial) => [trial.number, trial.run_id]));
+  location.hash = compareLink(number.flatMap((trial) => runs.get(trial) ?? []));
 }
 
-/** The first trials of the Pareto front. */
-function FrontList({ sweep, trials }: { sweep: Sweep; trials: Trial[] }): JSX.Element {
+function FrontList({ subject, trials }: { subject: Subject; trials: Trial[] }): JSX.Element {
+  const metrics = (subject.objectives ?? []).map(({ metric }) => metric);
   return (
-    <section class="best" aria-label="Pareto front">
-      <strong>{trials.length} on the Pareto front</strong>
-      {trials.slice(0, LISTED).map((trial) => (
-        <a key={trial.number} href={linkTo(["sweeps", sweep.id, trial.number])}>
-          trial {trial.number}: {[trial.value, ...Object.values(trial.values ?? {})]
-            .map((value) => digits(value)).join(", ")}</a>
+    <>
+      <div class="headline"><strong>{trials.length}</strong> on the Pareto front</div>
+      {trials.slice(0, FRONT_LISTED).map((trial) => (
+        <div key={trial.number} class="front-trial">
+          <a href={trialLink(subject, trial)}>trial {trial.number}</a>
+          <dl>{metrics.map((metric, i) => (
+            <div key={i}><dt>{metric}</dt>
+              <dd>{digits(i === 0 ? trial.value : trial.values?.[metric])}</dd></div>
+          ))}</dl>
+        </div>
       ))}
-    </section>
+    </>
   );
 }
 
-export function Best({ sweep }: { sweep: Sweep }): JSX.Element | null {
-  const { data } = useAnswer<Trial | Trial[]>(`sweeps/${sweep.id}/best`, {}, 0,
-    sweep.front === undefined ? sweep.best : sweep.trials.finished);
-  if (data === undefined || sweep.best === undefined) {
-    return null;
+/** Of many parameters, those that vary are listed. */
+function BestTrial({ subject, trial, varying }: { subject: Subject; trial: Trial;
+  varying: Column[]; }): JSX.Element {
+  const all = Object.keys(trial.params);
+  const names = all.length <= PARAMS_LISTED || varying.length === 0 ? all
+    : varying.map(({ name }) => name).filter((name) => all.includes(name));
+  const listed = names.slice(0, PARAMS_LISTED);
+  return (
+    <>
+      <div class="headline">
+        <strong><Value value={trial.value} /></strong> <span class="quiet">{subject.metric}</span>
+        <a href={trialLink(subject, trial)}>{trialName(subject, trial.number, trial.name)}</a>
+        {subject.logged ? null : <a href={trialLink(subject, trial, { at: "output" })}>output</a>}
+      </div>
+      <dl class="best-params">{listed.map((name) => (
+        <div key={name}><dt>{name}</dt><dd><Value value={trial.params[name]} /></dd></div>
+      ))}</dl>
+      {listed.length === all.length ? null : <a class="footnote" href={trialLink(subject, trial)}>
+        {count(all.length - listed.length, "more parameter")}</a>}
+    </>
+  );
+}
+
+function NoBest({ subject }: { subject: Subject }): JSX.Element {
+  const { metric, noun, live, constraints, trials } = subject;
+  if (metric === "") {
+    return <Empty title="No metrics" command={'mlflow.log_metric("accuracy", value)'}>
+      Log a metric in each run to rank them.</Empty>;
   }
-  if (Array.isArray(data)) {
-    return <FrontList sweep={sweep} trials={data} />;
+  if (!subject.ranked) {
+    return (
+      <div class="empty">
+        <strong>Is a lower or a higher {metric} better?</strong>
+        {window.winnowReport === undefined ? <GoalButtons subject={subject} />
+          : "Create the report with --goal min or --goal max."}
+      </div>
+    );
   }
   return (
-    <section class="best" aria-label="best trial">
-      <strong>{sweep.metric} {digits(data.value)}</strong>
-      <a href={linkTo(["sweeps", sweep.id, data.number])}>trial {data.number}</a>
-      <a href={linkTo(["sweeps", sweep.id, data.number], { at: "output" })}>output</a>
-      <dl>{Object.entries(data.params).map(([name, value]) => (
-        <div key={name}><dt>{name}</dt><dd>{cell(value)}</dd></div>
-      ))}</dl>
-      {sweep.trials.finished < BESIDE ? null
-        : <button onClick={() => void compareBest(sweep)}>Compare the best {BESIDE}</button>}
-    </section>
+    <Empty title={`No result${live ? " yet" : ""}`}>
+      {constraints !== undefined && trials.finished > 0 ? "No finished trial meets the constraints."
+        : live ? `The best ${noun} appears when one finishes with a value of ${metric}.`
+          : `No ${noun} finished with a value of ${metric}. Choose another metric, or open a ` +
+            `${noun} in the table to see why.`}
+    </Empty>
+  );
+}
+
+interface Props {
+  subject: Subject;
+  /** The best trial or the Pareto front; undefined until it has arrived. */
+  best: Trial[] | undefined;
+  /** The parameters that vary, the most important first. */
+  varying: Column[];
+  children: ComponentChildren;
+}
+
+export function Best({ subject, best, varying, children }: Props): JSX.Element {
+  const { act, said } = useAct();
+  const several = subject.objectives !== undefined;
+  const title = several ? "Pareto front" : `Best ${subject.noun}`;
+  const [first] = best ?? [];
+  const compare = first === undefined || subject.trials.finished < COMPARED ? null
+    : <button onClick={() => void act("", () => compareBest(subject))}>
+        Compare the best {COMPARED}</button>;
+  return (
+    <Card title={title} label={several ? title : title.toLowerCase()} actions={compare}
+      class={first === undefined ? "best-card" : "best-card found"}>
+      {best === undefined ? <Loading /> : first === undefined ? <NoBest subject={subject} />
+        : several ? <FrontList subject={subject} trials={best} />
+          : <BestTrial subject={subject} trial={first} varying={varying} />}
+      {said}
+      {children}
+    </Card>
   );
 }

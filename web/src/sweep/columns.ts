@@ -13,7 +13,13 @@ export interface Axis {
 /** The answer of `columns`. */
 export interface ColumnsAnswer {
   rows: number;
+  /** More than `rows` if these are a sample. */
+  trials: number;
   number: number[];
+  /** Only of logged runs. */
+  name?: (string | null)[];
+  /** A pruned trial can be the best. */
+  pruned_ranked?: boolean;
   state: TrialState[];
   value: (number | null)[];
   /** Only where constraints or several objectives judge. */
@@ -34,11 +40,14 @@ export interface Column {
   values: Float64Array;
 }
 
-export interface Columns {
-  rows: number;
-  number: number[];
-  state: TrialState[];
+export interface Columns
+  extends Pick<ColumnsAnswer, "rows" | "trials" | "number" | "state" | "start_time" | "end_time"> {
+  name: (string | null)[];
+  /** The row of each trial number. */
+  rowOf: Map<number, number>;
   value: Float64Array;
+  /** Whether a row can be the best. */
+  ranked: (row: number) => boolean;
   /** Whether a row misses a constraint. */
   missed: (row: number) => boolean;
   /** Whether no other row beats it; undefined: there is one objective. */
@@ -55,14 +64,16 @@ function numbers(column: unknown[], axis: Axis): Float64Array {
 }
 
 export function columnsOf(answer: ColumnsAnswer): Columns {
-  const { missed, front } = answer;
+  const { missed, front, state, value: values } = answer;
   return {
+    ...answer,
+    name: answer.name ?? [],
+    rowOf: new Map(answer.number.map((number, row) => [number, row])),
+    ranked: (row) => missed?.[row] !== true && typeof values[row] === "number" &&
+      (state[row] === "finished" || (state[row] === "pruned" && answer.pruned_ranked === true)),
     missed: (row) => missed?.[row] === true,
     front: front === undefined ? undefined : (row) => front[row] === true,
-    rows: answer.rows,
-    number: answer.number,
-    state: answer.state,
-    value: Float64Array.from(answer.value, (value) => value ?? NaN),
+    value: Float64Array.from(values, (value) => value ?? NaN),
     params: answer.params.map((name, i) => {
       const axis = answer.about[i] ?? { kind: "float" };
       return { name, axis, values: numbers(answer.x[i] ?? [], axis) };
@@ -88,8 +99,7 @@ export function differs(column: Column): boolean {
  * those that no other beats. */
 export function bestTenth(columns: Columns, goal: "min" | "max"): Set<number> {
   const { front } = columns;
-  const ended = Array.from(columns.value.keys()).filter((row) => !columns.missed(row) &&
-    !Number.isNaN(columns.value[row]) && columns.state[row] === "finished");
+  const ended = Array.from(columns.value.keys()).filter(columns.ranked);
   if (front !== undefined) {
     return new Set(ended.filter(front));
   }

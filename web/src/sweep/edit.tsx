@@ -85,11 +85,11 @@ export function Edit({ sweep, onClose }: Props): JSX.Element {
     return words;
   });
   return (
-    <form class="edit" aria-label="sweep file" onSubmit={(event) => {
+    <form class="card edit" aria-label="sweep file" onSubmit={(event) => {
       event.preventDefault();
       void save();
     }}>
-      <div class="tools">
+      <div class="toolbar">
         <label>Revision <select onChange={(event) => {
           setText(revisions[Number(event.currentTarget.value)]?.text ?? "");
         }}>{revisions.map((revision, i) => (
@@ -105,10 +105,10 @@ export function Edit({ sweep, onClose }: Props): JSX.Element {
         aria-label={`file of ${sweep.name}`} onInput={(event) => {
           setText(event.currentTarget.value);
         }} />
-      <div class="tools">
+      <div class="toolbar">
         <button type="button" onClick={() => void act("", async () => inWords(await send(true)))}>
           Check</button>
-        <button>Save</button>
+        <button class="primary">Save</button>
         <button type="button" onClick={onClose}>Close</button>
       </div>
       {said}

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Failed trials grouped by cause, with their common parameter values.
 import type { JSX } from "preact";
-import { useAnswer, useSteps } from "../answer";
+import { useSteps } from "../answer";
 import { choose } from "../address";
-import { shortened } from "../format";
-import type { Sweep } from "../types";
+import { count, shortened } from "../format";
+import { Card, Loading } from "../ui";
+import { useQuery } from "./subject";
+import type { Subject } from "./subject";
 
 interface Cause {
   cause: string;
@@ -14,28 +16,34 @@ interface Cause {
   rule?: { text: string; trials: number; failed: number };
 }
 
-const SHOWN = 4;
+const SHOWN = 3;
 
-export function Failures({ sweep }: { sweep: Sweep }): JSX.Element | null {
-  const failed = sweep.trials.failed;
-  const step = useSteps(failed, 0.1, sweep.state !== "running");
-  const { data } = useAnswer<{ causes: Cause[] }>(`sweeps/${sweep.id}/failures`, {}, 0, step);
-  if (failed === 0) {
-    return null;
-  }
+/** `ready`: the request may be sent. */
+export function Failures({ subject, ready }: { subject: Subject; ready: boolean }): JSX.Element {
+  const { noun, trials: { failed } } = subject;
+  const step = useSteps(failed, 0.1, !subject.live);
+  const { data, error } = useQuery<{ causes: Cause[] }>(subject, ready ? "failures" : undefined, {},
+    step);
+  const causes = data?.causes ?? [];
   return (
-    <section class="failures" aria-label="why trials failed">
-      {(data?.causes ?? []).slice(0, SHOWN).map(({ cause, words, count, rule }) => (
-        <div key={cause + (words ?? "")}>
-          <strong class="state failed">{count} ×</strong> {words ?? cause}
-          {rule === undefined ? null
-            : <span class="quiet"> – {shortened(rule.text)} ({rule.failed} of {rule.trials}{" "}
-                such)</span>}
-        </div>
-      ))}
-      <button onClick={() => {
-        choose({ filter: "state = 'failed'" });
-      }}>Show {failed} failed trials</button>
-    </section>
+    <Card title="Failures" label={`why ${noun}s failed`} actions={<button onClick={() => {
+      choose({ filter: "state = 'failed'" });
+    }}>Show {count(failed, `failed ${noun}`)}</button>}>
+      {data !== undefined ? null
+        : error === undefined ? <Loading /> : <p class="quiet">{error.message}</p>}
+      <div class="causes">
+        {causes.slice(0, SHOWN).map(({ cause, words, count: times, rule }) => (
+          <div key={cause + (words ?? "")}>
+            <span class="badge bad">{times} ×</span>
+            <span>{words ?? cause}
+              {rule === undefined ? null : <span class="quiet footnote">
+                {rule.failed} of {count(rule.trials, noun)} with {shortened(rule.text)}</span>}
+            </span>
+          </div>
+        ))}
+      </div>
+      {causes.length <= SHOWN ? null
+        : <p class="quiet footnote">{count(causes.length - SHOWN, "more cause")}</p>}
+    </Card>
   );
 }

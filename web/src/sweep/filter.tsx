@@ -3,43 +3,23 @@
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { choose } from "../address";
-import { get } from "../api";
-import type { RunDetails, Sweep, Trial } from "../types";
 import { complete } from "./complete";
 import type { Completion } from "./complete";
 import type { Column } from "./columns";
 
 interface Props {
-  sweep: Sweep;
   text: string;
   params: Column[];
+  metrics: string[];
 }
 
 const NONE: Completion = { from: 0, items: [] };
 
-/** Names of metrics, from the best trial; asked for when somebody begins to type. */
-function useMetrics(sweep: Sweep, wanted: boolean): string[] {
-  const [metrics, setMetrics] = useState<string[]>([]);
-  useEffect(() => {
-    const look = async (): Promise<void> => {
-      const best = await get<Trial>(`sweeps/${sweep.id}/best`);
-      const run = await get<RunDetails>(`sweeps/${sweep.id}/trials/${best.number}`);
-      setMetrics(Object.keys(run.metrics ?? {}));
-    };
-    if (wanted) {
-      look().catch(() => undefined); // Without a finished trial nothing is known yet.
-    }
-  }, [sweep.id, wanted]);
-  return metrics;
-}
-
-export function Filter({ sweep, text, params }: Props): JSX.Element {
+export function Filter({ text, params, metrics }: Props): JSX.Element {
   const field = useRef<HTMLInputElement>(null);
   const [typed, setTyped] = useState(text);
   const [open, setOpen] = useState(false);
   const [active, setActive] = useState(-1);
-  const [used, setUsed] = useState(false);
-  const metrics = useMetrics(sweep, used);
   useEffect(() => {
     setTyped(text);
   }, [text]);
@@ -73,20 +53,17 @@ export function Filter({ sweep, text, params }: Props): JSX.Element {
     event.preventDefault();
   };
   return (
-    <label class="filter">Filter <input type="search" ref={field} value={typed} size={40}
+    <label class="completing sweep-filter">Filter <input type="search" ref={field} value={typed}
       autocomplete="off" spellcheck={false} placeholder="value < 0.1 and params.lr > 0.01"
       aria-autocomplete="list" {...(items.length === 0 ? {} : { "aria-controls": "words" })}
       {...(active < 0 ? {} : { "aria-activedescendant": `word-${active}` })}
-      onFocus={() => {
-        setUsed(true);
-      }}
       onInput={(event) => {
         setTyped(event.currentTarget.value);
         setOpen(true);
         setActive(-1);
       }} onKeyDown={onKeyDown} onChange={submit} onBlur={submit} />
       {items.length === 0 ? null : (
-        <ul id="words" role="listbox" aria-label="completions">
+        <ul id="words" class="popup" role="listbox" aria-label="completions">
           {items.map((item, i) => (
             <li key={item} id={`word-${i}`} role="option" aria-selected={i === active}
               onMouseDown={(event) => {

@@ -1,13 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// A sweep's progress and its action buttons.
+// The top of the sweep page: the subject's name, progress, objective and actions.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { useAct } from "../act";
+import { linkTo } from "../address";
 import { post } from "../api";
-import { span } from "../format";
-import { Heading } from "../heading";
-import type { Sweep } from "../types";
+import { count, span } from "../format";
+import { useLoad } from "../load";
+import { crumbsOf, getRun } from "../run/tracked";
+import type { Sweep, TrialState } from "../types";
+import { PageHeader, StateBadge, Swatch } from "../ui";
+import type { Crumb } from "../ui";
 import { Edit } from "./edit";
+import { Objective } from "./objective";
+import { trialCount } from "./subject";
+import type { Subject } from "./subject";
 
 interface Action {
   verb: string;
@@ -35,37 +42,74 @@ function actionsOf(sweep: Sweep): Action[] {
   return actions;
 }
 
-export function Header({ sweep }: { sweep: Sweep }): JSX.Element {
+const STATE_COLORS: [TrialState, string][] = [["finished", "var(--finished)"],
+  ["pruned", "var(--pruned)"], ["failed", "var(--failed)"], ["cancelled", "var(--quiet)"],
+  ["running", "var(--running)"], ["queued", "var(--line-strong)"]];
+
+function Progress({ subject }: { subject: Subject }): JSX.Element {
+  const { trials, noun, start_time: start, end_time: end } = subject;
+  const states = STATE_COLORS.filter(([state]) => trials[state] > 0);
+  return (
+    <div class="progress">
+      <strong>{count(trialCount(subject), noun)}</strong>
+      {states.length === 0 ? null : <span class="shares">{states.map(([state, background]) =>
+        <span key={state} style={{ background, flexGrow: trials[state] }} />)}</span>}
+      {states.map(([state, color]) => (
+        <span key={state}><Swatch color={color} />{trials[state].toLocaleString("en-US")} {state}
+        </span>
+      ))}
+      {start === undefined || (end === undefined && !subject.live) ? null
+        : <span class="quiet">{span((end ?? Date.now()) - start)}</span>}
+    </div>
+  );
+}
+
+/** The experiment and the ancestors. A report has none of them. */
+function useCrumbs({ kind, id }: Subject): Crumb[] {
+  const top = window.winnowReport === undefined
+    ? [{ label: "Experiments", href: linkTo(["experiments"]) }] : [];
+  const { data } = useLoad(async (signal) => (kind === "experiment" || top.length === 0 ? top
+    : crumbsOf(await getRun(id, signal), signal)), [id]);
+  return data ?? top;
+}
+
+function LoggedLinks({ subject: { kind, id, experiment_id = "" } }: { subject: Subject }):
+JSX.Element {
+  return kind === "run" ? <a class="button" href={linkTo(["runs", id])}>Parent run</a>
+    : <a class="button" href={linkTo(["experiments", experiment_id])}>All runs</a>;
+}
+
+export function Header({ subject }: { subject: Subject }): JSX.Element {
   const { act, said } = useAct();
   const [edits, setEdits] = useState(false);
-  const { trials, start_time: start } = sweep;
-  const ended = trials.finished + trials.pruned;
-  const state = sweep.interrupted === true ? "interrupted" : sweep.state;
+  const crumbs = useCrumbs(subject);
+  const state = subject.interrupted === true ? "interrupted" : subject.state;
+  const controls = (
+    <>
+      {actionsOf(subject).map((action) => (
+        <button key={action.verb} onClick={() => void act(action.question, async () => {
+          await post(`sweeps/${subject.id}/${action.verb}`);
+          return undefined;
+        })}>{action.label}</button>
+      ))}
+      <button aria-expanded={edits} onClick={() => {
+        setEdits(!edits);
+      }}>Edit</button>
+    </>
+  );
   return (
-    <header class="sweep">
-      <Heading text={sweep.name} />
-      <span class={"state " + state}>{state}</span>
-      <span>{ended} ended{trials.running > 0 ? `, ${trials.running} running` : ""}
-        {trials.pruned > 0 ? `, ${trials.pruned} pruned` : ""}
-        {trials.failed > 0 ? `, ${trials.failed} failed` : ""}</span>
-      {start === undefined ? null
-        : <span class="quiet">{span((sweep.end_time ?? Date.now()) - start)}</span>}
-      <span class="actions">
-        {window.winnowReport !== undefined ? null : actionsOf(sweep).map((action) => (
-          <button key={action.verb} onClick={() => void act(action.question, async () => {
-            await post(`sweeps/${sweep.id}/${action.verb}`);
-            return undefined;
-          })}>{action.label}</button>
-        ))}
-        {window.winnowReport !== undefined ? null : <button aria-expanded={edits} onClick={() => {
-          setEdits(!edits);
-        }}>Edit</button>}
-      </span>
+    <PageHeader title={subject.name} crumbs={crumbs}
+      badges={subject.kind === "experiment" ? <span class="badge">experiment</span> : <>
+        <StateBadge state={state} />
+        {state === "running" ? null : <span class="quiet">{subject.cause}</span>}
+      </>}
+      actions={window.winnowReport !== undefined ? null
+        : subject.logged ? <LoggedLinks subject={subject} /> : controls}>
+      <div class="sweep-facts"><Progress subject={subject} /><Objective subject={subject} /></div>
       {said}
-      {sweep.cause === undefined || state === "running" ? null : <p class="quiet">{sweep.cause}</p>}
-      {edits ? <Edit sweep={sweep} onClose={() => {
+      {edits ? <Edit sweep={subject} onClose={() => {
         setEdits(false);
       }} /> : null}
-    </header>
+    </PageHeader>
   );
 }

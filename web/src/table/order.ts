@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Fetches the order of a table's trials: the first screen immediately, then the rest.
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { get } from "../api";
+import { query } from "../sweep/subject";
+import type { Subject } from "../sweep/subject";
 import type { Trial } from "../types";
 
-interface Order {
+export interface Order {
   numbers: number[];
   whole: boolean;
   /** The trials are not yet those of the filter, or not yet sorted. */
@@ -29,13 +30,21 @@ function join(first: number[], before: number[]): number[] {
   return [...first, ...before.filter((number) => !shown.has(number))];
 }
 
-/** `keep` gets what stands in the first rows. `version` changes when there are new trials to be
- * expected among them, `step` when there are many. */
-export function useOrder(sweep: string, filter: string, sort: string, version: number,
-                         step: number, keep: (trials: Trial[]) => void): Order {
+interface Request {
+  filter: string;
+  sort: string;
+  /** Changes when the first rows may have changed. */
+  version: number;
+  /** Changes when many rows may have changed. */
+  step: number;
+}
+
+/** `keep` receives the first rows. */
+export function useOrder(subject: Subject, { filter, sort, version, step }: Request,
+                         keep: (trials: Trial[]) => void): Order {
   const [order, setOrder] = useState<Order & { of: string }>(
     { numbers: [], whole: false, busy: true, of: "" });
-  const of = JSON.stringify([sweep, filter, sort, step]);
+  const of = JSON.stringify([filter, sort, step]);
   const latest = useRef(order);
   latest.current = order;
   useLayoutEffect(() => { // the server looks while the plots are drawn
@@ -45,7 +54,7 @@ export function useOrder(sweep: string, filter: string, sort: string, version: n
       ...(sort === "" ? {} : sort === BEST_FIRST ? { best: 1 } : { order_by: sort }),
     };
     const ask = async (max: Record<string, number>): Promise<number[]> => {
-      const answer = await get<OrderAnswer>(`sweeps/${sweep}/order`, { ...fields, ...max },
+      const answer = await query<OrderAnswer>(subject, "order", { ...fields, ...max },
         end.signal);
       keep(answer.rows ?? []);
       return answer.number;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Fetches and caches table rows as they scroll into view.
-import { useCallback, useEffect, useRef, useState } from "preact/hooks";
-import { get } from "../api";
+import { useCallback, useRef, useState } from "preact/hooks";
+import { query } from "../sweep/subject";
+import type { Subject } from "../sweep/subject";
 import type { Trial } from "../types";
 
 const AT_ONCE = 200;
@@ -19,20 +20,17 @@ function isFresh(kept: Kept | undefined, version: number): boolean {
     (kept.trial.end_time !== undefined && Date.now() - kept.at < ENDED_MS));
 }
 
-interface Rows {
+export interface Rows {
   row: (number: number) => Trial | undefined;
   show: (numbers: number[]) => void;
   /** Takes rows that came with something else. */
   keep: (trials: Trial[]) => void;
 }
 
-export function useRows(sweep: string, version: number): Rows {
+export function useRows(subject: Subject, version: number): Rows {
   const kept = useRef(new Map<number, Kept>());
   const asked = useRef(new Set<number>());
   const [, redraw] = useState(0);
-  useEffect(() => {
-    kept.current.clear();
-  }, [sweep]);
   const latest = useRef(version);
   latest.current = version;
   const keep = useCallback((trials: Trial[]): void => {
@@ -48,15 +46,15 @@ export function useRows(sweep: string, version: number): Rows {
     missing.forEach((number) => asked.current.add(number));
     const fetch = async (): Promise<void> => {
       try {
-        const trials = await get<Trial[]>(`sweeps/${sweep}/rows`, { numbers: missing.join(",") });
+        const trials = await query<Trial[]>(subject, "rows", { numbers: missing.join(",") });
         keep(trials);
+        redraw((count) => count + 1);
       } finally {
         missing.forEach((number) => asked.current.delete(number));
-        redraw((count) => count + 1);
       }
     };
-    void fetch();
-  }, [sweep, version]);
+    fetch().catch(() => undefined); // the rows stay blank, and the summary reports the failure
+  }, [version]);
   const row = useCallback((number: number) => kept.current.get(number)?.trial, []);
   return { row, show, keep };
 }

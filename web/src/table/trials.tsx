@@ -1,155 +1,205 @@
 // SPDX-License-Identifier: Apache-2.0
 // The table of trials, sorted and filtered by the server.
-import type { JSX } from "preact";
-import { useCallback, useEffect, useState } from "preact/hooks";
-import { choose, linkTo } from "../address";
-import { get } from "../api";
-import { cell, digits, span } from "../format";
+import type { ComponentChildren, JSX } from "preact";
+import { useCallback } from "preact/hooks";
+import { choose, field, itemsOf, linkTo } from "../address";
+import { count, digits, span } from "../format";
 import { Save } from "../save";
-import type { Sweep, Trial } from "../types";
-import { useOrder } from "./order";
-import { useRows } from "./rows";
+import { searchKey } from "../sweep/selection";
+import { clearSelection } from "../sweep/selection_bar";
+import { compareLink, trialLink, trialName } from "../sweep/subject";
+import type { Subject } from "../sweep/subject";
+import type { Trial } from "../types";
+import { Card, Empty, StateBadge, Value } from "../ui";
+import { nestedRows, useChildren } from "./children";
+import type { Nested } from "./children";
+import type { Order } from "./order";
+import type { Rows } from "./rows";
 import { saveCsv, saveJson } from "./save";
 import { Window } from "./window";
 
-interface Run {
-  run_id: string;
-  name?: string;
-  metrics?: Record<string, number>;
-}
-
 interface Props {
-  sweep: Sweep;
+  subject: Subject;
+  order: Order;
+  rows: Rows;
   params: string[];
-  filter: string;
   sort: string;
-  version: number;
-  step: number;
-  chosen: Set<number>;
-  onChoose: (number: number) => void;
-  /** The first rows are there, or there are none. */
-  onStand: () => void;
+  /** Changes with the selection, and is empty without one. */
+  selection: string;
+  /** The number of the best trial, or those of the Pareto front. */
+  best: Set<number> | undefined;
 }
 
 /** Metrics of the objectives after the first. */
-function furtherOf(sweep: Sweep): string[] {
-  return (sweep.objectives ?? []).slice(1).map(({ metric }) => metric);
+function furtherOf({ objectives = [] }: Subject): string[] {
+  return objectives.slice(1).map(({ metric }) => metric);
 }
 
-function Head({ sweep, params, sort }: Pick<Props, "sweep" | "params" | "sort">): JSX.Element {
+function Head({ subject, params, sort }: Props): JSX.Element {
   const [key, down] = sort.split(/ (?=desc$)/);
-  const column = (name: string, by: string, number = false): JSX.Element => {
+  const column = (name: string, by: string, number = true): JSX.Element => {
     const state = key !== by ? "none" : down === undefined ? "ascending" : "descending";
-    const next = state === "none" ? by : state === "ascending" ? by + " desc" : "";
     return (
-      <th aria-sort={state} class={number ? "number" : ""}>
+      <th key={by} aria-sort={state} class={number ? "number" : ""}>
         <button onClick={() => {
-          choose({ sort: next });
+          choose({ sort: state === "ascending" ? by + " desc" : by });
         }}>{name}{state === "none" ? "" : state === "ascending" ? " ▲" : " ▼"}</button>
       </th>
     );
   };
   return (
     <tr>
-      <th />
-      {column("#", "number", true)}{column("state", "state")}{column(sweep.metric, "value", true)}
-      {furtherOf(sweep).map((name) => column(name, "metrics.`" + name + "`", true))}
-      {params.map((name) => column(name, "params.`" + name + "`", true))}
-      <th class="number">time</th><th>last line</th>
+      <td />
+      {column(subject.logged ? "Run" : "Trial", "number", false)}{column("State", "state", false)}
+      {column(subject.metric || "Value", "value")}
+      {furtherOf(subject).map((name) => column(name, searchKey("metrics", name)))}
+      {params.map((name) => column(name, searchKey("params", name)))}
+      <th class="number">Duration</th>{subject.logged ? <td /> : <th>Last line</th>}
     </tr>
   );
 }
 
-/** The state, and what the trial is among the others. */
-function State({ trial }: { trial: Trial }): JSX.Element {
-  const missed = trial.missed?.join(", ");
+/** Adds an id to a list in the URL, or removes it. */
+function toggle(name: string, id: string): void {
+  const ids = itemsOf(field(name));
+  const next = ids.includes(id) ? ids.filter((other) => other !== id) : [...ids, id];
+  choose({ [name]: next.join() });
+}
+
+interface NameProps {
+  run: { run_id: string; children?: number };
+  name: string;
+  depth: number;
+  children: ComponentChildren;
+}
+
+/** The checkbox, and the name with the button that expands the run's children. */
+function NameCells({ run: { run_id: id, children: below = 0 }, name, depth, children }: NameProps):
+JSX.Element {
+  const open = itemsOf(field("open")).includes(id);
   return (
-    <td class={"state " + trial.state} title={trial.cause ?? ""}>{trial.state}
-      {trial.front === true ? <strong class="mark" title="on the Pareto front"> front</strong>
-        : missed === undefined ? null : <span class="quiet"> misses {missed}</span>}</td>
+    <>
+      <td><input type="checkbox" aria-label={`compare ${name}`}
+        checked={itemsOf(field("compare")).includes(id)} onChange={() => {
+          toggle("compare", id);
+        }} /></td>
+      <td class="name" style={{ "--depth": depth }}>
+        {below === 0 ? null : <button class="open" aria-expanded={open} title={count(below, "child",
+          "children")} aria-label={`children of ${name}`} onClick={() => {
+          toggle("open", id);
+        }} />}
+        {children}
+      </td>
+    </>
   );
 }
 
-function Cells({ trial, params, further }: { trial: Trial; params: string[]; further: string[] }):
-JSX.Element {
-  const took = trial.start_time === undefined ? undefined
-    : (trial.end_time ?? Date.now()) - trial.start_time;
+function duration({ start_time: start, end_time: end }: Pick<Trial, "start_time" | "end_time">,
+                  running: boolean): string {
+  return start === undefined || (end === undefined && !running) ? ""
+    : span((end ?? Date.now()) - start);
+}
+
+function ValueCells({ values }: { values: unknown[] }): JSX.Element {
+  return <>{values.map((value, i) => <td key={i} class="number"><Value value={value} /></td>)}</>;
+}
+
+/** Takes the remaining width, and wraps once. */
+function LineCell({ text }: { text: string | undefined }): JSX.Element {
+  return <td class="line" title={text}><div>{text}</div></td>;
+}
+
+function TrialRow({ subject, params, best, trial }: Props & { trial: Trial }): JSX.Element {
+  const name = trialName(subject, trial.number, trial.name);
+  const missed = trial.missed?.join(", ");
+  const line = trial.state === "failed" ? trial.last_line ?? trial.cause : trial.last_line;
+  const mark = subject.objectives !== undefined ? trial.front === true && "front"
+    : best?.has(trial.number) === true && "best";
+  return (
+    <tr>
+      <NameCells run={trial} name={name} depth={0}>
+        <a href={trialLink(subject, trial)}>{subject.logged ? name : trial.number}</a>
+      </NameCells>
+      <td title={trial.cause}><StateBadge state={trial.state} />
+        {mark === false ? null : <> <span class="badge highlight">{mark}</span></>}
+        {missed === undefined ? null : <span class="quiet"> misses {missed}</span>}</td>
+      <ValueCells values={[trial.value, ...furtherOf(subject).map((key) => trial.values?.[key]),
+        ...params.map((key) => trial.params[key])]} />
+      <td class="number">{duration(trial, trial.state === "running")}</td>
+      <LineCell text={line} />
+    </tr>
+  );
+}
+
+function NestedRow({ subject, params, nested }: Props & { nested: Nested }): JSX.Element {
+  const metrics = [subject.metric, ...furtherOf(subject)];
+  if ("rest" in nested) {
+    const { total, rows, error } = nested.rest;
+    return (
+      <tr class="child"><td />
+        <td class="name" colSpan={metrics.length + params.length + 4}
+          style={{ "--depth": nested.depth }}>
+          {error ?? <a href={linkTo(["sweeps", nested.parent])}>
+            {count(total - rows.length, "more run")}</a>}
+        </td></tr>
+    );
+  }
+  const { child, depth } = nested;
+  const name = child.name ?? child.run_id.slice(0, 8);
+  return (
+    <tr class="child">
+      <NameCells run={child} name={name} depth={depth}>
+        <a href={linkTo(["runs", child.run_id])}>{name}</a>
+      </NameCells>
+      <td><StateBadge state={child.state ?? child.status} /></td>
+      <ValueCells values={[...metrics.map((key) => child.metrics[key]),
+        ...params.map((key) => child.params[key])]} />
+      <td class="number">{duration(child, child.status === "RUNNING")}</td>
+      <LineCell text={Object.entries(child.metrics).filter(([key]) => !metrics.includes(key))
+        .map(([key, value]) => `${key} ${digits(value)}`).join(", ")} />
+    </tr>
+  );
+}
+
+function Actions({ subject, order }: Props): JSX.Element {
+  const compared = itemsOf(field("compare"));
   return (
     <>
-      <State trial={trial} />
-      <td class="number">{digits(trial.value)}</td>
-      {further.map((name) => <td key={name} class="number">{digits(trial.values?.[name])}</td>)}
-      {params.map((name) => <td key={name} class="number">{cell(trial.params[name])}</td>)}
-      <td class="number">{span(took)}</td>
-      <td class="line">{trial.state === "failed" ? trial.last_line ?? trial.cause
-        : trial.last_line}</td>
+      {compared.length < 2 ? <span class="quiet">Tick {subject.noun}s to compare them</span>
+        : <a class="button primary" href={compareLink(compared)}>Compare {compared.length}</a>}
+      <Save choices={[["CSV", () => saveCsv(subject, order.numbers)],
+        ["JSON", () => saveJson(subject, order.numbers)]]} />
     </>
   );
 }
 
 export function Trials(props: Props): JSX.Element {
-  const { sweep, params, filter, sort, version, step, chosen, onChoose, onStand } = props;
-  const rows = useRows(sweep.id, version);
-  const further = furtherOf(sweep);
-  const order = useOrder(sweep.id, filter, sort, version, step, rows.keep);
-  useEffect(() => {
-    if (!order.busy) {
-      onStand();
-    }
-  }, [order.busy]);
-  const [open, setOpen] = useState(new Map<number, Run[]>());
-  const toggle = async (trial: Trial): Promise<void> => {
-    const next = new Map(open);
-    if (!next.delete(trial.number)) {
-      next.set(trial.number, await get<Run[]>("runs", { parent: trial.run_id }));
-    }
-    setOpen(next);
-  };
-  // Each item is a trial, or a child that was opened below one.
-  const items: (number | Run)[] = open.size === 0 ? order.numbers
-    : order.numbers.flatMap((number) => [number, ...(open.get(number) ?? [])]);
+  const { subject, order, rows, params, sort, selection } = props;
+  const children = useChildren(subject, params, itemsOf(field("open")));
+  const items: (number | Nested)[] = children.size === 0 ? order.numbers
+    : order.numbers.flatMap((number) =>
+      [number, ...nestedRows(children, rows.row(number)?.run_id ?? "")]);
   const onShow = useCallback((first: number, last: number): void => {
     rows.show(items.slice(first, last).filter((item) => typeof item === "number"));
   }, [rows.show, items]);
   const row = (index: number): JSX.Element => {
-    const item = items[index];
+    const item = items[index] ?? NaN;
     if (typeof item !== "number") {
-      return (
-        <tr key={`child ${index}`} class="child">
-          <td /><td colSpan={2}><a href={linkTo(["runs", item?.run_id ?? ""])}>
-            ↳ {item?.name ?? item?.run_id.slice(0, 8)}</a></td>
-          <td colSpan={params.length + further.length + 3}>{Object.entries(item?.metrics ?? {})
-            .map(([name, value]) => `${name} ${digits(value)}`).join("  ")}</td>
-        </tr>
-      );
+      return <NestedRow key={`nested ${index}`} {...props} nested={item} />;
     }
     const trial = rows.row(item);
-    return (
-      <tr key={item}>
-        <td>
-          <input type="checkbox" aria-label={`compare trial ${item}`} checked={chosen.has(item)}
-            onChange={() => {
-              onChoose(item);
-            }} />
-          {trial?.children === undefined ? null
-            : <button class="open" aria-expanded={open.has(item)} title="children"
-                onClick={() => void toggle(trial)}>{open.has(item) ? "−" : "+"}</button>}
-        </td>
-        <td class="number"><a href={linkTo(["sweeps", sweep.id, item])}>{item}</a></td>
-        {trial === undefined ? <td colSpan={params.length + further.length + 4} />
-          : <Cells {...{ trial, params, further }} />}
-      </tr>
-    );
+    return trial !== undefined ? <TrialRow key={item} {...props} trial={trial} />
+      : <tr key={item}><td /><td class="name">{subject.logged ? "" : item}</td></tr>;
   };
   return (
-    <>
-      <Save choices={[["CSV", () => saveCsv(sweep, order.numbers)],
-        ["JSON", () => saveJson(sweep, order.numbers)]]} />
-      {order.error === undefined ? null : <p class="failure" role="alert">{order.error.message}</p>}
-      {order.numbers.length === 0 && order.whole ? <p class="quiet">No trial matches.</p> : null}
-      <Window total={items.length} screen={20} subject={filter + sort}
-        busy={order.busy} row={row} onShow={onShow}
-        head={<Head {...{ sweep, params, sort }} />} />
-    </>
+    <Card flush title={subject.logged ? "Runs" : "Trials"} actions={<Actions {...props} />}
+      note={order.whole ? order.numbers.length.toLocaleString("en-US") : undefined}>
+      <Window total={items.length} screen={20} subject={selection + sort} busy={order.busy}
+        row={row} onShow={onShow} head={<Head {...props} />} />
+      {items.length > 0 || !order.whole || selection === "" ? null : (
+        <Empty title={`No ${subject.noun} matches`}>
+          <button onClick={clearSelection}>Clear the selection</button></Empty>
+      )}
+    </Card>
   );
 }

@@ -1,135 +1,63 @@
 // SPDX-License-Identifier: Apache-2.0
-// One sweep: progress, best trial, parameter importance, failures and trials.
+// The analysis of a sweep, of a run with children or of an experiment.
 import type { JSX } from "preact";
-import { useCallback, useEffect, useMemo, useState } from "preact/hooks";
-import { address, choose, linkTo } from "../address";
-import { useAnswer, useSteps } from "../answer";
+import { useEffect, useState } from "preact/hooks";
+import { linkTo } from "../address";
+import { useAnswer } from "../answer";
 import { Failure } from "../failure";
+import { shortened } from "../format";
+import { Analysis } from "../sweep/analysis";
 import { Header } from "../sweep/header";
-import { Best } from "../sweep/best";
-import { columnsOf, differs } from "../sweep/columns";
-import type { Column, Columns, ColumnsAnswer } from "../sweep/columns";
-import { Failures } from "../sweep/failures";
-import { Filter } from "../sweep/filter";
-import { Findings } from "../sweep/findings";
-import { Front } from "../sweep/front";
-import { History } from "../sweep/history";
-import { Matters } from "../sweep/matters";
-import { Parallel } from "../sweep/parallel";
-import { fieldOf, filterOf, rangesOf } from "../sweep/selection";
-import type { Ranges } from "../sweep/selection";
-import { BEST_FIRST } from "../table/order";
-import { Trials } from "../table/trials";
-import type { Sweep } from "../types";
+import { requestedObjective, subjectOf, trialCount } from "../sweep/subject";
+import type { Subject } from "../sweep/subject";
+import type { Summary } from "../types";
+import { Card, Empty, Loading } from "../ui";
 
-/** Axes beside each other that can still be read. */
-const AXES_MAX = 12;
-/** More points make plots slower, not clearer; the extremes are among them. */
-const PLOT_ROWS = 4000;
-const LOOK_MS = 500;
-
-/** The same object until a range changes, so that sorting draws no plot again. */
-function useRanges(): Ranges {
-  const { fields } = address.value;
-  const key = JSON.stringify([...fields].filter(([name]) => name.startsWith("range.")));
-  return useMemo(() => rangesOf(fields), [key]);
+/** Between two requests for the summary. That of logged runs costs the server more. */
+function pollMs(subject: Subject | undefined): number {
+  return subject?.live === false ? 5000 : subject?.logged === false ? 500 : 2000;
 }
 
-/** Where a trial's first value alone does not judge it, all that does. */
-function bestFirst(sweep: Sweep): string {
-  return sweep.objectives !== undefined || sweep.constraints !== undefined ? BEST_FIRST
-    : sweep.goal === "min" ? "value" : "value desc";
-}
-
-interface PartProps {
-  sweep: Sweep;
-  step: number;
-  columns: Columns | undefined;
-  params: Column[];
-}
-
-function Plots({ sweep, step, columns, params }: PartProps): JSX.Element {
-  const ranges = useRanges();
-  const axes = useMemo(() => params.slice(0, AXES_MAX), [params]);
-  return columns === undefined ? <div class="plots waiting" /> : (
-    <div class="plots">
-      <Parallel columns={columns} params={axes} metric={sweep.metric} goal={sweep.goal}
-        ranges={ranges} />
-      <History columns={columns} metric={sweep.metric} goal={sweep.goal} ranges={ranges} />
-      {sweep.objectives === undefined ? null : <Front sweep={sweep} step={step} />}
-    </div>
+function NoTrials({ subject: { logged, live, name } }: { subject: Subject }): JSX.Element {
+  return (
+    <Card>
+      {logged ? <Empty title="No runs to analyze" command="with mlflow.start_run(nested=True): …">
+        Log one run for each set of parameters.</Empty>
+        : <Empty title="No trials yet" command={`winnow explain ${name}`}>
+            {live ? "Trials start when an agent has a free slot. " : ""}
+            This command prints what the sweep is waiting for:</Empty>}
+    </Card>
   );
 }
 
-function Table({ sweep, columns, params, onStand }: Omit<PartProps, "step"> &
-{ onStand: () => void }):
-JSX.Element {
-  const [chosen, setChosen] = useState(new Set<number>());
-  const { fields } = address.value;
-  const ranges = useRanges();
-  const text = fields.get("filter") ?? "";
-  const { trials } = sweep;
-  const version = trials.finished + trials.pruned + trials.failed + trials.running;
-  const step = useSteps(version, 0.02, sweep.state !== "running");
-  const onChoose = (number: number): void => {
-    const next = new Set(chosen);
-    if (!next.delete(number)) {
-      next.add(number);
-    }
-    setChosen(next);
-  };
-  return (
+export function SweepView({ path: [id = "last"] }: { path: string[] }): JSX.Element {
+  const requested = requestedObjective();
+  const [every, setEvery] = useState(pollMs(undefined));
+  const { data, error } = useAnswer<Summary>(`sweeps/${encodeURIComponent(id)}/summary`, requested,
+    every);
+  const subject = data && subjectOf(data);
+  useEffect(() => {
+    setEvery(pollMs(subject));
+  }, [pollMs(subject)]);
+  const failure = error && (
     <>
-      <section class="tools">
-        <Filter sweep={sweep} text={text} params={columns?.params ?? []} />
-        {[...ranges.keys()].map((name) => (
-          <button key={name} class="chip" onClick={() => {
-            choose(fieldOf(name, undefined));
-          }}>{name} {fields.get("range." + name)} ✕</button>
-        ))}
-        {chosen.size < 2 ? null
-          : <a class="button" href={linkTo(["compare", sweep.id, [...chosen].join(",")])}>
-              Compare {chosen.size}</a>}
-      </section>
-      <Trials sweep={sweep} params={params.map((param) => param.name)} version={version}
-        step={step} filter={filterOf(text, ranges, columns)}
-        sort={fields.get("sort") ?? bestFirst(sweep)}
-        chosen={chosen} onChoose={onChoose} onStand={onStand} />
+      <Failure error={error} />
+      {Object.keys(requested).length === 0 ? null
+        : <p><a href={linkTo(["sweeps", id])}>Use the default metric and goal</a></p>}
     </>
   );
-}
-
-export function SweepView({ path }: { path: string[] }): JSX.Element {
-  const id = path[0] ?? "last";
-  const [live, setLive] = useState(true);
-  // What takes long to find out is asked once the table is there.
-  const [stands, setStands] = useState(false);
-  const onStand = useCallback(() => {
-    setStands(true);
-  }, []);
-  const { data: sweep, error } = useAnswer<Sweep>(`sweeps/${id}/summary`, {},
-    live ? LOOK_MS : 10 * LOOK_MS);
-  useEffect(() => {
-    setLive(sweep === undefined || sweep.state === "running");
-  }, [sweep?.state]);
-  const ended = sweep === undefined ? undefined : sweep.trials.finished + sweep.trials.pruned;
-  const step = useSteps(ended, 0.02, sweep?.state !== "running");
-  const { data: answer } = useAnswer<ColumnsAnswer>(`sweeps/${id}/columns`, { limit: PLOT_ROWS },
-    0, step);
-  const columns = useMemo(() => (answer === undefined ? undefined : columnsOf(answer)), [answer]);
-  const params = useMemo(() => (columns?.params ?? []).filter(differs), [columns]);
-  if (sweep === undefined) {
-    return error === undefined ? <p class="quiet">…</p> : <Failure error={error} />;
+  if (subject === undefined) {
+    return failure ?? <Loading />;
   }
+  const { notes = [], metric, goal, ranked } = subject;
   return (
     <>
-      <Header sweep={sweep} />
-      <Best sweep={sweep} />
-      {stands ? <Findings sweep={sweep} /> : null}
-      {stands ? <Matters sweep={sweep} /> : <div class="matters">&nbsp;</div>}
-      <Plots {...{ sweep, step, columns, params }} />
-      {stands ? <Failures sweep={sweep} /> : null}
-      <Table {...{ sweep, columns, params, onStand }} />
+      <Header subject={subject} />
+      {failure}
+      {notes.length === 0 ? null : <ul class="notice subject-notes" aria-label="notes">
+        {notes.map((note) => <li key={note}>{shortened(note)}</li>)}</ul>}
+      {trialCount(subject) === 0 ? <NoTrials subject={subject} />
+        : <Analysis key={JSON.stringify([subject.id, metric, goal, ranked])} subject={subject} />}
     </>
   );
 }

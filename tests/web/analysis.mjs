@@ -1,0 +1,248 @@
+// SPDX-License-Identifier: Apache-2.0
+// The sweep page in a browser: its plots, their shared selection, and logged runs as its subject.
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { before, test } from "node:test";
+import { assertAccessible, directory, HOSTILE, logRun, open, page, saved, settled, setUp, track,
+  winnow } from "./harness.mjs";
+
+// Trial 2k has n = k + 1 and opt = a, and trial 2k + 1 has opt = b. Those with n = 8 fail.
+const SWEEP = `sweep: 1
+name: grid
+command: [sh, -c, 'echo step=0 loss=100 size={n}; test {n} = 8 && exit 3;
+  echo step=1 loss=$((10 * {n} + $(test {opt} = a; echo $?)))']
+objective: {metric: loss, goal: min}
+space: {n: {int: [1, 8]}, opt: [a, b]}
+search: {sampler: grid}
+run: {parallel: 2, resources: {cpus: 0}}
+budget: {failures: {first: 0, max: 100%}}
+`;
+const RATES = [1e-5, 3e-5, 1e-4, 3e-4, 1e-3, 3e-3, 0.01, 0.03, 0.1, 0.3];
+
+let trials;
+let experiment;
+let study;
+/** The study's children. The one at index i has val_loss (i - 4)² + 1 and quux i. */
+const runs = [];
+
+before(async () => {
+  writeFileSync(join(directory, "grid.yaml"), SWEEP);
+  winnow("run", "-q", "--http", "none", "grid.yaml");
+  trials = JSON.parse(winnow("trials", "grid", "-o", "json"));
+  await setUp();
+  experiment = (await track("POST", "experiments/create", { name: "tuning" })).experiment_id;
+  study = await logRun({ experiment, name: "study" });
+  for (const [i, lr] of RATES.entries()) {
+    runs.push(await logRun({ experiment, parent: study, name: `try-${i}`,
+      params: { lr, value: i % 3, [HOSTILE]: i % 2 === 0 ? HOSTILE : "it's" },
+      metrics: { val_loss: [30, (i - 4) ** 2 + 1], quux: i } }));
+  }
+  const fold = await logRun({ experiment, parent: runs[4], name: "fold", metrics: { f1: 0.25 } });
+  await logRun({ experiment, parent: fold, name: "seed", metrics: { f1: 0.5 } });
+});
+
+const button = (name) => page.getByRole("button", { name, exact: true });
+const tab = (name) => page.getByRole("tab", { name }).click();
+const figure = (name) => page.locator("figure").filter({ has: page.getByRole("img", { name, exact: true }) });
+const fields = () => new URLSearchParams(page.url().split("?")[1]);
+const names = () => page.locator(".window td.name").allInnerTexts();
+const listed = async () => (await names()).map(Number).sort((a, b) => a - b);
+const numbersOf = (fits) => trials.filter(({ params }) => fits(params)).map(({ number }) => number);
+
+/** Where a value is on an axis over the given values, which has a margin of 3 % at each end. */
+const on = (value, low, high) => (0.03 + (value - low) / (high - low)) / 1.06;
+
+/** Moves the pointer to fractions of the plot's axes. */
+async function point(plot, x, y) {
+  await settled();
+  const box = await plot.locator(".overlay").boundingBox();
+  await page.mouse.move(box.x + x * box.width, box.y + (1 - y) * box.height);
+}
+
+async function drag(plot, [x0, y0], [x1, y1]) {
+  await point(plot, x0, y0);
+  await page.mouse.down();
+  await point(plot, x1, y1);
+  await page.mouse.up();
+  await settled();
+}
+
+async function tooltip(plot, x, y) {
+  await point(plot, x, y);
+  return (await page.getByRole("tooltip").innerText()).replace(/\s+/g, " ");
+}
+
+const legend = (plot) => plot.getByLabel("legend").getByRole("listitem").allInnerTexts();
+const svg = async (plot) => (await saved(plot.getByRole("button", { name: "SVG" }))).toString();
+const textsOf = (picture) => [...picture.matchAll(/<text[^>]*>([^<]*)</g)].map(([, text]) => text);
+
+test("learning curves name their trials, and a drag selects them everywhere", async () => {
+  const requests = [];
+  page.on("request", (request) => requests.push(request.url()));
+  await open("sweeps/grid");
+  await settled();
+  assert.deepEqual(requests.filter((url) => /\/(curves|effects|timeline)/.test(url)), []);
+  await tab("Learning curves");
+  const curves = figure("loss of all trials by step");
+  const [best] = numbersOf(({ n, opt }) => n === 1 && opt === "a");
+  assert.match(await tooltip(curves, on(1, 0, 1), on(9.5, 10, 100)),
+    new RegExp(`^trial ${best} finished step 1: 10 loss 10 n 1 opt a`));
+  assert.deepEqual(await legend(curves), ["best", "finished", "failed"]);
+  await drag(curves, [0.96, on(26, 10, 100)], [0.995, on(46, 10, 100)]);
+  assert.deepEqual(await listed(), numbersOf(({ n }) => n === 3 || n === 4));
+  await page.reload();
+  await page.getByText("4 of 16 trials selected").waitFor();
+  await settled();
+  assert.deepEqual(await legend(curves), ["finished", "not selected"]);
+  await button("Clear").click();
+  await page.getByLabel("Log scale").check();
+  assert.ok(textsOf(await svg(curves)).includes("loss (log)"));
+  await point(curves, on(1, 0, 1), on(-0.01, 0, 1));
+  await page.mouse.down();
+  await page.mouse.up();
+  await page.getByRole("heading", { name: `grid/${best}` }).waitFor();
+});
+
+test("slice and contour open on the most important parameter and follow the filter", async () => {
+  await open("sweeps/grid?plot=parameters");
+  const slice = figure("loss by n");
+  const contour = figure("loss by n and opt");
+  assert.match(await tooltip(contour, on(5, 1, 8), 0.75), /loss 51 n 5 opt b/);
+  const texts = textsOf(await svg(contour));
+  assert.deepEqual(["n", "opt", "a", "b", "loss", "10", "best"].filter((text) => !texts.includes(text)), []);
+  await drag(slice, [on(1.5, 1, 8), 0.5], [on(3.5, 1, 8), 0.5]);
+  assert.equal(fields().get("range.n"), "2..3");
+  await drag(contour, [0.5, 0.6], [0.5, 0.95]);
+  assert.deepEqual(await listed(), numbersOf(({ n, opt }) => (n === 2 || n === 3) && opt === "b"));
+  await button("Clear").click();
+  await page.getByRole("searchbox").fill("state = 'failed'");
+  await page.getByRole("searchbox").press("Enter");
+  await page.getByText("2 of 16 trials selected").waitFor();
+  assert.deepEqual(await legend(slice), ["estimated mean of all trials", "failed", "not selected"]);
+  await page.getByLabel("parameter", { exact: true }).selectOption("opt");
+  await figure("loss by opt and n").waitFor();
+  assert.equal(fields().get("x"), "opt");
+});
+
+test("parallel coordinates and the timeline select, too", async () => {
+  await open("sweeps/grid");
+  await drag(figure("parameters of all trials and loss"), [0.12, on(6.5, 1, 8)], [0.13, 1]);
+  assert.deepEqual(await listed(), numbersOf(({ n }) => n >= 7));
+  await button("Clear").click();
+  await tab("Timeline");
+  await page.getByText("16 attempts on 1 agent").waitFor();
+  const timeline = figure("timeline of the trials");
+  assert.deepEqual(await legend(timeline), ["best", "failed", "finished"]);
+  await button("By trial").click();
+  await drag(timeline, [0.5, 0.002], [0.5, on(3.5, -0.42, 15.42)]);
+  assert.equal(fields().get("trials"), "0-3");
+  assert.deepEqual(await listed(), [0, 1, 2, 3]);
+});
+
+test("a sweep can be ranked by another metric", async () => {
+  await open("sweeps/grid");
+  await page.getByLabel("objective metric").selectOption("size");
+  await button("Maximize").click();
+  await page.getByLabel("best trial").locator(".headline").getByText("7", { exact: true }).waitFor();
+  await button("Back to the sweep's objective").click();
+  await page.getByLabel("best trial").locator(".headline").getByText("10", { exact: true }).waitFor();
+});
+
+test("a logged parent shows its best child and most important parameter", async () => {
+  await open(`sweeps/${study}`);
+  const best = page.getByLabel("best run").getByRole("link", { name: "try-4" });
+  assert.equal(await best.getAttribute("href"), `#/runs/${runs[4]}`);
+  await page.getByText("metric and goal guessed").waitFor();
+  assert.equal(await page.getByRole("link", { name: "Parent run" }).getAttribute("href"), `#/runs/${study}`);
+  assert.equal(await page.getByRole("link", { name: "tuning" }).getAttribute("href"),
+    `#/experiments/${experiment}`);
+  assert.equal(await button("Edit").count(), 0);
+  await button("children of try-4").click();
+  await button("children of fold").click();
+  await page.getByRole("row").filter({ hasText: "seed" }).getByText("f1 0.5").waitFor();
+  assert.deepEqual((await names()).slice(0, 3), ["try-4", "fold", "seed"]);
+  await page.getByLabel("compare try-4").check();
+  await page.getByLabel("compare seed").check();
+  assert.match(await page.getByRole("link", { name: "Compare 2" }).getAttribute("href"),
+    new RegExp(`^#/compare\\?runs=${runs[4]},\\w{32}$`));
+  await assertAccessible();
+  await page.getByLabel("parameter importance").getByRole("link").first().click();
+  assert.match(await tooltip(figure("val_loss by lr"), on(-1, -5, Math.log10(0.3)), on(17, 1, 26)), /^try-8/);
+});
+
+test("hostile names stay text in plots, selections and saved pictures", async () => {
+  await open(`sweeps/${study}?plot=parameters&x=${encodeURIComponent(HOSTILE)}&y=value`);
+  const slice = figure(`val_loss by ${HOSTILE}`);
+  const picture = await svg(slice);
+  assert.ok(picture.includes("&lt;img") && !picture.includes("<img"));
+  await drag(slice, [0.55, 0.5], [0.95, 0.5]);
+  const [choice] = JSON.parse(fields().get(`range.${HOSTILE}`));
+  const parity = choice === HOSTILE ? 0 : 1;
+  assert.deepEqual((await names()).sort(), [0, 2, 4, 6, 8].map((i) => `try-${i + parity}`));
+  await button("Clear").click();
+  // This parameter has the name of the objective's own key.
+  await drag(figure(`val_loss by ${HOSTILE} and value`), [0.5, 0.75], [0.5, 0.999]);
+  assert.deepEqual((await names()).sort(), ["try-2", "try-5", "try-8"]);
+  await assertAccessible();
+  assert.equal(await page.evaluate(() => window.broken), undefined);
+});
+
+test("an unknown goal is requested, and the choice is remembered if tags can be written", async () => {
+  const subject = `sweeps/experiment:${experiment}`;
+  await page.route("**/set-experiment-tag", (route) => route.fulfill({ status: 403, body: "denied" }));
+  await open(subject);
+  await page.getByLabel("objective metric").selectOption("quux");
+  await page.getByText("Is a lower or a higher quux better?").waitFor();
+  assert.equal(await page.getByText("best", { exact: true }).count(), 0);
+  await button("Minimize").click();
+  await page.getByLabel("best run").getByRole("link", { name: "try-0" }).waitFor();
+  await settled();
+  assert.equal(await page.getByRole("alert").count(), 0);
+  await page.unroute("**/set-experiment-tag");
+  await button("Maximize").click();
+  await settled();
+  await open(subject);
+  await page.getByLabel("best run").getByRole("link", { name: "try-9" }).waitFor();
+  assert.equal(await page.getByText("guessed").count(), 0);
+  assert.equal(JSON.parse(winnow("best", `experiment:${experiment}`, "-o", "json")).name, "try-9");
+});
+
+test("metrics are searched if there are many; new runs keep selection and zoom", async () => {
+  const parent = await logRun({ name: "wide", status: "RUNNING" });
+  const many = Object.fromEntries(Array.from({ length: 300 }, (_, i) => [`m${1000 + i}_loss`, i]));
+  const child = (i, more) => logRun({ parent, name: `wide-${i}`, params: { x: i },
+    metrics: { val_loss: [9, i], ...more } });
+  await child(1, many);
+  await child(2, { zeta_error: 3 });
+  await open(`sweeps/${parent}?plot=curves&filter=params.x>1`);
+  const curves = figure("val_loss of all runs by step");
+  await curves.getByRole("button", { name: "Zoom" }).click();
+  await drag(curves, [0.5, 0.01], [0.99, 0.5]);
+  const ticks = textsOf(await svg(curves));
+  await child(3);
+  await page.getByText("3 curves").waitFor();
+  await page.getByText("2 of 3 runs selected").waitFor();
+  assert.deepEqual(textsOf(await svg(curves)), ticks);
+  assert.ok(!ticks.includes("8"));
+  await page.getByRole("combobox", { name: "objective metric" }).fill("1299");
+  await page.getByRole("option", { name: "m1299_loss" }).click();
+  await page.getByLabel("best run").getByText("299", { exact: true }).waitFor();
+});
+
+test("runs without metrics, and a report of logged runs", async () => {
+  const parent = await logRun({ name: "bare" });
+  await logRun({ parent, name: "only", params: { x: 1 } });
+  await open(`sweeps/${parent}?plot=timeline`);
+  await page.getByText("No metrics").waitFor();
+  await figure("timeline of the runs").waitFor();
+  assert.deepEqual(await names(), ["only"]);
+  winnow("report", study, "-o", "study.html");
+  await page.goto(`file://${directory}/study.html`);
+  await tab("Learning curves");
+  assert.match(await tooltip(figure("val_loss of all runs by step"), on(1, 0, 1), on(26, 1, 30)), /^try-9/);
+  await tab("Parameters");
+  await page.getByText("estimated mean of all runs").first().waitFor();
+  await page.getByLabel("best run").getByRole("link", { name: "try-4" }).click();
+  await page.getByRole("heading", { name: "try-4" }).waitFor();
+});

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+// The body of the sweep page for one metric and goal. It requests what several parts share.
+import type { JSX } from "preact";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { address, field } from "../address";
+import { useSteps } from "../answer";
+import { Failure } from "../failure";
+import { BEST_FIRST, useOrder } from "../table/order";
+import type { Order } from "../table/order";
+import { useRows } from "../table/rows";
+import { Trials } from "../table/trials";
+import type { Trial } from "../types";
+import { Best } from "./best";
+import { columnsOf, differs } from "./columns";
+import type { Column, ColumnsAnswer } from "./columns";
+import { Failures } from "./failures";
+import { Filter } from "./filter";
+import { Findings } from "./findings";
+import { byImportance, Importance } from "./importance";
+import type { ImportanceResult } from "./importance";
+import { Plots, PlotTabs } from "./plots/tabs";
+import { filterOf, listedTrials, RANGE_PREFIX, rangesOf } from "./selection";
+import type { Ranges } from "./selection";
+import { SelectionBar } from "./selection_bar";
+import { activity, useQuery } from "./subject";
+import type { Subject } from "./subject";
+
+/** More points make plots slower, not clearer; the extremes are among them. */
+const PLOT_ROWS = 4000;
+
+/** The same object until a range changes, so that sorting draws no plot again. */
+function useRanges(params: Column[]): Ranges {
+  const { fields } = address.value;
+  const key = JSON.stringify([...fields].filter(([name]) => name.startsWith(RANGE_PREFIX)));
+  return useMemo(() => rangesOf(fields, params), [key, params]);
+}
+
+/** With several objectives or with constraints, the value alone does not rank a trial. */
+function defaultSort(subject: Subject): string {
+  return !subject.ranked ? "number"
+    : subject.objectives !== undefined || subject.constraints !== undefined ? BEST_FIRST
+      : subject.goal === "min" ? "value" : "value desc";
+}
+
+/** The table's trials as a set, so that plots and table cannot disagree. It is the same object
+ * until all of a new result has arrived and differs. */
+function useSelected(order: Order, active: boolean): Set<number> | undefined {
+  const latest = useRef<Set<number>>();
+  const complete = order.whole && !order.busy && order.error === undefined;
+  return useMemo(() => {
+    const before = latest.current;
+    if (!active) {
+      latest.current = undefined;
+    } else if (complete && (before?.size !== order.numbers.length ||
+        !order.numbers.every((number) => before.has(number)))) {
+      latest.current = new Set(order.numbers);
+    }
+    return latest.current;
+  }, [order.numbers, complete, active]);
+}
+
+/** The best trial, or the Pareto front; undefined until it has arrived. */
+function useBest(subject: Subject): Trial[] | undefined {
+  const exists = subject.ranked && subject.best !== undefined;
+  const { data, error } = useQuery<Trial | Trial[]>(subject, exists ? "best" : undefined, {},
+    subject.front === undefined ? subject.best : subject.trials.finished);
+  const none = !exists || error !== undefined;
+  return useMemo(() => (exists && data !== undefined ? [data].flat() : none ? [] : undefined),
+    [data, exists, none]);
+}
+
+/** Becomes true once the table has its first rows. Slow requests wait for that. */
+function useReady(order: Order): boolean {
+  const [ready, setReady] = useState(false);
+  useEffect(() => {
+    setReady(ready || !order.busy);
+  }, [order.busy]);
+  return ready;
+}
+
+export function Analysis({ subject }: { subject: Subject }): JSX.Element {
+  const { live, trials, metric } = subject;
+  const version = activity(subject);
+  const step = useSteps(version, 0.02, !live);
+  const { data: response, error } = useQuery<ColumnsAnswer>(subject, "columns",
+    { limit: PLOT_ROWS }, step);
+  const columns = useMemo(() => response && columnsOf(response), [response]);
+  const params = useMemo(() => (columns?.params ?? []).filter(differs), [columns]);
+  const ranges = useRanges(params);
+  const filter = filterOf(field("filter"), ranges);
+  const sort = field("sort") || defaultSort(subject);
+  const list = field("trials");
+  const rows = useRows(subject, version);
+  const found = useOrder(subject, { filter, sort, version, step }, rows.keep);
+  const numbers = useMemo(() => listedTrials(found.numbers, list), [found.numbers, list]);
+  const order = { ...found, numbers };
+  const selected = useSelected(order, filter !== "" || list !== "");
+  const ready = useReady(order);
+  const best = useBest(subject);
+  const bestNumbers = best?.map(({ number }) => number).join();
+  const importance = useQuery<ImportanceResult>(subject,
+    ready && metric !== "" ? "importance" : undefined, {},
+    useSteps(trials.finished + trials.pruned, 0.1, !live));
+  const important = useMemo(() => byImportance(params, importance.data), [params, importance.data]);
+  const weighed = (importance.data ?? importance.error) !== undefined;
+  const data = useMemo(() => columns && { subject, columns, params, ranges, selected, step,
+    best: new Set(best?.map(({ number }) => number)) }, [columns, ranges, selected, bestNumbers]);
+  return (
+    <>
+      <div class="sweep-summary">
+        <Best subject={subject} best={best} varying={important}>
+          {ready && subject.ranked ? <Findings subject={subject} /> : null}
+        </Best>
+        {metric === "" ? null : <Importance subject={subject} response={importance} />}
+        {trials.failed === 0 ? null : <Failures subject={subject} ready={ready} />}
+      </div>
+      <div class="plot-bar">
+        <PlotTabs />
+        <SelectionBar {...{ subject, ranges, selected }} />
+        <Filter text={field("filter")} params={columns?.params ?? []}
+          metrics={subject.metrics ?? []} />
+      </div>
+      {order.error === undefined ? null : <Failure error={order.error} />}
+      {error !== undefined && data === undefined ? <Failure error={error} />
+        : <Plots data={data} live={live} important={weighed ? important : undefined} />}
+      <Trials {...{ subject, order, rows, sort }} params={params.map(({ name }) => name)}
+        selection={filter + list} best={data?.best} />
+    </>
+  );
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+// The most important parameters for each objective. The server decides which are significant.
+import type { JSX } from "preact";
+import { linkWith } from "../address";
+import type { Answer } from "../answer";
+import { count } from "../format";
+import { Card, Empty, Loading } from "../ui";
+import type { Column } from "./columns";
+import type { Subject } from "./subject";
+
+interface Share {
+  parameter: string;
+  /** null: see `reason`. */
+  importance: number | null;
+  reason?: string;
+  low?: number;
+  high?: number;
+  when?: string;
+  /** Its rank among the significant ones, from 1. */
+  headline?: number;
+}
+
+export interface ImportanceResult {
+  metric: string;
+  trials: number;
+  counted: number;
+  stopped: number;
+  parameters: Share[];
+  /** Only of several objectives: the result for each. */
+  objectives?: ImportanceResult[];
+}
+
+const LISTED = 5;
+
+/** The significant parameters first, then the others by their share. */
+function ranking({ parameters }: ImportanceResult): Share[] {
+  const rank = ({ headline }: Share): number => headline ?? parameters.length + 1;
+  return parameters.toSorted((a, b) =>
+    rank(a) - rank(b) || (b.importance ?? 0) - (a.importance ?? 0));
+}
+
+export function byImportance(params: Column[], result: ImportanceResult | undefined): Column[] {
+  const ranks = new Map(result && ranking(result).map(({ parameter }, i) => [parameter, i]));
+  const rank = ({ name }: Column): number => ranks.get(name) ?? ranks.size;
+  return params.toSorted((a, b) => rank(a) - rank(b));
+}
+
+function percent(share: number | null | undefined): number {
+  return Math.round((share ?? 0) * 100);
+}
+
+function Shares({ result, noun }: { result: ImportanceResult; noun: string }): JSX.Element {
+  const all = ranking(result);
+  const shares = all.filter(({ headline }) => headline !== undefined).slice(0, LISTED);
+  if (shares.length === 0) {
+    const only = (reason: string): boolean => all.every((share) => share.reason === reason);
+    return (
+      <Empty title="No parameter stands out">
+        {only("one value only") ? `No parameter varies between the ${noun}s.`
+          : only("all results are equal") ? `All ${noun}s have the same ${result.metric}.`
+            : `More finished ${noun}s may show which parameters affect ${result.metric}.`}
+      </Empty>
+    );
+  }
+  const others = all.slice(shares.length).filter(({ reason }) => reason !== "one value only");
+  return (
+    <>
+      <div class="importances">
+        {shares.map(({ parameter, importance, low, high, when }) => (
+          <div key={parameter}
+            title={low === undefined ? undefined : `${percent(low)} to ${percent(high)} %`}>
+            <span><a href={linkWith({ plot: "parameters", x: parameter })}>{parameter}</a>
+              {when === undefined ? null : <span class="quiet"> when {when}</span>}</span>
+            <span class="share"><span style={{ width: `${percent(importance)}%` }} /></span>
+            <span class="number">{percent(importance)} %</span>
+          </div>
+        ))}
+      </div>
+      {others.length === 0 ? null : <p class="quiet footnote">
+        Less or no effect seen: {others.length > LISTED ? count(others.length, "other parameter")
+          : others.map(({ parameter }) => parameter).join(", ")}</p>}
+    </>
+  );
+}
+
+export function Importance({ subject, response: { data, error } }: { subject: Subject;
+  response: Answer<ImportanceResult>; }): JSX.Element {
+  const { noun } = subject;
+  const pruned = data !== undefined && data.stopped > 0 ? `, ${data.stopped} pruned` : "";
+  return (
+    <Card title="Parameter importance" label="parameter importance"
+      note={data && data.counted > 0 ? `from ${count(data.counted, noun)}${pruned}` : undefined}>
+      {data === undefined
+        ? (error === undefined ? <Loading /> : <p class="quiet">{error.message}</p>)
+        : data.objectives?.map((result, i) => (
+          <section key={i} aria-label={`importance for ${result.metric}`}>
+            <h3>{result.metric}</h3><Shares result={result} noun={noun} />
+          </section>
+        )) ?? <Shares result={data} noun={noun} />}
+    </Card>
+  );
+}

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+// A parallel coordinates plot that highlights the best 10 %. A drag along an axis selects a range.
+import type { JSX } from "preact";
+import { useMemo } from "preact/hooks";
+import { choose } from "../../address";
+import { colors } from "../../plots/colors";
+import type { Figure, Layer, Mark, Point, Region } from "../../plots/figure";
+import { categoryScale, fraction, ticksOf, valueAt } from "../../plots/scale";
+import type { Scale } from "../../plots/scale";
+import { Card } from "../../ui";
+import { bestTenth } from "../columns";
+import type { Column } from "../columns";
+import { endsOf, keyOf, rangeField, VALUE } from "../selection";
+import { bestLabel, FLOAT, isSelected, paramScale, scatterOf, TrialPlot, valueScale,
+  wantsLog } from "./trials";
+import type { PlotData } from "./trials";
+
+/** More axes side by side cannot be read. */
+const AXES_MAX = 10;
+/** More lines only make the picture darker. */
+const LINES_MAX = 1000;
+const TICKS = 5;
+const CATEGORIES_MAX = 12;
+/** Half the width of a brush, as a share of the distance between two axes. */
+const BRUSH = 0.1;
+
+interface Dimension extends Omit<Column, "name"> {
+  key: string;
+  scale: Scale;
+}
+
+/** Of too many parameters the most important ones, in their own order; then the objective. */
+function dimensionsOf(data: PlotData, important: Column[], log: boolean): Dimension[] {
+  const shown = new Set(important.slice(0, AXES_MAX));
+  return [
+    ...data.params.filter((param) => shown.has(param))
+      .map((param) => ({ ...param, key: keyOf(param), scale: paramScale(param) })),
+    { key: VALUE, axis: FLOAT, values: data.columns.value, scale: valueScale(data, log) },
+  ];
+}
+
+function lineLayers(data: PlotData, dimensions: Dimension[]): Layer[] {
+  const { subject, columns } = data;
+  const color = colors();
+  const best = subject.ranked ? bestTenth(columns, subject.goal) : new Set<number>();
+  const rows = Array.from(columns.value.keys()).filter((row) => !Number.isNaN(columns.value[row]));
+  const selected = (row: number): boolean => isSelected(data, columns.number[row]);
+  const x = Array.from(dimensions.keys());
+  const lines = (fits: (row: number) => boolean, most = LINES_MAX): Mark[] => rows.filter(fits)
+    .filter((row, _, all) => scatterOf(row) < most / all.length)
+    .map((row) => ({ x, trial: columns.number[row] ?? NaN,
+      y: dimensions.map(({ scale, values }) => fraction(scale, values[row] ?? NaN)) }));
+  const others = (finished: boolean): Mark[] => lines((row) => selected(row) && !best.has(row) &&
+    (columns.state[row] === "finished") === finished);
+  const opacity = Math.min(0.55, Math.max(0.07, 3 / Math.sqrt(data.selected?.size ?? rows.length)));
+  return [
+    { shape: "line", label: "not selected", color: color.faint, opacity: 0.1,
+      marks: lines((row) => !selected(row), LINES_MAX / 4) },
+    { shape: "line", label: "not finished", color: color.pruned, opacity, marks: others(false) },
+    { shape: "line", label: "finished", color: color.finished, opacity, marks: others(true) },
+    { shape: "line", label: columns.front === undefined ? "best 10 %" : bestLabel(data),
+      color: color.best, size: best.size > 20 ? 1 : 1.5, opacity: best.size > 20 ? 0.45 : 0.85,
+      marks: lines((row) => selected(row) && best.has(row)) },
+  ];
+}
+
+function figureOf(data: PlotData, dimensions: Dimension[]): Figure {
+  const axes = dimensions.map((_, at) => ({ x: [at, at], y: [0, 1] }));
+  const x = categoryScale("", dimensions.map(({ scale }) => scale.title));
+  return {
+    x: { ...x, low: -0.35, high: x.high + 0.05 },
+    y: { title: "", kind: "linear", low: -0.01, high: 1.01, categories: [] },
+    layers: [...lineLayers(data, dimensions),
+      { shape: "line", color: colors().quiet, marks: axes }],
+    texts: dimensions.flatMap(({ scale }, at) => ticksOf(scale, TICKS)
+      .filter((_, i, all) => i % Math.ceil(all.length / CATEGORIES_MAX) === 0)
+      .map((tick) => ({ x: at, y: fraction(scale, tick.at), text: tick.label }))),
+  };
+}
+
+/** `important`: the parameters that vary, the most important first. */
+export function Parallel({ data, important }: { data: PlotData; important: Column[] }):
+JSX.Element {
+  const { subject, columns, params, ranges } = data;
+  const log = wantsLog();
+  const shown = params.length > AXES_MAX ? important : params;
+  const dimensions = useMemo(() => dimensionsOf(data, shown, log), [data, shown, log]);
+  const figure = useMemo(() => figureOf(data, dimensions), [dimensions]);
+  const brushes = dimensions.flatMap(({ key, axis, scale }, at): Region[] => {
+    const y = endsOf(ranges.get(key), axis)?.map((end) => fraction(scale, end));
+    return y === undefined ? [] : [{ x: [at - BRUSH, at + BRUSH], y: y as Point }];
+  });
+  const snap = ({ y }: Region, x: number): Region => {
+    const at = Math.min(dimensions.length - 1, Math.max(0, Math.round(x)));
+    return { x: [at - BRUSH, at + BRUSH], y };
+  };
+  const onSelect = ({ x: [left] = [0, 0], y }: Region): void => {
+    const { key, axis, scale } = dimensions[Math.round(left)] as Dimension;
+    choose(rangeField(key, axis, y?.map((end) => valueAt(scale, end)) as Point | undefined));
+  };
+  const note = [
+    params.length > AXES_MAX && `the ${AXES_MAX} most important of ${params.length} parameters`,
+    columns.trials > LINES_MAX && `a sample of the ${subject.noun}s`,
+  ].filter(Boolean).join(", ");
+  return (
+    <Card title="Parallel coordinates" note={note || "drag along an axis to select"}>
+      <TrialPlot name="parallel" label={`parameters of all ${subject.noun}s and ${subject.metric}`}
+        {...{ data, figure, brushes, snap, onSelect }} />
+    </Card>
+  );
+}

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+// The subject of the sweep page: a sweep, a logged run with children, or an experiment. The members
+// of all three are called trials in the code, and logged ones are called runs on the page.
+import { address, linkTo } from "../address";
+import { useAnswer } from "../answer";
+import type { Answer } from "../answer";
+import { get } from "../api";
+import type { Summary, Sweep, Trial } from "../types";
+
+export interface Subject extends Sweep, Omit<Summary, keyof Sweep> {
+  /** It is not one of winnow's sweeps. */
+  logged: boolean;
+  noun: "trial" | "run";
+  /** The metric and the goal are known, so there can be a best trial. */
+  ranked: boolean;
+  live: boolean;
+  /** `metric` and `goal` for all requests about it. */
+  objective: Record<string, string>;
+}
+
+/** The metric and the goal that the URL specifies. */
+export function requestedObjective(): Record<string, string> {
+  return Object.fromEntries([...address.value.fields]
+    .filter(([name]) => name === "metric" || name === "goal"));
+}
+
+/** `metric` is "" if no run has one. */
+export function subjectOf(summary: Summary): Subject {
+  const { kind = "sweep", metric = "", goal = "min", state, trials } = summary;
+  const logged = kind !== "sweep";
+  const ranked = metric !== "" && summary.goal_source !== "unknown";
+  // Guesses are repeated in each request, or new runs could change them between two requests.
+  const specified = (source: Summary["goal_source"]): boolean => (source ?? "file") !== "file";
+  return {
+    ...summary, metric, goal, logged, ranked,
+    noun: logged ? "run" : "trial",
+    live: state === "running" || trials.running > 0,
+    objective: {
+      ...(metric !== "" && specified(summary.metric_source) ? { metric } : {}),
+      ...(ranked && specified(summary.goal_source) ? { goal } : {}),
+    },
+  };
+}
+
+export function trialCount({ trials }: Subject): number {
+  return Object.values(trials).reduce((sum, number) => sum + number, 0);
+}
+
+/** Grows whenever a trial starts or ends. */
+export function activity(subject: Subject): number {
+  const { queued, running } = subject.trials;
+  return 2 * (trialCount(subject) - queued) - running;
+}
+
+type Fields = Record<string, string | number>;
+
+export function query<T>(subject: Subject, route: string, fields: Fields = {},
+                         signal?: AbortSignal): Promise<T> {
+  return get<T>(`sweeps/${subject.id}/${route}`, { ...subject.objective, ...fields }, signal);
+}
+
+/** Requests nothing without a route, and again for each `version`. */
+export function useQuery<T>(subject: Subject, route: string | undefined, fields: Fields,
+                            version: string | number | undefined): Answer<T> {
+  return useAnswer<T>(route === undefined ? undefined : `sweeps/${subject.id}/${route}`,
+    { ...subject.objective, ...fields }, 0, version);
+}
+
+export function trialName(subject: Subject, number: number, name?: string | null): string {
+  return subject.logged && name !== undefined && name !== null && name !== "" ? name
+    : `${subject.noun} ${number}`;
+}
+
+export function trialLink(subject: Subject, trial: Trial, fields: Record<string, string> = {}):
+string {
+  return linkTo(subject.logged ? ["runs", trial.run_id] : ["sweeps", subject.id, trial.number],
+    fields);
+}
+
+export async function openTrial(subject: Subject, number: number): Promise<void> {
+  const [trial] = subject.logged
+    ? await query<Trial[]>(subject, "rows", { numbers: number }).catch(() => []) : [];
+  location.hash = trial === undefined ? linkTo(["sweeps", subject.id, number])
+    : trialLink(subject, trial);
+}
+
+export function compareLink(runs: string[]): string {
+  return linkTo(["compare"], { runs: runs.join(",") });
+}

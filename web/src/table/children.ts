@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+// The runs below the rows of the table, which expand to any depth.
+import { useEffect, useState } from "preact/hooks";
+import { get } from "../api";
+import type { Subject } from "../sweep/subject";
+
+export interface Child {
+  run_id: string;
+  name?: string;
+  status: string;
+  state?: string;
+  start_time?: number;
+  end_time?: number;
+  params: Record<string, unknown>;
+  metrics: Record<string, number | string>;
+  children: number;
+}
+
+export interface Children {
+  total: number;
+  rows: Child[];
+  error?: string;
+}
+
+/** More are better browsed on the parent's own page. */
+const CHILDREN_MAX = 200;
+const METRICS_MAX = 6;
+
+async function fetchChildren(subject: Subject, params: string[], parent: string):
+Promise<Children> {
+  const scope = { parent, internal: 1 };
+  const keys = await get<{ metrics: { name: string }[] }>("keys", { ...scope, limit: METRICS_MAX });
+  const metrics = new Set([subject.metric, ...keys.metrics.map(({ name }) => name)]);
+  metrics.delete("");
+  const columns = [...[...metrics].map((name) => "metrics." + name),
+    ...params.map((name) => "params." + name)];
+  return get<Children>("tree", { ...scope, order_by: "start_time", limit: CHILDREN_MAX,
+    columns: JSON.stringify(columns) });
+}
+
+/** The children of the expanded runs, by the id of their parent. */
+export function useChildren(subject: Subject, params: string[], expanded: string[]):
+Map<string, Children> {
+  const [loaded, setLoaded] = useState(new Map<string, Children>());
+  useEffect(() => {
+    for (const parent of expanded) {
+      void fetchChildren(subject, params, parent)
+        .catch((error: unknown) => ({ total: 0, rows: [], error: (error as Error).message }))
+        .then((children) => {
+          setLoaded((before) => new Map(before).set(parent, children));
+        });
+    }
+  }, [expanded.join(), params.length]);
+  return new Map([...loaded].filter(([parent]) => expanded.includes(parent)));
+}
+
+/** A row below a trial: a child, or a remark on the children of `parent`. */
+export type Nested = { depth: number; parent: string } & ({ child: Child } | { rest: Children });
+
+/** `above` holds the ancestors, so that a cycle of parent tags ends. */
+export function nestedRows(children: Map<string, Children>, parent: string,
+                           above: string[] = []): Nested[] {
+  const found = children.get(parent);
+  if (found === undefined || above.includes(parent)) {
+    return [];
+  }
+  const place = { depth: above.length + 1, parent };
+  const rows = found.rows.flatMap((child) =>
+    [{ ...place, child }, ...nestedRows(children, child.run_id, [...above, parent])]);
+  return found.total > found.rows.length || found.error !== undefined
+    ? [...rows, { ...place, rest: found }] : rows;
+}
