@@ -153,6 +153,9 @@ struct mirror *tracking_mirror(struct trial *trial)
     AUTO_FREE char *name = mem_printf("%s/%u", spec->name, trial->key.trial);
     struct mirror_config config = { .run_id = trial->run_id,
                                     .name = name,
+                                    .experiment_id = trial->sweep->experiment_id,
+                                    .experiment_location =
+                                        trial->sweep->experiment_location,
                                     .start_ms = clock_wall().ms,
                                     .params = params.ptr,
                                     .params_len = params.len };

@@ -499,6 +499,8 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
     AUTO_FREE char *token = tracking_token(trial->agent->tracking, trial->name);
     struct trial_words words = { .spec = spec,
                                  .sweep_id = trial->sweep->sweep_id,
+                                 .experiment = trial->sweep->experiment,
+                                 .experiment_id = trial->sweep->experiment_id,
                                  .key = trial->key,
                                  .run_id = &trial->run_id,
                                  .tracking_token = token,

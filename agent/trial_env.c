@@ -262,26 +262,58 @@ static bool is_changed(const char *entry, const struct env_texts *changes)
     return false;
 }
 
-/* The agent's variables, as activating the environment changes them. */
-static void add_activated(struct trial_launch *launch,
-                          const struct trial_env *env,
-                          const struct environment *environment)
+/* The agent's variables, with the changes applied. */
+static void add_changed(struct trial_launch *launch,
+                        const struct trial_env *env,
+                        const struct env_texts *changes)
 {
-    struct env_texts changes = { 0 };
-    environment_variables(environment, env->bin_dir, env->path, &changes);
     for (size_t at = 0; at < env->block.len; at += strlen(env->block.ptr + at) + 1) {
         const char *entry = env->block.ptr + at;
-        if (!is_changed(entry, &changes)) {
+        if (!is_changed(entry, changes)) {
             strbuf_add(&launch->payload, entry, strlen(entry) + 1);
             launch->envc++;
         }
     }
-    for (size_t i = 0; i < changes.len; i++) {
-        if (strchr(changes.items[i], '=') != NULL) {
-            strbuf_add(&launch->payload, changes.items[i],
-                       strlen(changes.items[i]) + 1);
+    for (size_t i = 0; i < changes->len; i++) {
+        if (strchr(changes->items[i], '=') != NULL) {
+            strbuf_add(&launch->payload, changes->items[i],
+                       strlen(changes->items[i]) + 1);
             launch->envc++;
         }
+    }
+}
+
+/* MLflow's clients fail if the two variables disagree, so only one is set. The id
+ * survives a rename, but means nothing to an external server. */
+static void change_experiment(const struct trial_env *env,
+                              const struct trial_words *words,
+                              struct env_texts *changes)
+{
+    static const char id[] = "MLFLOW_EXPERIMENT_ID";
+    static const char name[] = "MLFLOW_EXPERIMENT_NAME";
+    AUTO_FREE char *entry = env->has_tracking
+                                ? mem_printf("%s=%s", id, words->experiment_id)
+                                : mem_printf("%s=%s", name, words->experiment);
+    env_texts_add(changes, entry);
+    env_texts_add(changes, env->has_tracking ? name : id);
+}
+
+static void add_inherited(struct trial_launch *launch,
+                          const struct trial_env *env,
+                          const struct trial_words *words)
+{
+    struct env_texts changes = { 0 };
+    if (words->environment != NULL && words->environment->kind != ENV_DOCKER) {
+        environment_variables(words->environment, env->bin_dir, env->path, &changes);
+    }
+    if (words->experiment != NULL) {
+        change_experiment(env, words, &changes);
+    }
+    if (changes.len > 0) {
+        add_changed(launch, env, &changes);
+    } else {
+        strbuf_add(&launch->payload, env->block.ptr, env->block.len);
+        launch->envc = env->len;
     }
     env_texts_fini(&changes);
 }
@@ -291,12 +323,7 @@ static void add_env(struct trial_launch *launch,
                     const struct trial_words *words)
 {
     struct strbuf *payload = &launch->payload;
-    if (words->environment != NULL && words->environment->kind != ENV_DOCKER) {
-        add_activated(launch, env, words->environment);
-    } else {
-        strbuf_add(payload, env->block.ptr, env->block.len);
-        launch->envc = env->len;
-    }
+    add_inherited(launch, env, words);
     env_add(payload, &launch->envc, "PWD", words->work_dir);
     env_add(payload, &launch->envc, "WINNOW_SWEEP", words->sweep_id);
     env_add(payload, &launch->envc, HELPER_ENV_RUN_ID, words->run_id->hex);

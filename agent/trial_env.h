@@ -56,6 +56,8 @@ bool trial_env_is_threads(const char *entry);
 struct trial_words {
     const struct sweep_spec *spec;
     const char *sweep_id;
+    const char *experiment; /* its name; NULL: the sweep file names none */
+    const char *experiment_id;
     struct attempt_key key;
     const struct run_id *run_id;
     const char *tracking_token; /* MLFLOW_TRACKING_TOKEN */

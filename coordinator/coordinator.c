@@ -201,7 +201,7 @@ static void tick(struct coordinator *c)
 
 static void commit_start(struct coordinator *c)
 {
-    struct store_batch batch = { 0 };
+    struct store_batch batch = { .created = &c->new_experiments };
     if (c->failed || c->committing) {
         return;
     }
@@ -273,6 +273,7 @@ static void on_committed(void *ctx)
 {
     struct coordinator *c = ctx;
     c->committing = false;
+    sweep_experiments_move(&c->new_experiments, &c->experiments);
     if (c->outbox_sealed) {
         outbox_committed(c->outbox);
     }
@@ -464,6 +465,8 @@ static void coordinator_free(struct coordinator *c)
     codec_decoder_destroy(c->decoder);
     downloads_destroy(c->downloads);
     wire_fini(&c->wire);
+    sweep_experiments_fini(&c->experiments);
+    sweep_experiments_fini(&c->new_experiments);
     map_u64_fini(&c->pending);
     map_u64_fini(&c->rejected_uids);
     mem_free(c->home);
@@ -612,7 +615,9 @@ static enum err_code open_engine(struct coordinator *c,
                                       .warn_ctx = c };
     c->home_id = mem_strdup(store_home_id(store));
     c->wire.home_id = c->home_id;
-    return wiring_engine(store, &options, &c->engine, err);
+    c->wire.experiments = &c->experiments;
+    enum err_code code = sweep_experiments_load(store, &c->experiments, err);
+    return code == ERR_OK ? wiring_engine(store, &options, &c->engine, err) : code;
 }
 
 static void handles_init(struct coordinator *c)

@@ -33,6 +33,7 @@
 #include "coordinator/requests/tracking.h"
 #include "coordinator/store_thread.h"
 #include "proto/codec.h"
+#include "store/sweep_experiments.h"
 
 struct collector;
 struct s3_reads;
@@ -107,6 +108,8 @@ struct coordinator {
     struct effects effects; /* of the current round */
     struct tracking tracking;
     struct removals removals;
+    struct sweep_experiments experiments;     /* of committed sweeps */
+    struct sweep_experiments new_experiments; /* lent to the writer with each batch */
     struct notifier *notifier;
     struct batch_system *batch_system;
     const struct http_ops *http_ops;
@@ -206,8 +209,10 @@ void effects_drop_pending(struct coordinator *c);
 
 /* ---- requests.c ---- */
 
-/* ERR_TOOBIG, ERR_INVALID: what no engine need look at. */
-enum err_code requests_submit_check(const struct ev_submit *submit,
+/* The checks that the engine does not make. ERR_TOOBIG, ERR_INVALID; ERR_STATE for a
+ * deleted experiment. */
+enum err_code requests_submit_check(const struct coordinator *c,
+                                    const struct ev_submit *submit,
                                     struct err *err) MUST_USE;
 
 /* Notes who waits for the engine's reply and gives its token. */

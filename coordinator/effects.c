@@ -41,6 +41,19 @@ static void welcomed(const struct coordinator *c,
                     log_quote(str_from(text), program, sizeof program));
 }
 
+static void warn_of_old_agent(const struct coordinator *c,
+                              const struct session *session,
+                              const struct msg_sweep *sweep)
+{
+    if (sweep->experiment != NULL && !session->sets_experiment) {
+        COORDINATOR_LOG(
+            c, LOG_LEVEL_WARN, "agent_outdated",
+            "agent=%s sweep=%s reason=\"MLflow clients in its trials use the "
+            "experiment Default unless they call set_experiment; upgrade the agent\"",
+            session->agent_id != NULL ? session->agent_id : "-", sweep->name);
+    }
+}
+
 static void note_state(const struct coordinator *c,
                        struct session *session,
                        const struct message *message)
@@ -59,6 +72,8 @@ static void note_state(const struct coordinator *c,
         session->ready = false;
         break;
     case TO_AGENT_SWEEP:
+        warn_of_old_agent(c, session, &message->as.sweep);
+        break;
     case TO_AGENT_ASSIGN:
     case TO_AGENT_STOP:
     case TO_AGENT_ACK:

@@ -81,14 +81,16 @@ static void put_params(struct store *store, const struct record *record)
 
 /* The program was told that the request is taken, so its run has to tell if it is not.
  */
-static void put_request(struct store *store, uint64_t run, const struct rec_note *note)
+static void put_request(struct store *store,
+                        const struct record *record,
+                        const struct rec_note *note)
 {
-    AUTO_FREE char *refusal = track_note(store, note);
+    AUTO_FREE char *refusal = track_note(store, record->key.sweep, note);
     if (refusal != NULL) {
         struct rec_note tag = { .kind = NOTE_TAG,
                                 .name = TAG_REFUSED,
                                 .value = refusal };
-        put_tag(store, run, &tag);
+        put_tag(store, record->run_key, &tag);
     }
 }
 
@@ -98,7 +100,7 @@ static void put_notes(struct store *store, const struct record *record)
     for (size_t i = 0; i < notes->len; i++) {
         const struct rec_note *note = &notes->notes[i];
         if (note->kind == NOTE_REQUEST) {
-            put_request(store, record->run_key, note);
+            put_request(store, record, note);
         } else if (note->kind == NOTE_FILE) {
             artifacts_put(store, record, note);
         } else if (note->kind == NOTE_TAG) {
@@ -221,7 +223,11 @@ apply_all(struct store *store, const struct store_batch *batch, struct err *err)
     ASSERT(db_ok(db)); /* somebody did not ask for the last failure */
     stmt_do(stmt_use(db, SQL_BEGIN));
     for (size_t i = 0; i < batch->records_len && db_ok(db); i++) {
-        apply_record(store, batch->records[i]);
+        const struct record *record = batch->records[i];
+        apply_record(store, record);
+        if (record->kind == REC_SWEEP_CREATED && batch->created != NULL) {
+            sweep_experiments_read(db, record->key.sweep, batch->created);
+        }
     }
     runs_write(store);
     metrics_write(store);

@@ -15,7 +15,6 @@
 
 /* Selects the run keys of all internal sweeps. */
 #define SQL_INTERNAL_SWEEPS                                                            \
-    "SELECT internal.run FROM sweeps internal WHERE " SQL_SWEEP_IS_INTERNAL("interna"  \
-                                                                            "l")
+    "SELECT own.run FROM sweeps own WHERE " SQL_SWEEP_IS_INTERNAL("own")
 
 #endif

@@ -66,8 +66,9 @@ void joined_latest(struct store *store,
     }
 }
 
-static void refresh_all(struct store *store, uint64_t run)
+static void refresh_all(struct store *store, uint32_t sweep, uint64_t run)
 {
+    int64_t experiment = sweeps_ref(store, sweep).experiment;
     struct joined_range range = joined_range(&store->db, run);
     VEC(int64_t) keys = { 0 };
     struct stmt *row = stmt_of(&store->db, SQL_METRIC_KEYS_OF, run);
@@ -75,7 +76,7 @@ static void refresh_all(struct store *store, uint64_t run)
         vec_push(&keys, col_i64(row, 0));
     }
     for (size_t i = 0; i < keys.len; i++) {
-        struct metric_of of = { run, keys.ptr[i], EXPERIMENT_DEFAULT };
+        struct metric_of of = { run, keys.ptr[i], experiment };
         refresh(store, of, range);
     }
     vec_fini(&keys);
@@ -84,8 +85,9 @@ static void refresh_all(struct store *store, uint64_t run)
 void joined_write(struct store *store)
 {
     for (size_t i = 0; i < store->batch.runs.len; i++) {
-        if (store->batch.runs.ptr[i].rejoin) {
-            refresh_all(store, store->batch.runs.ptr[i].run);
+        const struct run_change *run = &store->batch.runs.ptr[i];
+        if (run->rejoin) {
+            refresh_all(store, run->sweep, run->run);
         }
     }
 }

@@ -243,6 +243,7 @@ static void write_key(struct store *store,
 static void write_run(struct store *store, const struct points_ref *refs, size_t len)
 {
     struct batch *batch = &store->batch;
+    int64_t experiment = sweeps_ref(store, refs[0].record->key.sweep).experiment;
     collect_keys(store, refs, len);
     vec_reset(&batch->rows);
     for (size_t i = 0; i < len; i++) {
@@ -252,7 +253,7 @@ static void write_run(struct store *store, const struct points_ref *refs, size_t
     for (size_t k = 0; k < batch->keys.len && db_ok(&store->db); k++) {
         size_t from = batch->starts.ptr[k];
         size_t count = batch->starts.ptr[k + 1] - from;
-        struct metric_of of = { refs[0].run, batch->keys.ptr[k], EXPERIMENT_DEFAULT };
+        struct metric_of of = { refs[0].run, batch->keys.ptr[k], experiment };
         write_key(store, of, batch->sorted.ptr + from, count);
     }
 }

@@ -200,9 +200,9 @@ static void bind_objective(struct stmt *stmt, const struct run_change *run)
 }
 
 /* The run that it is below. */
-static uint64_t parent_of(struct store *store, const struct record *created)
+static uint64_t
+parent_of(struct store *store, uint64_t sweep, const struct record *created)
 {
-    uint64_t sweep = sweeps_ref(store, created->key.sweep).run;
     struct run_of of = run_of_number(created->key.trial);
     if (of.run == 1) {
         return sweep;
@@ -215,12 +215,14 @@ static uint64_t parent_of(struct store *store, const struct record *created)
 static void insert_run(struct store *store, const struct run_change *run)
 {
     const struct record *created = run->created;
-    uint64_t parent = parent_of(store, created);
+    struct sweep_ref sweep = sweeps_ref(store, created->key.sweep);
+    uint64_t parent = parent_of(store, sweep.run, created);
     struct run_of of = run_of_number(created->key.trial);
     uint8_t uuid[16];
     uuid_from_hex(created->as.trial_created.run_id.hex, uuid);
     struct stmt *stmt = stmt_of(&store->db, SQL_RUN_TRIAL_INSERT, run->run);
     bind_blob(stmt, uuid, sizeof uuid);
+    bind_i64(stmt, sweep.experiment);
     bind_u64(stmt, parent);
     bind_i64(stmt, of.run == 1 ? RUN_TRIAL : RUN_REPEAT);
     bind_i64(stmt, of.run == 1 ? of.trial : of.run);
@@ -235,6 +237,7 @@ static void insert_run(struct store *store, const struct run_change *run)
     bind_i64_or_null(stmt, run->start_ms != 0, run->start_ms);
     bind_i64_or_null(stmt, run->end_ms != 0, run->end_ms);
     stmt_do(stmt);
+    sweeps_place_artifacts(store, sweep, run->run);
     if (of.run > 1) {
         stmt_do(stmt_of(&store->db, SQL_RUN_REPEAT_NAME, run->run));
     }

@@ -272,6 +272,9 @@ enum err_code store_reader_replay_trial(struct store_reader *reader,
  *   runs     {"sweep"?: REF, "parent"?: REF, "limit"?: N, "offset"?: N}
  *            runs with params, metrics, tags; `sweep` gives it and all below it, `parent`
  *            its children only
+ *   descendants {"run": REF, "root"?: true, "depth"?: N, "filter"?, "max_results"?,
+ *            "page_token"?}
+ *            as `search`: the run and all below it, depth first, with parent_name and depth
  *   metrics  {"run": REF, "key"?: NAME, "attempt"?: N or "all", "limit"?: N, "offset"?: N}
  *            with key: points, so many of them; without: the latest of every key
  *   log      {"run": REF, "attempt"?: N, "offset"?: N, "limit"?: N}

@@ -18,6 +18,7 @@
 #include "store/wal_room.h"
 
 struct store;
+struct sweep_experiments;
 struct track_op;
 
 /* Rows of `runs.kind`. */
@@ -37,7 +38,7 @@ enum run_status {
     STATUS_KILLED = 5,
 };
 
-/* All sweeps belong to MLflow's experiment "0". */
+/* MLflow's experiment "0", which has the sweeps whose file names none. */
 #define EXPERIMENT_DEFAULT 0
 
 /* A small number as a value of a map. */
@@ -371,6 +372,8 @@ void artifacts_release_gone(struct store *store);
 struct sweep_ref {
     uint64_t run;
     struct run_id run_id;
+    int64_t experiment;
+    bool has_location; /* the experiment has its own place for artifacts */
 };
 
 void sweeps_insert(struct store *store, const struct record *record);
@@ -380,8 +383,25 @@ void sweeps_state(struct store *store, const struct record *record);
 /* ERR_NOTFOUND when there is no such sweep. */
 struct sweep_ref sweeps_ref(struct store *store, uint32_t sweep);
 void sweeps_forget(struct store *store);
+/* Agents send the artifacts of a sweep's own runs to the home, also if its experiment
+ * has another location. Call it after inserting such a run. */
+void sweeps_place_artifacts(struct store *store, struct sweep_ref sweep, uint64_t run);
 
 void agents_put(struct store *store, const struct record *record);
+
+/* ---- sweep_experiments.c ---- */
+
+/* The experiment for a REC_SWEEP_CREATED; it is created if necessary. */
+int64_t sweep_experiments_choose(struct db *db, const struct record *created);
+/* Adds the entries of the sweeps whose key is at least `first`. */
+void sweep_experiments_read(struct db *db,
+                            uint32_t first,
+                            struct sweep_experiments *out);
+
+/* ---- track_experiments.c ---- */
+
+/* Marks an experiment and all its runs as deleted, or as active. */
+void track_experiment_mark(struct db *db, int64_t id, bool deleted, int64_t time_ms);
 
 /* ---- track.c ---- */
 
@@ -390,7 +410,8 @@ void agents_put(struct store *store, const struct record *record);
 void track_write(struct store *store, struct track_op *const *ops, size_t len);
 /* Carries out a request that a trial's agent took. Gives why it cannot be, for its run
  * (mem_free), or NULL. */
-char *track_note(struct store *store, const struct rec_note *note) MUST_USE;
+char *
+track_note(struct store *store, uint32_t sweep, const struct rec_note *note) MUST_USE;
 /* Takes a tag of a sweep or trial that follows from its row, where only the name can be
  * changed. False: it is another tag. */
 bool track_put_computed(struct store *store,

@@ -33,6 +33,7 @@ static enum run_status sweep_status(enum sweep_state state)
 static void insert_run(struct store *store, const struct record *record)
 {
     const struct rec_sweep_created *sweep = &record->as.sweep_created;
+    int64_t experiment = sweep_experiments_choose(&store->db, record);
     uint8_t uuid[16];
     uuid_from_hex(sweep->run_id.hex, uuid);
     struct stmt *stmt = stmt_of(&store->db, SQL_RUN_SWEEP_INSERT, record->run_key);
@@ -40,7 +41,24 @@ static void insert_run(struct store *store, const struct record *record)
     bind_text(stmt, text_or(sweep->name, ""));
     bind_text(stmt, record->cause);
     bind_i64(stmt, record->time.ms);
+    bind_i64(stmt, experiment);
     stmt_do(stmt);
+}
+
+void sweeps_place_artifacts(struct store *store, struct sweep_ref sweep, uint64_t run)
+{
+    if (sweep.has_location) {
+        stmt_do(stmt_of(&store->db, SQL_RUN_ARTIFACTS_IN_HOME, run));
+    }
+}
+
+/* A sweep that starts or runs again needs an active experiment. Submitting to a deleted
+ * one is rejected earlier; this covers commands on its old sweeps, such as retry. */
+static void restore_experiment(struct db *db, int64_t experiment, struct wall time)
+{
+    if (stmt_i64(stmt_of(db, SQL_TRACK_EXPERIMENT, (uint64_t)experiment), 0) != 0) {
+        track_experiment_mark(db, experiment, false, time.ms);
+    }
 }
 
 /* Sets each tag of the run; one without a value is removed. */
@@ -108,8 +126,9 @@ void sweeps_insert(struct store *store, const struct record *record)
     bind_i64(stmt, record->time.ms);
     stmt_do(stmt);
     insert_run(store, record);
-    remember(store, record->key.sweep,
-             (struct sweep_ref){ .run = record->run_key, .run_id = sweep->run_id });
+    struct sweep_ref ref = sweeps_ref(store, record->key.sweep);
+    restore_experiment(&store->db, ref.experiment, record->time);
+    sweeps_place_artifacts(store, ref, ref.run);
     put_sweep_tags(store, record->run_key, sweep->tags, sweep->tags_len);
     insert_revision(store, record, &first);
 }
@@ -154,6 +173,9 @@ void sweeps_state(struct store *store, const struct record *record)
         bind_null(stmt);
     }
     stmt_do(stmt);
+    if (state == SWEEP_RUNNING) {
+        restore_experiment(&store->db, ref.experiment, record->time);
+    }
 }
 
 struct sweep_ref sweeps_ref(struct store *store, uint32_t sweep)
@@ -167,6 +189,8 @@ struct sweep_ref sweeps_ref(struct store *store, uint32_t sweep)
     if (stmt_next(row)) {
         ref.run = col_u64(row, 0);
         col_uuid(row, 1, ref.run_id.hex);
+        ref.experiment = col_i64(row, 2);
+        ref.has_location = col_i64(row, 3) != 0;
         stmt_end(row);
         remember(store, sweep, ref);
     } else {

@@ -13,17 +13,18 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/owned.h"
+#include "base/text.h"
 #include "core/entry.h"
 #include "core/tracking/listed.h"
 #include "core/tracking/run_name.h"
 #include "core/value.h"
 
 /* Datasets and models of one run that may be read back, and the size of one. */
-#define LISTED_MAX       100u
-#define LISTED_BYTES_MAX ((size_t)64 * 1024)
-/* Where sweeps and trials are. */
+#define LISTED_MAX         100u
+#define LISTED_BYTES_MAX   ((size_t)64 * 1024)
 #define DEFAULT_EXPERIMENT "0"
-#define DEFAULT_LOCATION   "mlflow-artifacts:/0"
+/* Followed by an experiment's id. */
+#define HOME_LOCATION "mlflow-artifacts:/"
 /* Experiments and others' runs that are remembered; they are asked for again. */
 #define REMEMBERED_MAX 1000u
 
@@ -107,6 +108,19 @@ static bool make_room(struct mirror *mirror)
     return false;
 }
 
+/* The trial's own artifacts go to the home, wherever the experiment has those of other
+ * runs. */
+static struct mirror_run *add_own_run(struct mirror *mirror,
+                                      const struct mirror_config *config)
+{
+    AUTO_FREE char *in_home = mem_printf(HOME_LOCATION "%s", mirror->experiment);
+    json_put_str(mirror->experiments, mirror->experiment, in_home);
+    struct mirror_run *run = run_add(mirror, &config->run_id, mirror->experiment);
+    json_put_optional(mirror->experiments, mirror->experiment,
+                      config->experiment_location);
+    return run;
+}
+
 struct mirror *mirror_create(const struct mirror_config *config)
 {
     struct mirror *mirror = mem_alloc(sizeof *mirror);
@@ -116,9 +130,11 @@ struct mirror *mirror_create(const struct mirror_config *config)
     map_u64_init(&mirror->seen);
     map_u64_init(&mirror->seen_before);
     mirror->experiments = json_object();
-    json_put_str(mirror->experiments, DEFAULT_EXPERIMENT, DEFAULT_LOCATION);
+    json_put_str(mirror->experiments, DEFAULT_EXPERIMENT,
+                 HOME_LOCATION DEFAULT_EXPERIMENT);
+    mirror->experiment = mem_strdup(text_or(config->experiment_id, DEFAULT_EXPERIMENT));
     mirror->own = config->run_id;
-    struct mirror_run *run = run_add(mirror, &config->run_id, DEFAULT_EXPERIMENT);
+    struct mirror_run *run = add_own_run(mirror, config);
     run->own = true;
     run->start_ms = config->start_ms;
     json_put_str(run->tags, "mlflow.runName", config->name);
@@ -140,6 +156,7 @@ void mirror_destroy(struct mirror *mirror)
     map_u64_fini(&mirror->seen);
     map_u64_fini(&mirror->seen_before);
     json_decref(mirror->experiments);
+    mem_free(mirror->experiment);
     mem_free(mirror);
 }
 
@@ -310,8 +327,10 @@ static void create(struct mirror *mirror,
                    const struct mirror_request *request,
                    struct mirror_answer *out)
 {
-    const char *said = json_text(request->args, "experiment_id");
-    const char *experiment = said[0] != '\0' ? said : DEFAULT_EXPERIMENT;
+    if (json_text(request->args, "experiment_id")[0] == '\0') {
+        json_put_str(request->args, "experiment_id", mirror->experiment);
+    }
+    const char *experiment = json_text(request->args, "experiment_id");
     const char *parent = tag_of(request->args, "mlflow.parentRunId");
     if (parent == NULL && !mirror->taken && !may_have_tags(request->args, out)) {
         return;

@@ -36,7 +36,9 @@ struct mirror_text {
 struct mirror_config {
     struct run_id run_id; /* of the trial */
     struct run_id sweep_id;
-    const char *name; /* "svm/17" */
+    const char *name;                /* "svm/17" */
+    const char *experiment_id;       /* of the sweep; NULL: Default */
+    const char *experiment_location; /* of its runs' artifacts; NULL: the home */
     int64_t start_ms;
     const struct mirror_text *params;
     size_t params_len;

@@ -30,6 +30,7 @@ struct mirror {
     struct map_str models; /* id → struct mirror_model */
     size_t measures;       /* points that these have */
     struct run_id own;
+    char *experiment;           /* id of the sweep's */
     bool taken;                 /* the program knows the trial's run */
     json_t *experiments;        /* id → where files of its runs are */
     struct map_str there;       /* ids of others' runs and models that can take files */

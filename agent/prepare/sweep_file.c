@@ -75,6 +75,9 @@ struct sweep_file *sweep_file_create(const struct msg_sweep *message,
     file->sweep = message->sweep;
     file->revision = message->revision;
     file->sweep_id = mem_strdup(text_or(message->sweep_id, ""));
+    file->experiment = mem_strdup(message->experiment);
+    file->experiment_id = mem_printf("%lld", (long long)message->experiment_id);
+    file->experiment_location = mem_strdup(message->experiment_location);
     struct err err = { 0 };
     if (sweep_file_load(file, message, samplers, pruners, &err) != ERR_OK) {
         file->error = mem_strdup(err.msg);
@@ -112,6 +115,9 @@ void sweep_file_unref(struct sweep_file *file)
     sweep_spec_destroy(file->spec);
     metric_rules_destroy(file->rules);
     mem_free(file->sweep_id);
+    mem_free(file->experiment);
+    mem_free(file->experiment_id);
+    mem_free(file->experiment_location);
     mem_free(file->directory);
     mem_free(file->checkpoint_path);
     mem_free(file->error);

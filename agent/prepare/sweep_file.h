@@ -23,6 +23,9 @@ struct sweep_file {
     uint32_t sweep;
     uint32_t revision;
     char *sweep_id;
+    char *experiment; /* its name; NULL: Default */
+    char *experiment_id;
+    char *experiment_location;  /* of its runs' artifacts; NULL: the home */
     char *directory;            /* of the project: directory + project.path */
     struct blob_hash package;   /* of the project; empty: `directory` is used itself */
     uint64_t package_bytes;     /* 0: the coordinator does not have it */

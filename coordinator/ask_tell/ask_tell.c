@@ -32,6 +32,7 @@
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 #include "store/store.h"
+#include "store/sweep_experiments.h"
 
 /* The only connection of the engine. */
 #define PEER         1
@@ -759,6 +760,9 @@ enum err_code ask_tell_open(const char *home,
     study->warn = warn;
     map_u64_init(&study->open);
     enum err_code code = open_engine(study, home, err);
+    if (code == ERR_OK && home != NULL) {
+        code = sweep_experiments_check(home, submit->text, err);
+    }
     if (code == ERR_OK) {
         code = open_study(study, submit, err);
     }

@@ -34,6 +34,7 @@
 #include "coordinator/engine/trials/engine_posted.h"
 #include "coordinator/engine/trials/engine_promote.h"
 #include "coordinator/engine/trials/engine_trial.h"
+#include "core/internal_sweep.h"
 
 /* Shortest prefix of a run id that names a sweep. */
 #define REF_PREFIX_MIN 6u
@@ -144,6 +145,12 @@ struct attempt_key attempt_key_of(const struct attempt *attempt)
                                  .attempt = attempt->number };
 }
 
+static bool is_internal(const struct sweep *sweep)
+{
+    return internal_sweep_matches(sweep->spec->name, sweep->spec->text);
+}
+
+/* As SQL_REF_NAME: an internal sweep never hides a user's. */
 struct sweep *engine_sweep_by_name(const struct engine *engine, const char *name)
 {
     struct sweep *newest = NULL;
@@ -151,7 +158,8 @@ struct sweep *engine_sweep_by_name(const struct engine *engine, const char *name
     void *item = NULL;
     while (map_u64_next(&engine->sweeps, &pos, NULL, &item)) {
         struct sweep *sweep = item;
-        if (!sweep->leaving && strcmp(sweep->spec->name, name) == 0) {
+        if (!sweep->leaving && strcmp(sweep->spec->name, name) == 0
+            && (newest == NULL || is_internal(newest) || !is_internal(sweep))) {
             newest = sweep;
         }
     }
@@ -176,7 +184,7 @@ static struct sweep *newest_sweep(const struct engine *engine)
     void *item = NULL;
     while (map_u64_next(&engine->sweeps, &pos, NULL, &item)) {
         const struct sweep *sweep = item;
-        if (!sweep->leaving
+        if (!sweep->leaving && !is_internal(sweep)
             && (newest == NULL || is_repetition(newest) || !is_repetition(sweep))) {
             newest = item;
         }

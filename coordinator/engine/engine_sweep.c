@@ -35,6 +35,7 @@
 #include "coordinator/engine/trials/engine_stop.h"
 #include "coordinator/engine/trials/repeats.h"
 #include "coordinator/engine/trials/retention.h"
+#include "core/internal_sweep.h"
 
 #define REPLY_BYTES_MAX 4096u
 
@@ -511,6 +512,9 @@ static void submit_spec(struct engine *engine,
     const struct ev_submit *submit = &event->as.submit;
     struct sweep *same =
         submit->force_new ? NULL : engine_sweep_by_name(engine, spec->name);
+    if (same != NULL && internal_sweep_matches(spec->name, same->spec->text)) {
+        same = NULL; /* it does not reserve its name */
+    }
     if (same != NULL && !sweep_state_is_final(same->state)) {
         submit_again(engine, same, spec, event, effects);
         return;

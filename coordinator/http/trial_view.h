@@ -2,10 +2,10 @@
 /* trial_view.h – a trial's run as its program sees it that asks here, past its agent,
  * because it sets this address itself.
  *
- * MLflow's clients start no run beside the experiment that they have set, and trials
- * are all in one. So a program is shown its trial's run in the experiment that it has
- * looked up last, as its agent would show it (agent/mirror/mirror.h). Nothing else is
- * changed, and nobody else sees it. On the HTTP thread. */
+ * MLflow's clients start no run beside the experiment that they have set, and a trial
+ * stays in that of its sweep. So a program is shown its trial's run in the experiment
+ * that it has looked up last, as its agent would show it (agent/mirror/mirror.h).
+ * Nothing else is changed, and nobody else sees it. On the HTTP thread. */
 #ifndef COORDINATOR_HTTP_TRIAL_VIEW_H
 #define COORDINATOR_HTTP_TRIAL_VIEW_H
 

@@ -64,6 +64,7 @@ static void remember_agent(struct session *session, const struct msg_hello *hell
     mem_free(session->program);
     session->agent_id = mem_strdup(hello->agent_id);
     session->program = mem_strdup(hello->program);
+    session->sets_experiment = hello->sets_experiment;
 }
 
 static void refuse_message(struct coordinator *c,

@@ -28,13 +28,14 @@ struct session {
     uint64_t peer;               /* over all transports: what the engine knows */
     struct transport *transport; /* borrowed */
     uint64_t transport_peer;
-    char *user;        /* name of its key, NULL without keys; owned */
-    char *agent_id;    /* of its last hello, NULL: none; owned */
-    char *program;     /* of the agent, with the task of a job that it is; owned */
-    int64_t ahead_ms;  /* of our wall clock is the agent's; 0: about the same */
-    bool ready;        /* its hello was accepted: an agent */
-    bool hello_wanted; /* asked for a hello that has not come */
-    bool refused;      /* told once why it is not listened to */
+    char *user;           /* name of its key, NULL without keys; owned */
+    char *agent_id;       /* of its last hello, NULL: none; owned */
+    char *program;        /* of the agent, with the task of a job that it is; owned */
+    int64_t ahead_ms;     /* of our wall clock is the agent's; 0: about the same */
+    bool ready;           /* its hello was accepted: an agent */
+    bool hello_wanted;    /* asked for a hello that has not come */
+    bool refused;         /* told once why it is not listened to */
+    bool sets_experiment; /* see struct msg_hello */
     unsigned garbage;
     size_t requests_open;
     struct list replies;      /* answers that are not sent whole, see replies.h */

@@ -15,6 +15,8 @@
 #include "proto/codec.h"
 #include "proto/wire/memory.h"
 
+struct sweep_experiments;
+
 /* Unacknowledged bytes that one agent may have out: enough for a commit's latency at
  * full speed, small enough that thousands of agents cannot fill memory. */
 #define WIRE_WINDOW_BYTES     ((uint32_t)1024 * 1024)
@@ -26,6 +28,7 @@ struct wire {
     uint32_t lease_ms;
     const char *home_id;   /* borrowed */
     const char *blobs_dir; /* borrowed; NULL: no sweep's project is looked for */
+    const struct sweep_experiments *experiments; /* borrowed; NULL: all in Default */
     struct wire_memory memory;
 };
 

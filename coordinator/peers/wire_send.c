@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* wire_send.c – what the coordinator says, as frames.
  * Owns nothing. Knows what the engine cannot say, being pure: the home, the lease,
- * sizes and whole paths of files. Does not know what a message looks like (proto/wire/
- * does), and who gets it. */
+ * sizes and whole paths of files, ids of experiments. Does not know what a message
+ * looks like (proto/wire/ does), and who gets it. */
 #include "base/assert.h"
 #include "base/bits.h"
 #include "base/mem.h"
@@ -13,6 +13,7 @@
 #include "proto/wire/parts.h"
 #include "proto/wire/session.h"
 #include "proto/wire/sweep.h"
+#include "store/sweep_experiments.h"
 
 static enum err_code pack_welcome(const struct wire *wire,
                                   struct msg_welcome welcome,
@@ -42,6 +43,14 @@ static enum err_code pack_sweep(const struct wire *wire,
     if (sweep.project != NULL && wire->blobs_dir != NULL
         && blob_size(wire->blobs_dir, &hash, &sweep.project_bytes, NULL) != ERR_OK) {
         sweep.project_bytes = 0;
+    }
+    const struct sweep_experiment *experiment =
+        wire->experiments != NULL
+            ? map_u64_get(&wire->experiments->by_sweep, sweep.sweep)
+            : NULL;
+    if (experiment != NULL) {
+        sweep.experiment_id = experiment->id;
+        sweep.experiment_location = experiment->location;
     }
     return wire_pack_sweep(&sweep, data_out, len_out, err);
 }

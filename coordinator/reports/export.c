@@ -20,6 +20,9 @@ static const char *const run_columns[] = {
 };
 static const char *const point_columns[] = { "run_id", "name",    "key",      "step",
                                              "value",  "attempt", "timestamp" };
+static const char *const parent_columns[] = { "parent_id", "parent_name", "depth" };
+/* The objects of a run whose members become columns. */
+static const char *const kinds[] = { "params", "metrics", "tags" };
 
 /* ---- columns ---- */
 
@@ -27,12 +30,10 @@ static void
 add_column(struct export_columns *columns, const char *prefix, const char *name)
 {
     AUTO_FREE char *column = mem_printf("%s%s", prefix, name);
-    for (size_t i = 0; i < columns->names.len; i++) {
-        if (strcmp(columns->names.ptr[i], column) == 0) {
-            return;
-        }
+    if (!map_str_has(&columns->known, str_from(column))) {
+        map_str_set(&columns->known, str_from(column), NULL);
+        vec_push(&columns->names, mem_take(&column));
     }
-    vec_push(&columns->names, mem_take(&column));
 }
 
 void export_base_columns(bool points, struct export_columns *columns)
@@ -43,12 +44,45 @@ void export_base_columns(bool points, struct export_columns *columns)
     }
 }
 
+void export_parent_columns(struct export_columns *columns)
+{
+    for (size_t i = 0; i < ARRAY_LEN(parent_columns); i++) {
+        add_column(columns, "", parent_columns[i]);
+    }
+}
+
+void export_collect_names(const json_t *runs, json_t *names)
+{
+    for (size_t k = 0; k < ARRAY_LEN(kinds); k++) {
+        if (json_object_get(names, kinds[k]) == NULL) {
+            json_put(names, kinds[k], json_object());
+        }
+        json_t *seen = json_object_get(names, kinds[k]);
+        for (size_t i = 0; i < json_array_size(runs); i++) {
+            json_t *own = json_object_get(json_array_get(runs, i), kinds[k]);
+            IGNORE_ERR(json_object_update_missing(seen, own), "the run may have none");
+        }
+    }
+}
+
+void export_add_collected(const json_t *names, struct export_columns *columns)
+{
+    for (size_t k = 0; k < ARRAY_LEN(kinds); k++) {
+        AUTO_FREE char *prefix = mem_printf("%s.", kinds[k]);
+        const char *name = NULL;
+        json_t *value = NULL;
+        json_object_foreach(json_object_get(names, kinds[k]), name, value)
+        {
+            add_column(columns, prefix, name);
+        }
+    }
+}
+
 enum err_code export_add_columns(struct look *look,
                                  const char *ref,
                                  struct export_columns *columns,
                                  struct err *err)
 {
-    static const char *const kinds[] = { "params", "metrics", "tags" };
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *names = NULL;
     json_put_optional(args, "of", ref);
@@ -66,6 +100,7 @@ enum err_code export_add_columns(struct look *look,
 void export_columns_fini(struct export_columns *columns)
 {
     vec_destroy_all(&columns->names, mem_free);
+    map_str_fini(&columns->known);
 }
 
 /* ---- points ---- */
@@ -73,6 +108,7 @@ void export_columns_fini(struct export_columns *columns)
 static json_t *point_rows(const json_t *run, const char *key, const json_t *points)
 {
     const char *name = json_str(run, "name");
+    bool is_nested = json_object_get(run, "depth") != NULL; /* from `descendants` */
     json_t *rows = json_array();
     for (size_t i = 0; i < json_array_size(points); i++) {
         json_t *row = json_object_with("run_id", json_text(run, "run_id"));
@@ -80,6 +116,9 @@ static json_t *point_rows(const json_t *run, const char *key, const json_t *poin
         json_put_str(row, "key", key);
         IGNORE_ERR(json_object_update(row, json_array_get(points, i)),
                    "fails only without memory");
+        for (size_t k = 0; is_nested && k < ARRAY_LEN(parent_columns); k++) {
+            json_copy_member(run, parent_columns[k], row, parent_columns[k]);
+        }
         json_push(rows, row);
     }
     return rows;

@@ -7,15 +7,24 @@
 
 #include "base/err.h"
 #include "base/json.h"
+#include "base/map.h"
 #include "base/vec.h"
 #include "coordinator/client/where.h"
 
 struct export_columns {
-    VEC(char *) names; /* owned */
+    VEC(char *) names;    /* owned */
+    struct map_str known; /* the same as a set */
 };
 
 /* Adds the columns that every export of metric points, or of runs, starts with. */
 void export_base_columns(bool points, struct export_columns *columns);
+/* Adds the columns that identify a nested run's parent. */
+void export_parent_columns(struct export_columns *columns);
+/* Collects the names of the params, metrics and tags of `runs` in the object `names`, …
+ */
+void export_collect_names(const json_t *runs, json_t *names);
+/* … and adds their columns. */
+void export_add_collected(const json_t *names, struct export_columns *columns);
 /* Adds the params, metrics and tags of a run or of a sweep's trials; of all runs if
  * `ref` is NULL. */
 enum err_code export_add_columns(struct look *look,

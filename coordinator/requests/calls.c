@@ -146,7 +146,7 @@ void call_run(struct coordinator *c, const struct call *call)
         requests_steer(c, &call->steer, &call->pending);
         return;
     }
-    enum err_code code = requests_submit_check(&call->submit, &err);
+    enum err_code code = requests_submit_check(c, &call->submit, &err);
     if (code != ERR_OK) {
         call_answer(call, code, err.msg);
         return;

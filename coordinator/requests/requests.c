@@ -232,7 +232,9 @@ sweep_size_check(const char *text, const char *mlproject, struct err *err)
                                              : ERR_OK;
 }
 
-enum err_code requests_submit_check(const struct ev_submit *submit, struct err *err)
+enum err_code requests_submit_check(const struct coordinator *c,
+                                    const struct ev_submit *submit,
+                                    struct err *err)
 {
     enum err_code code = sweep_size_check(submit->text, submit->mlproject, err);
     if (code != ERR_OK) {
@@ -241,7 +243,7 @@ enum err_code requests_submit_check(const struct ev_submit *submit, struct err *
     if (submit->directory[0] != '/' || strlen(submit->directory) > PATH_BYTES_MAX) {
         return err_set(err, ERR_INVALID, "directory: expected an absolute path");
     }
-    return ERR_OK;
+    return sweep_experiments_check(c->home, submit->text, err);
 }
 
 /* Holders of keys and of the HTTP token may use agents, but they are not the user who
@@ -278,7 +280,7 @@ static enum err_code on_submit(const struct request *request, struct err *err)
     origin_read(&r, request->c->home, &held, &submit.origin);
     enum err_code code = json_reader_end(&r);
     if (code == ERR_OK) {
-        code = requests_submit_check(&submit, err);
+        code = requests_submit_check(request->c, &submit, err);
     }
     if (code == ERR_OK) {
         code = check_acts(request, submit.text, err);
@@ -691,6 +693,7 @@ static enum err_code on_blob(const struct request *request, struct err *err)
     X(trials, on_query)                                                                \
     X(best, on_query)                                                                  \
     X(runs, on_query)                                                                  \
+    X(descendants, on_query)                                                           \
     X(metrics, on_query)                                                               \
     X(log, on_query)                                                                   \
     X(logs, on_query)                                                                  \

@@ -373,6 +373,7 @@ void sweep_spec_print(const struct sweep_spec *spec, struct strbuf *out)
     strbuf_adds(out, "sweep: 1\nname: ");
     spec_print_text(spec->name, out);
     strbuf_addc(out, '\n');
+    spec_print_experiment(spec, out);
     put_program(spec, out);
     spec_print_objectives(spec, out);
     spec_print_constraints(spec, out);

@@ -19,6 +19,11 @@ void spec_print_project(const struct sweep_spec *spec, struct strbuf *out);
 /* spec_print.c: a string as YAML, quoted where it must be. */
 void spec_print_text(const char *text, struct strbuf *out);
 
+/* spec_experiment.c: `experiment`. */
+void spec_read_experiment(struct spec_item item, struct sweep_spec *spec);
+/* Appends its line, if there is one. */
+void spec_print_experiment(const struct sweep_spec *spec, struct strbuf *out);
+
 /* spec_results.c: `objective` or `objectives`. */
 void spec_read_objectives(struct spec_map *file, struct sweep_spec *spec);
 /* `constraints`, after the objectives. */

@@ -184,6 +184,7 @@ static void read_all(struct spec_item root,
     check_version(
         spec_need(&file, "sweep", ", such as 'sweep: 1' (the format version)"));
     read_name(spec_need(&file, "name", ", such as 'name: svm-digits'"), &spec->name);
+    spec_read_experiment(spec_key(&file, "experiment"), spec);
     spec_key(&file, "project"); /* see read_program */
     spec_key(&file, "command");
     spec_read_objectives(&file, spec);
@@ -344,6 +345,7 @@ void sweep_spec_destroy(struct sweep_spec *spec)
     mem_free(spec->constraints);
     mem_free(spec->run.checkpoint_path);
     mem_free(spec->name);
+    mem_free(spec->experiment);
     mem_free(spec->text);
     mem_free(spec);
 }

@@ -82,6 +82,7 @@ enum err_code wire_pack_hello(const struct msg_hello *hello,
     body.job_id = unconst(hello->job_id);
     body.job_node = unconst(hello->job_node);
     WIRE_FLAG(&body, may_take_name, hello->may_take_name);
+    WIRE_FLAG(&body, sets_experiment, hello->sets_experiment);
     WIRE_PUT(&body, boot, hello->boot);
     WIRE_PUT(&body, time_ms, hello->time_ms);
     WIRE_PUT(&body, slots, hello->slots);
@@ -178,6 +179,7 @@ enum err_code wire_read_hello(struct wire_memory *memory,
                                .memory_bytes = from->memory_bytes,
                                .gpu_mask = gpu_mask,
                                .nodes = from->nodes,
+                               .sets_experiment = from->sets_experiment != 0,
                                .home_id = from->home_id,
                                .held = memory->held.ptr,
                                .held_len = memory->held.len };

@@ -54,6 +54,10 @@ enum err_code wire_pack_sweep(const struct msg_sweep *sweep,
     body.project = unconst(sweep->project);
     body.has_project_bytes = sweep->project_bytes > 0;
     body.project_bytes = sweep->project_bytes;
+    body.experiment = unconst(sweep->experiment);
+    body.has_experiment_id = sweep->experiment_id != 0;
+    body.experiment_id = sweep->experiment_id;
+    body.experiment_location = unconst(sweep->experiment_location);
     return codec_pack(&env, data_out, len_out, err);
 }
 
@@ -67,7 +71,10 @@ struct msg_sweep wire_read_sweep(const Winnow__Sweep *from)
                                .mlproject = from->mlproject,
                                .directory = from->directory,
                                .project = from->project,
-                               .project_bytes = from->project_bytes };
+                               .project_bytes = from->project_bytes,
+                               .experiment = from->experiment,
+                               .experiment_id = from->experiment_id,
+                               .experiment_location = from->experiment_location };
 }
 
 /* ---- drop ---- */

@@ -16,6 +16,7 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "base/text.h"
+#include "core/internal_sweep.h"
 #include "project/project_send.h"
 #include "project/spec_file.h"
 
@@ -84,8 +85,8 @@ static void write_file(const struct check_trial_config *config, struct strbuf *o
     strbuf_addf(out,
                 "# The evaluation of a model's version, written by winnow.\n"
                 "sweep: 1\n"
-                "name: check\n"
-                "command: [winnow, evaluate, '" DATA_FOLDER "/{data}', '{label}']\n"
+                "name: " INTERNAL_CHECK_NAME INTERNAL_CHECK_COMMAND "'" DATA_FOLDER
+                "/{data}', '{label}']\n"
                 "project: {package: %s, copy: false, env: %s}\n"
                 "objective: {metric: rows, goal: max}\n"
                 "search: {sampler: grid}\n"

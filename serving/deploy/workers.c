@@ -16,12 +16,12 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/sys/process.h"
+#include "core/internal_sweep.h"
 #include "project/project_send.h"
 #include "project/project_source.h"
 #include "project/spec_file.h"
 
-#define NAME_PREFIX "serve-"
-#define TAG_OWNER   "winnow.serve.asker"
+#define TAG_OWNER "winnow.serve.asker"
 /* Finished worker sweeps that are kept for troubleshooting. */
 #define OVER_MAX 8u
 /* Lost machines are retried practically forever. A worker that exits cannot work, so it
@@ -85,7 +85,7 @@ static char *sweep_name(const struct model_folder *folder)
     const char *name = folder->name != NULL ? folder->name
                        : slash != NULL      ? slash + 1
                                             : folder->path;
-    AUTO_FREE char *text = mem_printf(NAME_PREFIX "%s", name);
+    AUTO_FREE char *text = mem_printf(INTERNAL_SERVE_PREFIX "%s", name);
     size_t len = strlen(text);
     for (size_t i = strspn(text, plain); i < len; i += strspn(text + i, plain)) {
         text[i] = '-';
@@ -114,9 +114,9 @@ static void write_file(const struct workers_config *config, struct strbuf *out)
                      "sweep: 1\n");
     add_text(out, "name: ", name);
     strbuf_addf(out,
-                "\ncommand: [winnow, worker, \"-\", \"%" PRIu32 "\"]\n"
-                "project: {package: %s, copy: false, env: %s}\n"
-                "objective: {metric: answered, goal: max}\n",
+                INTERNAL_SERVE_COMMAND "\"-\", \"%" PRIu32 "\"]\n"
+                                       "project: {package: %s, copy: false, env: %s}\n"
+                                       "objective: {metric: answered, goal: max}\n",
                 config->model, config->is_remote ? "true" : "false",
                 config->env != NULL ? config->env : "auto");
     strbuf_addf(out, "space:\n  replica: {int: [1, %" PRIu32 "]}\n", config->replicas);
@@ -221,7 +221,8 @@ void workers_clear(const struct where *where)
         const json_t *sweep = json_array_get(sweeps, i);
         const char *id = json_text(sweep, "id");
         AUTO_JSON json_t *found = NULL;
-        if (strncmp(json_text(sweep, "name"), NAME_PREFIX, strlen(NAME_PREFIX)) != 0
+        if (!str_starts(str_from(json_text(sweep, "name")),
+                        STR_LIT(INTERNAL_SERVE_PREFIX))
             || show(where, id, &found, NULL) != ERR_OK) {
             continue;
         }

@@ -28,6 +28,12 @@ static const struct {
     { "trials that are not below a sweep: run",
       "SELECT r.id FROM runs r LEFT JOIN sweeps s ON s.run = r.parent"
       " WHERE r.kind = 2 AND s.id IS NULL" },
+    { "trials that are not in the experiment of their sweep: run",
+      "SELECT r.id FROM runs r JOIN runs p ON p.id = r.parent"
+      " WHERE r.kind IN (2, 3) AND r.experiment <> p.experiment" },
+    { "latest values that are not in the experiment of their run: run",
+      "SELECT DISTINCT l.run FROM latest l JOIN runs r ON r.id = l.run"
+      " WHERE l.experiment <> r.experiment" },
     { "trials with the same number: run",
       "SELECT max(id) FROM runs WHERE kind = 2 GROUP BY parent, number"
       " HAVING count(*) > 1" },

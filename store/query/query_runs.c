@@ -19,6 +19,7 @@ enum run_column {
     COL_CREATED,
     COL_START,
     COL_END,
+    COL_INTERNAL,
 };
 
 static void push_run(struct store_reader *reader, struct stmt *row, json_t *array)
@@ -41,6 +42,9 @@ static void push_run(struct store_reader *reader, struct stmt *row, json_t *arra
     put_params(reader, run, key);
     put_metrics(reader, run, key);
     put_tags(reader, run, key);
+    if (col_i64(row, COL_INTERNAL) != 0) {
+        json_put_bool(run, "internal", true);
+    }
 }
 
 void push_runs(struct store_reader *reader, struct stmt *row, json_t *array)
@@ -50,9 +54,7 @@ void push_runs(struct store_reader *reader, struct stmt *row, json_t *array)
     }
 }
 
-/* Summarizes the children of a run that is shown without them: their number in
- * `children`, and the `best` value of a sweep. */
-static void put_folded(struct store_reader *reader, json_t *run, uint64_t key)
+void put_children(struct store_reader *reader, json_t *run, uint64_t key)
 {
     int64_t children = stmt_i64(stmt_of(&reader->db, SQL_CHILDREN_COUNT, key), 0);
     if (children == 0) {
@@ -85,8 +87,8 @@ static json_t *folded(struct store_reader *reader, struct stmt *row)
     json_t *runs = json_array();
     while (stmt_next(row)) {
         push_run(reader, row, runs);
-        put_folded(reader, json_array_get(runs, json_array_size(runs) - 1),
-                   col_u64(row, COL_RUN));
+        put_children(reader, json_array_get(runs, json_array_size(runs) - 1),
+                     col_u64(row, COL_RUN));
     }
     return runs;
 }
@@ -103,8 +105,7 @@ json_t *query_runs(struct store_reader *reader, struct json_reader *args)
     if (sweep != NULL && parent != NULL) {
         json_reader_fail(args, ERR_USAGE, "specify 'sweep' or 'parent', not both");
     }
-    AUTO_REF struct ref ref =
-        sweep != NULL ? ref_find_sweep(reader, sweep) : ref_find(reader, parent);
+    AUTO_REF struct ref ref = ref_find(reader, sweep != NULL ? sweep : parent);
     if (is_folded) {
         return folded(reader, sweep != NULL ? stmt_of(&reader->db, SQL_RUN_ONE, ref.run)
                                             : level_of(reader, ref.run, page));

@@ -37,6 +37,9 @@ enum sweep_column {
     COL_REVISION,
     COL_PROJECT,
     COL_BY_USER,
+    COL_EXPERIMENT_ID,
+    COL_EXPERIMENT,
+    COL_INTERNAL,
 };
 
 /* Columns of SQL_SWEEP_COUNTS. */
@@ -239,7 +242,7 @@ static void put_status(struct store_reader *reader, json_t *sweep, struct stmt *
     }
 }
 
-/* The `ls` object of the current row. */
+/* The members of both `ls` and `show`. */
 static json_t *sweep_json(struct store_reader *reader, struct stmt *row)
 {
     json_t *sweep = json_object();
@@ -269,13 +272,25 @@ static json_t *sweep_json(struct store_reader *reader, struct stmt *row)
     return sweep;
 }
 
+/* These end the object, after the members that earlier releases had. */
+static void put_membership(json_t *sweep, struct stmt *row)
+{
+    put_col_text(sweep, "experiment_id", row, COL_EXPERIMENT_ID);
+    put_col_text(sweep, "experiment", row, COL_EXPERIMENT);
+    if (col_i64(row, COL_INTERNAL) != 0) {
+        json_put_bool(sweep, "internal", true);
+    }
+}
+
 json_t *query_ls(struct store_reader *reader, struct json_reader *args)
 {
     UNUSED(args);
     json_t *sweeps = json_array();
     struct stmt *row = stmt_use(&reader->db, SQL_SWEEPS);
     while (stmt_next(row)) {
-        json_push(sweeps, sweep_json(reader, row));
+        json_t *sweep = sweep_json(reader, row);
+        put_membership(sweep, row);
+        json_push(sweeps, sweep);
     }
     return sweeps;
 }
@@ -318,6 +333,7 @@ static json_t *one_sweep(struct store_reader *reader, uint64_t run, bool details
     if (details) {
         put_details(reader, sweep, row);
     }
+    put_membership(sweep, row);
     stmt_end(row);
     return sweep;
 }
@@ -342,6 +358,14 @@ json_t *query_progress(struct store_reader *reader, struct json_reader *args)
     return sweep;
 }
 
+static json_t *with_children(struct store_reader *reader, json_t *shown, uint64_t run)
+{
+    if (shown != NULL) {
+        put_children(reader, shown, run);
+    }
+    return shown;
+}
+
 json_t *query_show(struct store_reader *reader, struct json_reader *args)
 {
     const char *text = json_read_str(args, "ref");
@@ -351,9 +375,9 @@ json_t *query_show(struct store_reader *reader, struct json_reader *args)
         return one_sweep(reader, ref.run, true);
     case RUN_TRIAL:
     case RUN_REPEAT:
-        return trial_show(reader, &ref);
+        return with_children(reader, trial_show(reader, &ref), ref.run);
     case RUN_CLIENT:
-        return run_show(reader, &ref);
+        return with_children(reader, run_show(reader, &ref), ref.run);
     }
     db_fail(&reader->db, ERR_CORRUPT, "run '%s' is of an unknown kind", text);
     return NULL;

@@ -22,6 +22,7 @@ static const struct verb {
     { "trials", query_trials },
     { "best", query_best },
     { "runs", query_runs },
+    { "descendants", query_descendants },
     { "metrics", query_metrics },
     { "log", query_log },
     { "logs", query_logs },

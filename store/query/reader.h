@@ -79,6 +79,7 @@ json_t *query_best(struct store_reader *reader, struct json_reader *args);
 json_t *query_columns(struct store_reader *reader, struct json_reader *args);
 json_t *query_curves(struct store_reader *reader, struct json_reader *args);
 json_t *query_deleted(struct store_reader *reader, struct json_reader *args);
+json_t *query_descendants(struct store_reader *reader, struct json_reader *args);
 json_t *query_effects(struct store_reader *reader, struct json_reader *args);
 json_t *query_events(struct store_reader *reader, struct json_reader *args);
 json_t *query_failures(struct store_reader *reader, struct json_reader *args);
@@ -194,6 +195,9 @@ void push_trials(struct store_reader *reader, struct stmt *row, json_t *array);
 /* With the last value of each metric. */
 void push_trials_measured(struct store_reader *reader, struct stmt *row, json_t *array);
 void push_runs(struct store_reader *reader, struct stmt *row, json_t *array);
+/* Summarizes the children of a run that is shown without them, if it has any: their
+ * number in `children`, and the `best` value of a sweep. */
+void put_children(struct store_reader *reader, json_t *run, uint64_t key);
 /* Goal and reading of the sweep's objective, without its name. */
 struct objective sweep_objective(struct store_reader *reader, uint64_t run);
 

@@ -76,14 +76,14 @@ static void add_experiments(const struct search *search, struct sql *sql)
     sql_add(sql, "))");
 }
 
-/* The run itself, its children, and for runs of clients any depth. */
+/* The run itself and its descendants. Only a sweep has trials below it. */
 static void add_below(struct sql *sql, uint64_t run)
 {
     sql_add(sql, " AND (r.id = ");
     sql_add_i64(sql, (int64_t)run);
     sql_add(sql, " OR r.parent = ");
     sql_add_i64(sql, (int64_t)run);
-    sql_add(sql, " OR (r.kind = 0 AND r.parent IS NOT NULL AND ");
+    sql_add(sql, " OR (r.kind <> 2 AND r.parent IS NOT NULL AND ");
     sql_add_i64(sql, (int64_t)run);
     sql_add(sql, " IN (WITH RECURSIVE up (id) AS (SELECT r.parent UNION SELECT p.parent"
                  " FROM runs p JOIN up ON p.id = up.id WHERE p.parent IS NOT NULL)"

@@ -126,10 +126,24 @@ static char *refusal_of(const struct rec_note *note, const struct track_op *op)
                       op != NULL ? op->text : "the request is not in order");
 }
 
-char *track_note(struct store *store, const struct rec_note *note)
+/* Agents of earlier releases do not know a sweep's experiment, and create its runs and
+ * models in the default one. These stay there if the sweep's experiment has its own
+ * location, because their artifacts are in the home. */
+static void replace_default_experiment(struct track_op *op, struct sweep_ref sweep)
+{
+    const char *id = json_text(op->request, "experiment_id");
+    if (endpoint_makes_run(op->endpoint) && sweep.experiment != EXPERIMENT_DEFAULT
+        && !sweep.has_location && (id[0] == '\0' || strcmp(id, "0") == 0)) {
+        AUTO_FREE char *own = mem_printf("%lld", (long long)sweep.experiment);
+        json_put_str(op->request, "experiment_id", own);
+    }
+}
+
+char *track_note(struct store *store, uint32_t sweep, const struct rec_note *note)
 {
     struct track_op *op = op_of_note(note);
     if (op != NULL) {
+        replace_default_experiment(op, sweeps_ref(store, sweep));
         write_op(store, op);
     }
     bool refused = op == NULL || (db_ok(&store->db) && op->code != ERR_OK);

@@ -126,26 +126,44 @@ static void rename_to(struct track *t)
     stmt_do(stmt);
 }
 
-/* Marks the experiment and all its runs. */
+void track_experiment_mark(struct db *db, int64_t id, bool deleted, int64_t time_ms)
+{
+    struct stmt *stmt = stmt_of(db, SQL_EXPERIMENT_LIFECYCLE, (uint64_t)id);
+    bind_i64(stmt, deleted ? 1 : 0);
+    bind_i64(stmt, time_ms);
+    stmt_do(stmt);
+    stmt = stmt_of(db, SQL_EXPERIMENT_RUNS_LIFECYCLE, (uint64_t)id);
+    bind_i64(stmt, deleted ? 1 : 0);
+    stmt_do(stmt);
+}
+
+/* The trials of a sweep that continued could not log to a deleted experiment. */
+static void check_deletable(struct db *db, int64_t id)
+{
+    if (id == EXPERIMENT_DEFAULT) {
+        db_fail(db, ERR_INVALID, "the experiment 'Default' cannot be deleted");
+    }
+    struct stmt *row = stmt_of(db, SQL_EXPERIMENT_OPEN_SWEEP, (uint64_t)id);
+    if (stmt_next(row)) {
+        db_fail(db, ERR_INVALID,
+                "experiment %lld cannot be deleted while its sweep '%s' has not ended: "
+                "stop the sweep first with winnow stop",
+                (long long)id, col_text(row, 0));
+        stmt_end(row);
+    }
+}
+
 static void move(struct track *t, bool to_deleted)
 {
     struct track_experiment experiment = track_experiment(t);
-    uint64_t id = (uint64_t)experiment.id;
     if (experiment.deleted == to_deleted) {
         db_fail(t->db, ERR_NOTFOUND, "No %s experiment with id=%lld exists",
                 to_deleted ? "active" : "deleted", (long long)experiment.id);
     }
-    if (to_deleted && experiment.id == EXPERIMENT_DEFAULT) {
-        db_fail(t->db, ERR_INVALID,
-                "the experiment 'Default' holds the sweeps and cannot be deleted");
+    if (to_deleted) {
+        check_deletable(t->db, experiment.id);
     }
-    struct stmt *stmt = stmt_of(t->db, SQL_EXPERIMENT_LIFECYCLE, id);
-    bind_i64(stmt, to_deleted ? 1 : 0);
-    bind_i64(stmt, t->op->time_ms);
-    stmt_do(stmt);
-    stmt = stmt_of(t->db, SQL_EXPERIMENT_RUNS_LIFECYCLE, id);
-    bind_i64(stmt, to_deleted ? 1 : 0);
-    stmt_do(stmt);
+    track_experiment_mark(t->db, experiment.id, to_deleted, t->op->time_ms);
 }
 
 static void delete_experiment(struct track *t)

@@ -142,6 +142,7 @@ static char *text_for_agents(const char *text, const struct sweep_spec *spec)
     const struct {
         const char *key, *value, *word; /* which the text has if it needs the change */
     } changes[] = {
+        { "experiment", NULL, "experiment" }, /* the message has it */
         { "notify", NULL, "notify" },
         { "model", NULL, registers ? "model" : NULL },
         { "artifacts", strbuf_cstr(&kept), registers ? "" : NULL },

@@ -14,6 +14,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
+#include "base/text.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/apply/apply_edit.h"
 #include "coordinator/engine/commands/engine_points.h"
@@ -136,6 +137,13 @@ static enum err_code check_changes(const struct edit *edit, struct err *err)
         return err_set(err, ERR_STATE,
                        "'name' cannot be edited, because it identifies the sweep; "
                        "submit the file as another sweep with --new");
+    }
+    if (strcmp(text_or(edit->was->experiment, ""), text_or(edit->spec->experiment, ""))
+        != 0) {
+        return err_set(
+            err, ERR_STATE,
+            "'experiment' cannot be edited, because runs stay in the "
+            "experiment in which they were created; submit the file with --new");
     }
     enum err_code code = check_objective(edit, err);
     if (code != ERR_OK) {
