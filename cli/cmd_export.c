@@ -13,6 +13,7 @@
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
 #include "cli/io/where_options.h"
+#include "cli/tables/descendants.h"
 #include "coordinator/reports/export.h"
 #include "mlflow/export/export_mlflow.h"
 
@@ -56,24 +57,6 @@ static void add_line(struct export *export, const json_t *row)
     }
 }
 
-static enum err_code write_heading(struct export *export, bool points, struct err *err)
-{
-    const struct opts *opts = export->opts;
-    if (export->lines) {
-        return ERR_OK;
-    }
-    export_base_columns(points, &export->columns);
-    enum err_code code = ERR_OK;
-    if (!points && opts->args_len == 0) {
-        code = export_add_columns(export->look, NULL, &export->columns, err);
-    }
-    for (size_t i = 0; i < opts->args_len && !points && code == ERR_OK; i++) {
-        code = export_add_columns(export->look, opts->args[i], &export->columns, err);
-    }
-    add_line(export, NULL);
-    return code;
-}
-
 static enum err_code write_rows(void *ctx, const json_t *rows, struct err *err)
 {
     for (size_t i = 0; i < json_array_size(rows); i++) {
@@ -84,23 +67,40 @@ static enum err_code write_rows(void *ctx, const json_t *rows, struct err *err)
 
 /* ---- runs ---- */
 
-/* The runs that one name stands for: a sweep's trials, or the run; NULL: all. */
+/* A logged parent looks like a sweep, but unlike a sweep it stands for itself. */
+static void hint_at_children(const struct export *export, const char *of)
+{
+    AUTO_JSON json_t *shown = NULL;
+    if (look_ask(export->look, "show", "ref", of, &shown, NULL) == ERR_OK
+        && json_int(shown, "children") > 0) {
+        output_say("the child runs of '%s' (%lld) are not exported; --descendants "
+                   "includes them",
+                   of, (long long)json_int(shown, "children"));
+    }
+}
+
+/* The runs that one name stands for: a sweep's trials, or the run, and on request their
+ * descendants; NULL: all. */
 static enum err_code
 begin_pages(struct export *export, const char *of, struct pages *pages, struct err *err)
 {
-    AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *found = NULL;
+    *pages = (struct pages){ .look = export->look, .verb = "search", .member = "runs" };
     if (of == NULL) {
         return pages_init(pages, export->opts, NULL, err);
     }
-    json_put_str(args, "ref", of);
-    enum err_code code = look_query(export->look, "resolve", args, &found, err);
+    enum err_code code = look_ask(export->look, "resolve", "ref", of, &found, err);
     if (code != ERR_OK) {
         return code;
     }
-    const char *kind = json_str(found, "kind");
     const char *run_id = json_str(found, "run_id");
-    bool sweep = kind != NULL && strcmp(kind, "sweep") == 0;
+    bool sweep = strcmp(json_text(found, "kind"), "sweep") == 0;
+    if (descendants_wanted(export->opts)) {
+        return descendants_pages(pages, export->opts, run_id, !sweep, err);
+    }
+    if (strcmp(json_text(found, "kind"), "run") == 0) {
+        hint_at_children(export, of);
+    }
     AUTO_FREE char *also = sweep ? NULL : mem_printf("run_id = '%s'", run_id);
     code = pages_init(pages, export->opts, also, err);
     if (code == ERR_OK && sweep) {
@@ -112,12 +112,58 @@ begin_pages(struct export *export, const char *of, struct pages *pages, struct e
     return code;
 }
 
+/* Reads the runs once before they are written, so that the header has exactly their
+ * columns. */
+static enum err_code
+collect_names(struct export *export, const char *of, json_t *names, struct err *err)
+{
+    AUTO_PAGES struct pages pages = { .look = NULL };
+    enum err_code code = begin_pages(export, of, &pages, err);
+    while (code == ERR_OK && !pages.over) {
+        AUTO_JSON json_t *rows = NULL;
+        code = pages_next(&pages, &rows, err);
+        export_collect_names(rows, names);
+    }
+    return code;
+}
+
+/* The columns of params, metrics and tags. */
+static enum err_code add_named_columns(struct export *export, struct err *err)
+{
+    const struct opts *opts = export->opts;
+    AUTO_JSON json_t *names = json_object();
+    enum err_code code = ERR_OK;
+    if (opts->args_len == 0) {
+        return export_add_columns(export->look, NULL, &export->columns, err);
+    }
+    for (size_t i = 0; i < opts->args_len && code == ERR_OK; i++) {
+        code = descendants_wanted(opts)
+                   ? collect_names(export, opts->args[i], names, err)
+                   : export_add_columns(export->look, opts->args[i], &export->columns,
+                                        err);
+    }
+    export_add_collected(names, &export->columns);
+    return code;
+}
+
+static enum err_code write_heading(struct export *export, bool points, struct err *err)
+{
+    if (export->lines) {
+        return ERR_OK;
+    }
+    export_base_columns(points, &export->columns);
+    if (descendants_wanted(export->opts)) {
+        export_parent_columns(&export->columns);
+    }
+    enum err_code code = points ? ERR_OK : add_named_columns(export, err);
+    add_line(export, NULL);
+    return code;
+}
+
 static enum err_code
 write_runs(struct export *export, const char *of, bool points, struct err *err)
 {
-    AUTO_PAGES struct pages pages = { .look = export->look,
-                                      .verb = "search",
-                                      .member = "runs" };
+    AUTO_PAGES struct pages pages = { .look = NULL };
     enum err_code code = begin_pages(export, of, &pages, err);
     size_t len = 1;
     while (code == ERR_OK && len > 0) {
@@ -138,6 +184,23 @@ write_runs(struct export *export, const char *of, bool points, struct err *err)
     return code;
 }
 
+static enum err_code check_descendants(const struct opts *opts, struct err *err)
+{
+    if (descendants_wanted(opts) && opts->args_len == 0) {
+        return err_set(
+            err, ERR_USAGE,
+            "--descendants and --depth need a sweep or run; without one, all "
+            "runs are exported");
+    }
+    if (descendants_wanted(opts) && opt_given(opts, OPT_ORDER_BY)) {
+        return err_set(
+            err, ERR_USAGE,
+            "--order-by cannot be used with --descendants or --depth: each run "
+            "follows its parent");
+    }
+    return ERR_OK;
+}
+
 static enum err_code
 read_format(const struct opts *opts, bool *lines_out, struct err *err)
 {
@@ -152,7 +215,8 @@ read_format(const struct opts *opts, bool *lines_out, struct err *err)
 /* A folder instead of lines. */
 static int to_mlflow(const struct opts *opts)
 {
-    static const enum opt_id others[] = { OPT_FORMAT, OPT_POINTS, OPT_ORDER_BY };
+    static const enum opt_id others[] = { OPT_FORMAT, OPT_POINTS, OPT_ORDER_BY,
+                                          OPT_DEPTH };
     AUTO_LOOK struct look *look = NULL;
     struct where where;
     struct err err = { 0 };
@@ -191,6 +255,9 @@ int cmd_export(const struct opts *opts)
     struct err err = { 0 };
     where_resolve(opts, &where);
     enum err_code code = read_format(opts, &export.lines, &err);
+    if (code == ERR_OK) {
+        code = check_descendants(opts, &err);
+    }
     if (code == ERR_OK) {
         code = look_open(&where, &export.look, &err);
     }

@@ -51,11 +51,12 @@ find_run(const struct where *where, const char *ref, json_t **out, struct err *e
         || look_query(look, "resolve", args, &found, err) != ERR_OK) {
         return err->code;
     }
-    if (strcmp(json_text(found, "kind"), "trial") == 0) {
+    const char *kind = json_text(found, "kind");
+    if (strcmp(kind, "trial") == 0 || strcmp(kind, "repeat") == 0) {
         return err_set(err, ERR_USAGE,
-                       "'%s' is a trial and cannot be removed alone, because later "
+                       "'%s' is a %s and cannot be removed alone, because later "
                        "suggestions depend on it; remove its sweep instead",
-                       ref);
+                       ref, kind);
     }
     json_put_str(found, "run", json_text(found, "run_id"));
     *out = json_incref(found);

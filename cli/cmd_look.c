@@ -11,9 +11,12 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/str.h"
+#include "base/text.h"
+#include "cli/io/internal_rows.h"
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
 #include "cli/io/where_options.h"
+#include "cli/tables/descendants.h"
 #include "cli/tables/final_report.h"
 #include "cli/tables/list.h"
 #include "coordinator/launch/wait_reasons.h"
@@ -27,6 +30,7 @@ static const struct table_column ls_columns[] = {
     { "name", "name", OUTPUT_TEXT, TABLE_KEY },
     { "best", "best", OUTPUT_TEXT, TABLE_KEY },
     { "state", "state", OUTPUT_TEXT, TABLE_PLAIN },
+    { "experiment", "experiment", OUTPUT_TEXT, TABLE_PLAIN },
     { "cause", "cause", OUTPUT_TEXT, TABLE_LONG },
     { "failure.reason", "first failure", OUTPUT_TEXT, TABLE_LONG },
     { "trials.finished", "finished", OUTPUT_TEXT, TABLE_PLAIN },
@@ -105,6 +109,8 @@ static const struct output_column ls_members[] = {
     MEMBER("trials.cancelled"),
     MEMBER("cause"),
     MEMBER("failure.reason"),
+    MEMBER("experiment_id"),
+    MEMBER("experiment"),
 };
 
 static const struct output_column trial_members[] = {
@@ -187,6 +193,20 @@ static void show_interrupted(json_t *sweep)
     }
 }
 
+static void print_object(json_t *object, enum output_format format, struct strbuf *out)
+{
+    if (format != OUTPUT_TABLE) {
+        output_object(object, format, out);
+        return;
+    }
+    show_interrupted(object);
+    output_object(object, format, out);
+    print_list(json_object_get(object, "attempts_list"), attempt_columns,
+               ARRAY_LEN(attempt_columns), out);
+    print_list(json_object_get(object, "rungs"), rung_columns, ARRAY_LEN(rung_columns),
+               out);
+}
+
 static enum err_code ask(const struct opts *opts,
                          const struct question *question,
                          enum output_format format,
@@ -201,20 +221,11 @@ static enum err_code ask(const struct opts *opts,
         || look_query(look, question->verb, question->args, &answer, err) != ERR_OK) {
         return err->code;
     }
-    if (format == OUTPUT_TABLE) {
-        show_interrupted(answer);
-    }
     if (json_is_array(answer)) {
         output_rows(answer, question->columns, question->columns_len, format,
                     output_width(), out);
-        return ERR_OK;
-    }
-    output_object(answer, format, out);
-    if (format == OUTPUT_TABLE) {
-        print_list(json_object_get(answer, "attempts_list"), attempt_columns,
-                   ARRAY_LEN(attempt_columns), out);
-        print_list(json_object_get(answer, "rungs"), rung_columns,
-                   ARRAY_LEN(rung_columns), out);
+    } else {
+        print_object(answer, format, out);
     }
     return ERR_OK;
 }
@@ -253,6 +264,39 @@ static int print_rows(const struct opts *opts,
     return output_flush_as(&out, format);
 }
 
+/* A home without experiments needs no mention of them. */
+static void hide_default_experiment(json_t *sweeps)
+{
+    size_t len = json_array_size(sweeps);
+    for (size_t i = 0; i < len; i++) {
+        if (strcmp(json_text(json_array_get(sweeps, i), "experiment_id"), "0") != 0) {
+            return;
+        }
+    }
+    for (size_t i = 0; i < len; i++) {
+        IGNORE_ERR(json_object_del(json_array_get(sweeps, i), "experiment"),
+                   "it is there");
+    }
+}
+
+static int print_sweep_table(const struct opts *opts, json_t *sweeps)
+{
+    struct where where;
+    size_t hidden =
+        opt_given(opts, OPT_INTERNAL) ? 0 : internal_rows_hide(sweeps, NULL);
+    for (size_t i = 0; i < json_array_size(sweeps); i++) {
+        show_interrupted(json_array_get(sweeps, i));
+    }
+    if (!opt_given(opts, OPT_COLUMNS)) {
+        hide_default_experiment(sweeps);
+    }
+    where_resolve(opts, &where);
+    wait_reasons_add(&where, sweeps);
+    int status = print_rows(opts, OUTPUT_TABLE, sweeps, &ls_view);
+    internal_rows_hint(hidden);
+    return status;
+}
+
 int cmd_ls(const struct opts *opts)
 {
     AUTO_LOOK struct look *look = NULL;
@@ -264,19 +308,51 @@ int cmd_ls(const struct opts *opts)
         || look_query(look, "ls", args, &sweeps, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    for (size_t i = 0; i < json_array_size(sweeps) && format == OUTPUT_TABLE; i++) {
-        show_interrupted(json_array_get(sweeps, i));
+    return format == OUTPUT_TABLE ? print_sweep_table(opts, sweeps)
+                                  : print_rows(opts, format, sweeps, &ls_view);
+}
+
+/* CSV has no place for the details, so there the run is the first of the rows. */
+static int show_descendants(const struct opts *opts)
+{
+    AUTO_STRBUF struct strbuf out = STRBUF_INIT(ANSWER_BYTES_MAX);
+    AUTO_LOOK struct look *look = NULL;
+    AUTO_PAGES struct pages pages = { .look = NULL };
+    AUTO_JSON json_t *shown = NULL;
+    AUTO_JSON json_t *runs = NULL;
+    enum output_format format = OUTPUT_TABLE;
+    struct err err = { 0 };
+    if (list_open(opts, &format, &look, &err) != ERR_OK
+        || look_ask(look, "show", "ref", arg_or_last(opts), &shown, &err) != ERR_OK) {
+        return output_fail(&err);
     }
-    if (format == OUTPUT_TABLE) {
-        struct where where;
-        where_resolve(opts, &where);
-        wait_reasons_add(&where, sweeps);
+    bool as_rows = format == OUTPUT_CSV || format == OUTPUT_TSV;
+    const char *id = text_or(json_str(shown, "run_id"), json_text(shown, "id"));
+    pages.look = look;
+    if (descendants_pages(&pages, opts, id, as_rows, &err) != ERR_OK
+        || (format != OUTPUT_TABLE && pages_all(&pages, &runs, &err) != ERR_OK)) {
+        return output_fail(&err);
     }
-    return print_rows(opts, format, sweeps, &ls_view);
+    if (format == OUTPUT_JSON) {
+        json_put(shown, "descendants", json_incref(runs));
+    }
+    if (as_rows) {
+        output_rows(runs, NULL, 0, format, 0, &out);
+    } else {
+        print_object(shown, format, &out);
+    }
+    strbuf_adds(&out, format == OUTPUT_TABLE ? "\n" : "");
+    int status = output_flush_as(&out, format);
+    return status == 0 && format == OUTPUT_TABLE ? descendants_print(&pages, opts)
+                                                 : status;
 }
 
 int cmd_show(const struct opts *opts)
 {
+    if (opt_given(opts, OPT_REVISIONS) && descendants_wanted(opts)) {
+        output_say("--revisions cannot be used with --descendants or --depth");
+        return err_exit_status(ERR_USAGE);
+    }
     if (opt_given(opts, OPT_REVISIONS)) {
         struct question revisions = { "revisions", NULL, revision_columns,
                                       ARRAY_LEN(revision_columns) };
@@ -284,8 +360,9 @@ int cmd_show(const struct opts *opts)
         return look(opts, revisions, of);
     }
     struct question question = { "show", NULL, NULL, 0 };
-    json_t *args = json_object_with("ref", arg_or_last(opts));
-    return look(opts, question, args);
+    return descendants_wanted(opts)
+               ? show_descendants(opts)
+               : look(opts, question, json_object_with("ref", arg_or_last(opts)));
 }
 
 /* ERR_USAGE with the nearest name unless text is a trial's state. */

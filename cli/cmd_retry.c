@@ -4,10 +4,13 @@
  * (where.h). Does not know which trials can be retried. */
 #include "cli/io/cmd.h"
 
+#include <string.h>
+
 #include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/text.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 
@@ -32,6 +35,25 @@ range_parse(const char *text, struct trial_range *range_out, struct err *err)
     *range_out =
         (struct trial_range){ .first = (uint32_t)first, .last = (uint32_t)last };
     return ERR_OK;
+}
+
+/* The trials among the arguments, each a range or SWEEP/RANGE. */
+static enum err_code ranges_parse(const struct opts *opts,
+                                  const char *sweep,
+                                  struct trial_range *ranges,
+                                  size_t *len,
+                                  struct err *err)
+{
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < opts->args_len && code == ERR_OK; i++) {
+        const char *text = opts->args[i];
+        if (text_has_head(text, sweep, '/')) {
+            code = range_parse(text + strlen(sweep) + 1, &ranges[(*len)++], err);
+        } else if (i > 0) {
+            code = range_parse(text, &ranges[(*len)++], err);
+        }
+    }
+    return code;
 }
 
 /* "failed,cancelled" as bits. */
@@ -90,23 +112,23 @@ print_answer(const struct opts *opts, const json_t *answer, enum output_format f
 
 int cmd_retry(const struct opts *opts)
 {
-    struct trial_range ranges[RETRY_RANGES_MAX];
+    struct trial_range ranges[RETRY_RANGES_MAX + 1];
+    AUTO_FREE char *sweep = mem_strndup(opts->args[0], strcspn(opts->args[0], "/"));
     AUTO_JSON json_t *answer = NULL;
     struct where where;
     struct err err = { 0 };
     bool held = true;
     struct ev_steer steer = { .verb = STEER_RETRY,
-                              .sweep = opts->args[0],
+                              .sweep = sweep,
                               .cause = "retried from the command line" };
     struct steer_retry *retry = &steer.retry;
     *retry = (struct steer_retry){ .ranges = ranges,
-                                   .ranges_len = opts->args_len - 1,
                                    .where = opts->values[OPT_WHERE],
                                    .dry_run = opt_given(opts, OPT_DRY_RUN) };
     enum output_format format = OUTPUT_TABLE;
     enum err_code code = output_format_get(opts, &format, &err);
-    for (size_t i = 0; i < retry->ranges_len && code == ERR_OK; i++) {
-        code = range_parse(opts->args[i + 1], &ranges[i], &err);
+    if (code == ERR_OK) {
+        code = ranges_parse(opts, sweep, ranges, &retry->ranges_len, &err);
     }
     if (code == ERR_OK && opt_given(opts, OPT_STATE)) {
         code = states_parse(opts->values[OPT_STATE], &retry->states, &err);
@@ -122,7 +144,7 @@ int cmd_retry(const struct opts *opts)
     if (!held && !retry->dry_run && json_int(answer, "retried") > 0) {
         output_say("no coordinator is running in this home: run the trials with "
                    "`winnow resume %s`",
-                   opts->args[0]);
+                   sweep);
     }
     return status;
 }

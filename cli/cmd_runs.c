@@ -5,9 +5,11 @@
 
 #include "base/json.h"
 #include "base/json_reader.h"
+#include "base/limits.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/str.h"
+#include "cli/io/internal_rows.h"
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
 #include "cli/tables/list.h"
@@ -15,6 +17,8 @@
 
 /* As in cmd_look.c. */
 #define ANSWER_BYTES_MAX ((size_t)512 * 1024 * 1024)
+/* Each level of a tree is an array and an object, and a run has objects of its own. */
+#define JSON_LEVELS_MAX ((JSON_DEPTH_MAX - 1) / 2)
 
 /* What csv begins with when there are no runs. */
 static const struct output_column run_members[] = {
@@ -82,49 +86,47 @@ static struct node *link_nodes(const json_t *runs)
 }
 
 /* Depth first without recursion: down to the first child, else to the next sibling of
- * the nearest ancestor that has one. */
-static json_t *tree_rows(const json_t *runs)
+ * the nearest ancestor that has one. 0 at the end. */
+static size_t next_node(const struct node *nodes, size_t at, size_t *depth)
 {
-    struct node *nodes = link_nodes(runs);
-    json_t *rows = json_array();
-    size_t at = nodes[0].first;
-    size_t depth = 0;
-    while (at != 0) {
-        json_push(rows, run_tree_indented(nodes[at].run, depth));
-        if (nodes[at].first != 0) {
-            at = nodes[at].first;
-            depth++;
-            continue;
-        }
-        while (at != 0 && nodes[at].next == 0) {
-            at = nodes[at].parent;
-            depth -= depth > 0 ? 1 : 0;
-        }
-        at = at != 0 ? nodes[at].next : 0;
+    if (nodes[at].first != 0) {
+        ++*depth;
+        return nodes[at].first;
     }
-    mem_free(nodes);
+    while (at != 0 && nodes[at].next == 0) {
+        at = nodes[at].parent;
+        *depth -= *depth > 0 ? 1 : 0;
+    }
+    return at != 0 ? nodes[at].next : 0;
+}
+
+static json_t *tree_rows(const struct node *nodes)
+{
+    json_t *rows = json_array();
+    size_t depth = 0;
+    for (size_t at = nodes[0].first; at != 0; at = next_node(nodes, at, &depth)) {
+        json_push(rows, run_tree_indented(nodes[at].run, depth));
+    }
     return rows;
 }
 
-/* Each run gets `children`; gives the roots. */
-static json_t *tree_json(const json_t *runs)
+/* Each run gets `children`; gives the roots, or NULL if the tree is too deep. */
+static json_t *tree_json(const struct node *nodes)
 {
-    struct node *nodes = link_nodes(runs);
-    json_t *roots = json_array();
-    for (size_t i = 1; i <= json_array_size(runs); i++) {
-        size_t at = nodes[i].parent;
-        json_t *into = roots;
-        if (at != 0) {
-            into = json_object_get(nodes[at].run, "children");
-            if (into == NULL) {
-                json_put(nodes[at].run, "children", json_array());
-                into = json_object_get(nodes[at].run, "children");
-            }
+    AUTO_JSON json_t *roots = json_array();
+    size_t depth = 0;
+    for (size_t at = nodes[0].first; at != 0; at = next_node(nodes, at, &depth)) {
+        if (depth >= JSON_LEVELS_MAX) {
+            return NULL;
         }
-        json_push(into, json_incref(nodes[i].run));
+        if (nodes[at].first != 0) {
+            json_put(nodes[at].run, "children", json_array());
+        }
+        const json_t *parent = nodes[nodes[at].parent].run;
+        json_push(parent != NULL ? json_object_get(parent, "children") : roots,
+                  json_incref(nodes[at].run));
     }
-    mem_free(nodes);
-    return roots;
+    return json_incref(roots);
 }
 
 /* A tree has no options of searches; its depth and limit are read here. */
@@ -132,7 +134,7 @@ static enum err_code
 read_tree(const struct opts *opts, struct run_tree *tree, struct err *err)
 {
     static const enum opt_id others[] = { OPT_FILTER, OPT_ORDER_BY, OPT_PAGE };
-    uint32_t depth = opts->args_len > 0 ? 1 : 0; /* naming a sweep opens it */
+    uint32_t depth = opts->args_len > 0 ? 1 : 0; /* naming a run opens it */
     uint32_t limit = UINT32_MAX;
     for (size_t i = 0; i < ARRAY_LEN(others); i++) {
         if (opt_given(opts, others[i])) {
@@ -143,7 +145,7 @@ read_tree(const struct opts *opts, struct run_tree *tree, struct err *err)
     struct opt_reader r = { .opts = opts, .err = err };
     opt_u32(&r, OPT_DEPTH, 0, &depth);
     opt_u32(&r, OPT_LIMIT, 1, &limit);
-    tree->sweep = opts->args[0];
+    tree->root = opts->args[0];
     tree->depth = depth;
     tree->left = limit;
     return r.code;
@@ -167,7 +169,7 @@ static enum err_code
 get_tree(const struct run_tree *tree, json_t **runs_out, struct err *err)
 {
     AUTO_JSON json_t *args = json_object();
-    json_put_optional(args, "sweep", tree->sweep);
+    json_put_optional(args, "sweep", tree->root);
     if (tree->left != UINT32_MAX) {
         json_put_i64(args, "limit", (int64_t)tree->left);
     }
@@ -178,9 +180,17 @@ get_tree(const struct run_tree *tree, json_t **runs_out, struct err *err)
 static int print_runs(json_t *runs, bool tree, enum output_format format)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(ANSWER_BYTES_MAX);
+    AUTO_FREE struct node *nodes = tree ? link_nodes(runs) : NULL;
     AUTO_JSON json_t *rows = !tree                   ? json_incref(runs)
-                             : format == OUTPUT_JSON ? tree_json(runs)
-                                                     : tree_rows(runs);
+                             : format == OUTPUT_JSON ? tree_json(nodes)
+                                                     : tree_rows(nodes);
+    if (rows == NULL) {
+        output_say(
+            "the runs are nested more than %d levels deep, which is too deep for "
+            "--tree -o json; list them without --tree",
+            JSON_LEVELS_MAX);
+        return err_exit_status(ERR_TOOBIG);
+    }
     output_rows(rows, run_members, ARRAY_LEN(run_members), format, 0, &out);
     return output_flush_as(&out, format);
 }
@@ -210,7 +220,11 @@ int cmd_runs(const struct opts *opts)
             .look = look,
             .of = opts->args[0],
         };
-        return list_print(&list, opts);
+        pages.hides_internal = opts->args_len == 0 && !opt_given(opts, OPT_INTERNAL);
+        tree.hides_internal = pages.hides_internal;
+        int status = list_print(&list, opts);
+        internal_rows_hint(pages.hidden + tree.hidden);
+        return status;
     }
     code = as_tree ? get_tree(&tree, &runs, &err) : pages_all(&pages, &runs, &err);
     return code == ERR_OK ? print_runs(runs, as_tree, format) : output_fail(&err);

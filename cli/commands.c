@@ -8,6 +8,7 @@
 #include "cli/io/where_options.h"
 #include "cli/offer.h"
 #include "cli/pool/pool_options.h"
+#include "cli/tables/descendants.h"
 #include "cli/tables/list.h"
 
 #define TARGET OPT_HOME, OPT_CONNECT, OPT_KEY
@@ -32,6 +33,10 @@
     "Values that are the same in all rows are printed above the table, and columns\n" \
     "that do not fit are listed below it. On a terminal, long tables are shown in\n" \
     "$PAGER or less.\n\n"
+
+#define INTERNAL_TEXT \
+    "The table hides the sweeps that serve, score and models check start, unless\n" \
+    "--internal is given. JSON, CSV and TSV have them, marked as `internal`.\n"
 
 #define REF_TEXT \
     "A sweep is specified by its name (the newest with that name), its id, a unique\n" \
@@ -270,6 +275,7 @@ static const struct verb commands[] = {
               "oom.\n\n"
               REF_TEXT,
       .example = "  winnow retry last\n"
+                 "  winnow retry last/3\n"
                  "  winnow retry last 3 7-9\n"
                  "  winnow retry svm --where 'end in [lost, oom] and C > 10' --dry-run\n" },
     { .name = "edit", .fn = cmd_edit, .args = "SWEEP [FILE]", .args_min = 1, .args_max = 2,
@@ -279,8 +285,8 @@ static const struct verb commands[] = {
       .text = "Pass a complete sweep file (- is stdin), or change single keys with --set and\n"
               "--unset; values are YAML. With neither, the current file opens in $VISUAL or\n"
               "$EDITOR. The sweep keeps all its trials and all revisions of its file\n"
-              "(`winnow show SWEEP --revisions`). The name, the objective and the space of a\n"
-              "grid search cannot be changed.\n\n"
+              "(`winnow show SWEEP --revisions`). The name, the experiment, the objective and\n"
+              "the space of a grid search cannot be changed.\n\n"
               "Running attempts continue with the revision they started with. Queued trials\n"
               "outside the new space are cancelled. A finished sweep runs again if its budget\n"
               "is no longer exhausted. A paused sweep stays paused without --resume, and a\n"
@@ -335,15 +341,20 @@ static const struct verb commands[] = {
                  "  winnow import cifar100 --from cifar10 --related\n"
                  "  winnow import last cv.csv --related --metric mean_test_score --goal max\n"
                  "  winnow import --mlflow mlflow.db --home lab\n" },
-    { .name = "ls", .fn = cmd_ls, .options = OPTS(QUERY, LIST_OPTIONS),
+    { .name = "ls", .fn = cmd_ls, .options = OPTS(QUERY, OPT_INTERNAL, LIST_OPTIONS),
       .says = { { OPT_QUIET, LIST_QUIET } },
-      .summary = "List sweeps, newest first", .example = "  winnow ls -o json\n" },
+      .summary = "List sweeps, newest first", .text = INTERNAL_TEXT,
+      .example = "  winnow ls -o json\n" },
     { .name = "show", .fn = cmd_show, .args = "[REF]", .args_max = 1,
-      .options = OPTS(QUERY, OPT_REVISIONS),
+      .options = OPTS(QUERY, OPT_REVISIONS, DESCENDANTS_OPTIONS, OPT_QUIET),
+      .says = { { OPT_DEPTH, DESCENDANTS_DEPTH }, { OPT_QUIET, LIST_QUIET } },
       .summary = "Show a sweep, or a trial with its attempts",
-      .text = "REF is a sweep or a run. The default is the last sweep.\n\n"
+      .text = "REF is a sweep or a run. The default is the last sweep. --descendants also lists\n"
+              "all runs below it, each after its parent. In CSV and TSV, REF is then the first\n"
+              "of these rows.\n\n"
               REF_TEXT,
-      .example = "  winnow show last/17\n" },
+      .example = "  winnow show last/17\n"
+                 "  winnow show last/17 --descendants\n" },
     { .name = "trials", .fn = cmd_trials, .args = "[SWEEP]", .args_max = 1,
       .options = OPTS(QUERY, SEARCH, OPT_STATE, LIST_OPTIONS),
       .says = { { OPT_QUIET, LIST_QUIET } },
@@ -415,14 +426,15 @@ static const struct verb commands[] = {
       .example = "  winnow plot history\n"
                  "  winnow plot slice last lr depth\n"
                  "  winnow plot curves digits --metric val_loss\n" },
-    { .name = "runs", .fn = cmd_runs, .args = "[SWEEP]", .args_max = 1,
-      .options = OPTS(QUERY, SEARCH, OPT_TREE, OPT_DEPTH, LIST_OPTIONS),
+    { .name = "runs", .fn = cmd_runs, .args = "[REF]", .args_max = 1,
+      .options = OPTS(QUERY, SEARCH, OPT_TREE, OPT_DEPTH, OPT_INTERNAL, LIST_OPTIONS),
       .says = { { OPT_QUIET, LIST_QUIET } },
       .summary = "List or search all runs, including those of MLflow clients",
-      .text = "Lists runs with their params and metrics, newest first. SWEEP limits the list to\n"
-              "that sweep and its nested runs. --tree shows top-level runs, each with its\n"
-              "number of children and their best value; name a sweep or use --depth to expand\n"
+      .text = "Lists runs with their params and metrics, newest first. REF limits the list to\n"
+              "that sweep or run and its nested runs. --tree shows top-level runs, each with\n"
+              "its number of children and their best value; name one or use --depth to expand\n"
               "them.\n\n"
+              INTERNAL_TEXT "\n"
               TABLE_TEXT FILTER_TEXT REF_TEXT,
       .example = "  winnow runs --filter \"metrics.acc > 0.9 and tags.team = 'vision'\" -n 20\n"
                  "  winnow runs --order-by 'metrics.acc desc'\n"
@@ -444,13 +456,17 @@ static const struct verb commands[] = {
               REF_TEXT,
       .example = "  winnow report last -o digits.html\n" },
     { .name = "export", .fn = cmd_export, .args = "[SWEEP|RUN…]", .args_max = OPT_ARGS_MAX,
-      .options = OPTS(TARGET, OPT_FORMAT, OPT_POINTS, OPT_FILTER, OPT_ORDER_BY, OPT_MLFLOW,
-                      OPT_QUIET),
-      .says = { { OPT_MLFLOW, "write an MLflow file store to this directory, such as mlruns" } },
+      .options = OPTS(TARGET, OPT_FORMAT, OPT_POINTS, OPT_FILTER, OPT_ORDER_BY,
+                      DESCENDANTS_OPTIONS, OPT_MLFLOW, OPT_QUIET),
+      .says = { { OPT_MLFLOW, "write an MLflow file store to this directory, such as mlruns" },
+                { OPT_DEPTH, DESCENDANTS_DEPTH } },
       .summary = "Export runs or metrics as CSV, JSON lines or an MLflow store",
       .text = "Writes one line per run, with its params, metrics and tags, or with --points one\n"
               "line per metric point. A sweep exports its trials; without arguments, all runs\n"
               "are exported. The output is streamed, so its size is not limited.\n\n"
+              "--descendants adds all runs below those, such as folds, repeats or the children\n"
+              "of a logged parent. Each follows its parent, and has the columns parent_id,\n"
+              "parent_name and depth.\n\n"
               "In all CSV and TSV output, text that a spreadsheet would run as a formula is\n"
               "prefixed with an apostrophe. `import` and `enqueue --file` remove it.\n\n"
               "--mlflow writes an mlruns directory that MLflow can open without a server:\n"
@@ -461,6 +477,7 @@ static const struct verb commands[] = {
               "was skipped because MLflow's file store cannot represent it.\n\n"
               FILTER_TEXT REF_TEXT,
       .example = "  winnow export last >trials.csv\n"
+                 "  winnow export last --descendants --filter 'metrics.fold_loss > 0'\n"
                  "  winnow export last --points --format jsonl >curves.jsonl\n"
                  "  winnow export --mlflow mlruns\n" },
     { .name = "models", .fn = cmd_models, .args = "[COMMAND …]", .args_max = OPT_ARGS_MAX,

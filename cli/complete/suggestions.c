@@ -9,6 +9,7 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/yaml.h"
+#include "cli/io/internal_rows.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 
@@ -71,6 +72,7 @@ static void sweeps(struct look *look, struct suggestions *to)
     AUTO_JSON json_t *seen = json_object();
     size_t i = 0;
     json_t *sweep = NULL;
+    internal_rows_hide(response, NULL);
     suggestions_add(to, "last", "the newest sweep");
     json_array_foreach(response, i, sweep)
     {

@@ -83,13 +83,12 @@ static void grid_move_added_last(struct grid *grid, const json_t *first_row)
 {
     static const struct {
         const char *rows_with, *key;
-    } added[] = { { "run_id", "node" },
-                  { "run_id", "job" },
-                  { "run_id", "unused_gpus" },
-                  { "importance", "important" },
-                  { "importance", "headline" },
-                  { "importance", "metric" },
-                  { "importance", "by_objective" } };
+    } added[] = { { "run_id", "node" },          { "run_id", "job" },
+                  { "run_id", "unused_gpus" },   { "run_id", "children" },
+                  { "run_id", "internal" },      { "trials", "experiment_id" },
+                  { "trials", "experiment" },    { "trials", "internal" },
+                  { "importance", "important" }, { "importance", "headline" },
+                  { "importance", "metric" },    { "importance", "by_objective" } };
     for (size_t i = 0; i < ARRAY_LEN(added); i++) {
         if (json_object_get(first_row, added[i].rows_with) != NULL) {
             grid_move_last(grid, added[i].key);

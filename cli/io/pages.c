@@ -8,6 +8,7 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "cli/io/internal_rows.h"
 #include "cli/io/output.h"
 
 /* Rows asked for at once: a few MB of JSON. */
@@ -50,7 +51,7 @@ void pages_fini(struct pages *pages)
     *pages = (struct pages){ .look = NULL };
 }
 
-enum err_code pages_next(struct pages *pages, json_t **rows_out, struct err *err)
+static enum err_code read_page(struct pages *pages, json_t **rows_out, struct err *err)
 {
     AUTO_JSON json_t *answer = NULL;
     const char *token = NULL;
@@ -74,6 +75,7 @@ enum err_code pages_next(struct pages *pages, json_t **rows_out, struct err *err
         return code;
     }
     json_t *found = json_object_get(answer, pages->member);
+    pages->hidden += pages->hides_internal ? internal_rows_hide(found, NULL) : 0;
     uint64_t len = json_array_size(found);
     mem_free(pages->token);
     pages->token = mem_strdup(token);
@@ -81,6 +83,22 @@ enum err_code pages_next(struct pages *pages, json_t **rows_out, struct err *err
     pages->left -= len < pages->left ? len : pages->left;
     *rows_out = found != NULL ? json_incref(found) : json_array();
     return ERR_OK;
+}
+
+enum err_code pages_next(struct pages *pages, json_t **rows_out, struct err *err)
+{
+    for (;;) {
+        AUTO_JSON json_t *rows = NULL;
+        size_t hidden = pages->hidden;
+        enum err_code code = read_page(pages, &rows, err);
+        if (code != ERR_OK) {
+            return code;
+        }
+        if (json_array_size(rows) > 0 || pages->hidden == hidden) {
+            *rows_out = json_incref(rows);
+            return ERR_OK;
+        }
+    }
 }
 
 static void say_more(const struct pages *pages)

@@ -15,7 +15,7 @@
 
 struct pages {
     struct look *look;         /* borrowed */
-    const char *verb;          /* of store_query: search or search_trials; … */
+    const char *verb;          /* of store_query: such as search; … */
     enum endpoint_id endpoint; /* … NULL: this one of MLflow's interface is asked */
     const char *member;        /* of its answer that holds the rows */
     json_t *args;              /* owned */
@@ -24,6 +24,8 @@ struct pages {
     bool over;                 /* there are no more */
     bool begun;                /* a page was asked for */
     bool for_people;           /* no token is said, unless they gave one */
+    bool hides_internal;       /* see internal_rows.h; … */
+    size_t hidden;             /* … the rows left out so far */
 };
 
 /* Reads the options; args may be added to. `also` is one more condition, or NULL. */

@@ -49,8 +49,8 @@ read_page(const struct run_tree *tree, struct run_tree_level *level, struct err 
     json_put_bool(args, "folded", true);
     if (level->parent != NULL) {
         json_put_str(args, "parent", level->parent);
-    } else if (tree->sweep != NULL) {
-        json_put_str(args, "sweep", tree->sweep);
+    } else if (tree->root != NULL) {
+        json_put_str(args, "sweep", tree->root);
     }
     level->before += json_array_size(level->runs);
     json_put_i64(args, "offset", (int64_t)level->before);
@@ -85,6 +85,10 @@ static enum err_code step(struct run_tree *tree, json_t *rows, struct err *err)
         return read_page(tree, level, err);
     }
     json_t *run = json_array_get(level->runs, level->at++);
+    if (tree->hides_internal && json_flag(run, "internal")) {
+        tree->hidden++;
+        return ERR_OK;
+    }
     json_push(rows, run_tree_indented(run, tree->open.len - 1));
     tree->left--;
     if (tree->open.len <= tree->depth && json_object_get(run, "children") != NULL) {

@@ -13,10 +13,12 @@
 struct run_tree_level; /* children of one run, as far as they have been read */
 
 struct run_tree {
-    struct look *look; /* borrowed */
-    const char *sweep; /* only this one and what is below it; NULL: all; borrowed */
-    size_t depth;      /* levels below the first that are opened */
-    uint64_t left;     /* rows still wanted */
+    struct look *look;   /* borrowed */
+    const char *root;    /* only this run and what is below it; NULL: all; borrowed */
+    size_t depth;        /* levels below the first that are opened */
+    uint64_t left;       /* rows still wanted */
+    bool hides_internal; /* see cli/io/internal_rows.h; … */
+    size_t hidden;       /* … the runs left out so far */
     /* private */
     VEC(struct run_tree_level *) open;
     bool begun;

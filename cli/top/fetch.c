@@ -11,6 +11,7 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/clock.h"
+#include "cli/io/internal_rows.h"
 #include "cli/top/failures.h"
 #include "cli/top/model.h"
 #include "coordinator/client/client.h"
@@ -315,6 +316,7 @@ static enum err_code fetch_sweeps(struct top_fetch *fetch,
     if (code != ERR_OK) {
         return code;
     }
+    internal_rows_hide(out->sweeps, request->sweep);
     if (request->reload) {
         mem_free(fetch->sweep);
         fetch->sweep = NULL;
