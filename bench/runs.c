@@ -2,10 +2,11 @@
 /* runs.c – fills a new home with many finished trials, through the store's own door:
  * records in batches, as the coordinator's writer applies them.
  *
- * Each trial has the params lr (any float), depth (1 to 12) and kernel (one of four),
- * the tag model (one of 5,000), and one point of each of the metrics m0 … m9; m0 is any
- * float, the others are rounded ever more, so that m9 has ten values. Prints counts and
- * seconds as JSON.
+ * Each trial has the params lr (any float), depth (1 to 12) and kernel (one of four).
+ * Those of the oldest fifth also have solver (one of two), and one in twenty has data
+ * (a long path). Each has the tag model (one of 5,000), and one point of each of the
+ * metrics m0 … m9; m0 is any float, the others are rounded ever more, so that m9 has
+ * ten values. Prints counts and seconds as JSON.
  *
  * usage: bench_runs HOME RUNS [RUNS_A_SWEEP]
  */
@@ -29,7 +30,9 @@
 /* What the records of one trial point to. */
 struct trial {
     struct record records[RECORDS_A_TRIAL];
-    struct rec_param params[3];
+    struct rec_param params[5];
+    size_t params_len;
+    char path[128];
     char texts[3][NUM_TEXT_SIZE];
     double x[3];
     struct rec_note note;
@@ -46,6 +49,7 @@ struct bench {
     uint32_t sweep;
     struct run_id sweep_id;
     int64_t now_ms;
+    bool is_old;          /* the trial is in the oldest fifth */
     struct trial *trials; /* BATCH of them */
 };
 
@@ -99,6 +103,20 @@ static void draw(struct bench *bench, struct trial *trial)
     trial->params[0] = (struct rec_param){ "lr", VALUE_FLOAT, trial->texts[0] };
     trial->params[1] = (struct rec_param){ "depth", VALUE_INT, trial->texts[1] };
     trial->params[2] = (struct rec_param){ "kernel", VALUE_STR, kernel };
+    trial->params_len = 3;
+    if (bench->is_old) {
+        const char *solver = rng_below(&bench->rng, 2) == 0 ? "adam" : "sgd";
+        trial->params[trial->params_len++] =
+            (struct rec_param){ "solver", VALUE_STR, solver };
+    }
+    if (rng_below(&bench->rng, 20) == 0) {
+        (void)snprintf(
+            trial->path, sizeof trial->path,
+            "s3://datasets/vision/classification/augmented/train/shard-%u.tar",
+            (unsigned)rng_u32(&bench->rng));
+        trial->params[trial->params_len++] =
+            (struct rec_param){ "data", VALUE_STR, trial->path };
+    }
     num_format_f64((double)rng_below(&bench->rng, 5000), trial->tag);
     trial->note = (struct rec_note){ NOTE_TAG, "model", trial->tag };
     for (uint32_t i = 0; i < METRICS; i++) {
@@ -127,7 +145,7 @@ static void make_trial(struct bench *bench, struct trial *trial, uint32_t number
                                     .x_len = 3,
                                     .run_id = run_id_of_trial(&bench->sweep_id, number),
                                     .params = trial->params,
-                                    .params_len = 3 };
+                                    .params_len = trial->params_len };
     r[1].kind = REC_ASSIGNED;
     r[1].as.assigned = (struct rec_assigned){ .agent = 1, .revision = 1 };
     r[2].kind = REC_STARTED;
@@ -165,6 +183,7 @@ static void fill(struct bench *bench, uint64_t runs, uint64_t a_sweep)
             begin_sweep(bench);
         }
         struct trial *trial = &bench->trials[len / RECORDS_A_TRIAL];
+        bench->is_old = i < runs / 5;
         make_trial(bench, trial, (uint32_t)(i % a_sweep));
         for (size_t k = 0; k < RECORDS_A_TRIAL; k++) {
             all[len++] = &trial->records[k];

@@ -6,7 +6,7 @@
  * and tags. Prints one row a question: p50, p99 and worst in ms, and how many runs a
  * page had on average.
  *
- * usage: bench_searches HOME [ROUNDS]
+ * usage: bench_searches HOME [ROUNDS [PART_OF_NAME]]
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -59,6 +59,21 @@ static const struct question questions[] = {
     { "two tags that no run has together", "tags.model = '%t' and tags.model != '%t'",
       "metrics.m0" },
     { "by a param", "", "params.lr" },
+    { "by a param, descending", "", "params.lr DESC" },
+    { "by a param with 12 numbers", "", "params.depth DESC" },
+    { "by a param with 4 strings", "", "params.kernel" },
+    { "by a param with 2 strings, of old runs only", "", "params.solver DESC" },
+    { "by a param with long values, of one run in 20", "", "params.data DESC" },
+    { "param < x, by that param", "params.lr < %f", "params.lr DESC" },
+    { "param = y, by that param", "params.kernel = '%k'", "params.kernel" },
+    { "two params = y, by a third", "params.kernel = '%k' and params.depth = '%d'",
+      "params.lr" },
+    { "metric > x, by a param", "metrics.m1 > %f", "params.depth" },
+    { "tag = t, by a param", "tags.model = '%t'", "params.lr" },
+    { "children of one run, by a param", "tags.mlflow.parentRunId = '%s'",
+      "params.lr DESC" },
+    { "children of one run, by a param with 4 strings",
+      "tags.mlflow.parentRunId = '%s'", "params.kernel" },
 };
 
 struct bench {
@@ -174,10 +189,10 @@ int main(int argc, char **argv)
     uint64_t rounds = 100;
     struct err err = { 0 };
     struct bench bench = { .rng = rng_stream(7, 1, STR_LIT("searches"), RNG_TEST) };
-    if (argc < 2 || argc > 3
-        || (argc == 3 && num_parse_u64(str_from(argv[2]), &rounds) != ERR_OK)
+    if (argc < 2 || argc > 4
+        || (argc >= 3 && num_parse_u64(str_from(argv[2]), &rounds) != ERR_OK)
         || rounds == 0) {
-        fprintf(stderr, "usage: bench_searches HOME [ROUNDS]\n");
+        fprintf(stderr, "usage: bench_searches HOME [ROUNDS [PART_OF_NAME]]\n");
         return 2;
     }
     if (store_reader_open(argv[1], &bench.reader, &err) != ERR_OK) {
@@ -188,7 +203,9 @@ int main(int argc, char **argv)
     printf("| search | CPU p50 | p99 ms | time p50 | p99 ms | runs |\n");
     printf("| --- | --- | --- | --- | --- | --- |\n");
     for (size_t i = 0; i < ARRAY_LEN(questions); i++) {
-        measure(&bench, &questions[i], rounds);
+        if (argc < 4 || strstr(questions[i].name, argv[3]) != NULL) {
+            measure(&bench, &questions[i], rounds);
+        }
     }
     json_decref(bench.sweeps);
     store_reader_close(bench.reader);

@@ -8,14 +8,15 @@ set(migrations
   "${CMAKE_CURRENT_SOURCE_DIR}/migrations/0004_projects_artifacts.sql"
   "${CMAKE_CURRENT_SOURCE_DIR}/migrations/0005_logged_models.sql"
   "${CMAKE_CURRENT_SOURCE_DIR}/migrations/0006_run_files.sql"
-  "${CMAKE_CURRENT_SOURCE_DIR}/migrations/0007_results.sql")
+  "${CMAKE_CURRENT_SOURCE_DIR}/migrations/0007_results.sql"
+  "${CMAKE_CURRENT_SOURCE_DIR}/migrations/0008_browsing.sql")
 embed_files(
   OUTPUT "${CMAKE_CURRENT_BINARY_DIR}/migrations.c" PREFIX migration FILES ${migrations})
 
 add_module(store_verify verify)
 target_link_libraries(store_verify PUBLIC store packages)
 
-add_module(store . journal query track)
+add_module(store . journal query query/browse track)
 target_sources(store PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/migrations.c")
 target_link_libraries(store PUBLIC findings analysis samplers core base base_sys PRIVATE PkgConfig::sqlite PkgConfig::zlib)
 

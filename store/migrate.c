@@ -28,12 +28,14 @@ extern const unsigned char migration_0006_run_files[];
 extern const size_t migration_0006_run_files_len;
 extern const unsigned char migration_0007_results[];
 extern const size_t migration_0007_results_len;
+extern const unsigned char migration_0008_browsing[];
+extern const size_t migration_0008_browsing_len;
 
 static const unsigned char *const migrations[] = {
     migration_0001_initial,       migration_0002_sweep_revisions,
     migration_0003_checkpoint,    migration_0004_projects_artifacts,
     migration_0005_logged_models, migration_0006_run_files,
-    migration_0007_results,
+    migration_0007_results,       migration_0008_browsing,
 };
 
 /* One row of code_names. */

@@ -15,6 +15,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/num.h"
 #include "store/internal_sweep.h"
 
 static const char *const sql_texts[SQL_NR] = {
@@ -113,6 +114,18 @@ void db_setup(void)
     IGNORE_ERR(sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0), "SQLite is in use already");
 }
 
+/* text_number(TEXT): the number that it is, else NULL. */
+static void text_number(sqlite3_context *context, int len, sqlite3_value **values)
+{
+    double number = 0;
+    ASSERT(len == 1);
+    const char *text = (const char *)sqlite3_value_text(values[0]);
+    if (text != NULL && num_parse_f64_ext(str_from(text), &number) == ERR_OK
+        && !isnan(number)) {
+        sqlite3_result_double(context, number);
+    }
+}
+
 static enum err_code open_file(
     struct db *db, const char *path, bool readonly, const char *vfs, struct err *err)
 {
@@ -125,6 +138,11 @@ static enum err_code open_file(
         return db_error(db, rc, "open", err);
     }
     rc = sqlite3_busy_timeout(db->raw, DB_BUSY_TIMEOUT_MS);
+    if (rc == SQLITE_OK) {
+        rc = sqlite3_create_function_v2(db->raw, "text_number", 1,
+                                        SQLITE_UTF8 | SQLITE_DETERMINISTIC, NULL,
+                                        text_number, NULL, NULL, NULL);
+    }
     return rc == SQLITE_OK ? ERR_OK : db_error(db, rc, "open", err);
 }
 

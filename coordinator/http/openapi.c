@@ -124,18 +124,24 @@ static json_t *describe_get(const struct endpoint *endpoint)
     return get;
 }
 
+static json_t *body_schema(json_t *described)
+{
+    json_t *content = member(member(described, "requestBody"), "content");
+    json_t *schema = member(member(content, "application/json"), "schema");
+    json_put_str(schema, "type", "object");
+    return schema;
+}
+
 /* Fields in a JSON body. */
 static json_t *describe_body(const struct endpoint *endpoint)
 {
     json_t *post = operation(endpoint->path);
-    json_t *content = member(member(post, "requestBody"), "content");
-    json_t *schema = member(member(content, "application/json"), "schema");
+    json_t *schema = body_schema(post);
     json_t *properties = member(schema, "properties");
     json_t *required = json_array();
     json_t *parameters = json_array();
     json_put(post, "parameters", parameters);
     push_places(parameters, endpoint->path);
-    json_put_str(schema, "type", "object");
     for (size_t i = 0; i < endpoint->args_len; i++) {
         const struct endpoint_arg *arg = &endpoint->args[i];
         if (is_in_path(endpoint, arg->name)) {
@@ -172,6 +178,31 @@ static void describe_endpoint(json_t *paths, const struct endpoint *endpoint)
     }
 }
 
+static json_t *field_schema(const char *name)
+{
+    bool integer = strcmp(name, "limit") == 0 || strcmp(name, "offset") == 0;
+    return schema_of(integer                        ? ARG_INT
+                     : strcmp(name, "run_ids") == 0 ? ARG_TEXTS
+                                                    : ARG_TEXT);
+}
+
+static void describe_fields(json_t *described, const struct v1_route *route)
+{
+    const char *fields = v1_fields(route);
+    struct str rest = str_from(fields);
+    struct str field;
+    while (fields != NULL && str_split_next(&rest, ' ', &field)) {
+        AUTO_FREE char *name = mem_strndup(field.ptr, field.len);
+        if (strcmp(route->method, "GET") == 0) {
+            push_parameter(json_object_get(described, "parameters"), name, "query",
+                           false, field_schema(name));
+        } else {
+            json_put(member(body_schema(described), "properties"), name,
+                     field_schema(name));
+        }
+    }
+}
+
 static void describe_route(json_t *paths, const struct v1_route *route)
 {
     AUTO_FREE char *path = mem_printf(V1_PREFIX "%s", route->path);
@@ -179,6 +210,7 @@ static void describe_route(json_t *paths, const struct v1_route *route)
     json_t *parameters = json_array();
     json_put(described, "parameters", parameters);
     push_places(parameters, route->path);
+    describe_fields(described, route);
     json_put(member(paths, path), strcmp(route->method, "GET") == 0 ? "get" : "post",
              described);
 }

@@ -50,6 +50,11 @@ static const struct v1_route routes[] = {
     { "POST", "sweeps/{sweep}/import", "import", "import external results" },
     { "POST", "sweeps/{sweep}/edit", "edit", "submit a new revision of the sweep file" },
     { "GET", "runs", "runs", "list runs with their parameters, metrics and tags" },
+    { "GET", "experiments", "experiments", "list experiments with their number of runs" },
+    { "GET", "tree", "tree", "get a page of top-level runs, of a run's children, or of matching runs" },
+    { "GET", "groups", "groups", "group runs by a parameter or tag, with statistics of their metrics" },
+    { "GET", "keys", "keys", "list the names of parameters, metrics and tags, most useful first" },
+    { "POST", "runs/bulk", "bulk", "tag, untag, delete or restore several runs" },
     { "GET", "runs/{ref}", "show", "get a sweep or trial by its run id" },
     { "GET", "runs/{run}/metrics", "metrics", "get the latest metrics of a run, or the history of the metric `key`" },
     { "GET", "runs/{run}/log", "log", "get a chunk of the captured output" },
@@ -57,7 +62,28 @@ static const struct v1_route routes[] = {
     { "GET", "agents", "agents", "list agents with their resources and running trials" },
     { "POST", "agents/{agent}/drain", "drain", "stop assigning trials to an agent, or start again with `undo`" },
 };
+
+#define SELECTION_FIELDS "experiments filter view internal parent"
+static const struct {
+    const char *verb, *fields;
+} verb_fields[] = {
+    { "experiments", "view internal" },
+    { "tree", SELECTION_FIELDS " flat parents group_by group order_by offset limit columns" },
+    { "groups", SELECTION_FIELDS " group_by order_by offset limit columns" },
+    { "keys", SELECTION_FIELDS " q limit" },
+    { "bulk", "action run_ids key value" },
+};
 /* clang-format on */
+
+const char *v1_fields(const struct v1_route *route)
+{
+    for (size_t i = 0; i < ARRAY_LEN(verb_fields); i++) {
+        if (strcmp(verb_fields[i].verb, route->verb) == 0) {
+            return verb_fields[i].fields;
+        }
+    }
+    return NULL;
+}
 
 const struct v1_route *v1_routes(size_t *len_out)
 {

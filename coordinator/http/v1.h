@@ -29,6 +29,9 @@ const struct v1_route *v1_routes(size_t *len_out);
 const struct v1_route *
 v1_find(const char *method, struct str path, json_t *args, bool *known_out);
 
+/* The fields of its query string or body, separated by spaces; NULL: not described. */
+const char *v1_fields(const struct v1_route *route);
+
 /* Its answer may be a list of any length. */
 bool v1_gives_list(const struct v1_route *route);
 

@@ -20,6 +20,7 @@
 #include "coordinator/notices.h"
 #include "coordinator/peers/replies.h"
 #include "coordinator/pool_jobs.h"
+#include "coordinator/requests/bulk.h"
 #include "coordinator/requests/explain.h"
 #include "coordinator/requests/look.h"
 #include "coordinator/requests/origin.h"
@@ -171,20 +172,20 @@ static enum err_code on_track(const struct request *request, struct err *err)
                                     REQUESTS_QUERIES_MAX);
 }
 
-/* {"requests": [{"endpoint", "request"}, …]}: not for agents, whose trials speak
- * through them. */
+/* {"requests": [{"endpoint", "request"}, …]} */
 static enum err_code on_track_many(const struct request *request, struct err *err)
 {
     struct json_reader r = json_reader(request->args, err);
-    const json_t *requests = json_read_array(&r, "requests");
-    if (request->session->agent_id != NULL) {
-        json_reader_fail(&r, ERR_DENIED,
-                         "agents are not authorized to send this request");
+    const json_t *list = json_read_array(&r, "requests");
+    if (json_reader_end(&r) != ERR_OK) {
+        return r.code;
     }
-    if (json_reader_end(&r) == ERR_OK) {
-        track_many_ask(request->c, request->session, request->id, requests);
-    }
-    return r.code;
+    return track_many_start(request->c, request->session, request->id, list, NULL, err);
+}
+
+static enum err_code on_bulk(const struct request *request, struct err *err)
+{
+    return bulk_start(request->c, request->session, request->id, request->args, err);
 }
 
 /* ---- answered by the engine ---- */
@@ -711,6 +712,11 @@ static enum err_code on_blob(const struct request *request, struct err *err)
     X(gauges, on_gauges)                                                               \
     X(track, on_track)                                                                 \
     X(track_many, on_track_many)                                                       \
+    X(bulk, on_bulk)                                                                   \
+    X(experiments, on_query)                                                           \
+    X(tree, on_query)                                                                  \
+    X(groups, on_query)                                                                \
+    X(keys, on_query)                                                                  \
     X(search, on_query)                                                                \
     X(search_trials, on_query)                                                         \
     X(order, on_query)                                                                 \

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* track_many.c – tracking requests that came in one message, until all are answered.
  * Owns their answers. Knows that each has an outcome of its own, and that they join the
- * same batches as all others. Does not know who may ask. */
+ * same batches as all others. */
 #include "coordinator/requests/track_many.h"
 
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/bits.h"
 #include "base/mem.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/peers/replies.h"
@@ -17,6 +18,8 @@ struct track_many {
     uint64_t peer, id;
     size_t open;     /* not yet answered */
     json_t *answers; /* one a request: [code, answer or words] */
+    track_many_summary_fn summary;
+    json_t *requests; /* only with a summary */
 };
 
 /* The words of an error; a name that was cut within a character is no text. */
@@ -44,11 +47,15 @@ static void finish(struct track_many *many)
         return;
     }
     if (session != NULL) {
-        AUTO_FREE char *text = json_dump_line(many->answers);
+        AUTO_JSON json_t *response = many->summary != NULL
+                                         ? many->summary(many->requests, many->answers)
+                                         : json_incref(many->answers);
+        AUTO_FREE char *text = json_dump_line(response);
         session->requests_open--;
         replies_add_text(session, many->id, ERR_OK, text);
     }
     json_decref(many->answers);
+    json_decref(many->requests);
     mem_free(many);
 }
 
@@ -87,17 +94,25 @@ static void ask_all(struct track_many *many, const json_t *requests)
     }
 }
 
-void track_many_ask(struct coordinator *c,
-                    struct session *session,
-                    uint64_t id,
-                    const json_t *requests)
+enum err_code track_many_start(struct coordinator *c,
+                               struct session *session,
+                               uint64_t id,
+                               const json_t *requests,
+                               track_many_summary_fn summary,
+                               struct err *err)
 {
+    if (session->agent_id != NULL) {
+        return err_set(err, ERR_DENIED,
+                       "agents are not authorized to send this request");
+    }
     struct track_many *many = mem_alloc(sizeof *many);
     *many = (struct track_many){ .c = c,
                                  .peer = session->peer,
                                  .id = id,
                                  .open = json_array_size(requests) + 1,
-                                 .answers = json_array() };
+                                 .answers = json_array(),
+                                 .summary = summary };
+    many->requests = summary != NULL ? json_incref(unconst(requests)) : NULL;
     for (size_t i = 0; i < json_array_size(requests); i++) {
         json_push(many->answers, json_null());
     }
@@ -105,4 +120,5 @@ void track_many_ask(struct coordinator *c,
     ask_all(many, requests);
     many->open--; /* ours, so that nothing was finished before all were asked */
     finish(many);
+    return ERR_OK;
 }

@@ -6,17 +6,25 @@
 
 #include <stdint.h>
 
+#include "base/err.h"
 #include "base/json.h"
 
 struct coordinator;
 struct session;
 
+/* Makes the response of the requests and their outcomes; new reference. */
+typedef json_t *(*track_many_summary_fn)(const json_t *requests,
+                                         const json_t *outcomes);
+
 /* Carries out each of `requests` ({"endpoint", "request"}, all writing; borrowed) in
  * their order. Request `id` of the session is answered once, when all are on disk: with
- * an array that has [code, answer or words] for each. */
-void track_many_ask(struct coordinator *c,
-                    struct session *session,
-                    uint64_t id,
-                    const json_t *requests);
+ * an array that has [code, answer or words] for each, or with its summary unless that
+ * is NULL. Refused for agents, whose trials speak through them. */
+enum err_code track_many_start(struct coordinator *c,
+                               struct session *session,
+                               uint64_t id,
+                               const json_t *requests,
+                               track_many_summary_fn summary,
+                               struct err *err) MUST_USE;
 
 #endif

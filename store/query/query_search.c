@@ -26,7 +26,7 @@ add_order(struct json_reader *args, const json_t *item, struct search *search)
 }
 
 /* A text, or an array of them, as MLflow's clients send it. */
-static void read_order(struct json_reader *args, struct search *search)
+void search_read_order(struct json_reader *args, struct search *search)
 {
     const char *text = NULL;
     const json_t *given = json_object_get(args->object, "order_by");
@@ -43,16 +43,21 @@ static void read_order(struct json_reader *args, struct search *search)
     json_read_opt_str(args, "order_by", &text);
 }
 
-void search_read_args(struct json_reader *args, struct search *search)
+void search_read_filter(struct json_reader *args, struct search *search)
 {
     const char *filter = "";
-    int64_t max = RESULTS_DEFAULT;
     json_read_opt_str(args, "filter", &filter);
     if (args->code == ERR_OK) {
         args->code =
             filter_parse(search->of, str_from(filter), &search->filter, args->err);
     }
-    read_order(args, search);
+}
+
+void search_read_args(struct json_reader *args, struct search *search)
+{
+    int64_t max = RESULTS_DEFAULT;
+    search_read_filter(args, search);
+    search_read_order(args, search);
     json_read_opt_i64(args, "max_results", &max);
     if (max < 1 || max > RESULTS_MAX) {
         json_reader_fail(args, ERR_INVALID, "max_results: expected 1 to %d, got %lld",
@@ -62,7 +67,7 @@ void search_read_args(struct json_reader *args, struct search *search)
     json_read_opt_str(args, "page_token", &search->token);
 }
 
-static void read_view(struct json_reader *args, struct search *search)
+void search_read_view(struct json_reader *args, struct search *search)
 {
     static const char *const names[] = { "active", "deleted", "all" };
     const char *view = names[SEARCH_ACTIVE];
@@ -124,7 +129,7 @@ json_t *query_search(struct store_reader *reader, struct json_reader *args)
     const char *below = NULL;
     AUTO_SEARCH struct search search = { .of = FILTER_WINNOW };
     search_read_args(args, &search);
-    read_view(args, &search);
+    search_read_view(args, &search);
     read_experiments(args, &search);
     json_read_opt_str(args, "parent", &parent);
     json_read_opt_str(args, "below", &below);

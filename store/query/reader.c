@@ -8,9 +8,9 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "store/query/browse/browse.h"
 #include "store/query/cache.h"
 #include "store/store.h"
-#include "store/track/search.h"
 
 static const struct verb {
     const char *name;
@@ -34,6 +34,10 @@ static const struct verb {
     { "events", query_events },
     { "search", query_search },
     { "names", query_names },
+    { "experiments", query_experiments },
+    { "tree", query_tree },
+    { "groups", query_groups },
+    { "keys", query_keys },
     { "columns", query_columns },
     { "curves", query_curves },
     { "timeline", query_timeline },
@@ -64,7 +68,6 @@ static enum err_code open_reader(struct store_reader *reader,
         return code;
     }
     DB_TRY(db, db_exec(db, reader_pragmas, &db->failure));
-    DB_TRY(db, search_functions(db, &db->failure));
     DB_TRY(db, migrate_check(db, old_out, &db->failure));
     return db_end(db, err);
 }

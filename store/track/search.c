@@ -11,10 +11,13 @@
  */
 #include "store/track/search_ways.h"
 
+#include <math.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/num.h"
+#include "store/track/nesting.h"
 #include "store/track/track.h"
 
 /* A way past fewer runs than this is taken at once. */
@@ -187,8 +190,24 @@ search_read_value(struct stmt *stmt, int column, const struct filter_key *key)
     return value;
 }
 
-static struct search_row read_row(const struct filter_order *order, struct stmt *stmt)
+struct search_value search_read_order_value(enum filter_of of,
+                                            struct stmt *stmt,
+                                            int column,
+                                            const struct filter_key *key)
 {
+    struct search_value value = search_read_value(stmt, column, key);
+    if (of == FILTER_WINNOW && key->entity == FILTER_PARAM && value.text != NULL
+        && (num_parse_f64_ext(str_from(value.text), &value.number) != ERR_OK
+            || isnan(value.number))) {
+        value.rank = SEARCH_NAN;
+        value.number = 0;
+    }
+    return value;
+}
+
+static struct search_row read_row(const struct search *search, struct stmt *stmt)
+{
+    const struct filter_order *order = &search->order;
     size_t len = 0;
     struct search_row row = { .run = col_u64(stmt, COL_RUN) };
     const void *uuid = col_blob(stmt, COL_UUID, &len);
@@ -197,8 +216,8 @@ static struct search_row read_row(const struct filter_order *order, struct stmt 
     }
     row.values = mem_alloc_array(order->keys.len, sizeof *row.values);
     for (size_t i = 0; i < order->keys.len; i++) {
-        row.values[i] =
-            search_read_value(stmt, COL_VALUES + (int)i, &order->keys.ptr[i].key);
+        row.values[i] = search_read_order_value(search->of, stmt, COL_VALUES + (int)i,
+                                                &order->keys.ptr[i].key);
     }
     return row;
 }
@@ -267,7 +286,8 @@ static bool check_run(struct check *check, uint64_t run)
 /* Whether the row at which the statement stands is good enough, and fits. */
 static bool may_fit(const struct searcher *s, struct check *check, struct stmt *row)
 {
-    struct search_value first = search_read_value(row, COL_VALUES, &first_key(s)->key);
+    struct search_value first =
+        search_read_order_value(s->search->of, row, COL_VALUES, &first_key(s)->key);
     bool fits = search_rows_may_want(&s->rows, &first);
     mem_free(first.text);
     return fits && check_run(check, col_u64(row, COL_RUN));
@@ -285,8 +305,8 @@ static void run_phase(struct searcher *s, struct phase *phase)
         bool done = false;
         while (!done && stmt_next(&row)) {
             if (phase->ordered > 0 || may_fit(s, &check, &row)) {
-                search_rows_add(&s->rows, read_row(&s->search->order, &row),
-                                phase->ordered, &done);
+                search_rows_add(&s->rows, read_row(s->search, &row), phase->ordered,
+                                &done);
             }
         }
     }
@@ -301,13 +321,12 @@ static void begin_way(struct searcher *s, int64_t steps)
     db_limit(s->db, steps);
 }
 
-/* False: it went beyond them. That is no failure. */
-static bool end_way(struct searcher *s)
+bool search_end_limit(struct db *db)
 {
-    bool late = s->db->failure.code == ERR_TIMEOUT;
-    db_limit(s->db, 0);
+    bool late = db->failure.code == ERR_TIMEOUT;
+    db_limit(db, 0);
     if (late) {
-        IGNORE_ERR(db_end(s->db, NULL), "something else is tried");
+        IGNORE_ERR(db_end(db, NULL), "something else is tried");
     }
     return !late;
 }
@@ -326,7 +345,7 @@ static bool run_way(struct searcher *s, const struct way *way, int64_t steps)
             more = phase.ordered == 0 || s->rows.items.len < s->rows.want;
         }
     }
-    return end_way(s);
+    return search_end_limit(s->db);
 }
 
 /* ---- ways ---- */
@@ -358,24 +377,14 @@ static void add_way_from(struct searcher *s, enum way_kind kind, uint64_t run)
     }
 }
 
-/* Whether the value is short enough to be in the index of params. */
-static bool is_indexed(const struct filter_clause *clause)
-{
-    size_t n = 0;
-    for (const char *at = clause->text; at != NULL && *at != '\0'; at++) {
-        n += ((unsigned char)*at & 0xC0U) != 0x80U ? 1 : 0;
-    }
-    return clause->text != NULL && n < 16;
-}
-
 /* A condition on the parent's id leads to its children. */
 static void add_parent(struct searcher *s, const struct filter_clause *clause)
 {
-    struct track_run parent = track_find_run(s->db, clause->text);
-    if (parent.run != 0) {
-        add_way_from(s, WAY_CHILDREN, parent.run);
+    uint64_t parent = nesting_find_parent(s->db, clause->text);
+    if (parent != 0) {
+        add_way_from(s, WAY_CHILDREN, parent);
     } else {
-        add_way(s, WAY_TAG, clause); /* of another store, kept as a row */
+        add_way(s, WAY_TAG, clause); /* of another store, or in a cycle */
     }
 }
 
@@ -391,7 +400,7 @@ static void add_exact(struct searcher *s, const struct filter_clause *clause)
         add_way(s, WAY_IDS, clause);
     } else if (eq && name) {
         add_way(s, WAY_NAME, clause);
-    } else if (eq && key->entity == FILTER_PARAM && is_indexed(clause)) {
+    } else if (eq && key->entity == FILTER_PARAM) {
         add_way(s, WAY_PARAM, clause);
     } else if (eq && key->entity == FILTER_TAG
                && strcmp(key->name, "mlflow.parentRunId") == 0) {
@@ -405,13 +414,17 @@ static void add_vague(struct searcher *s, const struct filter_clause *clause)
 {
     const struct filter_key *key = &clause->key;
     const struct filter_key *first = &first_key(s)->key;
-    if (first->entity == FILTER_METRIC && key->entity == FILTER_METRIC
+    bool ordered = s->ways_len > 0 && s->ways[0].kind >= WAY_METRIC;
+    if (ordered && first->name != NULL && key->entity == first->entity
         && strcmp(first->name, key->name) == 0) {
-        return; /* the way along that metric begins and ends there */
+        return; /* the way along that key begins and ends there */
     }
     bool pattern = clause->op == FILTER_LIKE || clause->op == FILTER_ILIKE;
     if (key->entity == FILTER_METRIC && search_is_range(clause->op)) {
         add_way(s, WAY_RANGE, clause);
+    } else if (key->entity == FILTER_PARAM && clause->text == NULL
+               && search_is_range(clause->op)) {
+        add_way(s, WAY_PARAM, clause);
     } else if (key->entity == FILTER_TAG && pattern
                && !search_tag_is_computed(key->name)) {
         add_way(s, WAY_TAG, clause);
@@ -421,9 +434,7 @@ static void add_vague(struct searcher *s, const struct filter_clause *clause)
 /* Along the metric that runs are ordered by. */
 static void add_ordered(struct searcher *s)
 {
-    const struct filter_order *order = &s->search->order;
-    bool newest = order->keys.ptr[1].key.field == FIELD_START_TIME
-                  && order->keys.ptr[1].descending;
+    bool newest = search_ties_are_newest_first(s);
     bool ties = newest && search_has_ties(s);
     if (!ties || s->search->only != 0) {
         add_way(s, WAY_METRIC, NULL);
@@ -440,6 +451,8 @@ static void find_ways(struct searcher *s)
     const struct filter *filter = &search->filter;
     if (first_key(s)->key.entity == FILTER_METRIC) {
         add_ordered(s);
+    } else if (first_key(s)->key.entity == FILTER_PARAM && search_param_is_sorted(s)) {
+        add_way(s, WAY_PARAM_ORDER, NULL);
     } else if (first_key(s)->key.field == FIELD_START_TIME) {
         add_way(s, WAY_START, NULL);
     }
@@ -455,7 +468,9 @@ static void find_ways(struct searcher *s)
     for (size_t i = 0; i < filter->clauses.len; i++) {
         add_vague(s, &filter->clauses.ptr[i]);
     }
-    if (s->ways_len == 0) {
+    /* The index of parameters has all experiments, and these may be a small part. */
+    if (s->ways_len == 0
+        || (s->ways[0].kind == WAY_PARAM_ORDER && !search->every_experiment)) {
         add_way(s, WAY_START, NULL);
     }
 }
@@ -494,7 +509,7 @@ static size_t count_way(struct searcher *s, const struct way *way)
             count_phase(s, &phase, &count);
         }
     }
-    return end_way(s) ? count : FEW;
+    return search_end_limit(s->db) ? count : FEW;
 }
 
 /* Leaves only the shortest way if it is short. Those along an order are not counted:
@@ -587,8 +602,7 @@ static void make_page(struct searcher *s, uint64_t check, struct search_page *pa
     }
 }
 
-/* Runs with equal values: newest first. */
-static void complete_order(struct filter_order *order)
+void search_complete_order(struct filter_order *order)
 {
     for (size_t i = 0; i < order->keys.len; i++) {
         if (order->keys.ptr[i].key.field == FIELD_START_TIME) {
@@ -619,7 +633,7 @@ void search_run(struct db *db, struct search *search, struct search_page *page_o
     if (!db_ok(db)) {
         return; /* perhaps the search itself is wrong */
     }
-    complete_order(&search->order);
+    search_complete_order(&search->order);
     size_t values_len = search->order.keys.len;
     uint64_t check = fingerprint(search);
     ASSERT(search->max > 0 && values_len > 0);
@@ -635,4 +649,5 @@ void search_run(struct db *db, struct search *search, struct search_page *page_o
     }
     search_rows_fini(&s.rows);
     search_row_fini(&s.after, values_len);
+    mem_free(s.walk.value.text);
 }

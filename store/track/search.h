@@ -4,6 +4,8 @@
  *   query_search.c   verbs: arguments in, JSON out
  *   track_run_search.c the same for clients of MLflow
  *   search.c         the search itself: ways to the runs, raced against each other
+ *   search_params.c  the way along a parameter
+ *   search_set.c     the same search for all runs of a set at once
  *   search_sql.c     conditions and values of a run as SQL
  *   search_rows.c    the best rows so far, and the place where a page ended
  */
@@ -25,7 +27,7 @@
 
 enum search_rank {
     SEARCH_VALUE,
-    SEARCH_NAN,    /* behind all numbers … */
+    SEARCH_NAN,    /* behind all numbers, as is a parameter that is no number … */
     SEARCH_MISSING /* … and before runs without it, in both directions */
 };
 
@@ -33,8 +35,13 @@ enum search_rank {
 struct search_value {
     enum search_rank rank;
     double number;
-    char *text; /* owned; NULL: a number */
+    char *text; /* owned; NULL: a number. Decides between equal numbers. */
 };
+
+/* <0, 0, >0 as a comes before, with or after b. */
+int search_value_cmp(const struct search_value *a,
+                     const struct search_value *b,
+                     bool descending);
 
 /* A run with its place in the order. */
 struct search_row {
@@ -108,6 +115,10 @@ struct search_page {
 /* Takes filter, order_by, max_results and page_token of a request, which search->of
  * says how to read. `args` must outlive the search. */
 void search_read_args(struct json_reader *args, struct search *search);
+/* Single arguments: `filter`, `order_by` and `view`. */
+void search_read_filter(struct json_reader *args, struct search *search);
+void search_read_order(struct json_reader *args, struct search *search);
+void search_read_view(struct json_reader *args, struct search *search);
 /* Once is enough. */
 void search_add_experiment(struct search *search, int64_t id);
 void search_fini(struct search *search);
@@ -118,6 +129,17 @@ void search_page_fini(struct search_page *page);
 /* A column that search_add_value made. */
 struct search_value
 search_read_value(struct stmt *stmt, int column, const struct filter_key *key);
+/* The same for sorting: in FILTER_WINNOW, parameters that are numbers sort as such. */
+struct search_value search_read_order_value(enum filter_of of,
+                                            struct stmt *stmt,
+                                            int column,
+                                            const struct filter_key *key);
+
+/* Appends the key that decides between runs with equal values: newest first. */
+void search_complete_order(struct filter_order *order);
+
+/* Lifts the limit of db_limit. False: it was exceeded, which is no failure. */
+bool search_end_limit(struct db *db);
 
 void search_run(struct db *db, struct search *search, struct search_page *page_out);
 
@@ -159,9 +181,6 @@ void sql_add_text(struct sql *sql, const char *text);
 struct stmt sql_open(const struct sql *sql, struct db *db);
 void sql_bind(const struct sql *sql, struct stmt *stmt);
 
-/* The functions that the SQL below calls. */
-enum err_code search_functions(struct db *db, struct err *err) MUST_USE;
-
 /* The key of a name; 0 when nothing has it. */
 int64_t search_name(struct db *db, const char *name);
 
@@ -171,6 +190,9 @@ void search_add_value(struct db *db, struct sql *sql, const struct filter_key *k
 void search_add_clause(struct db *db,
                        struct sql *sql,
                        const struct filter_clause *clause);
+/* " AND …" for the row `x` that holds the clause's metric, parameter or tag; nothing
+ * for IS NULL and IS NOT NULL. */
+void search_add_entry_clause(struct sql *sql, const struct filter_clause *clause);
 /* " = ?" and the like, for a value in front of it. */
 void search_add_comparison(struct sql *sql, const struct filter_clause *clause);
 

@@ -49,20 +49,16 @@ void search_rows_fini(struct search_rows *rows)
 }
 
 /* What has no number or text comes last, whatever the direction. */
-static int
-value_cmp(const struct search_value *a, const struct search_value *b, bool descending)
+int search_value_cmp(const struct search_value *a,
+                     const struct search_value *b,
+                     bool descending)
 {
     if (a->rank != b->rank) {
         return a->rank < b->rank ? -1 : 1;
     }
-    int cmp = 0;
-    if (a->rank != SEARCH_VALUE) {
-        return 0;
-    }
-    if (a->text != NULL && b->text != NULL) {
+    int cmp = a->number < b->number ? -1 : a->number > b->number;
+    if (cmp == 0 && a->text != NULL && b->text != NULL) {
         cmp = strcmp(a->text, b->text);
-    } else {
-        cmp = a->number < b->number ? -1 : a->number > b->number;
     }
     return descending ? -cmp : cmp;
 }
@@ -73,8 +69,8 @@ static int search_row_cmp(const struct filter_order *order,
                           const struct search_row *b)
 {
     for (size_t i = 0; i < order->keys.len; i++) {
-        int cmp =
-            value_cmp(&a->values[i], &b->values[i], order->keys.ptr[i].descending);
+        int cmp = search_value_cmp(&a->values[i], &b->values[i],
+                                   order->keys.ptr[i].descending);
         if (cmp != 0) {
             return cmp;
         }
@@ -128,8 +124,8 @@ static int cmp_first(const struct search_rows *rows,
 {
     int cmp = 0;
     for (size_t i = 0; i < len && cmp == 0; i++) {
-        cmp = value_cmp(&a->values[i], &b->values[i],
-                        rows->order->keys.ptr[i].descending);
+        cmp = search_value_cmp(&a->values[i], &b->values[i],
+                               rows->order->keys.ptr[i].descending);
     }
     return cmp;
 }
@@ -139,10 +135,11 @@ bool search_rows_may_want(const struct search_rows *rows,
 {
     bool descending = rows->order->keys.ptr[0].descending;
     return (!rows->full
-            || value_cmp(first, &rows->items.ptr[rows->want - 1].values[0], descending)
+            || search_value_cmp(first, &rows->items.ptr[rows->want - 1].values[0],
+                                descending)
                    <= 0)
            && (rows->after == NULL
-               || value_cmp(&rows->after->values[0], first, descending) <= 0);
+               || search_value_cmp(&rows->after->values[0], first, descending) <= 0);
 }
 
 void search_rows_add(struct search_rows *rows,
@@ -189,7 +186,8 @@ char *search_token(const struct search_row *row, size_t values_len, uint64_t che
         blob_put_u64(&bytes, (uint64_t)value->rank * 2 + (text ? 1 : 0));
         if (text) {
             blob_put_str(&bytes, value->text);
-        } else if (value->rank == SEARCH_VALUE) {
+        }
+        if (value->rank == SEARCH_VALUE) {
             blob_put_f64s(&bytes, &value->number, 1);
         }
     }
@@ -210,7 +208,8 @@ static struct search_value read_value(struct blob_reader *in)
     if (head % 2 != 0) {
         value.text = mem_strdup(blob_get_str(in));
         in->bad = in->bad || value.text == NULL;
-    } else if (value.rank == SEARCH_VALUE) {
+    }
+    if (value.rank == SEARCH_VALUE) {
         value.number = blob_get_f64(in);
         in->bad = in->bad || isnan(value.number);
     }

@@ -13,15 +13,13 @@
  */
 #include "store/track/search.h"
 
-#include <math.h>
-#include <sqlite3.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/mem.h"
-#include "base/num.h"
 #include "base/owned.h"
 #include "core/states.h"
+#include "store/track/nesting.h"
 #include "store/track/track.h"
 
 #define WHEN(suffix, number, text) " WHEN " #number " THEN '" text "'"
@@ -128,27 +126,6 @@ struct stmt sql_open(const struct sql *sql, struct db *db)
     return stmt;
 }
 
-/* text_number(TEXT): the number that it is, else NULL. */
-static void
-text_number(struct sqlite3_context *context, int len, struct sqlite3_value **values)
-{
-    double number = 0;
-    ASSERT(len == 1);
-    const char *text = (const char *)sqlite3_value_text(values[0]);
-    if (text != NULL && num_parse_f64_ext(str_from(text), &number) == ERR_OK
-        && !isnan(number)) {
-        sqlite3_result_double(context, number);
-    }
-}
-
-enum err_code search_functions(struct db *db, struct err *err)
-{
-    int rc = sqlite3_create_function_v2(db->raw, "text_number", 1,
-                                        SQLITE_UTF8 | SQLITE_DETERMINISTIC, NULL,
-                                        text_number, NULL, NULL, NULL);
-    return rc == SQLITE_OK ? ERR_OK : db_error(db, rc, "open", err);
-}
-
 int64_t search_name(struct db *db, const char *name)
 {
     struct stmt *row = stmt_use(db, SQL_METRIC_KEY);
@@ -229,6 +206,27 @@ void search_add_comparison(struct sql *sql, const struct filter_clause *clause)
         break;
     }
     UNREACHABLE();
+}
+
+void search_add_entry_clause(struct sql *sql, const struct filter_clause *clause)
+{
+    enum filter_entity entity = clause->key.entity;
+    bool number = clause->text == NULL && clause->op <= FILTER_LE;
+    if (clause->op == FILTER_IS_NULL || clause->op == FILTER_IS_NOT_NULL) {
+        return;
+    }
+    if (entity == FILTER_PARAM && clause->op == FILTER_EQ && !number) {
+        sql_add(sql, " AND x.as_number IS text_number("); /* for the index */
+        sql_add_text(sql, clause->text);
+        sql_add(sql, ")");
+    }
+    bool admits_nan = entity == FILTER_METRIC && clause->op == FILTER_NE;
+    sql_add(sql, admits_nan ? " AND (x.value IS NULL OR " : " AND (");
+    sql_add(sql, !number || entity == FILTER_METRIC ? "x.value"
+                 : entity == FILTER_PARAM           ? "x.as_number"
+                                                    : "text_number(x.value)");
+    search_add_comparison(sql, clause);
+    sql_add(sql, ")");
 }
 
 /* ---- values ---- */
@@ -357,7 +355,7 @@ void search_add_value(struct db *db, struct sql *sql, const struct filter_key *k
 
 /* ---- conditions ---- */
 
-/* The parent's id becomes its key; false: it is no run here. */
+/* The parent's id becomes its key; false: the tag must be compared. */
 static bool
 add_parent(struct db *db, struct sql *sql, const struct filter_clause *clause)
 {
@@ -366,12 +364,12 @@ add_parent(struct db *db, struct sql *sql, const struct filter_clause *clause)
         || strcmp(clause->key.name, "mlflow.parentRunId") != 0) {
         return false;
     }
-    struct track_run parent = track_find_run(db, clause->text);
-    if (parent.run != 0) {
+    uint64_t parent = nesting_find_parent(db, clause->text);
+    if (parent != 0) {
         sql_add(sql, "r.parent = ");
-        sql_add_i64(sql, (int64_t)parent.run);
+        sql_add_i64(sql, (int64_t)parent);
     }
-    return parent.run != 0;
+    return parent != 0;
 }
 
 /* Ids become keys, which are compared faster and found by index. */

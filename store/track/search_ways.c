@@ -30,11 +30,6 @@ void phase_fini(struct phase *phase)
     sql_fini(&phase->where);
 }
 
-static bool is_newest_first(const struct filter_order_key *key)
-{
-    return key->key.field == FIELD_START_TIME && key->descending;
-}
-
 /* The page begins at the value where the last one ended. */
 static void seek(const struct searcher *s, struct phase *phase, const char *column)
 {
@@ -104,30 +99,40 @@ static void add_ranges(const struct searcher *s, const char *name, struct sql *w
     }
 }
 
+void search_missing_phase(const struct searcher *s,
+                          const char *table,
+                          bool skip,
+                          struct phase *phase)
+{
+    bool newest = search_ties_are_newest_first(s);
+    phase->experiments = true;
+    phase->first = "NULL";
+    phase->ordered = newest ? 2 : 1;
+    phase->order = newest ? "r.start_ms DESC" : NULL;
+    sql_add(&phase->from, "runs r INDEXED BY runs_start");
+    sql_add(&phase->where, "r.experiment = ");
+    sql_add_i64(&phase->where, 0);
+    sql_add(&phase->where, " AND NOT EXISTS (SELECT 1 FROM ");
+    sql_add(&phase->where, table);
+    sql_add(&phase->where, " x WHERE x.run = r.id AND x.key = ");
+    sql_add_i64(&phase->where, search_name(s->db, first_key(s)->key.name));
+    sql_add(&phase->where, skip ? ") AND 0" : ")");
+}
+
 /* One phase each for numbers, NaN, and runs without the metric. */
 static bool metric_phase(const struct searcher *s, int at, struct phase *phase)
 {
-    const struct filter_order *order = &s->search->order;
     const char *name = first_key(s)->key.name;
     int64_t key = search_name(s->db, name);
     bool skip = (s->after.values != NULL && (int)s->after.values[0].rank > at)
                 || !metric_fits(s, name, (enum search_rank)at);
-    phase->experiments = true;
-    phase->ordered = 1;
-    phase->first = at == SEARCH_VALUE ? "l.value" : at == SEARCH_NAN ? "'n'" : "NULL";
     if (at == SEARCH_MISSING) {
-        bool newest = order->keys.len > 1 && is_newest_first(&order->keys.ptr[1]);
-        phase->ordered = newest ? 2 : 1;
-        phase->order = newest ? "r.start_ms DESC" : NULL;
-        sql_add(&phase->from, "runs r INDEXED BY runs_start");
-        sql_add(&phase->where, "r.experiment = ");
-        sql_add_i64(&phase->where, 0);
-        sql_add(&phase->where, " AND NOT EXISTS (SELECT 1 FROM latest l WHERE l.run ="
-                               " r.id AND l.key = ");
-        sql_add_i64(&phase->where, key);
-        sql_add(&phase->where, skip ? ") AND 0" : ")");
+        search_missing_phase(s, "latest", skip, phase);
         return true;
     }
+    phase->experiments = true;
+    phase->ordered = 1;
+    phase->first = at == SEARCH_VALUE ? "l.value" : "'n'";
     sql_add(&phase->from, "latest l INDEXED BY latest_value CROSS JOIN runs r");
     sql_add(&phase->where, "l.experiment = ");
     sql_add_i64(&phase->where, 0);
@@ -239,7 +244,7 @@ static bool ties_phase(struct searcher *s, struct phase *phase)
     return true;
 }
 
-/* The metric, param or tag of the way's clause: "KEY AND value compares so". */
+/* The metric or tag of the way's clause: "KEY AND value compares so". */
 static void add_match(const struct searcher *s,
                       const struct way *way,
                       const char *alias,
@@ -398,10 +403,13 @@ bool search_phase(struct searcher *s,
     case WAY_NAME:
         return name_phase(way, at, phase);
     case WAY_PARAM:
-        sql_add(&phase->from, "params x INDEXED BY params_value CROSS JOIN runs r");
-        sql_add(&phase->where, "r.id = x.run AND length(x.value) < 16 AND ");
-        add_match(s, way, "x", &phase->where);
+        sql_add(&phase->from, "params x INDEXED BY params_order CROSS JOIN runs r");
+        sql_add(&phase->where, "r.id = x.run AND x.key = ");
+        sql_add_i64(&phase->where, search_name(s->db, way->clause->key.name));
+        search_add_entry_clause(&phase->where, way->clause);
         break;
+    case WAY_PARAM_ORDER:
+        return search_param_phase(s, at, phase);
     case WAY_TAG:
         tag_phase(s, way, at, phase);
         return at < 2;

@@ -14,6 +14,7 @@
 #include "base/num.h"
 #include "core/point_text.h"
 #include "core/tracking/metric_batch.h"
+#include "store/track/nesting.h"
 
 /* ---- experiments ---- */
 
@@ -84,6 +85,7 @@ static void insert_run(struct track *t, int64_t experiment)
     bind_i64(stmt, start_ms != 0 ? start_ms : t->op->time_ms);
     bind_i64(stmt, start_ms);
     stmt_do(stmt);
+    nesting_adopt(t->db, t->op->run_key, track_text(t, "run_id"));
     put_end(t, t->op->run_key, STATUS_SCHEDULED, 0); /* until its end is imported */
     if (uri != NULL) {
         stmt = stmt_of(t->db, SQL_RUN_FILES, t->op->run_key);

@@ -13,6 +13,7 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "core/tracking/run_name.h"
+#include "store/track/nesting.h"
 #include "store/track/search.h"
 
 /* The tag that is a run's name. */
@@ -64,6 +65,7 @@ static void insert(struct track *t, int64_t experiment, const char *name)
     bind_i64(stmt, t->op->time_ms);
     bind_i64(stmt, track_i64(t, "start_time"));
     stmt_do(stmt);
+    nesting_adopt(t->db, t->op->run_key, t->op->run_id.hex);
 }
 
 static void create(struct track *t)
@@ -117,18 +119,6 @@ static void restore(struct track *t)
 
 /* ---- tags ---- */
 
-/* A parent that is not here leaves the run where it is; the tag is kept all the same.
- */
-static void set_parent(struct track *t, uint64_t run, const char *id)
-{
-    struct track_run parent = track_find_run(t->db, id);
-    if (parent.run != 0 && parent.run != run) {
-        struct stmt *stmt = stmt_of(t->db, SQL_RUN_PARENT, run);
-        bind_u64(stmt, parent.run);
-        stmt_do(stmt);
-    }
-}
-
 /* Names the run, if that is what the tag means. */
 static void set_name(struct db *db, uint64_t run, const char *key, const char *value)
 {
@@ -136,6 +126,14 @@ static void set_name(struct db *db, uint64_t run, const char *key, const char *v
         struct stmt *stmt = stmt_of(db, SQL_RUN_NAME, run);
         bind_text(stmt, value);
         stmt_do(stmt);
+    }
+}
+
+static void
+follow_parent_tag(struct track *t, const struct track_run *run, const char *key)
+{
+    if (run->kind == RUN_CLIENT && strcmp(key, PARENT_TAG) == 0) {
+        nesting_update(t->db, run->run);
     }
 }
 
@@ -158,8 +156,6 @@ void track_put_tag(struct track *t,
         if (track_put_computed(t->store, run->run, key, text)) {
             return;
         }
-    } else if (strcmp(key, "mlflow.parentRunId") == 0) {
-        set_parent(t, run->run, text);
     } else {
         set_name(t->db, run->run, key, text);
     }
@@ -168,6 +164,7 @@ void track_put_tag(struct track *t,
     bind_i64(stmt, name);
     bind_text(stmt, text);
     stmt_do(stmt);
+    follow_parent_tag(t, run, key);
 }
 
 void track_put_tags(struct track *t, const struct track_run *run)
@@ -201,6 +198,7 @@ static void delete_tag(struct track *t)
         db_fail(t->db, ERR_NOTFOUND, "No tag with name: %.100s in run with id %s", key,
                 run.run_id.hex);
     }
+    follow_parent_tag(t, &run, key);
 }
 
 track_fn track_runs_fn(enum endpoint_id id)

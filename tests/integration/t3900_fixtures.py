@@ -65,7 +65,7 @@ def valid(lab):
             lab.winnow("replay", expected["resumes"], "--check")
             equal(agent.end(), 0)
         equal(coordinator.end(), 0)
-        if "resumes" in expected:
+        if "resumes" in expected or "nested" in name:
             lab.winnow("doctor")
 
 

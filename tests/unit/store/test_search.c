@@ -12,7 +12,7 @@
 #include "base/rng.h"
 #include "store/query/reader.h"
 #include "store/store_internal.h"
-#include "store/track/search.h"
+#include "store/track/search_set.h"
 
 #define RUNS    240
 #define SWEEPS  6
@@ -24,10 +24,23 @@ static const char *const metric_names[NAMES] = { "loss", "val.acc", "rare" };
 static const char *const param_names[NAMES] = { "lr", "kernel", "my key" };
 static const char *const tag_names[NAMES] = { "team", "mlflow.note.content", "t" };
 static const char *const user_names[] = { "ann", "Bob" };
-static const char *const texts[] = {
-    "a",   "b",      "A",  "10",  "2.5", "ab*c[d]?", "abc",
-    "a'b", "sweep2", "a%", "x_y", "",    "\xc3\xa4", "a text of more than 16 characters"
-};
+static const char *const texts[] = { "a",
+                                     "b",
+                                     "A",
+                                     "10",
+                                     "2.5",
+                                     "ab*c[d]?",
+                                     "abc",
+                                     "9",
+                                     "2.50",
+                                     "nan",
+                                     "a'b",
+                                     "sweep2",
+                                     "a%",
+                                     "x_y",
+                                     "",
+                                     "\xc3\xa4",
+                                     "a text of more than 16 characters" };
 static const double numbers[] = { 0, 0.5, 1, -1, 2, 3, INFINITY, 1e-3, 10, 2.5 };
 
 /* One run as the test knows it. Texts are indexes, MISSING when it has none. */
@@ -92,7 +105,8 @@ static void draw_run(struct home *home, int at)
         run->metrics[i] = below(home, 9) == 0
                               ? (double)NAN
                               : numbers[below(home, (int)ARRAY_LEN(numbers))];
-        run->params[i] = maybe_text(home);
+        /* The second has no numbers, so its index is in MLflow's order too. */
+        run->params[i] = i == 1 ? below(home, 4) - 1 : maybe_text(home);
         run->tags[i] = maybe_text(home);
     }
     if (run->kind == RUN_TRIAL) {
@@ -423,7 +437,7 @@ holds(const struct home *home, const struct model *run, const struct ask *ask)
     if (ask->text[0] == '\1') { /* a text compared as a number */
         double number = 0;
         return num_parse_f64_ext(str_from(value.text), &number) == ERR_OK
-               && compare(number, ask->number, ask->op);
+               && !isnan(number) && compare(number, ask->number, ask->op);
     }
     bool equal = strcmp(value.text, ask->text) == 0;
     switch (ask->op) {
@@ -493,6 +507,7 @@ struct order_by {
     int keys[3];
     bool descending[3];
     int len;
+    bool numeric_params;
 };
 
 static struct order_by draw_order(struct home *home, struct strbuf *out)
@@ -500,7 +515,7 @@ static struct order_by draw_order(struct home *home, struct strbuf *out)
     struct order_by order = { .len = 0 };
     int len = below(home, 3);
     for (int i = 0; i < len; i++) {
-        int key = below(home, 3) == 0   ? 0
+        int key = below(home, 2) == 0   ? below(home, 5)
                   : below(home, 4) == 0 ? 16
                                         : below(home, (int)ORDER_KEYS);
         if (i > 0 && key == order.keys[0]) {
@@ -519,19 +534,28 @@ static int rank(const struct seen *value)
     return value->none ? 2 : value->is_number && isnan(value->number) ? 1 : 0;
 }
 
-static int compare_by(const struct home *home,
-                      int key,
-                      bool descending,
-                      const struct model *a,
-                      const struct model *b)
+/* A parameter that is no number has the rank of NaN. */
+static struct seen sort_value(const struct home *home,
+                              const struct order_by *order,
+                              const struct model *run,
+                              int key)
 {
-    struct seen x = value_of(home, a, key);
-    struct seen y = value_of(home, b, key);
-    if (rank(&x) != rank(&y) || rank(&x) != 0) {
+    struct seen value = value_of(home, run, key);
+    if (order->numeric_params && key >= 3 && key < 6) {
+        value.is_number = true;
+        value.number = (double)NAN;
+        IGNORE_ERR(num_parse_f64_ext(str_from(value.text), &value.number), "stays NaN");
+    }
+    return value;
+}
+
+static int compare_values(struct seen x, struct seen y, bool descending)
+{
+    if (rank(&x) != rank(&y) || x.none) {
         return rank(&x) - rank(&y);
     }
-    int cmp = x.is_number ? (x.number > y.number) - (x.number < y.number)
-                          : strcmp(x.text, y.text);
+    int cmp = (x.number > y.number) - (x.number < y.number);
+    cmp = cmp != 0 ? cmp : strcmp(x.text, y.text);
     return descending ? -cmp : cmp;
 }
 
@@ -542,9 +566,12 @@ static int compare_runs(const struct home *home,
 {
     int cmp = 0;
     for (int i = 0; i < order->len && cmp == 0; i++) {
-        cmp = compare_by(home, order->keys[i], order->descending[i], a, b);
+        cmp = compare_values(sort_value(home, order, a, order->keys[i]),
+                             sort_value(home, order, b, order->keys[i]),
+                             order->descending[i]);
     }
-    cmp = cmp != 0 ? cmp : compare_by(home, 9, true, a, b);
+    cmp = cmp != 0 ? cmp
+                   : compare_values(value_of(home, a, 9), value_of(home, b, 9), true);
     return cmp != 0 ? cmp : strcmp(a->id.hex, b->id.hex);
 }
 
@@ -630,6 +657,33 @@ static bool check_way(struct home *home,
     return true;
 }
 
+/* The same search on the set of all runs in its frame, for a page at some offset. */
+static void check_set(struct home *home,
+                      struct search *search,
+                      const struct order_by *order,
+                      const struct model **expected,
+                      size_t len)
+{
+    struct err err = { 0 };
+    const struct model *frame[RUNS];
+    AUTO_RUN_SET struct run_set set = { .span = 0 };
+    AUTO_SEARCH_PAGE struct search_page page = { .token = NULL };
+    for (size_t i = slow(home, NULL, 0, search, order, frame); i-- > 0;) {
+        vec_push(&set.runs, frame[i]->key);
+    }
+    run_set_seal(&set);
+    search_set_filter(&home->reader->db, search, &set);
+    assert_int_equal(set.runs.len, len);
+    size_t offset = (size_t)below(home, (int)len + 1);
+    search_set_page(&home->reader->db, search, &set, offset, &page);
+    assert_ok(db_end(&home->reader->db, &err), &err);
+    assert_int_equal(page.runs.len,
+                     len - offset < search->max ? len - offset : search->max);
+    for (size_t i = 0; i < page.runs.len; i++) {
+        assert_int_equal(page.runs.ptr[i], expected[offset + i]->key);
+    }
+}
+
 static void draw_frame(struct home *home, struct search *search)
 {
     search->view = (enum search_view)below(home, 3);
@@ -673,14 +727,18 @@ static void all_ways_agree_with_a_slow_look(void **state)
         assert_ok(
             filter_order_parse(search.of, strbuf_str(&order_text), &search.order, &err),
             &err);
-        const struct model *expected[RUNS];
-        size_t len = slow(home, asks, asks_len, &search, &order, expected);
         AUTO_FREE char *what = mem_printf("round %d: %s ORDER BY %s", round,
                                           strbuf_cstr(&text), strbuf_cstr(&order_text));
+        bool mlflow = strstr(what, "kind") == NULL && strstr(what, "number") == NULL;
+        search.of = mlflow && below(home, 3) == 0 ? FILTER_RUNS : FILTER_WINNOW;
+        order.numeric_params = search.of == FILTER_WINNOW;
+        const struct model *expected[RUNS];
+        size_t len = slow(home, asks, asks_len, &search, &order, expected);
         found += len;
         for (search.only = 0; check_way(home, &search, expected, len, what);) {
             search.only++;
         }
+        check_set(home, &search, &order, expected, len);
     }
     assert_true(found > ROUNDS);
 }

@@ -6,6 +6,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "store/store_internal.h"
 
@@ -597,6 +598,29 @@ static void wrong_requests_say_why(void **state)
     home_fini(&home);
 }
 
+static void children_may_be_stored_before_their_parent(void **state)
+{
+    static const char child[] = "11111111111111111111111111111111";
+    static const char parent[] = "22222222222222222222222222222222";
+    struct home home;
+    struct err err = { 0 };
+    UNUSED(state);
+    home_init(&home);
+    AUTO_FREE char *nested =
+        mem_printf("\"experiment_id\": \"0\", \"tags\": [{\"key\": "
+                   "\"mlflow.parentRunId\", \"value\": \"%s\"}]",
+                   parent);
+    assert_string_equal(ask_of(&home, EP_IMPORT_RUN, child, nested), "{}");
+    assert_string_equal(ask_of(&home, EP_IMPORT_RUN, parent, nested), "{}");
+    AUTO_JSON json_t *top = NULL;
+    assert_ok(store_query(home.reader, "tree", NULL, &top, &err), &err);
+    const json_t *row = json_array_get(json_object_get(top, "rows"), 0);
+    assert_int_equal(json_int(top, "total"), 1);
+    assert_string_equal(json_text(row, "run_id"), parent);
+    assert_int_equal(json_int(row, "children"), 1);
+    home_fini(&home);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -613,6 +637,7 @@ int main(void)
         TEST(stages_are_asked_for_and_approved),
         TEST(models_and_experiments_are_searched),
         TEST(other_stores_are_taken_over),
+        TEST(children_may_be_stored_before_their_parent),
         TEST(wrong_requests_say_why),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

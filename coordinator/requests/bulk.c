@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* bulk.c – turns a bulk request into one request of MLflow's API for each run, so that
+ * the same rules apply, and summarizes their outcomes. */
+#include "coordinator/requests/bulk.h"
+
+#include <string.h>
+
+#include "base/json_reader.h"
+#include "base/mem.h"
+#include "coordinator/requests/track_many.h"
+#include "core/tracking/endpoint.h"
+
+/* Bounds the time for which other writes queue behind one request. */
+#define BULK_RUNS_MAX 10000
+
+static const struct action {
+    const char *name;
+    enum endpoint_id endpoint;
+    bool has_key, has_value;
+} actions[] = {
+    { "tag", EP_RUN_SET_TAG, true, true },
+    { "untag", EP_RUN_DELETE_TAG, true, false },
+    { "delete", EP_RUN_DELETE, false, false },
+    { "restore", EP_RUN_RESTORE, false, false },
+};
+
+struct bulk {
+    const struct action *action;
+    const char *key, *value;
+};
+
+static struct bulk read_bulk(struct json_reader *args)
+{
+    struct bulk bulk = { .action = NULL };
+    const char *name = json_read_str(args, "action");
+    json_read_opt_str(args, "key", &bulk.key);
+    json_read_opt_str(args, "value", &bulk.value);
+    for (size_t i = 0; i < ARRAY_LEN(actions); i++) {
+        bulk.action = strcmp(actions[i].name, name) == 0 ? &actions[i] : bulk.action;
+    }
+    if (bulk.action == NULL) {
+        json_reader_fail(args, ERR_INVALID,
+                         "action: expected tag, untag, delete or restore, got '%.40s'",
+                         name);
+    } else if (bulk.action->has_key != (bulk.key != NULL)) {
+        json_reader_fail(args, ERR_INVALID, "key: %s for '%s'",
+                         bulk.key == NULL ? "required" : "not valid", name);
+    } else if (!bulk.action->has_value && bulk.value != NULL) {
+        json_reader_fail(args, ERR_INVALID, "value: not valid for '%s'", name);
+    }
+    return bulk;
+}
+
+/* The ids as the keys of an object, so that each occurs once; new reference. */
+static json_t *read_run_ids(struct json_reader *args)
+{
+    const json_t *list = json_read_array(args, "run_ids");
+    json_t *ids = json_object();
+    if (json_array_size(list) > BULK_RUNS_MAX) {
+        json_reader_fail(args, ERR_INVALID, "run_ids: at most %d per request",
+                         BULK_RUNS_MAX);
+    }
+    for (size_t i = 0; i < json_array_size(list) && args->code == ERR_OK; i++) {
+        const char *id = json_string_value(json_array_get(list, i));
+        if (id != NULL) {
+            json_put(ids, id, json_null());
+        } else {
+            json_reader_fail(args, ERR_INVALID, "run_ids[%zu]: expected a string", i);
+        }
+    }
+    return ids;
+}
+
+static json_t *single_request(const struct bulk *bulk, const char *run_id)
+{
+    json_t *request = json_object_with("run_id", run_id);
+    json_put_optional(request, "key", bulk->key);
+    json_put_optional(request, "value", bulk->value);
+    json_t *single =
+        json_object_with("endpoint", endpoint_get(bulk->action->endpoint)->name);
+    json_put(single, "request", request);
+    return single;
+}
+
+static json_t *summarize_outcomes(const json_t *requests, const json_t *outcomes)
+{
+    json_t *failed = json_array();
+    for (size_t i = 0; i < json_array_size(outcomes); i++) {
+        const json_t *outcome = json_array_get(outcomes, i);
+        if (json_integer_value(json_array_get(outcome, 0)) != ERR_OK) {
+            const json_t *request =
+                json_object_get(json_array_get(requests, i), "request");
+            json_t *failure = json_object_with("run_id", json_text(request, "run_id"));
+            json_put(failure, "message", json_incref(json_array_get(outcome, 1)));
+            json_push(failed, failure);
+        }
+    }
+    json_t *summary = json_object();
+    json_put_i64(summary, "changed",
+                 (int64_t)(json_array_size(outcomes) - json_array_size(failed)));
+    json_put(summary, "failed", failed);
+    return summary;
+}
+
+enum err_code bulk_start(struct coordinator *c,
+                         struct session *session,
+                         uint64_t id,
+                         const json_t *args,
+                         struct err *err)
+{
+    struct json_reader reader = json_reader(args, err);
+    struct bulk bulk = read_bulk(&reader);
+    AUTO_JSON json_t *ids = read_run_ids(&reader);
+    if (json_reader_end(&reader) != ERR_OK) {
+        return reader.code;
+    }
+    AUTO_JSON json_t *requests = json_array();
+    for (void *at = json_object_iter(ids); at != NULL;
+         at = json_object_iter_next(ids, at)) {
+        json_push(requests, single_request(&bulk, json_object_iter_key(at)));
+    }
+    return track_many_start(c, session, id, requests, summarize_outcomes, err);
+}

@@ -1,0 +1,292 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* query_groups.c – the `groups` query: the values of a parameter or tag, each with its
+ * number of runs and statistics of their metrics.
+ *
+ * A group is one string as it was logged, so 0.1 and 0.10 are two groups. Statistics
+ * are computed only for the groups on the page, and for a metric that decides the
+ * order. */
+#include "store/query/browse/browse.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/mem.h"
+#include "store/query/browse/arguments.h"
+#include "store/query/browse/selection.h"
+
+struct group {
+    const struct search_value *value; /* borrowed */
+    struct search_value sort_value;   /* its text is borrowed */
+    bool descending;
+    size_t runs;
+    size_t index; /* in order of appearance, before sorting */
+};
+
+struct grouping {
+    struct selection *selection;
+    struct run_set runs;
+    struct search_column values; /* of the runs */
+    size_t *group_of;            /* index of each run's group */
+    VEC(struct group) groups;
+};
+
+static void grouping_fini(struct grouping *grouping)
+{
+    run_set_fini(&grouping->runs);
+    search_column_fini(&grouping->values);
+    mem_free(grouping->group_of);
+    vec_fini(&grouping->groups);
+}
+
+static void find_groups(struct grouping *grouping, const struct filter_key *key)
+{
+    const struct selection *selection = grouping->selection;
+    struct map_str CLEANUP(map_str_fini) known; /* index + 1 */
+    size_t missing = 0;                         /* the same for runs without the key */
+    map_str_init(&known);
+    grouping->runs = selection_runs(selection);
+    grouping->values =
+        search_set_column(selection->db, &selection->search, &grouping->runs, key);
+    grouping->group_of = mem_alloc_array(grouping->values.len, sizeof(size_t));
+    for (size_t i = 0; i < grouping->values.len; i++) {
+        const struct search_value *value = &grouping->values.values[i];
+        size_t found = value->text != NULL
+                           ? (uintptr_t)map_str_get(&known, str_from(value->text))
+                           : missing;
+        if (found == 0) {
+            const struct group group = { .value = value,
+                                         .index = grouping->groups.len };
+            vec_push(&grouping->groups, group);
+            found = grouping->groups.len;
+            if (value->text != NULL) {
+                map_str_set(&known, str_from(value->text), map_number(found));
+            } else {
+                missing = found;
+            }
+        }
+        grouping->group_of[i] = found - 1;
+        grouping->groups.ptr[found - 1].runs++;
+    }
+}
+
+/* ---- statistics ---- */
+
+/* Welford's algorithm, over the finite values. */
+struct statistics {
+    size_t count, finite;
+    double min, max, mean, squares;
+};
+
+static void statistics_add(struct statistics *stats, double value)
+{
+    stats->min = stats->count == 0 || value < stats->min ? value : stats->min;
+    stats->max = stats->count == 0 || value > stats->max ? value : stats->max;
+    stats->count++;
+    if (isfinite(value)) {
+        double delta = value - stats->mean;
+        stats->mean += delta / (double)++stats->finite;
+        stats->squares += delta * (value - stats->mean);
+    }
+}
+
+static double statistics_mean(const struct statistics *stats)
+{
+    /* The sum of the extremes is their infinity, or NaN if there are both. */
+    return stats->finite < stats->count ? stats->min + stats->max : stats->mean;
+}
+
+static json_t *statistics_json(const struct statistics *stats)
+{
+    double variance = stats->squares / (double)(stats->count - 1);
+    json_t *json = json_object();
+    json_put_i64(json, "count", (int64_t)stats->count);
+    json_put_f64(json, "mean", statistics_mean(stats));
+    json_put(json, "deviation",
+             stats->count < 2               ? json_null()
+             : stats->finite < stats->count ? json_f64((double)NAN)
+                                            : json_f64(sqrt(variance)));
+    json_put_f64(json, "min", stats->min);
+    json_put_f64(json, "max", stats->max);
+    return json;
+}
+
+/* Of a metric, by the index of each group; owned. */
+static struct statistics *measure_groups(const struct grouping *grouping,
+                                         const struct filter_key *metric)
+{
+    const struct selection *selection = grouping->selection;
+    struct statistics *stats = mem_alloc_array(grouping->groups.len, sizeof *stats);
+    AUTO_SEARCH_COLUMN struct search_column column =
+        search_set_column(selection->db, &selection->search, &grouping->runs, metric);
+    for (size_t i = 0; i < column.len; i++) {
+        if (column.values[i].rank == SEARCH_VALUE) {
+            statistics_add(&stats[grouping->group_of[i]], column.values[i].number);
+        }
+    }
+    return stats;
+}
+
+/* ---- order ---- */
+
+struct group_order {
+    bool by_runs;
+    const struct filter_key *metric; /* borrowed; NULL: not by a mean */
+    bool descending;
+};
+
+/* "runs", "runs asc" or "runs desc", which is no key of the search language. */
+static bool parse_runs_order(const char *text, struct group_order *order)
+{
+    if (text == NULL || strncmp(text, "runs", strlen("runs")) != 0) {
+        return false;
+    }
+    text += strlen("runs");
+    order->descending = strcasecmp(text, " desc") == 0;
+    order->by_runs =
+        order->descending || *text == '\0' || strcasecmp(text, " asc") == 0;
+    return order->by_runs;
+}
+
+static struct group_order read_group_order(struct json_reader *args,
+                                           struct search *search,
+                                           const struct filter_key *group_key)
+{
+    struct group_order order = { .metric = NULL };
+    const char *text = json_str(args->object, "order_by");
+    if (parse_runs_order(text, &order)) {
+        json_read_opt_str(args, "order_by", &text);
+        return order;
+    }
+    search_read_order(args, search);
+    if (search->order.keys.len == 0 || args->code != ERR_OK) {
+        return order;
+    }
+    const struct filter_key *key = &search->order.keys.ptr[0].key;
+    order.descending = search->order.keys.ptr[0].descending;
+    order.metric = key->entity == FILTER_METRIC ? key : NULL;
+    bool by_value =
+        key->entity == group_key->entity && strcmp(key->name, group_key->name) == 0;
+    if (search->order.keys.len > 1 || (order.metric == NULL && !by_value)) {
+        json_reader_fail(args, ERR_INVALID,
+                         "order_by: groups can be sorted by one of runs, a metric, or "
+                         "the key in group_by");
+    }
+    return order;
+}
+
+static struct search_value mean_for_sorting(const struct statistics *stats)
+{
+    double mean = statistics_mean(stats);
+    return stats->count == 0 ? (struct search_value){ .rank = SEARCH_MISSING }
+           : isnan(mean)     ? (struct search_value){ .rank = SEARCH_NAN }
+                             : (struct search_value){ .number = mean };
+}
+
+static int compare_groups(const void *a, const void *b)
+{
+    const struct group *one = a;
+    const struct group *other = b;
+    int cmp = search_value_cmp(&one->sort_value, &other->sort_value, one->descending);
+    return cmp != 0 ? cmp : search_value_cmp(one->value, other->value, false);
+}
+
+static void sort_groups(struct grouping *grouping, const struct group_order *order)
+{
+    AUTO_FREE struct statistics *stats =
+        order->metric != NULL ? measure_groups(grouping, order->metric) : NULL;
+    for (size_t i = 0; i < grouping->groups.len; i++) {
+        struct group *group = &grouping->groups.ptr[i];
+        const struct search_value size = { .number = (double)group->runs };
+        group->descending = order->descending;
+        group->sort_value = stats != NULL    ? mean_for_sorting(&stats[i])
+                            : order->by_runs ? size
+                                             : *group->value;
+    }
+    if (grouping->groups.len > 0) {
+        qsort(grouping->groups.ptr, grouping->groups.len, sizeof *grouping->groups.ptr,
+              compare_groups);
+    }
+}
+
+/* ---- the page ---- */
+
+/* Keeps the groups of the page and their runs. Their index becomes their row. */
+static void keep_page(struct grouping *grouping, struct page page)
+{
+    size_t offset = (size_t)page.offset;
+    AUTO_FREE size_t *rows = mem_alloc_array(grouping->groups.len, sizeof *rows);
+    size_t len = 0;
+    for (; offset + len < grouping->groups.len && len < (size_t)page.limit; len++) {
+        grouping->groups.ptr[len] = grouping->groups.ptr[offset + len];
+        rows[grouping->groups.ptr[len].index] = len + 1;
+    }
+    grouping->groups.len = len;
+    AUTO_FREE bool *keep = mem_alloc_array(grouping->runs.runs.len, sizeof *keep);
+    size_t kept = 0;
+    for (size_t i = 0; i < grouping->runs.runs.len; i++) {
+        size_t row = rows[grouping->group_of[i]];
+        keep[i] = row != 0;
+        if (keep[i]) {
+            grouping->group_of[kept++] = row - 1;
+        }
+    }
+    run_set_keep(&grouping->runs, keep, true);
+}
+
+static void put_statistics(const struct grouping *grouping,
+                           const struct filter_key *metric,
+                           json_t *groups)
+{
+    AUTO_FREE struct statistics *stats = measure_groups(grouping, metric);
+    for (size_t i = 0; i < grouping->groups.len; i++) {
+        if (stats[i].count > 0) {
+            json_put(json_object_get(json_array_get(groups, i), "metrics"),
+                     metric->name, statistics_json(&stats[i]));
+        }
+    }
+}
+
+static json_t *describe_group(const struct group *group)
+{
+    const char *value = group->value->text;
+    json_t *json = json_object();
+    json_put(json, "value", value != NULL ? json_utf8(value) : json_null());
+    json_put_i64(json, "runs", (int64_t)group->runs);
+    json_put(json, "metrics", json_object());
+    return json;
+}
+
+json_t *query_groups(struct store_reader *reader, struct json_reader *args)
+{
+    AUTO_SELECTION struct selection selection = selection_read(reader, args);
+    const struct filter_key key = browse_read_group_key(args);
+    AUTO_FREE char *name = key.name;
+    if (name == NULL) {
+        json_reader_fail(args, ERR_INVALID,
+                         "group_by: missing; expected params.NAME or tags.NAME");
+    }
+    struct group_order order = read_group_order(args, &selection.search, &key);
+    AUTO_BROWSE_COLUMNS struct browse_columns columns = browse_read_columns(args);
+    struct page page = browse_read_page(args);
+    json_t *result = json_object();
+    if (!db_ok(&reader->db)) {
+        return result;
+    }
+    struct grouping CLEANUP(grouping_fini) grouping = { .selection = &selection };
+    find_groups(&grouping, &key);
+    json_put_i64(result, "total", (int64_t)grouping.groups.len);
+    sort_groups(&grouping, &order);
+    keep_page(&grouping, page);
+    json_t *groups = put_array(result, "groups");
+    for (size_t i = 0; i < grouping.groups.len; i++) {
+        json_push(groups, describe_group(&grouping.groups.ptr[i]));
+    }
+    for (size_t i = 0; i < columns.keys.len; i++) {
+        if (columns.keys.ptr[i].entity == FILTER_METRIC) {
+            put_statistics(&grouping, &columns.keys.ptr[i], groups);
+        }
+    }
+    return result;
+}

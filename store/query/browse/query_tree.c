@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* query_tree.c – the `tree` query: a page of one level of runs, or of the runs that
+ * match at any depth, with their number. */
+#include "store/query/browse/browse.h"
+
+#include <math.h>
+
+#include "base/mem.h"
+#include "store/query/browse/arguments.h"
+#include "store/query/browse/children.h"
+
+/* Columns of SQL_BROWSE_ROW. */
+enum {
+    COL_UUID,
+    COL_NAME,
+    COL_KIND_NAME,
+    COL_NUMBER,
+    COL_STATUS,
+    COL_STATE,
+    COL_EXPERIMENT,
+    COL_LIFECYCLE,
+    COL_PARENT_UUID,
+    COL_PARENT_NAME,
+    COL_START,
+    COL_END,
+    COL_KIND
+};
+
+/* A group is one more condition of the filter. */
+static void read_group(struct json_reader *args, struct filter *filter)
+{
+    const char *value = NULL;
+    struct filter_clause clause = { .key = browse_read_group_key(args) };
+    json_read_opt_str(args, "group", &value);
+    if (clause.key.name != NULL) {
+        clause.op = value != NULL ? FILTER_EQ : FILTER_IS_NULL;
+        clause.text = mem_strdup(value);
+        vec_push(&filter->clauses, clause);
+    } else if (value != NULL) {
+        json_reader_fail(args, ERR_INVALID, "group: needs group_by");
+    }
+}
+
+static struct tree_row read_row(struct db *db, uint64_t run, json_t *json)
+{
+    struct tree_row result = { .run = run, .json = json };
+    struct stmt *row = stmt_of(db, SQL_BROWSE_ROW, run);
+    if (!stmt_next(row)) {
+        return result;
+    }
+    result.kind = (enum run_kind)col_u32(row, COL_KIND);
+    result.deleted = col_i64(row, COL_LIFECYCLE) != 0;
+    put_col_uuid(json, "run_id", row, COL_UUID);
+    put_col_text(json, "name", row, COL_NAME);
+    put_col_text(json, "kind", row, COL_KIND_NAME);
+    put_col_i64(json, "number", row, COL_NUMBER);
+    put_col_text(json, "status", row, COL_STATUS);
+    put_col_text(json, "state", row, COL_STATE);
+    put_col_text(json, "experiment_id", row, COL_EXPERIMENT);
+    json_put_str(json, "lifecycle_stage", result.deleted ? "deleted" : "active");
+    put_col_uuid(json, "parent_id", row, COL_PARENT_UUID);
+    put_col_text(json, "parent_name", row, COL_PARENT_NAME);
+    put_col_i64(json, "start_time", row, COL_START);
+    put_col_i64(json, "end_time", row, COL_END);
+    stmt_end(row);
+    return result;
+}
+
+/* Parameters go through put_params, which restores the types that a sweep declared. */
+static void put_chosen(struct store_reader *reader,
+                       const struct browse_columns *columns,
+                       const struct tree_row *row)
+{
+    AUTO_JSON json_t *all = json_object();
+    json_t *params = json_object();
+    json_put(row->json, "params", params);
+    json_put(row->json, "metrics", json_object());
+    json_put(row->json, "tags", json_object());
+    for (size_t i = 0; i < columns->keys.len; i++) {
+        const struct filter_key *key = &columns->keys.ptr[i];
+        if (key->entity != FILTER_PARAM) {
+            continue;
+        }
+        if (json_object_size(all) == 0) {
+            put_params(reader, all, row->run);
+        }
+        json_t *value = json_object_get(json_object_get(all, "params"), key->name);
+        if (value != NULL) {
+            json_put(params, key->name, json_incref(value));
+        }
+    }
+}
+
+/* Adds one metric or tag to the rows; `page` has their runs. */
+static void put_column(const struct selection *selection,
+                       const struct run_set *page,
+                       const struct filter_key *key,
+                       const struct tree_row *rows)
+{
+    AUTO_SEARCH_COLUMN struct search_column column =
+        search_set_column(selection->db, &selection->search, page, key);
+    for (size_t i = 0; i < column.len; i++) {
+        const struct search_value *value =
+            &column.values[run_set_find(page, rows[i].run)];
+        json_t *cells = json_object_get(rows[i].json, browse_entity_name(key->entity));
+        if (value->text != NULL) {
+            json_put_str(cells, key->name, value->text);
+        } else if (value->rank != SEARCH_MISSING) {
+            json_put_f64(cells, key->name,
+                         value->rank == SEARCH_NAN ? (double)NAN : value->number);
+        }
+    }
+}
+
+static void put_cells(struct store_reader *reader,
+                      const struct selection *selection,
+                      const struct browse_columns *columns,
+                      const struct run_set *page,
+                      const struct tree_row *rows)
+{
+    for (size_t i = 0; i < page->runs.len; i++) {
+        if (columns->given) {
+            put_chosen(reader, columns, &rows[i]);
+        } else {
+            put_params(reader, rows[i].json, rows[i].run);
+            put_metrics(reader, rows[i].json, rows[i].run);
+            put_tags(reader, rows[i].json, rows[i].run);
+        }
+    }
+    for (size_t i = 0; i < columns->keys.len; i++) {
+        if (columns->keys.ptr[i].entity != FILTER_PARAM) {
+            put_column(selection, page, &columns->keys.ptr[i], rows);
+        }
+    }
+}
+
+json_t *query_tree(struct store_reader *reader, struct json_reader *args)
+{
+    AUTO_SELECTION struct selection selection = selection_read(reader, args);
+    struct search *search = &selection.search;
+    read_group(args, &search->filter);
+    search_read_order(args, search);
+    bool flat = browse_read_flag(args, "flat");
+    selection.top_level = !flat && search->filter.clauses.len == 0;
+    selection.only_parents = browse_read_flag(args, "parents");
+    AUTO_BROWSE_COLUMNS struct browse_columns columns = browse_read_columns(args);
+    struct page range = browse_read_page(args);
+    search->max = (size_t)range.limit;
+
+    json_t *result = json_object();
+    AUTO_RUN_SET struct run_set runs = selection_runs(&selection);
+    AUTO_SEARCH_PAGE struct search_page page = { .token = NULL };
+    json_put_i64(result, "total", (int64_t)runs.runs.len);
+    search_set_page(&reader->db, search, &runs, (size_t)range.offset, &page);
+    json_t *array = put_array(result, "rows");
+    if (!db_ok(&reader->db)) {
+        return result;
+    }
+    AUTO_FREE struct tree_row *rows = mem_alloc_array(page.runs.len, sizeof *rows);
+    for (size_t i = 0; i < page.runs.len; i++) {
+        json_push(array, json_object());
+        rows[i] = read_row(&reader->db, page.runs.ptr[i], json_array_get(array, i));
+    }
+    put_cells(reader, &selection, &columns, &runs, rows);
+    children_summarize(reader, &selection, rows, page.runs.len);
+    return result;
+}

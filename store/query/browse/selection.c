@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* selection.c – finds the runs of a selection. Relies on runs forming a forest
+ * (store/track/nesting.h): each run of the scope is then below exactly one run of the
+ * top level. */
+#include "store/query/browse/selection.h"
+
+#include "base/mem.h"
+#include "base/num.h"
+#include "store/query/browse/arguments.h"
+
+/* ---- arguments ---- */
+
+static void add_experiment(struct selection *selection, int64_t id)
+{
+    if (!map_u64_has(&selection->experiments, (uint64_t)id)) {
+        map_u64_set(&selection->experiments, (uint64_t)id, NULL);
+        vec_push(&selection->search.experiments, id);
+    }
+}
+
+static void add_listed_experiment(struct selection *selection, struct str text)
+{
+    int64_t id = 0;
+    if (num_parse_i64(str_trim(text), &id) != ERR_OK) {
+        db_fail(selection->db, ERR_INVALID,
+                "experiments: expected comma-separated ids, such as 1,2");
+    }
+    if (stmt_i64(stmt_of(selection->db, SQL_TRACK_EXPERIMENT, (uint64_t)id), -1) < 0) {
+        db_fail(selection->db, ERR_NOTFOUND, "no experiment with id %lld",
+                (long long)id);
+    }
+    add_experiment(selection, id);
+}
+
+static void read_experiments(struct selection *selection, struct json_reader *args)
+{
+    const char *list = NULL;
+    json_read_opt_str(args, "experiments", &list);
+    if (list == NULL) {
+        struct stmt *row = stmt_use(selection->db, SQL_EXPERIMENT_IDS);
+        while (stmt_next(row)) {
+            add_experiment(selection, col_i64(row, 0));
+        }
+        return;
+    }
+    struct str rest = str_from(list);
+    struct str item;
+    while (db_ok(selection->db) && str_split_next(&rest, ',', &item)) {
+        add_listed_experiment(selection, item);
+    }
+}
+
+struct selection selection_read_view(struct store_reader *reader,
+                                     struct json_reader *args)
+{
+    struct selection selection = { .db = &reader->db, .search.of = FILTER_WINNOW };
+    search_read_view(args, &selection.search);
+    if (!browse_read_flag(args, "internal")) {
+        struct stmt *row = stmt_use(&reader->db, SQL_BROWSE_INTERNAL);
+        while (stmt_next(row)) {
+            vec_push(&selection.hidden.runs, col_u64(row, 0));
+        }
+        run_set_seal(&selection.hidden);
+    }
+    return selection;
+}
+
+struct selection selection_read(struct store_reader *reader, struct json_reader *args)
+{
+    const char *parent = NULL;
+    struct selection selection = selection_read_view(reader, args);
+    search_read_filter(args, &selection.search);
+    json_read_opt_str(args, "parent", &parent);
+    read_experiments(&selection, args);
+    AUTO_REF struct ref ref = ref_find(reader, parent);
+    selection.search.parent = ref.run;
+    if (run_set_has(&selection.hidden, ref.run)) { /* it was requested by name */
+        run_set_fini(&selection.hidden);
+    }
+    return selection;
+}
+
+void selection_fini(struct selection *selection)
+{
+    search_fini(&selection->search);
+    map_u64_fini(&selection->experiments);
+    run_set_fini(&selection->hidden);
+}
+
+/* ---- runs ---- */
+
+struct stmt *
+selection_stmt(const struct selection *selection, enum sql_id id, uint64_t key)
+{
+    static const int64_t excluded_lifecycle[] = {
+        [SEARCH_ACTIVE] = 1, [SEARCH_DELETED] = 0, [SEARCH_ALL] = -1
+    };
+    struct stmt *row = stmt_of(selection->db, id, key);
+    bind_i64(row, excluded_lifecycle[selection->search.view]);
+    return row;
+}
+
+bool selection_next_child(const struct selection *selection,
+                          struct stmt *row,
+                          struct child *child_out)
+{
+    while (stmt_next(row)) {
+        if (map_u64_has(&selection->experiments, col_u64(row, 1))) {
+            *child_out = (struct child){ .run = col_u64(row, 0),
+                                         .deleted = col_i64(row, 2) != 0,
+                                         .status = (enum run_status)col_u32(row, 3) };
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_children(const struct selection *selection, uint64_t run)
+{
+    struct child child;
+    struct stmt *row = selection_stmt(selection, SQL_BROWSE_CHILDREN, run);
+    bool found = selection_next_child(selection, row, &child);
+    stmt_end(row);
+    return found;
+}
+
+static struct run_set find_children(const struct selection *selection)
+{
+    struct run_set set = { .span = 0 };
+    struct child child;
+    struct stmt *row =
+        selection_stmt(selection, SQL_BROWSE_CHILDREN, selection->search.parent);
+    while (selection_next_child(selection, row, &child)) {
+        vec_push(&set.runs, child.run);
+    }
+    run_set_seal(&set);
+    if (selection->only_parents) {
+        AUTO_FREE bool *parents = mem_alloc_array(set.runs.len, sizeof *parents);
+        for (size_t i = 0; i < set.runs.len; i++) {
+            parents[i] = has_children(selection, set.runs.ptr[i]);
+        }
+        run_set_keep(&set, parents, true);
+    }
+    return set;
+}
+
+struct link {
+    uint64_t child, parent;
+};
+
+/* Applies `top_level` and `only_parents` to the whole scope. */
+static void keep_level(const struct selection *selection,
+                       struct run_set *scope,
+                       const struct link *links,
+                       size_t links_len)
+{
+    AUTO_FREE bool *keep = mem_alloc_array(scope->runs.len, sizeof *keep);
+    for (size_t i = 0; i < scope->runs.len; i++) {
+        keep[i] = !selection->only_parents;
+    }
+    for (size_t i = 0; i < links_len && selection->only_parents; i++) {
+        if (run_set_has(scope, links[i].parent)) {
+            keep[run_set_find(scope, links[i].parent)] = true;
+        }
+    }
+    for (size_t i = 0; i < links_len && selection->top_level; i++) {
+        if (run_set_has(scope, links[i].parent)) {
+            keep[run_set_find(scope, links[i].child)] = false;
+        }
+    }
+    run_set_keep(scope, keep, true);
+}
+
+static struct run_set find_in_experiments(const struct selection *selection)
+{
+    struct run_set scope = { .span = 0 };
+    AUTO_VEC VEC(struct link) links = { 0 };
+    bool needs_links = selection->top_level || selection->only_parents;
+    for (size_t i = 0; i < selection->search.experiments.len; i++) {
+        uint64_t experiment = (uint64_t)selection->search.experiments.ptr[i];
+        struct stmt *row = selection_stmt(selection, SQL_BROWSE_RUNS, experiment);
+        while (stmt_next(row)) {
+            struct link link = { col_u64(row, 0), needs_links ? col_u64(row, 1) : 0 };
+            if (run_set_has(&selection->hidden, link.child)) {
+                continue;
+            }
+            vec_push(&scope.runs, link.child);
+            if (link.parent != 0) {
+                vec_push(&links, link);
+            }
+        }
+    }
+    run_set_seal(&scope);
+    if (needs_links) {
+        keep_level(selection, &scope, links.ptr, links.len);
+    }
+    return scope;
+}
+
+struct run_set selection_runs(const struct selection *selection)
+{
+    struct run_set set = selection->search.parent != 0 ? find_children(selection)
+                                                       : find_in_experiments(selection);
+    search_set_filter(selection->db, &selection->search, &set);
+    return set;
+}

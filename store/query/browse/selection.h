@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* selection.h – the runs that a browsing query is about.
+ *
+ * The scope of a selection is the runs of its experiments and view, without internal
+ * sweeps. Its parent and filter narrow that to the runs that are listed. */
+#ifndef STORE_QUERY_BROWSE_SELECTION_H
+#define STORE_QUERY_BROWSE_SELECTION_H
+
+#include "base/map.h"
+#include "store/query/reader.h"
+#include "store/track/search_set.h"
+
+struct selection {
+    struct db *db;
+    struct search search;       /* experiments, view, parent, filter and order */
+    struct map_u64 experiments; /* those of the search, for lookups */
+    struct run_set hidden;      /* internal sweeps and their descendants */
+    bool top_level;             /* only runs whose parent is not in the scope */
+    bool only_parents;          /* only runs with children in the scope */
+};
+
+/* Reads `view` and `internal`, and selects no experiment yet. */
+struct selection selection_read_view(struct store_reader *reader,
+                                     struct json_reader *args);
+/* Also reads `experiments`, `filter` and `parent`. */
+struct selection selection_read(struct store_reader *reader, struct json_reader *args);
+void selection_fini(struct selection *selection);
+#define AUTO_SELECTION CLEANUP(selection_fini)
+
+/* The runs that are listed. */
+struct run_set selection_runs(const struct selection *selection);
+
+/* A statement of sql_read.def about one key and the selection's view. */
+struct stmt *
+selection_stmt(const struct selection *selection, enum sql_id id, uint64_t key);
+
+struct child {
+    uint64_t run;
+    bool deleted;
+    enum run_status status;
+};
+
+/* The next child in the scope, from selection_stmt with SQL_BROWSE_CHILDREN. */
+bool selection_next_child(const struct selection *selection,
+                          struct stmt *row,
+                          struct child *child_out);
+
+#endif
