@@ -54,6 +54,9 @@ bool importance_some(const struct trials *trials,
     for (size_t i = 0; i < counted->len; i++) {
         count += has(trials, counted->rows[i], param) ? 1 : 0;
     }
+    if (trials->inferred) { /* a few runs may have failed to log it */
+        return 10 * count < 9 * counted->len;
+    }
     return count < counted->len
            && (trials->space->params[param].when != NULL || 2 * count <= counted->len);
 }

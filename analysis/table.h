@@ -21,6 +21,8 @@ struct trials {
     const double *values;  /* NaN: none */
     const double *x;       /* a row of space->len internal values for each; NaN: none */
     bool maximize;
+    /* The space was inferred from logged runs, so any parameter may be conditional. */
+    bool inferred;
     /* For each trial, or NULL. With it pruned trials count too, and `values` has their
      * forecasts. */
     const struct extrapolation *stopped;

@@ -3,9 +3,13 @@
  *
  * A column a run, a row for each param whose value is not the same in all of them and
  * for each metric; people are told of metrics, too, only where they differ. Owns the
- * table. Knows the JSON of `show`. */
+ * table. Knows the JSON of `show`.
+ *
+ * A search (a sweep, an experiment, or a parent whose children vary parameters) is
+ * represented by its best run. */
 #include "cli/io/cmd.h"
 
+#include <limits.h>
 #include <math.h>
 #include <string.h>
 
@@ -13,6 +17,8 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/str.h"
+#include "base/text.h"
+#include "cli/io/objective.h"
 #include "cli/io/output.h"
 #include "cli/tables/list.h"
 #include "cli/term/common_values.h"
@@ -22,14 +28,16 @@
 #define TABLE_BYTES_MAX ((size_t)16 * 1024 * 1024)
 
 struct compare {
+    const struct opts *opts;
     struct look *look;
     const json_t *runs[COMPARE_RUNS_MAX]; /* borrowed from `answers` */
     char *titles[COMPARE_RUNS_MAX];       /* owned: how each was called, or its name */
     size_t len;
     json_t *answers;
     json_t *rows;
-    json_t *same; /* rows of what all have alike, with the value as `same` */
-    char *metric; /* the objective that all share, owned; NULL: none */
+    json_t *same;    /* rows of what all have alike, with the value as `same` */
+    json_t *parents; /* responses of `subject`, by the id of a run's parent */
+    char *metric;    /* the objective that all share, owned; NULL: none */
     bool maximize;
 };
 
@@ -41,16 +49,84 @@ static void compare_fini(struct compare *compare)
     json_decref(compare->answers);
     json_decref(compare->rows);
     json_decref(compare->same);
+    json_decref(compare->parents);
     mem_free(compare->metric);
     look_close(compare->look);
 }
 
+/* ---- the runs ---- */
+
+/* A parent without metrics in its children has no best run, and represents itself. */
+static bool is_search(const struct compare *compare, const char *text)
+{
+    AUTO_JSON json_t *subject = NULL;
+    return look_ask(compare->look, "subject", "sweep", text, &subject, NULL) == ERR_OK
+           && json_flag(subject, "search")
+           && (json_str(subject, "metric") != NULL
+               || opt_given(compare->opts, OPT_METRIC)
+               || strcmp(json_text(subject, "kind"), "run") != 0);
+}
+
+/* The best run of a search under the name and id of the search, with the `objective`
+ * that selected it. */
+static enum err_code read_best(const struct compare *compare,
+                               const char *text,
+                               json_t **out,
+                               struct err *err)
+{
+    AUTO_JSON json_t *args = objective_args(compare->opts, text);
+    AUTO_JSON json_t *subject = NULL;
+    AUTO_JSON json_t *best = NULL;
+    json_decref(
+        objective_announce(compare->opts, compare->look, text, OBJECTIVE_RANKING));
+    if (look_query(compare->look, "subject", args, &subject, err) != ERR_OK) {
+        return err->code;
+    }
+    json_put_i64(args, "count", 1);
+    if (look_query(compare->look, "best", args, &best, err) != ERR_OK) {
+        return err->code;
+    }
+    json_t *trial = json_array_get(best, 0);
+    if (look_ask(compare->look, "show", "ref", json_text(trial, "run_id"), out, err)
+        != ERR_OK) {
+        return err->code;
+    }
+    json_copy_member(*out, "name", *out, "best run");
+    json_copy_member(subject, "name", *out, "name");
+    json_copy_member(subject, "id", *out, "run_id");
+    json_copy_member(trial, "params", *out, "params");
+    json_copy_member(trial, "value", json_object_get(*out, "metrics"),
+                     json_text(subject, "metric"));
+    json_put(*out, "objective", json_incref(subject));
+    return ERR_OK;
+}
+
+/* Titles are keys of the rows, so they must differ from each other and the other keys.
+ */
+static char *
+title_of(const struct compare *compare, const json_t *run, const char *text)
+{
+    static const char *const keys[] = { "what", "name", "same" };
+    const char *name =
+        json_text(run, "name")[0] != '\0' ? json_text(run, "name") : text;
+    const char *id = json_text(run, "run_id");
+    bool taken = text_is_one_of(name, keys, ARRAY_LEN(keys));
+    for (size_t i = 0; i < compare->len; i++) {
+        taken = taken
+                || (compare->runs[i] != run
+                    && strcmp(json_text(compare->runs[i], "name"), name) == 0);
+    }
+    return taken ? mem_printf("%s (%.*s)", name, strchr(id, ':') != NULL ? INT_MAX : 8,
+                              id)
+                 : mem_strdup(name);
+}
+
 static enum err_code add_run(struct compare *compare, const char *text, struct err *err)
 {
-    AUTO_JSON json_t *args = json_object();
     json_t *run = NULL;
-    json_put_str(args, "ref", text);
-    enum err_code code = look_query(compare->look, "show", args, &run, err);
+    enum err_code code = is_search(compare, text)
+                             ? read_best(compare, text, &run, err)
+                             : look_ask(compare->look, "show", "ref", text, &run, err);
     if (code != ERR_OK) {
         return code;
     }
@@ -58,56 +134,96 @@ static enum err_code add_run(struct compare *compare, const char *text, struct e
     if (json_object_get(run, "params") == NULL) {
         return err_set(err, ERR_INVALID, "'%s' is a sweep: compare its trials", text);
     }
-    const char *name = json_str(run, "name");
-    char *title = mem_strdup(name != NULL && name[0] != '\0' ? name : text);
     for (size_t i = 0; i < compare->len; i++) {
-        if (strcmp(compare->titles[i], title) == 0) {
-            enum err_code same = err_set(err, ERR_USAGE, "'%s' is given twice", text);
-            mem_free(title);
-            return same;
+        if (strcmp(json_text(compare->runs[i], "run_id"), json_text(run, "run_id"))
+            == 0) {
+            return err_set(err, ERR_USAGE, "'%s' is given twice", text);
         }
     }
-    compare->titles[compare->len] = title;
     compare->runs[compare->len++] = run;
     return ERR_OK;
 }
 
-/* The objective of the runs' sweeps, if it is the same for all. */
+/* ---- the objective ---- */
+
+/* That of the search or parent to which the run belongs; borrowed. NULL: unknown. */
+static const json_t *objective_of(struct compare *compare, const json_t *run)
+{
+    const char *parent = text_or(json_str(run, "sweep_id"), json_str(run, "parent_id"));
+    if (json_object_get(run, "objective") != NULL || parent == NULL) {
+        return json_object_get(run, "objective");
+    }
+    if (json_object_get(compare->parents, parent) == NULL) {
+        AUTO_JSON json_t *args = objective_args(compare->opts, parent);
+        json_t *subject = NULL;
+        if (look_query(compare->look, "summary", args, &subject, NULL) == ERR_OK) {
+            json_put(compare->parents, parent, subject);
+        }
+    }
+    return json_object_get(compare->parents, parent);
+}
+
+static bool is_guessed(const json_t *objective)
+{
+    return strcmp(json_text(objective, "metric_source"), "guessed") == 0
+           || strcmp(json_text(objective, "goal_source"), "guessed") == 0;
+}
+
+/* The objective of the runs' parents, if it is the same for all. */
+static void find_shared_objective(struct compare *compare)
+{
+    const json_t *first = objective_of(compare, compare->runs[0]);
+    bool guessed = false;
+    for (size_t i = 0; i < compare->len; i++) {
+        const json_t *objective = objective_of(compare, compare->runs[i]);
+        if (json_str(objective, "metric") == NULL
+            || strcmp(json_text(objective, "goal_source"), "unknown") == 0
+            || strcmp(json_text(objective, "metric"), json_text(first, "metric")) != 0
+            || strcmp(json_text(objective, "goal"), json_text(first, "goal")) != 0) {
+            return;
+        }
+        /* The guesses about a search have been printed already. */
+        guessed = guessed
+                  || (is_guessed(objective)
+                      && json_object_get(compare->runs[i], "objective") == NULL);
+    }
+    compare->metric = mem_strdup(json_text(first, "metric"));
+    compare->maximize = strcmp(json_text(first, "goal"), "max") == 0;
+    if (guessed) {
+        output_say("* marks the %s '%s' (guessed); change with --goal and --metric",
+                   compare->maximize ? "highest" : "lowest", compare->metric);
+    }
+}
+
 static enum err_code find_objective(struct compare *compare, struct err *err)
 {
-    const char *before = NULL; /* the sweep that was asked about last */
-    for (size_t i = 0; i < compare->len; i++) {
-        const char *id = json_str(compare->runs[i], "sweep_id");
-        if (id == NULL) {
-            return ERR_OK;
-        }
-        if (before != NULL && strcmp(before, id) == 0) {
-            continue;
-        }
-        before = id;
-        AUTO_JSON json_t *args = json_object();
-        AUTO_JSON json_t *sweep = NULL;
-        json_put_str(args, "sweep", id);
-        enum err_code code = look_query(compare->look, "progress", args, &sweep, err);
-        if (code != ERR_OK) {
-            return code;
-        }
-        const char *metric = json_str(sweep, "metric");
-        const char *goal = json_str(sweep, "goal");
-        bool maximize = goal != NULL && strcmp(goal, "max") == 0;
-        bool same = metric != NULL
-                    && (compare->metric == NULL
-                        || (strcmp(metric, compare->metric) == 0
-                            && maximize == compare->maximize));
-        mem_free(compare->metric);
-        compare->metric = same ? mem_strdup(metric) : NULL;
-        compare->maximize = maximize;
-        if (!same) {
-            return ERR_OK;
-        }
+    const char *metric = compare->opts->values[OPT_METRIC];
+    const char *goal = compare->opts->values[OPT_GOAL];
+    bool any = metric == NULL;
+    for (size_t i = 0; i < compare->len && !any; i++) {
+        any = json_object_get(json_object_get(compare->runs[i], "metrics"), metric)
+              != NULL;
+    }
+    if (!any) {
+        return err_set(err, ERR_NOTFOUND, "none of the runs has the metric '%s'",
+                       metric);
+    }
+    if (goal != NULL && strcmp(goal, "min") != 0 && strcmp(goal, "max") != 0) {
+        return err_set(err, ERR_USAGE, "--goal is '%s', expected min or max", goal);
+    }
+    if (metric != NULL && goal != NULL) {
+        compare->metric = mem_strdup(metric);
+        compare->maximize = strcmp(goal, "max") == 0;
+        return ERR_OK;
+    }
+    find_shared_objective(compare);
+    if (compare->metric == NULL && (metric != NULL || goal != NULL)) {
+        output_say("no value is marked as the best; specify both --metric and --goal");
     }
     return ERR_OK;
 }
+
+/* ---- the table ---- */
 
 /* Index of the best value; compare->len when there is none. */
 static size_t best_of(const struct compare *compare, const char *metric)
@@ -118,7 +234,7 @@ static size_t best_of(const struct compare *compare, const char *metric)
         const json_t *metrics = json_object_get(compare->runs[i], "metrics");
         const json_t *item = json_object_get(metrics, metric);
         double here = 0;
-        if (item == NULL || json_f64_value(item, &here) != ERR_OK || isnan(here)) {
+        if (item == NULL || json_f64_value(item, &here) != ERR_OK || !isfinite(here)) {
             continue;
         }
         bool better = compare->maximize ? here > value : here < value;
@@ -282,6 +398,7 @@ static enum err_code print_table(const struct compare *compare,
 /* People see what differs, metrics too, and why a run ended beside how. */
 static void add_rows(struct compare *compare, bool for_people)
 {
+    add_row(compare, "", "best run", false, compare->len);
     add_row(compare, "", "state", false, compare->len);
     if (for_people) {
         add_row(compare, "", "cause", false, compare->len);
@@ -321,7 +438,9 @@ static enum err_code print(const struct compare *compare,
 
 int cmd_compare(const struct opts *opts)
 {
-    struct compare compare = { .answers = json_array(),
+    struct compare compare = { .opts = opts,
+                               .parents = json_object(),
+                               .answers = json_array(),
                                .rows = json_array(),
                                .same = json_array() };
     enum output_format format = OUTPUT_TABLE;
@@ -331,7 +450,10 @@ int cmd_compare(const struct opts *opts)
     for (size_t i = 0; i < opts->args_len && code == ERR_OK; i++) {
         code = add_run(&compare, opts->args[i], &err);
     }
-    if (code == ERR_OK) {
+    for (size_t i = 0; i < compare.len; i++) {
+        compare.titles[i] = title_of(&compare, compare.runs[i], opts->args[i]);
+    }
+    if (code == ERR_OK && format == OUTPUT_TABLE) {
         code = find_objective(&compare, &err);
     }
     if (code == ERR_OK) {

@@ -58,6 +58,12 @@ find_run(const struct where *where, const char *ref, json_t **out, struct err *e
                        "suggestions depend on it; remove its sweep instead",
                        ref, kind);
     }
+    if (json_flag(found, "shares_name")) {
+        return err_set(err, ERR_USAGE,
+                       "several runs are named like '%s'; specify the id of the one to "
+                       "remove, such as %s",
+                       ref, json_text(found, "run_id"));
+    }
     json_put_str(found, "run", json_text(found, "run_id"));
     *out = json_incref(found);
     return ERR_OK;

@@ -13,6 +13,7 @@
 #include "base/str.h"
 #include "base/text.h"
 #include "cli/io/internal_rows.h"
+#include "cli/io/objective.h"
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
 #include "cli/io/where_options.h"
@@ -81,6 +82,19 @@ static const struct table_column best_columns[] = {
     TRIAL_COLUMNS,
 };
 
+/* Of `trials` and `best` for the runs of a parent or an experiment. */
+static const struct table_column logged_columns[] = {
+    { "number", "trial", OUTPUT_TEXT, TABLE_KEY },
+    { "name", "name", OUTPUT_TEXT, TABLE_KEY },
+    { "state", "state", OUTPUT_TEXT, TABLE_PLAIN },
+    { "cause", "cause", OUTPUT_TEXT, TABLE_LONG },
+    { "value", "value", OUTPUT_TEXT, TABLE_KEY },
+    { "expected", "expected", OUTPUT_TEXT, TABLE_KEY },
+    { "distance", "distance", OUTPUT_TEXT, TABLE_PLAIN },
+    { "params.*", "", OUTPUT_TEXT, TABLE_PLAIN },
+    { "metrics.*", "", OUTPUT_TEXT, TABLE_PLAIN },
+};
+
 /* How rows are shown. */
 struct rows_view {
     const struct table_column *columns; /* to people */
@@ -125,6 +139,9 @@ static const struct rows_view trial_view = { trial_columns, ARRAY_LEN(trial_colu
                                              trial_members, ARRAY_LEN(trial_members) };
 static const struct rows_view best_view = { best_columns, ARRAY_LEN(best_columns),
                                             trial_members, ARRAY_LEN(trial_members) };
+
+static const struct rows_view logged_view = { logged_columns, ARRAY_LEN(logged_columns),
+                                              trial_members, ARRAY_LEN(trial_members) };
 
 static const struct output_column attempt_columns[] = {
     { "number", "attempt", OUTPUT_TEXT },
@@ -393,7 +410,8 @@ find_trials(const struct opts *opts, struct pages *pages, struct err *err)
         || pages_init(pages, opts, also, err) != ERR_OK) {
         return err->code;
     }
-    json_put_str(pages->args, "sweep", arg_or_last(opts));
+    AUTO_JSON json_t *subject = objective_args(opts, arg_or_last(opts));
+    IGNORE_ERR(json_object_update(pages->args, subject), "both are objects");
     if (opt_given(opts, OPT_COLUMNS)) {
         json_put_bool(pages->args, "metrics", true);
     }
@@ -412,19 +430,24 @@ int cmd_trials(const struct opts *opts)
         return output_fail(&err);
     }
     pages.look = look;
+    AUTO_JSON json_t *subject =
+        objective_announce(opts, look, arg_or_last(opts), OBJECTIVE_VALUES);
+    bool logged = objective_is_of_logged_runs(subject);
+    bool experiment = strcmp(json_text(subject, "kind"), "experiment") == 0;
+    const struct rows_view *view = logged ? &logged_view : &trial_view;
     if (format == OUTPUT_TABLE) {
         struct list list = { .next = list_next_page,
                              .ctx = &pages,
-                             .columns = trial_columns,
-                             .columns_len = ARRAY_LEN(trial_columns),
+                             .columns = view->columns,
+                             .columns_len = view->columns_len,
                              .look = look,
-                             .trials = true,
-                             .of = arg_or_last(opts) };
+                             .trials = !logged,
+                             .of = experiment ? NULL : arg_or_last(opts) };
         return list_print(&list, opts);
     }
     return pages_all(&pages, &trials, &err) != ERR_OK
                ? output_fail(&err)
-               : print_rows(opts, format, trials, &trial_view);
+               : print_rows(opts, format, trials, view);
 }
 
 /* `distance` of each from the first; NaN has none. */
@@ -447,10 +470,10 @@ static void put_distances(json_t *trials)
 static void
 say_findings(struct look *look, const struct opts *opts, enum output_format format)
 {
+    AUTO_JSON json_t *args = objective_args(opts, arg_or_last(opts));
     AUTO_JSON json_t *findings = NULL;
     if (format != OUTPUT_TABLE || opt_given(opts, OPT_PREFER)
-        || look_ask(look, "findings", "sweep", arg_or_last(opts), &findings, NULL)
-               != ERR_OK) {
+        || look_query(look, "findings", args, &findings, NULL) != ERR_OK) {
         return;
     }
     AUTO_STRBUF struct strbuf notes = STRBUF_INIT(ANSWER_BYTES_MAX);
@@ -471,14 +494,20 @@ static int best_list(const struct opts *opts, json_t *args)
     if (opt_given(opts, OPT_COLUMNS)) {
         json_put_bool(args, "metrics", true);
     }
-    if (r.code != ERR_OK || list_open(opts, &format, &look, &err) != ERR_OK
-        || look_query(look, "best", args, &trials, &err) != ERR_OK) {
+    if (r.code != ERR_OK || list_open(opts, &format, &look, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    AUTO_JSON json_t *subject =
+        objective_announce(opts, look, arg_or_last(opts), OBJECTIVE_RANKING);
+    if (look_query(look, "best", args, &trials, &err) != ERR_OK) {
         return output_fail(&err);
     }
     if (json_object_get(json_array_get(trials, 0), "expected") == NULL) {
         put_distances(trials); /* else they are not in the order of values */
     }
-    int status = print_rows(opts, format, trials, &best_view);
+    int status =
+        print_rows(opts, format, trials,
+                   objective_is_of_logged_runs(subject) ? &logged_view : &best_view);
     say_findings(look, opts, format);
     return status;
 }
@@ -509,8 +538,12 @@ static int best_found(const struct opts *opts, const json_t *args)
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(ANSWER_BYTES_MAX);
     enum output_format format = OUTPUT_TABLE;
     struct err err = { 0 };
-    if (list_open(opts, &format, &look, &err) != ERR_OK
-        || look_query(look, "best", args, &best, &err) != ERR_OK) {
+    if (list_open(opts, &format, &look, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    AUTO_JSON json_t *subject =
+        objective_announce(opts, look, arg_or_last(opts), OBJECTIVE_RANKING);
+    if (look_query(look, "best", args, &best, &err) != ERR_OK) {
         return output_fail(&err);
     }
     const json_t *first = json_is_array(best) ? json_array_get(best, 0) : best;
@@ -526,7 +559,8 @@ static int best_found(const struct opts *opts, const json_t *args)
     output_object(best, format, &out);
     int status = output_flush_as(&out, format);
     say_findings(look, opts, format);
-    if (format == OUTPUT_TABLE && !opt_given(opts, OPT_EXPECTED)) {
+    /* `confirm` can only repeat a sweep's trials, for its own objective. */
+    if (format == OUTPUT_TABLE && !opt_given(opts, OPT_EXPECTED) && subject == NULL) {
         say_luck(look, arg_or_last(opts), best);
     }
     return status;
@@ -534,7 +568,7 @@ static int best_found(const struct opts *opts, const json_t *args)
 
 int cmd_best(const struct opts *opts)
 {
-    AUTO_JSON json_t *args = json_object_with("sweep", arg_or_last(opts));
+    AUTO_JSON json_t *args = objective_args(opts, arg_or_last(opts));
     if (opt_given(opts, OPT_EXPECTED)) {
         json_put_bool(args, "expected", true);
     }

@@ -41,7 +41,14 @@
 #define REF_TEXT \
     "A sweep is specified by its name (the newest with that name), its id, a unique\n" \
     "id prefix of 6 or more digits, or `last`. A run is specified by its id, an id\n" \
-    "prefix, or SWEEP/NUMBER, such as last/17.\n"
+    "prefix, its name, or PARENT/NUMBER, such as last/17.\n"
+
+#define LOGGED_TEXT \
+    "SWEEP can also be a logged run with children, or experiment:NAME. Its runs are\n" \
+    "ranked by the last value of --metric, with --goal as the direction. Both are\n" \
+    "remembered, and otherwise guessed from the names of the metrics.\n\n"
+
+#define GOAL_HELP { OPT_GOAL, "min or max: whether low or high values are better" }
 
 static const struct verb commands[] = {
     { .name = "init", .fn = cmd_init, .raw = true, .args = "[-o FILE] [--force] COMMAND...",
@@ -356,10 +363,10 @@ static const struct verb commands[] = {
       .example = "  winnow show last/17\n"
                  "  winnow show last/17 --descendants\n" },
     { .name = "trials", .fn = cmd_trials, .args = "[SWEEP]", .args_max = 1,
-      .options = OPTS(QUERY, SEARCH, OPT_STATE, LIST_OPTIONS),
-      .says = { { OPT_QUIET, LIST_QUIET } },
+      .options = OPTS(QUERY, SEARCH, OPT_STATE, OPT_METRIC, OPT_GOAL, LIST_OPTIONS),
+      .says = { { OPT_QUIET, LIST_QUIET }, GOAL_HELP },
       .summary = "List or search the trials of a sweep",
-      .text = TABLE_TEXT FILTER_TEXT REF_TEXT,
+      .text = TABLE_TEXT FILTER_TEXT LOGGED_TEXT REF_TEXT,
       .example = "  winnow trials last --state failed\n"
                  "  winnow trials last --columns trial,lr,value,cause\n"
                  "  winnow trials last --columns lr,val_loss,system/memory_peak_mb\n"
@@ -376,21 +383,24 @@ static const struct verb commands[] = {
               REF_TEXT,
       .example = "  winnow top\n  winnow top digits --connect tcp://lab:5570\n" },
     { .name = "best", .fn = cmd_best, .args = "[SWEEP]", .args_max = 1,
-      .options = OPTS(QUERY, OPT_TOP, OPT_EXPECTED, OPT_PREFER, LIST_OPTIONS),
-      .says = { { OPT_QUIET, LIST_QUIET } },
+      .options = OPTS(QUERY, OPT_TOP, OPT_EXPECTED, OPT_PREFER, OPT_METRIC, OPT_GOAL,
+                      LIST_OPTIONS),
+      .says = { { OPT_QUIET, LIST_QUIET }, GOAL_HELP },
       .summary = "Show the best trial of a sweep, or its Pareto front",
       .text = "-k shows the N best trials in a table. For a sweep with several objectives, it\n"
               "shows the Pareto front. --prefer selects one trial from the front: the best in\n"
               "the first objective among those that meet the conditions.\n\n"
               "If results are noisy, the best value is partly luck. --expected ranks trials by\n"
               "a model of all results, and `winnow confirm` repeats the best trials.\n\n"
-              REF_TEXT,
+              LOGGED_TEXT REF_TEXT,
       .example = "  winnow best last -k 10\n"
                  "  winnow best last --expected\n"
                  "  winnow best last --prefer 'latency < 20'\n"
+                 "  winnow best optuna-study --metric auc --goal max\n"
                  "  winnow best last -o json\n" },
     { .name = "importance", .fn = cmd_importance, .args = "[SWEEP [PARAMETER [PARAMETER]]]",
-      .args_max = 3, .options = OPTS(QUERY, OPT_FAST, OPT_METRIC),
+      .args_max = 3, .options = OPTS(QUERY, OPT_FAST, OPT_METRIC, OPT_GOAL),
+      .says = { GOAL_HELP },
       .summary = "Show parameter importance, or the effect of a parameter",
       .text = "A parameter's importance is its share of the variation of the objective,\n"
               "averaged over the other parameters. It is shown with a 90 % interval, and\n"
@@ -399,15 +409,17 @@ static const struct verb commands[] = {
               "their final value. Each objective gets its own table; --metric selects one.\n\n"
               "With one or two PARAMETERs, it lists the mean result for their values (partial\n"
               "dependence). Rows where `trials` is 0 are estimates without nearby data.\n\n"
-              REF_TEXT,
+              LOGGED_TEXT REF_TEXT,
       .example = "  winnow importance last\n"
-                 "  winnow importance last lr\n" },
+                 "  winnow importance last lr\n"
+                 "  winnow importance experiment:churn --metric auc\n" },
     { .name = "failures", .fn = cmd_failures, .args = "[SWEEP]", .args_max = 1,
-      .options = OPTS(QUERY),
+      .options = OPTS(QUERY, OPT_METRIC, OPT_GOAL),
+      .says = { GOAL_HELP },
       .summary = "Group failed trials by cause and show their common parameters",
       .text = "A parameter condition is shown only if it is unlikely to be chance. Trials whose\n"
               "result is infinite or an extreme outlier are listed as `diverged`.\n\n"
-              REF_TEXT,
+              LOGGED_TEXT REF_TEXT,
       .example = "  winnow failures last\n" },
     { .name = "plot", .fn = cmd_plot, .args = "KIND [SWEEP|PARAM…]", .args_min = 1,
       .args_max = OPT_ARGS_MAX, .options = OPTS(QUERY, OPT_METRIC),
@@ -441,19 +453,23 @@ static const struct verb commands[] = {
                  "  winnow runs --tree\n"
                  "  winnow runs --tree last\n" },
     { .name = "compare", .fn = cmd_compare, .args = "RUN RUN…", .args_min = 2,
-      .args_max = COMPARE_RUNS_MAX, .options = OPTS(QUERY, LIST_OPTIONS),
-      .says = { { OPT_QUIET, LIST_QUIET } },
+      .args_max = COMPARE_RUNS_MAX, .options = OPTS(QUERY, OPT_METRIC, OPT_GOAL, LIST_OPTIONS),
+      .says = { { OPT_QUIET, LIST_QUIET }, GOAL_HELP },
       .summary = "Compare the parameters and metrics of runs side by side",
-      .text = "The best value of the objective is marked with *.\n\n"
+      .text = "The best value of the objective is marked with *. A sweep, an experiment or a\n"
+              "parent whose children vary parameters is represented by its best run.\n\n"
               REF_TEXT,
-      .example = "  winnow compare last/3 last/17\n" },
-    { .name = "report", .fn = cmd_report, .args = "[SWEEP]", .args_max = 1, .options = OPTS(QUERY),
-      .says = { { OPT_OUTPUT, "output file (default report.html); - is stdout", "FILE" } },
+      .example = "  winnow compare last/3 last/17\n"
+                 "  winnow compare study-a study-b --metric auc --goal max\n" },
+    { .name = "report", .fn = cmd_report, .args = "[SWEEP]", .args_max = 1,
+      .options = OPTS(QUERY, OPT_METRIC, OPT_GOAL),
+      .says = { { OPT_OUTPUT, "output file (default report.html); - is stdout", "FILE" },
+                GOAL_HELP },
       .summary = "Save a sweep as a self-contained HTML report",
       .text = "The report is the sweep's web page, and works offline. It contains up to 20,000\n"
               "trials, the best first, with curves and logs for the best 50 and for 10 failed\n"
               "trials.\n\n"
-              REF_TEXT,
+              LOGGED_TEXT REF_TEXT,
       .example = "  winnow report last -o digits.html\n" },
     { .name = "export", .fn = cmd_export, .args = "[SWEEP|RUN…]", .args_max = OPT_ARGS_MAX,
       .options = OPTS(TARGET, OPT_FORMAT, OPT_POINTS, OPT_FILTER, OPT_ORDER_BY,

@@ -5,10 +5,10 @@
 
 #include <string.h>
 
+#include "core/metric_name.h"
 #include "core/spec/command.h"
 #include "core/spec/guess.h"
 #include "core/spec/spec_warnings.h"
-#include "project/infer/source.h"
 
 /* GitHub and `tar czf lab.tar.gz lab` put all files in one top-level directory. There
  * is no warning if the command names that directory. */

@@ -63,7 +63,7 @@ int cmd_failures(const struct opts *opts)
     AUTO_JSON json_t *response = NULL;
     enum output_format format = OUTPUT_TABLE;
     struct err err = { 0 };
-    json_t *args = json_object_with("sweep", results_sweep_arg(opts));
+    json_t *args = objective_args(opts, results_sweep_arg(opts));
     if (results_query(opts, "failures", args, &format, &response, &err) != ERR_OK) {
         return output_fail(&err);
     }

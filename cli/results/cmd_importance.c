@@ -246,7 +246,7 @@ int cmd_importance(const struct opts *opts)
     enum output_format format = OUTPUT_TABLE;
     struct err err = { 0 };
     bool effects = opts->args_len > 1;
-    json_t *args = json_object_with("sweep", results_sweep_arg(opts));
+    json_t *args = objective_args(opts, results_sweep_arg(opts));
     if (effects) {
         json_put_str(args, "parameter", opts->args[1]);
     }
@@ -254,9 +254,6 @@ int cmd_importance(const struct opts *opts)
         json_put_str(args, "with", opts->args[2]);
     }
     bool named = opt_given(opts, OPT_METRIC);
-    if (named) {
-        json_put_str(args, "metric", opts->values[OPT_METRIC]);
-    }
     if (!effects && opt_given(opts, OPT_FAST)) {
         json_put_str(args, "method", "fast");
     }

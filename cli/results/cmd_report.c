@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/sys/fsx.h"
+#include "cli/io/objective.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "coordinator/reports/html_report.h"
@@ -21,8 +22,12 @@ int cmd_report(const struct opts *opts)
     struct where where;
     struct err err = { 0 };
     where_resolve(opts, &where);
-    if (look_open(&where, &look, &err) != ERR_OK
-        || html_report(look, ref, &page, &err) != ERR_OK) {
+    if (look_open(&where, &look, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    AUTO_JSON json_t *args = objective_args(opts, ref);
+    json_decref(objective_announce(opts, look, ref, OBJECTIVE_RANKING));
+    if (html_report(look, args, &page, &err) != ERR_OK) {
         return output_fail(&err);
     }
     enum err_code code = to_stdout

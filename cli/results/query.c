@@ -2,6 +2,8 @@
 /* query.c – runs one query for a command and reads its output format. */
 #include "cli/results/query.h"
 
+#include <string.h>
+
 #include "cli/io/where_options.h"
 
 const char *results_sweep_arg(const struct opts *opts)
@@ -24,5 +26,12 @@ enum err_code results_query(const struct opts *opts,
     if (code == ERR_OK) {
         code = look_open(&where, &look, err);
     }
-    return code == ERR_OK ? look_query(look, query, owned, response_out, err) : code;
+    if (code != ERR_OK) {
+        return code;
+    }
+    enum objective_use use = strcmp(query, "failures") == 0 ? OBJECTIVE_VALUES
+                             : opt_given(opts, OPT_FAST)    ? OBJECTIVE_RANKING
+                                                            : OBJECTIVE_PARAMETERS;
+    json_decref(objective_announce(opts, look, results_sweep_arg(opts), use));
+    return look_query(look, query, owned, response_out, err);
 }

@@ -4,7 +4,7 @@
 #define CLI_RESULTS_QUERY_H
 
 #include "base/json.h"
-#include "cli/io/opt.h"
+#include "cli/io/objective.h"
 #include "cli/io/output.h"
 
 /* Maximum size of the output. */
@@ -13,7 +13,8 @@
 /* The first argument, or "last". */
 const char *results_sweep_arg(const struct opts *opts);
 
-/* Reads --output and queries the coordinator or the home. Takes `args`. */
+/* Reads --output, announces the objective, and queries the coordinator or the home.
+ * Takes `args`. */
 enum err_code results_query(const struct opts *opts,
                             const char *query,
                             json_t *args,

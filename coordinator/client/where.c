@@ -559,6 +559,26 @@ static enum err_code steer_offline(const struct where *where,
     return json_parse(view.ptr, view.len, out, err);
 }
 
+/* The engine has no logged runs, so it reports them as unknown names. */
+static enum err_code
+explain_not_found(const struct where *where, const char *ref, struct err *err)
+{
+    AUTO_LOOK struct look *look = NULL;
+    AUTO_JSON json_t *found = NULL;
+    if (look_open(where, &look, NULL) != ERR_OK
+        || look_ask(look, "subject", "sweep", ref, &found, NULL) != ERR_OK
+        || strcmp(json_text(found, "kind"), "sweep") == 0) {
+        return ERR_NOTFOUND;
+    }
+    return err_set(
+        err, ERR_NOTFOUND,
+        "'%s' is %s, not a sweep: winnow can analyse its runs, but not control "
+        "them",
+        ref,
+        strcmp(json_text(found, "kind"), "run") == 0 ? "a logged run"
+                                                     : "an experiment");
+}
+
 enum err_code where_steer(const struct where *where,
                           const struct ev_steer *steer,
                           bool *held_out,
@@ -584,7 +604,7 @@ enum err_code where_steer(const struct where *where,
     if (held_out != NULL) {
         *held_out = held;
     }
-    return code;
+    return code == ERR_NOTFOUND ? explain_not_found(where, steer->sweep, err) : code;
 }
 
 enum err_code where_explain(const struct where *where,

@@ -19,13 +19,22 @@
 /* The limit of query_order.c. */
 #define ROWS_PER_QUERY 500
 /* Nested runs listed for one trial. */
-#define CHILDREN_MAX 1000
-#define CURVE_POINTS 300
-#define OUTPUT_BYTES INT64_C(65536)
+#define CHILDREN_MAX   1000
+#define RUN_CURVES_MAX 200
+#define CURVE_POINTS   300
+#define OUTPUT_BYTES   INT64_C(65536)
+/* As the page requests them for its chart of all curves, and for its timeline. */
+#define ALL_CURVES_MAX    1000
+#define ALL_CURVES_POINTS 50
+#define ATTEMPTS_MAX      5000
+/* The most important parameters whose effects are included, alone and in pairs. */
+#define EFFECTS_MAX      12
+#define EFFECT_PAIRS_MAX 4
 
 struct page_data {
     struct look *look;
     char *sweep;       /* its id; owned */
+    json_t *args;      /* of each query about it */
     json_t *responses; /* by request path */
     json_t *trials;    /* best first */
 };
@@ -46,6 +55,52 @@ static const json_t *add_response(struct page_data *report,
     }
     json_put(report->responses, path, response);
     return response;
+}
+
+/* The same for a query about the whole subject; takes the further arguments `more`. */
+static const json_t *add_part(struct page_data *report, const char *query, json_t *more)
+{
+    AUTO_FREE char *path = mem_printf("sweeps/%s/%s", report->sweep, query);
+    json_t *args = more != NULL ? more : json_object();
+    IGNORE_ERR(json_object_update(args, report->args), "both are objects");
+    return add_response(report, path, query, args);
+}
+
+static void
+add_effect(struct page_data *report, const char *parameter, const char *with)
+{
+    AUTO_FREE char *key =
+        mem_printf("effects\n%s%s%s", parameter, with != NULL ? "\n" : "",
+                   with != NULL ? with : "");
+    json_t *args = json_copy(report->args);
+    json_put_str(args, "parameter", parameter);
+    json_put_optional(args, "with", with);
+    add_response(report, key, "effects", args);
+}
+
+static void add_plots(struct page_data *report)
+{
+    const json_t *params =
+        json_object_get(add_part(report, "importance", NULL), "parameters");
+    size_t len = json_array_size(params);
+    for (size_t i = 0; i < len && i < EFFECTS_MAX; i++) {
+        const char *name = json_text(json_array_get(params, i), "parameter");
+        add_effect(report, name, NULL);
+        for (size_t k = 0; i < EFFECT_PAIRS_MAX && k < len && k < EFFECT_PAIRS_MAX;
+             k++) {
+            if (k != i) {
+                add_effect(report, name,
+                           json_text(json_array_get(params, k), "parameter"));
+            }
+        }
+    }
+    json_t *curves = json_object();
+    json_put_i64(curves, "limit", ALL_CURVES_MAX);
+    json_put_i64(curves, "points", ALL_CURVES_POINTS);
+    add_part(report, "curves", curves);
+    json_t *timeline = json_object();
+    json_put_i64(timeline, "limit", ATTEMPTS_MAX);
+    add_part(report, "timeline", timeline);
 }
 
 static void add_curve(struct page_data *report, const char *run, const char *metric)
@@ -76,6 +131,8 @@ static void add_details(struct page_data *report, const json_t *trial)
     json_t *log = json_object_with("run", name);
     json_put_i64(log, "limit", OUTPUT_BYTES);
     add_response(report, output, "log", log);
+    AUTO_FREE char *latest = mem_printf("%s/metrics", page);
+    add_response(report, latest, "metrics", json_object_with("run", name));
     AUTO_FREE char *history = mem_printf("%s/history", page);
     add_response(report, history, "history", json_object_with("ref", name));
     AUTO_FREE char *below = mem_printf("runs?parent=%s&limit=%d", run, CHILDREN_MAX);
@@ -86,9 +143,11 @@ static void add_details(struct page_data *report, const json_t *trial)
     const json_t *value = NULL;
     /* It is not changed. NOLINTNEXTLINE(performance-no-int-to-ptr) */
     json_t *metrics = (json_t *)(uintptr_t)json_object_get(details, "metrics");
+    size_t curves = 0;
     json_object_foreach(metrics, metric, value)
     {
-        if (strncmp(metric, "system/", strlen("system/")) != 0) {
+        if (strncmp(metric, "system/", strlen("system/")) != 0
+            && curves++ < RUN_CURVES_MAX) {
             add_curve(report, run, metric);
         }
     }
@@ -101,7 +160,7 @@ add_rows(struct page_data *report, const json_t *numbers, json_t *rows, struct e
     size_t len = json_array_size(numbers);
     for (size_t from = 0; from < len; from += ROWS_PER_QUERY) {
         AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
-        AUTO_JSON json_t *args = json_object_with("sweep", report->sweep);
+        AUTO_JSON json_t *args = json_copy(report->args);
         AUTO_JSON json_t *found = NULL;
         for (size_t i = from; i < len && i < from + ROWS_PER_QUERY; i++) {
             json_int_t number = json_integer_value(json_array_get(numbers, i));
@@ -125,7 +184,7 @@ static json_t *read_trials(struct page_data *report,
                            int64_t count,
                            struct err *err)
 {
-    AUTO_JSON json_t *args = json_object_with("sweep", report->sweep);
+    AUTO_JSON json_t *args = json_copy(report->args);
     AUTO_JSON json_t *found = NULL;
     json_put_str(args, "filter", filter);
     if (order_by != NULL) {
@@ -143,40 +202,37 @@ static json_t *read_trials(struct page_data *report,
     return rows;
 }
 
-/* The sweep and its trials, the best first. */
-static enum err_code
-read_sweep(struct page_data *report, const char *ref, struct err *err)
+/* The subject and its trials, the best first. */
+static enum err_code read_subject(struct page_data *report, struct err *err)
 {
-    json_t *sweep = NULL;
-    enum err_code code = look_ask(report->look, "show", "ref", ref, &sweep, err);
+    json_t *summary = NULL;
+    enum err_code code =
+        look_query(report->look, "summary", report->args, &summary, err);
     if (code != ERR_OK) {
         return code;
     }
-    const char *id = json_text(sweep, "id");
-    if (id == NULL || json_text(sweep, "goal") == NULL) {
-        json_decref(sweep);
-        return err_set(err, ERR_INVALID, "'%s' is not a sweep", ref);
-    }
-    AUTO_FREE char *page = mem_printf("sweeps/%s", id);
-    report->sweep = mem_strdup(id);
-    json_put(report->responses, page, sweep);
+    report->sweep = mem_strdup(json_text(summary, "id"));
+    json_put_str(report->args, "sweep", report->sweep);
+    AUTO_FREE char *page = mem_printf("sweeps/%s", report->sweep);
+    AUTO_FREE char *path = mem_printf("%s/summary", page);
+    json_put(report->responses, path, summary);
+    add_response(report, page, "show", json_object_with("ref", report->sweep));
     report->trials = read_trials(report, "", NULL, TRIALS_SHOWN_MAX, err);
     return report->trials != NULL ? ERR_OK : err->code;
 }
 
-static enum err_code
-read_report(struct page_data *report, const char *ref, struct err *err)
+static enum err_code read_report(struct page_data *report, struct err *err)
 {
-    static const char *const parts[] = { "best",       "results",  "columns",
-                                         "importance", "failures", "findings" };
-    enum err_code code = read_sweep(report, ref, err);
+    static const char *const parts[] = { "best", "results", "columns", "failures",
+                                         "findings" };
+    enum err_code code = read_subject(report, err);
     if (code != ERR_OK) {
         return code;
     }
     for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
-        AUTO_FREE char *path = mem_printf("sweeps/%s/%s", report->sweep, parts[i]);
-        add_response(report, path, parts[i], json_object_with("sweep", report->sweep));
+        add_part(report, parts[i], NULL);
     }
+    add_plots(report);
     size_t len = json_array_size(report->trials);
     for (size_t i = 0; i < len && i < DETAILS_MAX; i++) {
         add_details(report, json_array_get(report->trials, i));
@@ -251,14 +307,19 @@ write_page(const struct page_data *report, struct strbuf *out, struct err *err)
                : code;
 }
 
-enum err_code
-html_report(struct look *look, const char *sweep, struct strbuf *out, struct err *err)
+enum err_code html_report(struct look *look,
+                          const json_t *subject,
+                          struct strbuf *out,
+                          struct err *err)
 {
-    struct page_data report = { .look = look, .responses = json_object() };
-    enum err_code code = read_report(&report, sweep, err);
+    struct page_data report = { .look = look,
+                                .args = json_deep_copy(subject),
+                                .responses = json_object() };
+    enum err_code code = read_report(&report, err);
     if (code == ERR_OK) {
         code = write_page(&report, out, err);
     }
+    json_decref(report.args);
     json_decref(report.responses);
     json_decref(report.trials);
     mem_free(report.sweep);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* html_report.h – builds a self-contained HTML report of a sweep. */
+/* html_report.h – builds a self-contained HTML report of a sweep, a parent run or an
+ * experiment. */
 #ifndef COORDINATOR_REPORTS_HTML_REPORT_H
 #define COORDINATOR_REPORTS_HTML_REPORT_H
 
@@ -10,9 +11,10 @@
 #define HTML_REPORT_BYTES_MAX ((size_t)512 * 1024 * 1024)
 
 /* Appends the page to `out`, whose limit should be HTML_REPORT_BYTES_MAX.
+ * `subject` has the arguments `sweep`, `metric` and `goal` of its queries.
  * ERR_UNSUPPORTED in a build without the web page. */
 enum err_code html_report(struct look *look,
-                          const char *sweep,
+                          const json_t *subject,
                           struct strbuf *out,
                           struct err *err) MUST_USE;
 

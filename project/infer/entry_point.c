@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/yaml.h"
+#include "core/metric_name.h"
 #include "project/infer/distribution.h"
 #include "project/infer/find.h"
 

@@ -29,8 +29,4 @@ struct inferred_objective {
 };
 struct inferred_objective source_objective(struct str source);
 
-/* Whether greater is better, judging by the name; *known_out: the name is
- * conclusive. */
-bool metric_is_max(struct str name, bool *known_out);
-
 #endif

@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "base/text.h"
+#include "core/metric_name.h"
 #include "project/infer/find.h"
 
 enum {
@@ -33,24 +34,6 @@ struct candidates {
     struct candidate list[CANDIDATES_MAX];
     size_t len;
 };
-
-#define LOW                                                                            \
-    "loss|err|error|rmse|mse|mae|mape|logloss|nll|ppl|perplexity|wer|cer|deviance|"    \
-    "cost|brier|(?<![a-z])(?:fid|ece|crps|aic|bic)"
-#define HIGH                                                                           \
-    "acc|accuracy|auc|f1|score|precision|recall|r2|r\\^2|r-squared|rsquared|reward|"   \
-    "return|"                                                                          \
-    "bleu|rouge|map|map50|iou|miou|dice|psnr|ssim|kappa|ndcg|mrr|top1|top-1"
-
-bool metric_is_max(struct str name, bool *known_out)
-{
-    bool low = finds("(?i)(?:" LOW ")(?:[^a-z]|$)", name);
-    bool high = finds("(?i)(?:^|[^a-z])(?:" HIGH ")(?:[^a-z]|$)", name);
-    *known_out = low || high;
-    /* scikit-learn's scorers, but not a negative log-likelihood */
-    bool negated = finds("(?i)(?:^|[^a-z])neg_(?!log_?lik)", name);
-    return low ? negated : high;
-}
 
 static enum rank rank_of(struct str name)
 {

@@ -185,7 +185,13 @@ static enum err_code
 trials_of(const struct where *where, const char *sweep, json_t *rows, struct err *err)
 {
     AUTO_LOOK struct look *look = NULL;
+    AUTO_JSON json_t *revisions = NULL;
     enum err_code code = look_open(where, &look, err);
+    /* Only a sweep has revisions. The values of logged runs may be of a guessed metric.
+     */
+    if (code == ERR_OK) {
+        code = look_ask(look, "revisions", "sweep", sweep, &revisions, err);
+    }
     for (int64_t offset = 0; code == ERR_OK; offset += TRIALS_PAGE) {
         AUTO_JSON json_t *args = json_object();
         AUTO_JSON json_t *page = NULL;

@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "core/states.h"
 #include "store/query/cache.h"
+#include "store/query/logged/members.h"
 
 /* Choices with more items are left to the search. */
 #define ITEMS_MAX 1000
@@ -98,39 +99,12 @@ see_param(const struct columns *columns, const char *name, struct sight *out)
     return true;
 }
 
-/* Row of a run's key; keys ascend as numbers do. */
-static size_t row_of_run(const struct columns *columns, uint64_t run)
-{
-    size_t low = 0;
-    size_t high = columns->rows;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (columns->runs[middle] < run) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low < columns->rows && columns->runs[low] == run ? low : columns->rows;
-}
-
-/* One walk over an index, which has the metric of other sweeps too. */
 static bool see_metric(struct store_reader *reader,
                        const struct columns *columns,
                        const char *name,
                        struct sight *out)
 {
-    for (size_t i = 0; i < columns->rows; i++) {
-        out->values[i] = (double)NAN;
-    }
-    struct stmt *row = stmt_use(&reader->db, SQL_METRIC_COLUMN);
-    bind_text(row, name);
-    while (stmt_next(row)) {
-        size_t at = row_of_run(columns, col_u64(row, 0));
-        if (at < columns->rows) {
-            out->values[at] = col_f64(row, 1);
-        }
-    }
+    metric_read_last(&reader->db, columns, name, out->values, NULL);
     return db_ok(&reader->db);
 }
 
@@ -149,7 +123,7 @@ static bool see(struct store_reader *reader,
 
 /* ---- filter ---- */
 
-static bool compare(enum filter_op op, double a, double b)
+bool filter_compare_numbers(enum filter_op op, double a, double b)
 {
     return op == FILTER_EQ   ? a == b
            : op == FILTER_NE ? a < b || a > b
@@ -178,7 +152,7 @@ static bool text_fits(const struct filter_clause *clause, const char *text)
         return is_listed(clause, text) == (clause->op == FILTER_IN);
     }
     return clause->text == NULL
-               ? compare(clause->op, number_of(text), clause->number)
+               ? filter_compare_numbers(clause->op, number_of(text), clause->number)
                : (strcmp(clause->text, text) == 0) == (clause->op == FILTER_EQ);
 }
 
@@ -215,7 +189,7 @@ static bool filter_rows(struct store_reader *reader,
         keep[i] = keep[i] && !isnan(value)
                   && (sight.texts != NULL
                           ? (size_t)value < sight.texts_len && fits[(size_t)value]
-                          : compare(clause->op, value, clause->number));
+                          : filter_compare_numbers(clause->op, value, clause->number));
     }
     return true;
 }

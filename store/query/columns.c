@@ -114,19 +114,21 @@ static void read_revisions(struct store_reader *reader,
     }
 }
 
-static void make_room(struct columns *out, size_t room)
+void columns_reserve(struct columns *columns, size_t room)
 {
-    size_t width = out->space != NULL ? out->space->len : 0;
-    out->room = room;
-    out->numbers = mem_realloc_array(out->numbers, room, sizeof *out->numbers);
-    out->states = mem_realloc_array(out->states, room, sizeof *out->states);
-    out->values = mem_realloc_array(out->values, room, sizeof *out->values);
-    out->starts = mem_realloc_array(out->starts, room, sizeof *out->starts);
-    out->ends = mem_realloc_array(out->ends, room, sizeof *out->ends);
-    out->runs = mem_realloc_array(out->runs, room, sizeof *out->runs);
-    out->agents = mem_realloc_array(out->agents, room, sizeof *out->agents);
-    out->attempts = mem_realloc_array(out->attempts, room, sizeof *out->attempts);
-    out->x = mem_realloc_array(out->x, room * width + 1, sizeof *out->x);
+    size_t width = columns->space != NULL ? columns->space->len : 0;
+    columns->room = room;
+    columns->numbers =
+        mem_realloc_array(columns->numbers, room, sizeof *columns->numbers);
+    columns->states = mem_realloc_array(columns->states, room, sizeof *columns->states);
+    columns->values = mem_realloc_array(columns->values, room, sizeof *columns->values);
+    columns->starts = mem_realloc_array(columns->starts, room, sizeof *columns->starts);
+    columns->ends = mem_realloc_array(columns->ends, room, sizeof *columns->ends);
+    columns->runs = mem_realloc_array(columns->runs, room, sizeof *columns->runs);
+    columns->agents = mem_realloc_array(columns->agents, room, sizeof *columns->agents);
+    columns->attempts =
+        mem_realloc_array(columns->attempts, room, sizeof *columns->attempts);
+    columns->x = mem_realloc_array(columns->x, room * width + 1, sizeof *columns->x);
 }
 
 static void take_light(struct stmt *row, struct columns *out, size_t i)
@@ -150,7 +152,7 @@ static void
 read_runs(struct store_reader *reader, uint64_t sweep_run, struct columns *out)
 {
     struct stmt *last = stmt_of(&reader->db, SQL_TRIAL_LAST, sweep_run);
-    make_room(out, (size_t)stmt_i64(last, 0) + 2);
+    columns_reserve(out, (size_t)stmt_i64(last, 0) + 2);
     struct stmt *row =
         trials_of(reader, SQL_COLUMNS_RUNS, SQL_COLUMNS_RUNS_PASSED, sweep_run);
     out->rows = 0;
@@ -176,6 +178,51 @@ size_t columns_row(const struct columns *columns, uint32_t number)
         }
     }
     return low < columns->rows && columns->numbers[low] == number ? low : columns->rows;
+}
+
+/* Keys ascend as numbers do, and are often consecutive. */
+size_t columns_row_of_run(const struct columns *columns, uint64_t run)
+{
+    size_t low = 0;
+    size_t high = columns->rows;
+    uint64_t offset = high > 0 ? run - columns->runs[0] : 0;
+    if (offset < high && columns->runs[offset] == run) {
+        return (size_t)offset;
+    }
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (columns->runs[middle] < run) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low < columns->rows && columns->runs[low] == run ? low : columns->rows;
+}
+
+/* Multiples of the golden ratio do not fall in step with the period of a grid. */
+void columns_want_evenly(const struct columns *columns, size_t count, bool *wanted_out)
+{
+    size_t rows = columns->rows;
+    for (size_t i = 0; i < count && i < rows; i++) {
+        double place = fmod((double)i * 0.6180339887498949, 1);
+        wanted_out[rows <= count ? i : (size_t)(place * (double)rows)] = true;
+    }
+}
+
+char *columns_runs_json(const struct columns *columns, const bool *rows)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
+    char key[NUM_TEXT_SIZE];
+    strbuf_addc(&text, '[');
+    for (size_t i = 0; i < columns->rows; i++) {
+        if (rows == NULL || rows[i]) {
+            strbuf_adds(&text, text.len > 1 ? "," : "");
+            strbuf_add(&text, key, num_format_i64((int64_t)columns->runs[i], key));
+        }
+    }
+    strbuf_addc(&text, ']');
+    return strbuf_take(&text);
 }
 
 static void
@@ -332,7 +379,7 @@ static bool read_few(struct store_reader *reader,
     if (out->space == NULL || out->edited || all < LONG_SWEEP) {
         return false;
     }
-    make_room(out, all + 2);
+    columns_reserve(out, all + 2);
     struct stmt *row =
         trials_of(reader, SQL_COLUMNS_LIGHT, SQL_COLUMNS_LIGHT_PASSED, sweep_run);
     while (stmt_next(row)) {
@@ -408,7 +455,7 @@ follow_runs(struct store_reader *reader, struct stmt *changed, struct columns *c
         size_t at = columns_row(columns, col_u32(row, COL_NUMBER));
         if (at == columns->rows) {
             if (columns->rows == columns->room) {
-                make_room(columns, 2 * columns->room);
+                columns_reserve(columns, 2 * columns->room);
             }
             columns->rows++;
         }

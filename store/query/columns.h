@@ -7,7 +7,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "analysis/table.h"
 #include "core/spec/space.h"
 #include "store/query/reader.h"
 
@@ -51,20 +50,24 @@ bool columns_follow(struct store_reader *reader,
                     uint64_t sweep_run,
                     int64_t event,
                     struct columns *columns) MUST_USE;
+/* Resizes all arrays to so many rows. */
+void columns_reserve(struct columns *columns, size_t room);
 void columns_fini(struct columns *columns);
 #define AUTO_COLUMNS CLEANUP(columns_fini)
 
 /* The row of the trial with that number; `rows` if there is none. */
 size_t columns_row(const struct columns *columns, uint32_t number);
 
+/* The same by the key of its run. */
+size_t columns_row_of_run(const struct columns *columns, uint64_t run);
+
+/* Marks at most `count` rows, spread over all of them. */
+void columns_want_evenly(const struct columns *columns, size_t count, bool *wanted_out);
+
+/* The keys of the runs in `rows` (NULL: all) as a JSON array, for json_each. Owned. */
+char *columns_runs_json(const struct columns *columns, const bool *rows) MUST_USE;
+
 /* A value as JSON has it, lists too; null for NaN. New reference. */
 json_t *columns_value(const struct space *space, size_t i, double x) MUST_USE;
-
-/* What analyses take; borrows from the columns. False when they have no space: then
- * that is the connection's error. */
-bool columns_trials(struct store_reader *reader,
-                    uint64_t sweep_run,
-                    const struct columns *columns,
-                    struct trials *out) MUST_USE;
 
 #endif

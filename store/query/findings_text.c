@@ -123,6 +123,16 @@ print_imported(const json_t *findings, const json_t *value, struct strbuf *out)
         json_number_value(value), number_at(findings, "trial"));
 }
 
+static void print_peak(const json_t *findings, const json_t *peak, struct strbuf *out)
+{
+    strbuf_addf(
+        out,
+        "trials are ranked by their last value; by the best value of its curve, "
+        "trial %.0f (%g) is better than trial %.0f",
+        number_at(peak, "trial"), number_at(peak, "value"),
+        number_at(findings, "trial"));
+}
+
 static void print_gain(const json_t *findings, const json_t *guess, struct strbuf *out)
 {
     double value = number_at(guess, "value");
@@ -196,6 +206,7 @@ void findings_put_notes(json_t *findings)
     json_put(findings, "notes", json_array());
     add_note(findings, "infinite", json_object_get(findings, "infinite"),
              print_infinite);
+    add_note(findings, "peak", json_object_get(findings, "peak"), print_peak);
     add_note(findings, "edit", json_object_get(findings, "edit"), print_edit);
     add_note(findings, "imported", json_object_get(findings, "imported"),
              print_imported);

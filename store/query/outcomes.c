@@ -17,7 +17,8 @@
 
 size_t outcomes_objectives(const struct outcome_source *source)
 {
-    return source->ranking != NULL ? objectives_len(source->ranking->spec) : 1;
+    const struct trial_ranking *ranking = source->subject->ranking;
+    return ranking != NULL ? objectives_len(ranking->spec) : 1;
 }
 
 static bool has_outcome(const struct columns *columns, size_t row)
@@ -83,17 +84,20 @@ void outcomes_want(void *ctx, const struct columns *columns, bool *wanted_out)
 typedef VEC(double) report_list;
 
 /* Appends at most `limit` reports of the trial's metric, and returns how many. */
-static size_t read_reports(struct store_reader *reader,
+static size_t read_reports(const struct subject *subject,
                            uint64_t run,
                            int64_t key,
                            size_t limit,
                            report_list *reports)
 {
     size_t before = reports->len;
-    struct joined_range range = joined_range(&reader->db, run);
+    struct db *db = &subject->reader->db;
+    struct joined_range range = joined_range(db, run);
     bool joined = range.from < range.newest;
-    struct stmt *row =
-        stmt_of(&reader->db, joined ? SQL_JOINED_POINTS : SQL_METRIC_REPORTS, run);
+    /* Logged points of one millisecond have no order other than their steps. */
+    enum sql_id own =
+        subject_is_logged(subject) ? SQL_METRIC_POINTS : SQL_METRIC_REPORTS;
+    struct stmt *row = stmt_of(db, joined ? SQL_JOINED_POINTS : own, run);
     bind_i64(row, key);
     bind_i64(row, joined ? range.from : range.newest);
     bind_u64(row, limit);
@@ -113,7 +117,7 @@ static size_t extrapolate(const struct outcome_source *source,
                           struct outcomes *out)
 {
     const struct columns *columns = source->columns;
-    int64_t key = search_name(&source->reader->db, metric);
+    int64_t key = search_name(&source->subject->reader->db, metric);
     AUTO_FREE struct learning_curve *curves =
         mem_alloc_array(columns->rows + 1, sizeof *curves);
     AUTO_FREE size_t *starts = mem_alloc_array(columns->rows + 1, sizeof *starts);
@@ -124,7 +128,7 @@ static size_t extrapolate(const struct outcome_source *source,
         curves[i].final = out->values[i];
         if (rows[i] && curves[i].stopped) {
             starts[i] = reports.len;
-            curves[i].len = read_reports(source->reader, columns->runs[i], key,
+            curves[i].len = read_reports(source->subject, columns->runs[i], key,
                                          INT32_MAX, &reports);
             longest = curves[i].len > longest ? curves[i].len : longest;
         }
@@ -133,7 +137,7 @@ static size_t extrapolate(const struct outcome_source *source,
         if (!isnan(out->values[i])) {
             starts[i] = reports.len;
             curves[i].len =
-                read_reports(source->reader, columns->runs[i], key, longest, &reports);
+                read_reports(source->subject, columns->runs[i], key, longest, &reports);
         }
     }
     for (size_t i = 0; i < columns->rows && longest > 0; i++) {
@@ -153,7 +157,7 @@ static char *stop_metric(const struct outcome_source *source)
 {
     AUTO_YAML struct yaml_node *root = NULL;
     struct stmt *row =
-        stmt_of(&source->reader->db, SQL_SWEEP_TEXT_OF, source->sweep_run);
+        stmt_of(&source->subject->reader->db, SQL_SWEEP_TEXT_OF, source->subject->run);
     if (!stmt_next(row)) {
         return NULL;
     }
@@ -175,7 +179,8 @@ static void add_forecasts(const struct outcome_source *source,
 {
     size_t len = source->columns->rows;
     out->stopped = mem_alloc_array(len + 1, sizeof *out->stopped);
-    if (extrapolate(source, rows, out->metric, read, out) == 0 && objective == 0) {
+    if (extrapolate(source, rows, out->metric, read, out) == 0 && objective == 0
+        && source->subject->members == NULL) {
         AUTO_FREE char *proxy = stop_metric(source);
         if (proxy != NULL) {
             extrapolate(source, rows, proxy, READ_LAST, out);
@@ -199,8 +204,8 @@ static void read_finals(const struct outcome_source *source,
     for (size_t i = 0; i < columns->rows; i++) {
         out->values[i] = objective == 0 ? columns->values[i] : (double)NAN;
     }
-    for (size_t k = 0; objective > 0 && k < source->ranking->trials.len; k++) {
-        const struct ranked_trial *trial = &source->ranking->trials.ptr[k];
+    for (size_t k = 0; objective > 0 && k < source->subject->ranking->trials.len; k++) {
+        const struct ranked_trial *trial = &source->subject->ranking->trials.ptr[k];
         size_t row = columns_row(columns, (uint32_t)trial->number);
         out->values[row] = trial->results[objective]; /* or the spare element */
     }
@@ -217,20 +222,16 @@ bool outcomes_read(const struct outcome_source *source,
                    const bool *rows,
                    struct outcomes *out)
 {
-    struct store_reader *reader = source->reader;
+    const struct subject *subject = source->subject;
     const struct columns *columns = source->columns;
     *out = (struct outcomes){ .metric = NULL };
-    if (!db_ok(&reader->db)
-        || !columns_trials(reader, source->sweep_run, columns, &out->trials)) {
+    if (!subject_trials(subject, columns, &out->trials)) {
         return false;
     }
-    AUTO_JSON json_t *first = json_object();
-    put_objective(reader, first, source->sweep_run);
     struct objective about = objective == 0
-                                 ? sweep_objective(reader, source->sweep_run)
-                                 : *results_at(source->ranking->spec, objective);
-    out->metric =
-        mem_strdup(objective == 0 ? json_text(first, "metric") : about.metric);
+                                 ? subject->objective
+                                 : *results_at(subject->ranking->spec, objective);
+    out->metric = mem_strdup(about.metric);
     if (is_plain(source, columns)) {
         return true;
     }
@@ -245,7 +246,7 @@ bool outcomes_read(const struct outcome_source *source,
     out->trials.maximize = about.goal == GOAL_MAX;
     read_finals(source, objective, rows, out);
     add_forecasts(source, objective, objective_reads(&about), rows, out);
-    return db_ok(&reader->db);
+    return db_ok(&subject->reader->db);
 }
 
 void outcomes_fini(struct outcomes *outcomes)

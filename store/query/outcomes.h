@@ -5,14 +5,11 @@
 #define STORE_QUERY_OUTCOMES_H
 
 #include "analysis/table.h"
-#include "store/query/columns.h"
-#include "store/track/trial_ranking.h"
+#include "store/query/subject.h"
 
 /* All borrowed. */
 struct outcome_source {
-    struct store_reader *reader;
-    uint64_t sweep_run;
-    const struct trial_ranking *ranking; /* NULL: one objective and no constraint */
+    const struct subject *subject;
     const struct columns *columns;
 };
 

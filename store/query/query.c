@@ -4,6 +4,7 @@
  */
 #include "store/query/reader.h"
 
+#include <math.h>
 #include <string.h>
 
 #include "base/json_reader.h"
@@ -90,6 +91,31 @@ json_t *put_array(json_t *object, const char *name)
     json_t *array = json_array();
     json_put(object, name, array);
     return array;
+}
+
+json_t *value_json(struct value value)
+{
+    json_t *text = NULL;
+    switch (value.kind) {
+    case VALUE_BOOL:
+        return json_boolean(value.as.boolean);
+    case VALUE_INT:
+        return json_integer(value.as.integer);
+    case VALUE_FLOAT:
+        return isfinite(value.as.real) ? json_real(value.as.real) : json_null();
+    case VALUE_STR:
+        text = json_string(value.as.str);
+        return text != NULL ? text : json_null();
+    case VALUE_LIST:
+        IGNORE_ERR(json_parse(value.as.str, strlen(value.as.str), &text, NULL),
+                   "the space printed it");
+        return text != NULL ? text : json_null();
+    case VALUE_NONE:
+    case VALUE_NULL:
+    case VALUE_KIND_NR:
+        break;
+    }
+    return json_null();
 }
 
 /* As json_put, for names that come from programs: one that is not UTF-8 is left out. */

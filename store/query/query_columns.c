@@ -16,7 +16,10 @@
  *   params     an array of names; `x` has only these parameters
  *   important  return this many of the most important parameters (outcomes.h) in
  *              `important`, and their values in `x`
- *   forecast   1 adds `forecast`: the predicted final values of pruned trials */
+ *   forecast   1 adds `forecast`: the predicted final values of pruned trials
+ *   ids        1 adds `run_id`
+ *
+ * Logged runs also have a `name`. */
 #include "store/query/columns.h"
 
 #include <math.h>
@@ -35,28 +38,7 @@ static void push_number(json_t *array, double value)
 
 json_t *columns_value(const struct space *space, size_t i, double x)
 {
-    struct value value = space_value(space, i, x);
-    json_t *text = NULL;
-    switch (value.kind) {
-    case VALUE_BOOL:
-        return json_boolean(value.as.boolean);
-    case VALUE_INT:
-        return json_integer(value.as.integer);
-    case VALUE_FLOAT:
-        return isfinite(value.as.real) ? json_real(value.as.real) : json_null();
-    case VALUE_STR:
-        text = json_string(value.as.str);
-        return text != NULL ? text : json_null();
-    case VALUE_LIST:
-        IGNORE_ERR(json_parse(value.as.str, strlen(value.as.str), &text, NULL),
-                   "the space printed it");
-        return text != NULL ? text : json_null();
-    case VALUE_NONE:
-    case VALUE_NULL:
-    case VALUE_KIND_NR:
-        break;
-    }
-    return json_null();
+    return value_json(space_value(space, i, x));
 }
 
 static json_t *about(const struct space *space, size_t i)
@@ -136,14 +118,28 @@ static size_t put_runs(const struct columns *columns, const bool *keep, json_t *
     return json_array_size(numbers);
 }
 
-void put_objective(struct store_reader *reader, json_t *object, uint64_t sweep_run)
+static void put_identities(const struct subject *subject,
+                           const struct columns *columns,
+                           const bool *keep,
+                           bool with_ids,
+                           json_t *result)
 {
-    struct stmt *row = stmt_of(&reader->db, SQL_SWEEP_OBJECTIVE, sweep_run);
-    if (stmt_next(row)) {
-        json_put_str(object, "sweep", col_text(row, 0));
-        json_put_str(object, "metric", col_text(row, 1));
-        json_put_str(object, "goal", col_i64(row, 2) != 0 ? "max" : "min");
-        stmt_end(row);
+    json_t *names = subject_is_logged(subject) ? put_array(result, "name") : NULL;
+    json_t *ids = with_ids ? put_array(result, "run_id") : NULL;
+    AUTO_JSON json_t *run = json_object();
+    for (size_t i = 0; i < columns->rows && (names != NULL || ids != NULL); i++) {
+        if (!keep[i]) {
+            continue;
+        }
+        json_put_str(run, "name", "");
+        json_put_str(run, "run_id", "");
+        put_run_identity(&subject->reader->db, columns->runs[i], run);
+        if (names != NULL) {
+            json_push(names, json_incref(json_object_get(run, "name")));
+        }
+        if (ids != NULL) {
+            json_push(ids, json_incref(json_object_get(run, "run_id")));
+        }
     }
 }
 
@@ -156,7 +152,8 @@ struct wanted {
 static void want(void *ctx, const struct columns *columns, bool *wanted_out)
 {
     struct wanted *wanted = ctx;
-    pareto_flags_downsample(wanted->source.ranking, columns, wanted->limit, wanted_out);
+    pareto_flags_downsample(wanted->source.subject->ranking, columns, wanted->limit,
+                            wanted_out);
     if (wanted->important > 0) {
         outcomes_want(&wanted->source, columns, wanted_out);
     }
@@ -192,45 +189,49 @@ put_forecasts(const struct outcome_source *source, const bool *keep, json_t *res
     }
 }
 
+static const struct columns *
+read_columns(struct subject *subject, bool points, struct wanted *wanted)
+{
+    const struct columns *cached = points && subject->members == NULL
+                                       ? cache_columns(subject->reader, subject->run)
+                                       : NULL;
+    return cached != NULL ? cached
+           : points       ? subject_columns(subject, want, wanted)
+                          : subject_runs(subject);
+}
+
 json_t *query_columns(struct store_reader *reader, struct json_reader *args)
 {
-    const char *text = json_read_str(args, "sweep");
+    const struct subject_args given = subject_read_args(args);
     int64_t limit = INT64_MAX;
     int64_t points = 1;
     int64_t important = 0;
     int64_t forecast = 0;
+    int64_t ids = 0;
     const json_t *names = NULL;
     json_read_opt_i64(args, "limit", &limit);
     json_read_opt_i64(args, "points", &points);
     json_read_opt_i64(args, "important", &important);
     json_read_opt_i64(args, "forecast", &forecast);
+    json_read_opt_i64(args, "ids", &ids);
     json_read_opt_array(args, "params", &names);
     if (limit < 1) {
         json_reader_fail(args, ERR_USAGE, "'limit' must be at least 1");
         limit = 1;
     }
-    AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
-    AUTO_COLUMNS struct columns own = { .rows = 0 };
-    AUTO_TRIAL_RANKING struct trial_ranking own_ranking = { .spec = NULL };
-    const struct trial_ranking *ranking =
-        cache_ranking(reader, sweep.run, &own_ranking);
-    struct wanted wanted = { .source = { reader, sweep.run, ranking, NULL },
+    AUTO_SUBJECT struct subject subject;
+    subject_open(reader, &given, &subject);
+    const struct trial_ranking *ranking = subject.ranking;
+    struct wanted wanted = { .source = { .subject = &subject },
                              .limit = (size_t)limit,
                              .important =
                                  important > 0 && points != 0 ? (size_t)important : 0 };
-    const struct columns *columns =
-        points != 0 ? cache_columns(reader, sweep.run) : NULL;
-    if (columns == NULL) {
-        own = points != 0 ? columns_read_some(reader, sweep.run, want, &wanted)
-                          : columns_read_runs(reader, sweep.run);
-        columns = &own;
-    }
+    const struct columns *columns = read_columns(&subject, points != 0, &wanted);
     AUTO_FREE bool *keep = mem_alloc_array(columns->rows + 1, sizeof *keep);
     pareto_flags_downsample(ranking, columns, wanted.limit, keep);
     json_t *result = json_object();
-    put_objective(reader, result, sweep.run);
-    struct objective objective = sweep_objective(reader, sweep.run);
-    if (objective_keeps_best(&objective)) {
+    subject_put_objective(&subject, result);
+    if (objective_keeps_best(&subject.objective)) {
         json_put_bool(result, "pruned_ranked", true);
     }
     json_put_i64(result, "trials", (int64_t)columns->rows);
@@ -246,5 +247,6 @@ json_t *query_columns(struct store_reader *reader, struct json_reader *args)
         names = all;
     }
     put_points(columns, keep, names, result);
+    put_identities(&subject, columns, keep, ids != 0, result);
     return result;
 }

@@ -7,26 +7,34 @@
  *
  * The best trials come first, by rank, followed by an even sample of all started
  * trials. Unfinished trials and those that violate a constraint have no rank. Long
- * curves are downsampled, keeping extremes. */
-#include "store/query/columns.h"
+ * curves are downsampled, keeping extremes.
+ *
+ * `key` selects the metric of the curves, and `metric` and `goal` the ranking. A sweep
+ * keeps its own ranking if only `metric` is given, which then acts as `key`.
+ * `numbers` selects the trials, and `points` limits the length of each curve. */
+#include "store/query/subject.h"
 
 #include <math.h>
 #include <stdlib.h>
 
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/minmax.h"
+#include "base/num.h"
+#include "base/text.h"
 #include "base/vec.h"
 #include "core/states.h"
-#include "store/query/cache.h"
 #include "store/query/downsample.h"
 #include "store/query/pareto_flags.h"
 #include "store/store_internal.h"
 #include "store/track/search.h"
 
 #define CURVES_DEFAULT   60
-#define CURVES_MAX       500
+#define CURVES_MAX       2000
 #define BEST_SHARE       4 /* a quarter are the best ones */
 #define POINTS_PER_CURVE 200
+/* More curves get fewer points each. */
+#define POINTS_MAX 200000
 
 /* A trial to choose from. */
 struct candidate {
@@ -57,44 +65,69 @@ rank_value(const struct columns *columns, size_t row, const struct objective *ob
                                      : (double)INFINITY;
 }
 
-static void
-push_curve(struct store_reader *reader, uint64_t run, int64_t key, json_t *curve)
+/* What all curves of a response share. */
+struct curve_source {
+    const struct subject *subject;
+    const struct columns *columns;
+    int64_t key;   /* of the metric */
+    size_t points; /* of a curve at most */
+};
+
+static void read_points(struct stmt *row, struct curve_points *out)
 {
-    AUTO_VEC VEC(int64_t) steps = { 0 };
-    AUTO_VEC VEC(double) values = { 0 };
-    struct joined_range range = joined_range(&reader->db, run);
-    bool joined = range.from < range.newest;
-    struct stmt *row =
-        stmt_of(&reader->db, joined ? SQL_JOINED_POINTS : SQL_METRIC_POINTS, run);
-    bind_i64(row, key);
-    bind_i64(row, joined ? range.from : range.newest);
-    bind_i64(row, INT64_MAX);
-    bind_i64(row, 0);
     while (stmt_next(row)) {
-        vec_push(&steps, col_i64(row, 0));
-        vec_push(&values, col_f64(row, 1));
+        vec_push(&out->steps, col_i64(row, 0));
+        vec_push(&out->values, col_f64(row, 1));
     }
-    AUTO_FREE bool *keep = mem_alloc_array(steps.len + 1, sizeof *keep);
+}
+
+/* A member that lacks the metric has the mean curve of its children. */
+static void
+read_curve(const struct curve_source *source, uint64_t run, struct curve_points *out)
+{
+    struct db *db = &source->subject->reader->db;
+    struct joined_range range = joined_range(db, run);
+    bool joined = range.from < range.newest;
+    struct stmt *row = stmt_of(db, joined ? SQL_JOINED_POINTS : SQL_CURVE_POINTS, run);
+    bind_i64(row, source->key);
+    bind_i64(row, joined ? range.from : range.newest);
+    if (joined) {
+        bind_i64(row, INT64_MAX);
+        bind_i64(row, 0);
+    }
+    read_points(row, out);
+    if (out->steps.len == 0 && source->subject->members != NULL) {
+        row = stmt_of(db, SQL_CURVE_OF_FOLDS, run);
+        bind_i64(row, source->key);
+        read_points(row, out);
+    }
+}
+
+static void push_curve(const struct curve_source *source, uint64_t run, json_t *curve)
+{
+    struct curve_points CLEANUP(curve_points_fini) points = { .steps = { 0 } };
+    read_curve(source, run, &points);
+    const double *values = points.values.ptr;
+    size_t len = points.steps.len;
+    AUTO_FREE bool *keep = mem_alloc_array(len + 1, sizeof *keep);
     json_t *x = put_array(curve, "step");
     json_t *y = put_array(curve, "value");
-    downsample(values.ptr, steps.len, POINTS_PER_CURVE, keep);
-    for (size_t i = 0; i < steps.len; i++) {
+    downsample(values, len, source->points, keep);
+    for (size_t i = 0; i < len; i++) {
         if (keep[i]) {
-            json_push(x, json_integer(steps.ptr[i]));
-            json_push(y,
-                      isfinite(values.ptr[i]) ? json_real(values.ptr[i]) : json_null());
+            json_push(x, json_integer(points.steps.ptr[i]));
+            json_push(y, isfinite(values[i]) ? json_real(values[i]) : json_null());
         }
     }
 }
 
 /* The trial's curve, unless it has no point of the metric. */
-static void put_curve(struct store_reader *reader,
-                      const struct columns *columns,
+static void put_curve(const struct curve_source *source,
                       const struct candidate *of,
                       int64_t rank,
-                      int64_t key,
                       json_t *curves)
 {
+    const struct columns *columns = source->columns;
     AUTO_JSON json_t *curve = json_object();
     enum trial_state state = (enum trial_state)columns->states[of->row];
     json_put_i64(curve, "number", columns->numbers[of->row]);
@@ -105,65 +138,135 @@ static void put_curve(struct store_reader *reader,
     if (isfinite(of->value)) {
         json_put_i64(curve, "rank", rank);
     }
-    push_curve(reader, columns->runs[of->row], key, curve);
+    push_curve(source, columns->runs[of->row], curve);
+    if (subject_is_logged(source->subject)) {
+        put_run_identity(&source->subject->reader->db, columns->runs[of->row], curve);
+    }
     if (json_array_size(json_object_get(curve, "step")) > 0) {
         json_push(curves, json_incref(curve));
     }
 }
 
-static void put_curves(struct store_reader *reader,
-                       const struct columns *columns,
-                       const bool *missed,
-                       struct objective objective,
-                       size_t limit,
-                       json_t *result)
+/* The started trials, best first. */
+static candidates rank_trials(const struct curve_source *source)
 {
-    int64_t key = search_name(&reader->db, json_text(result, "metric"));
-    json_t *curves = put_array(result, "curves");
-    AUTO_VEC candidates all = { 0 };
+    const struct subject *subject = source->subject;
+    const struct columns *columns = source->columns;
+    AUTO_FREE bool *missed = pareto_flags_missed(subject->ranking, columns);
+    bool ranked = subject->choice.goal_source != CHOICE_UNKNOWN;
+    candidates all = { 0 };
     for (size_t i = 0; i < columns->rows; i++) {
         if (columns->attempts[i] > 0) {
-            double value =
-                missed[i] ? (double)INFINITY : rank_value(columns, i, &objective);
+            double value = missed[i] || !ranked
+                               ? (double)INFINITY
+                               : rank_value(columns, i, &subject->objective);
             vec_push(&all, ((struct candidate){ i, value }));
         }
     }
-    if (all.len == 0) {
-        return;
+    if (all.len > 0) {
+        qsort(all.ptr, all.len, sizeof *all.ptr, by_value);
     }
-    qsort(all.ptr, all.len, sizeof *all.ptr, by_value);
-    size_t best = all.len <= limit ? all.len : (limit + BEST_SHARE - 1) / BEST_SHARE;
-    size_t others = all.len <= limit ? 0 : limit - best;
+    return all;
+}
+
+/* Marks the rows of the best trials and of an even sample of the others. */
+static void choose_sample(const candidates *all, size_t limit, bool *chosen_out)
+{
+    size_t best = all->len <= limit ? all->len : (limit + BEST_SHARE - 1) / BEST_SHARE;
+    size_t others = all->len <= limit ? 0 : limit - best;
     for (size_t i = 0; i < best; i++) {
-        put_curve(reader, columns, &all.ptr[i], (int64_t)i + 1, key, curves);
+        chosen_out[all->ptr[i].row] = true;
     }
     for (size_t i = 0; i < others; i++) {
-        size_t at = best + (i + 1) * (all.len - best) / others - 1;
-        put_curve(reader, columns, &all.ptr[at], (int64_t)at + 1, key, curves);
+        chosen_out[all->ptr[best + (i + 1) * (all->len - best) / others - 1].row] =
+            true;
     }
+}
+
+/* A number that no trial has marks the spare element. */
+static void
+choose_numbers(const struct curve_source *source, const char *numbers, bool *chosen_out)
+{
+    struct db *db = &source->subject->reader->db;
+    struct str rest = str_from(numbers);
+    struct str part;
+    for (size_t count = 1; db_ok(db) && str_split_next(&rest, ',', &part); count++) {
+        uint64_t number = 0;
+        if (num_parse_u64(str_trim(part), &number) != ERR_OK || number > UINT32_MAX) {
+            db_fail(db, ERR_INVALID, "numbers: expected comma-separated trial numbers");
+        } else if (count > CURVES_MAX) {
+            db_fail(db, ERR_TOOBIG, "numbers: at most %d per request", CURVES_MAX);
+        } else {
+            chosen_out[columns_row(source->columns, (uint32_t)number)] = true;
+        }
+    }
+}
+
+static void put_curves(struct curve_source *source,
+                       const char *numbers,
+                       size_t limit,
+                       json_t *result)
+{
+    json_t *curves = put_array(result, "curves");
+    AUTO_VEC candidates all = rank_trials(source);
+    AUTO_FREE bool *chosen = mem_alloc_array(source->columns->rows + 1, sizeof *chosen);
+    size_t count = 0;
+    if (numbers != NULL) {
+        choose_numbers(source, numbers, chosen);
+    } else {
+        choose_sample(&all, limit, chosen);
+    }
+    for (size_t i = 0; i < all.len; i++) {
+        count += chosen[all.ptr[i].row] ? 1 : 0;
+    }
+    source->points = min_u64(source->points, POINTS_MAX / (count > 0 ? count : 1));
+    for (size_t i = 0; i < all.len; i++) {
+        if (chosen[all.ptr[i].row]) {
+            put_curve(source, &all.ptr[i], (int64_t)i + 1, curves);
+        }
+    }
+}
+
+static bool is_sweep(struct store_reader *reader, const char *text)
+{
+    struct subject_ref CLEANUP(subject_ref_fini) ref = ref_find_subject(reader, text);
+    return ref.kind == SUBJECT_SWEEP;
 }
 
 json_t *query_curves(struct store_reader *reader, struct json_reader *args)
 {
-    const char *metric = NULL;
+    const char *key = NULL;
+    const char *numbers = NULL;
     int64_t limit = CURVES_DEFAULT;
-    const char *text = json_read_str(args, "sweep");
-    json_read_opt_str(args, "metric", &metric);
+    int64_t points = POINTS_PER_CURVE;
+    struct subject_args given = subject_read_args(args);
+    json_read_opt_str(args, "key", &key);
+    json_read_opt_str(args, "numbers", &numbers);
     json_read_opt_i64(args, "limit", &limit);
+    json_read_opt_i64(args, "points", &points);
+    if (points < 1) {
+        json_reader_fail(args, ERR_USAGE, "'points' must be at least 1");
+    }
     if (limit < 1 || limit > CURVES_MAX) {
         json_reader_fail(args, ERR_USAGE, "'limit' must be 1 to %d", CURVES_MAX);
         limit = 1;
     }
-    AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
-    AUTO_COLUMNS struct columns columns = columns_read_runs(reader, sweep.run);
+    if (key == NULL && given.goal == NULL && is_sweep(reader, given.text)) {
+        key = given.metric;
+        given.metric = NULL;
+    }
+    AUTO_SUBJECT struct subject subject;
+    subject_open(reader, &given, &subject);
+    struct curve_source source = {
+        .subject = &subject,
+        .columns = subject_runs(&subject),
+        .key = search_name(&reader->db, text_or(key, subject.objective.metric)),
+        .points = (size_t)points,
+    };
     json_t *result = json_object();
-    put_objective(reader, result, sweep.run);
-    json_put_optional(result, "metric", metric);
-    json_put_i64(result, "trials", (int64_t)columns.rows);
-    AUTO_TRIAL_RANKING struct trial_ranking own = { .spec = NULL };
-    AUTO_FREE bool *missed =
-        pareto_flags_missed(cache_ranking(reader, sweep.run, &own), &columns);
-    put_curves(reader, &columns, missed, sweep_objective(reader, sweep.run),
-               (size_t)limit, result);
+    subject_put_objective(&subject, result);
+    json_put_optional(result, "metric", key);
+    json_put_i64(result, "trials", (int64_t)source.columns->rows);
+    put_curves(&source, numbers, (size_t)limit, result);
     return result;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* query_expected.c – ranks the trials of a sweep with noisy results by a model's
  * expected value. Converts columns to the history that the model takes. */
-#include "store/query/reader.h"
+#include "store/query/subject.h"
 
 #include <math.h>
 
@@ -10,7 +10,6 @@
 #include "core/history.h"
 #include "samplers/gp/expect.h"
 #include "samplers/gp/training_set.h"
-#include "store/query/columns.h"
 
 /* ---- the model's training trials ---- */
 
@@ -56,25 +55,27 @@ static void tell(struct history *history, const struct columns *columns, bool ma
 
 /* ---- the answer ---- */
 
-json_t *expected_best(struct store_reader *reader, uint64_t sweep, int64_t count)
+json_t *expected_best(struct subject *subject, int64_t count)
 {
-    bool maximize = sweep_objective(reader, sweep).goal == GOAL_MAX;
+    bool maximize = subject->objective.goal == GOAL_MAX;
     json_t *best = json_array();
-    AUTO_COLUMNS struct columns columns =
-        columns_read_some(reader, sweep, want_told, NULL);
-    if (!db_ok(&reader->db) || columns.space == NULL) {
+    const struct columns *columns = subject_columns(subject, want_told, NULL);
+    if (!db_ok(&subject->reader->db) || columns->space == NULL
+        || columns->space->len == 0) {
         return best;
     }
     struct history history;
     struct expected_trial *AUTO_FREE expected = NULL;
-    tell(&history, &columns, maximize);
-    size_t len = expect_trials(columns.space, &history, &expected);
+    tell(&history, columns, maximize);
+    size_t len = expect_trials(columns->space, &history, &expected);
     for (size_t i = 0; i < len && (int64_t)i < count; i++) {
-        uint64_t run = columns.runs[history.trial[expected[i].row]];
+        uint64_t run = columns->runs[history.trial[expected[i].row]];
         double loss = expected[i].loss;
-        push_trials(reader, stmt_of(&reader->db, SQL_TRIAL_ONE, run), best);
+        subject_push_trial(subject, run, best);
         json_t *trial = json_array_get(best, json_array_size(best) - 1);
-        json_put_f64(trial, "expected", maximize ? -loss : loss);
+        if (trial != NULL) {
+            json_put_f64(trial, "expected", maximize ? -loss : loss);
+        }
     }
     history_fini(&history);
     return best;

@@ -26,11 +26,12 @@
 #include "base/mem.h"
 #include "base/rng.h"
 #include "base/sort.h"
+#include "base/text.h"
 #include "base/vec.h"
 #include "core/error_line.h"
 #include "core/repeat.h"
 #include "core/states.h"
-#include "store/query/columns.h"
+#include "store/query/subject.h"
 
 /* Maximum number of logs to read; later trials are grouped by the cause that their
  * agent reported. */
@@ -187,6 +188,28 @@ static void read_failed(struct store_reader *reader,
     }
 }
 
+/* Logged runs have no output, so their tags are all that is known of the cause. */
+static void read_failed_members(const struct subject *subject,
+                                const struct columns *columns,
+                                struct causes *causes)
+{
+    struct db *db = &subject->reader->db;
+    const struct member_key *metric =
+        members_metric(db, subject->members, subject->objective.metric);
+    for (size_t i = 0; i < columns->rows; i++) {
+        if (columns->states[i] == TRIAL_FAILED) {
+            AUTO_FREE char *tag = member_failure_cause(db, columns->runs[i]);
+            AUTO_STRBUF struct strbuf key = STRBUF_INIT((size_t)64 * 1024);
+            strbuf_adds(&key, "failed ");
+            add_without_digits(text_or(tag, ""), &key);
+            add_row(causes, strbuf_str(&key), text_or(tag, "FAILED"), "", i);
+        } else if (columns->states[i] == TRIAL_FINISHED
+                   && metric->column.cells.ptr[i].label != 0) {
+            add_row(causes, STR_LIT("nan"), "diverged: NaN", "", i);
+        }
+    }
+}
+
 static size_t cause_count(const struct cause *cause)
 {
     return cause->repeats.len > 0 ? cause->repeats.len : cause->rows.len;
@@ -197,8 +220,7 @@ struct ends {
     VEC(uint32_t) through;  /* rows of all that got through, or of some */
     VEC(uint32_t) diverged; /* finished, but they do not count because of their value */
     size_t through_all;
-    struct db *db; /* with sweep_run: where `want` finds further runs */
-    uint64_t sweep_run;
+    const struct subject *subject;
 };
 
 static void ends_fini(struct ends *ends)
@@ -238,6 +260,9 @@ static void find_ends(const struct columns *columns, struct ends *ends)
             vec_push(&ends->through, i);
         } else if (trials.states[i] == TRIAL_FINISHED && !isnan(trials.values[i])) {
             vec_push(&ends->diverged, i);
+        } else if (trials.states[i] == TRIAL_FINISHED
+                   && ends->subject->choice.metric == NULL) {
+            vec_push(&ends->through, i);
         }
     }
     counted_fini(&counted);
@@ -258,7 +283,9 @@ static void want(void *ctx, const struct columns *columns, bool *wanted_out)
     struct ends *ends = ctx;
     find_ends(columns, ends);
     for (size_t i = 0; i < columns->rows; i++) {
-        wanted_out[i] = columns->states[i] == TRIAL_FAILED;
+        wanted_out[i] =
+            columns->states[i] == TRIAL_FAILED
+            || (columns->states[i] == TRIAL_FINISHED && isnan(columns->values[i]));
     }
     for (size_t i = 0; i < ends->through.len; i++) {
         wanted_out[ends->through.ptr[i]] = true;
@@ -266,7 +293,11 @@ static void want(void *ctx, const struct columns *columns, bool *wanted_out)
     for (size_t i = 0; i < ends->diverged.len; i++) {
         wanted_out[ends->diverged.ptr[i]] = true;
     }
-    struct stmt *row = stmt_of(ends->db, SQL_REPEATS_FAILED, ends->sweep_run);
+    if (subject_is_logged(ends->subject)) {
+        return;
+    }
+    struct stmt *row =
+        stmt_of(&ends->subject->reader->db, SQL_REPEATS_FAILED, ends->subject->run);
     for (size_t at = 0; stmt_next(row);) {
         if (seek_trial(row, columns, &at)) {
             wanted_out[at] = true;
@@ -492,22 +523,26 @@ static void put_causes(struct store_reader *reader,
 
 json_t *query_failures(struct store_reader *reader, struct json_reader *args)
 {
-    const char *text = json_read_str(args, "sweep");
-    AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
-    struct ends CLEANUP(ends_fini) ends = { .db = &reader->db, .sweep_run = sweep.run };
-    AUTO_COLUMNS struct columns columns =
-        columns_read_some(reader, sweep.run, want, &ends);
+    const struct subject_args given = subject_read_args(args);
+    AUTO_SUBJECT struct subject subject;
+    subject_open(reader, &given, &subject);
+    struct ends CLEANUP(ends_fini) ends = { .subject = &subject };
+    const struct columns *columns = subject_columns(&subject, want, &ends);
     json_t *result = json_object();
     struct trials trials;
-    if (!db_ok(&reader->db) || !columns_trials(reader, sweep.run, &columns, &trials)) {
+    if (!subject_trials(&subject, columns, &trials)) {
         return result;
     }
     struct causes causes = { 0 };
-    find_ends(&columns, &ends);
-    read_failed(reader, stmt_of(&reader->db, SQL_TRIALS_FAILED, sweep.run), false,
-                &columns, &causes);
-    read_failed(reader, stmt_of(&reader->db, SQL_REPEATS_FAILED, sweep.run), true,
-                &columns, &causes);
+    find_ends(columns, &ends);
+    if (subject_is_logged(&subject)) {
+        read_failed_members(&subject, columns, &causes);
+    } else {
+        read_failed(reader, stmt_of(&reader->db, SQL_TRIALS_FAILED, subject.run), false,
+                    columns, &causes);
+        read_failed(reader, stmt_of(&reader->db, SQL_REPEATS_FAILED, subject.run), true,
+                    columns, &causes);
+    }
     for (size_t i = 0; i < ends.diverged.len; i++) {
         add_row(&causes, str_from("diverged"),
                 "diverged: infinite, or far from all other results", "",
@@ -516,7 +551,7 @@ json_t *query_failures(struct store_reader *reader, struct json_reader *args)
     if (causes.list.len > 0) {
         qsort(causes.list.ptr, causes.list.len, sizeof *causes.list.ptr, most_first);
     }
-    put_causes(reader, &columns, &causes, &ends, result);
+    put_causes(reader, columns, &causes, &ends, result);
     causes_fini(&causes);
     return result;
 }

@@ -17,10 +17,8 @@
 #include "base/mem.h"
 #include "core/spec/guess.h"
 #include "core/spec/spec_reproduce.h"
-#include "store/query/columns.h"
 #include "store/query/findings_text.h"
 #include "store/query/outcomes.h"
-#include "store/track/trial_ranking.h"
 
 /* The sample has so many of the best trials, of the first ones (which include the
  * guess), of the latest, and of all, evenly. */
@@ -39,10 +37,10 @@
 
 struct inquiry {
     struct store_reader *reader;
-    uint64_t sweep_run;
-    struct objective objective;
-    struct trial_ranking ranking; /* spec NULL: one objective and no constraint */
-    struct columns columns;
+    struct subject *subject;
+    const struct trial_ranking
+        *ranking; /* spec NULL: one objective and no constraint */
+    const struct columns *columns;
     size_t best[SAMPLE_BEST]; /* rows of the columns, in the order of `winnow best` */
     size_t best_len;
     /* The sample. Its values are those of one result at a time: select_result. */
@@ -58,8 +56,6 @@ struct inquiry {
 
 static void inquiry_fini(struct inquiry *inquiry)
 {
-    trial_ranking_fini(&inquiry->ranking);
-    columns_fini(&inquiry->columns);
     mem_free(inquiry->wanted);
     mem_free(inquiry->rows);
     mem_free(inquiry->states);
@@ -99,12 +95,13 @@ static void rank_state(struct inquiry *inquiry,
     for (size_t row = 0; row < columns->rows; row++) {
         size_t at = inquiry->best_len;
         if (columns->states[row] != state || isnan(values[row])
-            || objective_diverged(&inquiry->objective, values[row])) {
+            || objective_diverged(&inquiry->subject->objective, values[row])) {
             continue;
         }
         for (; at > 0; at--) {
             size_t other = inquiry->best[at - 1];
-            if (!objective_better(&inquiry->objective, values[row], values[other])
+            if (!objective_better(&inquiry->subject->objective, values[row],
+                                  values[other])
                 && !(values[row] == values[other] && row < other)) {
                 break;
             }
@@ -122,7 +119,7 @@ static void rank_state(struct inquiry *inquiry,
 /* Trials that miss a constraint are not among the best. */
 static void rank_trials(struct inquiry *inquiry, const struct columns *columns)
 {
-    const struct trial_ranking *ranking = &inquiry->ranking;
+    const struct trial_ranking *ranking = inquiry->ranking;
     inquiry->best_len = 0;
     for (size_t i = 0; i < ranking->trials.len && inquiry->best_len < SAMPLE_BEST;
          i++) {
@@ -133,7 +130,8 @@ static void rank_trials(struct inquiry *inquiry, const struct columns *columns)
     }
     if (ranking->spec == NULL) {
         rank_state(inquiry, columns, TRIAL_FINISHED);
-        if (inquiry->best_len == 0 || objective_keeps_best(&inquiry->objective)) {
+        if (inquiry->best_len == 0
+            || objective_keeps_best(&inquiry->subject->objective)) {
             rank_state(inquiry, columns, TRIAL_PRUNED);
         }
     }
@@ -143,7 +141,7 @@ static void rank_trials(struct inquiry *inquiry, const struct columns *columns)
 static size_t
 best_in(const struct inquiry *inquiry, const struct columns *columns, size_t objective)
 {
-    const struct trial_ranking *ranking = &inquiry->ranking;
+    const struct trial_ranking *ranking = inquiry->ranking;
     const struct ranked_trial *best = ranking->trials.ptr;
     if (objective == 0) {
         return inquiry->best[0];
@@ -158,7 +156,7 @@ best_in(const struct inquiry *inquiry, const struct columns *columns, size_t obj
 
 static size_t objectives_of(const struct inquiry *inquiry)
 {
-    return inquiry->ranking.spec != NULL ? objectives_len(inquiry->ranking.spec) : 1;
+    return inquiry->ranking->spec != NULL ? objectives_len(inquiry->ranking->spec) : 1;
 }
 
 static void want_sample(void *ctx, const struct columns *columns, bool *wanted_out)
@@ -172,11 +170,7 @@ static void want_sample(void *ctx, const struct columns *columns, bool *wanted_o
     for (size_t k = 1; k < objectives_of(inquiry) && inquiry->best_len > 0; k++) {
         wanted_out[best_in(inquiry, columns, k)] = true;
     }
-    /* Multiples of the golden ratio do not fall in step with the period of a grid. */
-    for (size_t i = 0; i < SAMPLE_EVEN && rows > 0; i++) {
-        wanted_out[(size_t)(fmod((double)i * 0.6180339887498949, 1) * (double)rows)] =
-            true;
-    }
+    columns_want_evenly(columns, SAMPLE_EVEN, wanted_out);
     bool all = rows <= SAMPLE_FIRST + SAMPLE_LATEST + SAMPLE_EVEN;
     for (size_t row = 0; row < rows; row++) {
         wanted_out[row] =
@@ -188,15 +182,12 @@ static void want_sample(void *ctx, const struct columns *columns, bool *wanted_o
  * on when the trial was stopped. `best` is a row of the sample, and keeps its value. */
 static void select_result(struct inquiry *inquiry, size_t result, size_t best)
 {
-    const struct columns *columns = &inquiry->columns;
-    const struct trial_ranking *ranking =
-        inquiry->ranking.spec != NULL ? &inquiry->ranking : NULL;
-    const struct outcome_source source = { .reader = inquiry->reader,
-                                           .sweep_run = inquiry->sweep_run,
-                                           .ranking = ranking,
+    const struct columns *columns = inquiry->columns;
+    const struct outcome_source source = { .subject = inquiry->subject,
                                            .columns = columns };
-    const struct objective *objective =
-        result > 0 ? results_at(inquiry->ranking.spec, result) : &inquiry->objective;
+    const struct objective *objective = result > 0
+                                            ? results_at(inquiry->ranking->spec, result)
+                                            : &inquiry->subject->objective;
     AUTO_OUTCOMES struct outcomes outcomes = { .metric = NULL };
     bool forecasts = memchr(inquiry->states, TRIAL_PRUNED, inquiry->trials.len) != NULL
                      && outcomes_read(&source, result, inquiry->wanted, &outcomes);
@@ -216,7 +207,7 @@ static void select_result(struct inquiry *inquiry, size_t result, size_t best)
 
 static void take_sample(struct inquiry *inquiry)
 {
-    const struct columns *columns = &inquiry->columns;
+    const struct columns *columns = inquiry->columns;
     size_t width = columns->space->len;
     size_t len = 0;
     bool *wanted = mem_alloc_array(columns->rows + 1, sizeof *wanted);
@@ -230,10 +221,12 @@ static void take_sample(struct inquiry *inquiry)
     inquiry->values = mem_alloc_array(len + 1, sizeof *inquiry->values);
     inquiry->x = mem_alloc_array(len * width + 1, sizeof *inquiry->x);
     inquiry->results = mem_alloc_array(len + 1, sizeof(void *));
-    inquiry->trials = (struct trials){ .space = columns->space,
-                                       .states = inquiry->states,
-                                       .values = inquiry->values,
-                                       .x = inquiry->x };
+    inquiry->trials =
+        (struct trials){ .space = columns->space,
+                         .states = inquiry->states,
+                         .values = inquiry->values,
+                         .x = inquiry->x,
+                         .inferred = subject_is_logged(inquiry->subject) };
     for (size_t row = 0; row < columns->rows; row++) {
         if (wanted[row]) {
             size_t at = inquiry->trials.len++;
@@ -243,8 +236,8 @@ static void take_sample(struct inquiry *inquiry)
                    width * sizeof(double));
         }
     }
-    for (size_t i = 0; i < inquiry->ranking.trials.len; i++) {
-        const struct ranked_trial *trial = &inquiry->ranking.trials.ptr[i];
+    for (size_t i = 0; i < inquiry->ranking->trials.len; i++) {
+        const struct ranked_trial *trial = &inquiry->ranking->trials.ptr[i];
         size_t at = sampled(inquiry, row_of(columns, trial));
         if (at != NO_ROW) {
             inquiry->results[at] = trial;
@@ -264,11 +257,12 @@ static struct repeats read_repeats(const struct inquiry *inquiry, size_t row)
 {
     const struct repeat_rules mean = { .most = RUNS_MAX };
     struct repeats repeats = { .total = 0 };
-    double values[RUNS_MAX] = { inquiry->columns.values[row] };
+    double values[RUNS_MAX] = { inquiry->columns->values[row] };
     size_t len = 0;
     struct stmt *run =
-        stmt_of(&inquiry->reader->db, SQL_RUNS_OF_TRIAL, inquiry->columns.runs[row]);
-    while (stmt_next(run)) {
+        stmt_of(&inquiry->reader->db, SQL_RUNS_OF_TRIAL, inquiry->columns->runs[row]);
+    /* Repeats store only the sweep's own objective. */
+    while (inquiry->subject->members == NULL && stmt_next(run)) {
         bool finished = col_u32(run, 1) == TRIAL_FINISHED;
         if (finished && isfinite(col_f64(run, 2)) && len < RUNS_MAX) {
             values[len++] = col_f64(run, 2);
@@ -294,7 +288,7 @@ static void push_erratic(const struct inquiry *inquiry, size_t row, json_t *list
 {
     const struct repeats repeats = read_repeats(inquiry, row);
     json_t *item = json_object();
-    json_put_i64(item, "trial", inquiry->columns.numbers[row]);
+    json_put_i64(item, "trial", inquiry->columns->numbers[row]);
     json_put_f64(item, "low", repeats.low);
     json_put_f64(item, "high", repeats.high);
     json_push(list, item);
@@ -329,8 +323,8 @@ static void put_noise(struct inquiry *inquiry, json_t *result)
 
 static double gap_to(const struct inquiry *inquiry, size_t row)
 {
-    return fabs(inquiry->columns.values[row]
-                - inquiry->columns.values[inquiry->best[0]]);
+    return fabs(inquiry->columns->values[row]
+                - inquiry->columns->values[inquiry->best[0]]);
 }
 
 /* Whether the noise, and `luck` on top of it, explains the gap to the best trial. */
@@ -357,7 +351,7 @@ static void put_lead(const struct inquiry *inquiry, json_t *result)
         size_t row = inquiry->best[i];
         if (!trials_agree(&inquiry->trials, best, sampled(inquiry, row), SIZE_MAX)) {
             json_t *lead = json_object();
-            json_put_i64(lead, "over", inquiry->columns.numbers[row]);
+            json_put_i64(lead, "over", inquiry->columns->numbers[row]);
             json_put_f64(lead, "by", gap_to(inquiry, row));
             put_within_noise(inquiry, row, 0, lead);
             json_put(result, "lead", lead);
@@ -380,11 +374,11 @@ static void put_runs(const struct inquiry *inquiry, json_t *result)
 /* Only sweeps with earlier search rules have such trials; in others they fail. */
 static void put_infinite(const struct inquiry *inquiry, json_t *result)
 {
-    const struct columns *columns = &inquiry->columns;
+    const struct columns *columns = inquiry->columns;
     int64_t count = 0;
     size_t first = 0;
     for (size_t row = 0; row < columns->rows; row++) {
-        if (objective_diverged(&inquiry->objective, columns->values[row])) {
+        if (objective_diverged(&inquiry->subject->objective, columns->values[row])) {
             first = count++ == 0 ? row : first;
         }
     }
@@ -404,7 +398,7 @@ static int64_t program_edit_time(const struct inquiry *inquiry)
     AUTO_FREE char *package = NULL;
     int64_t time = 0;
     struct stmt *row =
-        stmt_of(&inquiry->reader->db, SQL_SWEEP_REVISIONS, inquiry->sweep_run);
+        stmt_of(&inquiry->reader->db, SQL_SWEEP_REVISIONS, inquiry->subject->run);
     while (stmt_next(row)) {
         const char *changed = col_text(row, 2);
         const char *next = col_text(row, 4);
@@ -421,7 +415,7 @@ static int64_t program_edit_time(const struct inquiry *inquiry)
 /* Nothing if only trials without a value ran before, as when a typo was corrected. */
 static void put_edit(const struct inquiry *inquiry, json_t *result)
 {
-    const struct columns *columns = &inquiry->columns;
+    const struct columns *columns = inquiry->columns;
     int64_t time = program_edit_time(inquiry);
     bool mixed = false;
     for (size_t i = 0; i < inquiry->trials.len; i++) {
@@ -440,7 +434,7 @@ static void put_edit(const struct inquiry *inquiry, json_t *result)
 static void put_imported(const struct inquiry *inquiry, json_t *result)
 {
     struct db *db = &inquiry->reader->db;
-    struct stmt *sweep = stmt_of(db, SQL_COLUMNS_SWEEP, inquiry->sweep_run);
+    struct stmt *sweep = stmt_of(db, SQL_COLUMNS_SWEEP, inquiry->subject->run);
     if (!stmt_next(sweep)) {
         return;
     }
@@ -452,11 +446,11 @@ static void put_imported(const struct inquiry *inquiry, json_t *result)
     bind_i64(row, first);
     bind_i64(row, first + IMPORT_EVENTS_MAX);
     bind_i64(row, key);
-    bind_i64(row, inquiry->objective.goal == GOAL_MAX ? -1 : 1);
+    bind_i64(row, inquiry->subject->objective.goal == GOAL_MAX ? -1 : 1);
     while (stmt_next(row)) {
-        double value = objective_loss(&inquiry->objective, col_f64(row, 0));
-        if (objective_better(&inquiry->objective, value,
-                             inquiry->columns.values[inquiry->best[0]])) {
+        double value = objective_loss(&inquiry->subject->objective, col_f64(row, 0));
+        if (objective_better(&inquiry->subject->objective, value,
+                             inquiry->columns->values[inquiry->best[0]])) {
             json_put_f64(result, "imported", value);
         }
     }
@@ -467,7 +461,7 @@ static void put_imported(const struct inquiry *inquiry, json_t *result)
 static const char *
 compare_on_pareto(const struct inquiry *inquiry, size_t at, json_t *guess)
 {
-    const struct trial_ranking *ranking = &inquiry->ranking;
+    const struct trial_ranking *ranking = inquiry->ranking;
     for (size_t i = 0; i < ranking->pareto_len; i++) {
         const struct ranked_trial *trial = &ranking->trials.ptr[i];
         if (results_beat(ranking->spec, trial->results,
@@ -484,7 +478,7 @@ compare_on_pareto(const struct inquiry *inquiry, size_t at, json_t *guess)
 static double luck_of_best(const struct inquiry *inquiry)
 {
     return inquiry->noise.deviation
-           * sqrt(log((double)inquiry->columns.rows) / 2
+           * sqrt(log((double)inquiry->columns->rows) / 2
                   / read_repeats(inquiry, inquiry->best[0]).runs.len);
 }
 
@@ -503,7 +497,7 @@ static const char *judge_guess(const struct inquiry *inquiry, size_t at, json_t 
         return "diverged";
     }
     json_put_f64(guess, "value", inquiry->values[at]);
-    if (inquiry->ranking.spec != NULL
+    if (inquiry->ranking->spec != NULL
         && (inquiry->results[at] == NULL || inquiry->results[at]->missed != 0.0)) {
         return "infeasible";
     }
@@ -527,7 +521,7 @@ static void put_guess(const struct inquiry *inquiry, json_t *result)
         return;
     }
     json_t *guess = json_object();
-    json_put_i64(guess, "trial", inquiry->columns.numbers[inquiry->rows[at]]);
+    json_put_i64(guess, "trial", inquiry->columns->numbers[inquiry->rows[at]]);
     json_put_str(guess, "outcome", judge_guess(inquiry, at, guess));
     json_t *drawn = put_array(guess, "drawn");
     for (size_t p = 0; p < space->len; p++) {
@@ -545,7 +539,7 @@ static void put_guess(const struct inquiry *inquiry, json_t *result)
  * the first objective are already selected. */
 static bool push_bounds(struct inquiry *inquiry, size_t objective, json_t *list)
 {
-    size_t best = sampled(inquiry, best_in(inquiry, &inquiry->columns, objective));
+    size_t best = sampled(inquiry, best_in(inquiry, inquiry->columns, objective));
     if (objective > 0) {
         select_result(inquiry, objective, best);
     }
@@ -566,7 +560,7 @@ static bool push_bounds(struct inquiry *inquiry, size_t objective, json_t *list)
         }
         if (objectives_of(inquiry) > 1) {
             json_put_str(item, "objective",
-                         results_at(inquiry->ranking.spec, objective)->metric);
+                         results_at(inquiry->ranking->spec, objective)->metric);
         }
         json_push(list, item);
     }
@@ -576,12 +570,13 @@ static bool push_bounds(struct inquiry *inquiry, size_t objective, json_t *list)
 
 static void put_forecast(const struct inquiry *inquiry, bool cornered, json_t *result)
 {
-    const struct columns *columns = &inquiry->columns;
-    bool maximize = inquiry->objective.goal == GOAL_MAX;
+    const struct columns *columns = inquiry->columns;
+    bool maximize = inquiry->subject->objective.goal == GOAL_MAX;
     struct forecast_basis basis = { .done = 0 };
     struct forecast forecast;
     for (size_t row = 0; row < columns->rows; row++) {
-        double loss = objective_loss(&inquiry->objective, columns->values[row]);
+        double loss =
+            objective_loss(&inquiry->subject->objective, columns->values[row]);
         if (columns->states[row] == TRIAL_FINISHED) {
             forecast_add(&basis, isfinite(loss) ? loss : (double)NAN);
         } else if (columns->states[row] == TRIAL_PRUNED) {
@@ -607,7 +602,7 @@ static void put_forecast(const struct inquiry *inquiry, bool cornered, json_t *r
 static void put_ranges(struct inquiry *inquiry, json_t *result)
 {
     const struct space *space = inquiry->trials.space;
-    const struct sweep_spec *spec = inquiry->ranking.spec;
+    const struct sweep_spec *spec = inquiry->ranking->spec;
     struct range *AUTO_FREE ranges = mem_alloc_array(space->len + 1, sizeof *ranges);
     bool *AUTO_FREE matters = mem_alloc_array(space->len + 1, sizeof *matters);
     for (size_t k = 0; k < (spec != NULL ? results_len(spec) : 1); k++) {
@@ -633,54 +628,69 @@ static void put_ranges(struct inquiry *inquiry, json_t *result)
 
 static void put_findings(struct inquiry *inquiry, json_t *result)
 {
+    struct subject *subject = inquiry->subject;
+    bool as_in_file = subject->members == NULL;
     bool cornered = false;
     select_result(inquiry, 0, sampled(inquiry, inquiry->best[0]));
-    json_put_i64(result, "trial", inquiry->columns.numbers[inquiry->best[0]]);
+    json_put_i64(result, "trial", inquiry->columns->numbers[inquiry->best[0]]);
+    if (!as_in_file && subject->objective.read == READ_LAST) {
+        subject_put_peak(subject, inquiry->best[0], result);
+    }
+    if (subject_is_logged(subject) && inquiry->trials.space->len == 0) {
+        return;
+    }
     if (objectives_of(inquiry) == 1) {
         put_noise(inquiry, result);
         put_lead(inquiry, result);
         put_runs(inquiry, result);
     }
     put_edit(inquiry, result);
-    if (inquiry->ranking.spec == NULL) {
+    if (as_in_file && inquiry->ranking->spec == NULL) {
         put_imported(inquiry, result);
     }
     put_guess(inquiry, result);
     for (size_t k = 0; k < objectives_of(inquiry); k++) {
         cornered = push_bounds(inquiry, k, json_object_get(result, "bounds"));
     }
-    if (inquiry->ranking.spec == NULL
-        && sweep_has_forecast(inquiry->reader, inquiry->sweep_run)) {
+    if (as_in_file && inquiry->ranking->spec == NULL
+        && sweep_has_forecast(inquiry->reader, inquiry->subject->run)) {
         put_forecast(inquiry, cornered, result);
     }
 }
 
-json_t *query_findings(struct store_reader *reader, struct json_reader *args)
+static void put_all(struct inquiry *inquiry, bool ranges, json_t *result)
 {
-    const char *text = json_read_str(args, "sweep");
-    bool ranges = false;
-    json_read_opt_bool(args, "ranges", &ranges);
-    AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
-    struct inquiry CLEANUP(inquiry_fini)
-        inquiry = { .reader = reader,
-                    .sweep_run = sweep.run,
-                    .objective = sweep_objective(reader, sweep.run) };
-    json_t *result = json_object();
-    json_put(result, "bounds", json_array());
-    (void)trial_ranking_read(&reader->db, sweep.run, &inquiry.ranking);
-    inquiry.columns = columns_read_some(reader, sweep.run, want_sample, &inquiry);
-    if (db_ok(&reader->db) && inquiry.columns.space != NULL) {
-        take_sample(&inquiry);
-    }
-    if (db_ok(&reader->db) && inquiry.trials.len > 0 && inquiry.best_len > 0
-        && isfinite(inquiry.columns.values[inquiry.best[0]])) {
-        put_findings(&inquiry, result);
+    take_sample(inquiry);
+    if (inquiry->trials.len > 0 && inquiry->best_len > 0
+        && isfinite(inquiry->columns->values[inquiry->best[0]])) {
+        put_findings(inquiry, result);
         if (ranges && json_object_get(result, "edit") == NULL) {
-            put_ranges(&inquiry, result);
+            put_ranges(inquiry, result);
         }
     }
-    if (db_ok(&reader->db)) {
-        put_infinite(&inquiry, result);
+    put_infinite(inquiry, result);
+}
+
+json_t *query_findings(struct store_reader *reader, struct json_reader *args)
+{
+    static const struct trial_ranking no_ranking = { .spec = NULL };
+    const struct subject_args given = subject_read_args(args);
+    bool ranges = false;
+    json_read_opt_bool(args, "ranges", &ranges);
+    AUTO_SUBJECT struct subject subject;
+    subject_open(reader, &given, &subject);
+    struct inquiry CLEANUP(inquiry_fini)
+        inquiry = { .reader = reader,
+                    .subject = &subject,
+                    .ranking =
+                        subject.ranking != NULL ? subject.ranking : &no_ranking };
+    json_t *result = json_object();
+    json_put(result, "bounds", json_array());
+    inquiry.columns = subject_columns(&subject, want_sample, &inquiry);
+    /* All findings are about the best trial, which needs a goal. */
+    if (db_ok(&reader->db) && inquiry.columns->space != NULL
+        && subject.choice.goal_source != CHOICE_UNKNOWN) {
+        put_all(&inquiry, ranges, result);
     }
     findings_put_notes(result);
     return result;

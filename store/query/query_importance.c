@@ -23,7 +23,6 @@
 #include "base/mem.h"
 #include "core/spec/expr.h"
 #include "core/states.h"
-#include "store/query/cache.h"
 #include "store/query/outcomes.h"
 
 /* Points of an answer; of more trials some, and always the best and the worst. */
@@ -33,25 +32,6 @@
 static json_t *share_json(double share)
 {
     return json_real(nearbyint(share * 1e4) / 1e4);
-}
-
-bool columns_trials(struct store_reader *reader,
-                    uint64_t sweep_run,
-                    const struct columns *columns,
-                    struct trials *out)
-{
-    if (columns->space == NULL) {
-        db_fail(&reader->db, ERR_CORRUPT, "the space of the sweep cannot be read");
-        return false;
-    }
-    *out = (struct trials){ .space = columns->space,
-                            .len = columns->rows,
-                            .states = columns->states,
-                            .values = columns->values,
-                            .x = columns->x,
-                            .maximize =
-                                sweep_objective(reader, sweep_run).goal == GOAL_MAX };
-    return true;
 }
 
 /* `with`: what the parameter does only together with others. */
@@ -76,9 +56,9 @@ static void put_pairs(json_t *row,
 }
 
 static json_t *
-weight_json(const struct weight *weight, const struct space *space, bool fast)
+weight_json(const struct weight *weight, const struct trials *trials, bool fast)
 {
-    const struct param *param = &space->params[weight->param];
+    const struct param *param = &trials->space->params[weight->param];
     json_t *row = json_object();
     bool seen = weight->verdict == VERDICT_SEEN;
     bool none = weight->verdict == VERDICT_FIXED;
@@ -92,6 +72,8 @@ weight_json(const struct weight *weight, const struct space *space, bool fast)
     json_put_i64(row, "trials", (int64_t)weight->trials);
     if (weight->some && param->when != NULL) {
         json_put_str(row, "when", expr_text(param->when));
+    } else if (weight->some && trials->inferred) {
+        json_put_str(row, "when", "it is logged");
     }
     if (!seen) {
         json_put_str(row, "reason", verdict_name(weight->verdict));
@@ -116,29 +98,17 @@ static bool read_method(struct json_reader *args)
     return strcmp(method, "fast") == 0;
 }
 
-/* The index of the objective with that metric; 0 for NULL. Fails the connection if
- * there is none. */
-static size_t find_objective(const struct outcome_source *source, const char *metric)
+/* Opens the subject and reads its columns. Returns the index of the objective. */
+static size_t open_source(struct store_reader *reader,
+                          const struct subject_args *given,
+                          struct subject *subject,
+                          struct outcome_source *out)
 {
-    AUTO_JSON json_t *first = json_object();
-    AUTO_STRBUF struct strbuf names = STRBUF_INIT(SIZE_MAX / 2);
-    if (metric == NULL) {
-        return 0;
-    }
-    put_objective(source->reader, first, source->sweep_run);
-    for (size_t i = 0; i < outcomes_objectives(source); i++) {
-        const char *name = i == 0 ? json_text(first, "metric")
-                                  : results_at(source->ranking->spec, i)->metric;
-        if (strcmp(name, metric) == 0) {
-            return i;
-        }
-        strbuf_addf(&names, "%s'%s'", i > 0 ? " or " : "", name);
-    }
-    if (db_ok(&source->reader->db)) {
-        db_fail(&source->reader->db, ERR_NOTFOUND,
-                "the sweep has no objective '%s'; use %s", metric, strbuf_cstr(&names));
-    }
-    return 0;
+    size_t objective = subject_open_objectives(reader, given, subject);
+    (void)subject_require_metric(subject);
+    *out = (struct outcome_source){ .subject = subject };
+    out->columns = subject_columns(subject, outcomes_want, out);
+    return objective;
 }
 
 /* `stopped`: how many of these rows have a forecast instead of a final value. */
@@ -180,7 +150,7 @@ importance_json(const struct outcome_source *source, size_t objective, bool fast
     }
     json_t *rows = put_array(result, "parameters");
     for (size_t i = 0; i < found.len; i++) {
-        json_t *row = weight_json(&found.weights[i], trials->space, fast);
+        json_t *row = weight_json(&found.weights[i], trials, fast);
         put_pairs(row, &found, trials->space, found.weights[i].param);
         if (outcomes_objectives(source) > 1) {
             json_put_str(row, "metric", outcomes.metric);
@@ -227,21 +197,16 @@ add_objectives(json_t *first, const struct outcome_source *source, bool fast)
 
 json_t *query_importance(struct store_reader *reader, struct json_reader *args)
 {
-    const char *text = json_read_str(args, "sweep");
-    const char *metric = NULL;
+    const struct subject_args given = subject_read_args(args);
     bool fast = read_method(args);
-    json_read_opt_str(args, "metric", &metric);
-    AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
-    AUTO_TRIAL_RANKING struct trial_ranking own = { .spec = NULL };
-    struct outcome_source source = { .reader = reader,
-                                     .sweep_run = sweep.run,
-                                     .ranking =
-                                         cache_ranking(reader, sweep.run, &own) };
-    AUTO_COLUMNS struct columns columns =
-        columns_read_some(reader, sweep.run, outcomes_want, &source);
-    source.columns = &columns;
-    json_t *result = importance_json(&source, find_objective(&source, metric), fast);
-    if (metric == NULL && outcomes_objectives(&source) > 1) {
+    AUTO_SUBJECT struct subject subject;
+    struct outcome_source source;
+    size_t objective = open_source(reader, &given, &subject, &source);
+    if (fast) { /* it describes the best trials */
+        (void)subject_require_goal(&subject);
+    }
+    json_t *result = importance_json(&source, objective, fast);
+    if (given.metric == NULL && outcomes_objectives(&source) > 1) {
         add_objectives(result, &source, fast);
     }
     return result;
@@ -312,10 +277,11 @@ static void put_points(json_t *result,
 
 /* The parameter of that name; the connection's error when there is none. */
 static bool find_param(struct store_reader *reader,
-                       const struct space *space,
+                       const struct trials *trials,
                        const char *name,
                        size_t *out)
 {
+    const struct space *space = trials->space;
     int32_t param = space_find(space, name);
     if (param < 0) {
         AUTO_FREE const char **names = mem_alloc_array(space->len + 1, sizeof *names);
@@ -323,8 +289,8 @@ static bool find_param(struct store_reader *reader,
             names[i] = space->params[i].name;
         }
         AUTO_FREE char *near = did_you_mean(name, names, space->len);
-        db_fail(&reader->db, ERR_NOTFOUND, "the sweep has no parameter '%s'%s", name,
-                near);
+        db_fail(&reader->db, ERR_NOTFOUND, "the %s parameter '%s'%s",
+                trials->inferred ? "runs vary no" : "sweep has no", name, near);
         return false;
     }
     *out = (size_t)param;
@@ -333,30 +299,22 @@ static bool find_param(struct store_reader *reader,
 
 json_t *query_effects(struct store_reader *reader, struct json_reader *args)
 {
-    const char *text = json_read_str(args, "sweep");
+    const struct subject_args given = subject_read_args(args);
     const char *names[2] = { json_read_str(args, "parameter"), NULL };
     json_read_opt_str(args, "with", &names[1]);
-    const char *metric = NULL;
-    json_read_opt_str(args, "metric", &metric);
-    AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
-    AUTO_TRIAL_RANKING struct trial_ranking own = { .spec = NULL };
-    struct outcome_source source = { .reader = reader,
-                                     .sweep_run = sweep.run,
-                                     .ranking =
-                                         cache_ranking(reader, sweep.run, &own) };
-    AUTO_COLUMNS struct columns columns =
-        columns_read_some(reader, sweep.run, outcomes_want, &source);
-    source.columns = &columns;
+    AUTO_SUBJECT struct subject subject;
+    struct outcome_source source;
+    size_t objective = open_source(reader, &given, &subject, &source);
     json_t *result = json_object();
     AUTO_OUTCOMES struct outcomes outcomes = { .metric = NULL };
     size_t params[2] = { 0, 0 };
     size_t len = names[1] != NULL ? 2 : 1;
-    if (!outcomes_read(&source, find_objective(&source, metric), NULL, &outcomes)) {
+    if (!outcomes_read(&source, objective, NULL, &outcomes)) {
         return result;
     }
     const struct trials trials = outcomes.trials;
     for (size_t i = 0; i < len; i++) {
-        if (!find_param(reader, trials.space, names[i], &params[i])) {
+        if (!find_param(reader, &trials, names[i], &params[i])) {
             return result;
         }
     }
@@ -377,7 +335,7 @@ json_t *query_effects(struct store_reader *reader, struct json_reader *args)
         json_push(means, json_real(effect.means[i]));
         json_push(counts, json_integer(effect.trials[i]));
     }
-    put_points(result, &effect, &columns, trials.values, params);
+    put_points(result, &effect, source.columns, trials.values, params);
     influence_fini(&effect);
     return result;
 }

@@ -9,7 +9,7 @@
 #include "base/num.h"
 #include "store/query/cache.h"
 #include "store/query/pareto_flags.h"
-#include "store/query/reader.h"
+#include "store/query/subject.h"
 #include "store/track/search.h"
 
 /* Rows asked for at once: a few screens. */
@@ -81,20 +81,18 @@ static void put_last_line(struct store_reader *reader, json_t *trial, struct stm
     }
 }
 
-static void push_trial_row(struct store_reader *reader,
-                           uint64_t sweep,
-                           uint64_t number,
-                           json_t *rows)
+static void push_trial_row(struct subject *subject, uint64_t number, json_t *rows)
 {
-    struct stmt *run = stmt_of(&reader->db, SQL_REF_NUMBER, sweep);
-    bind_u64(run, number);
-    uint64_t key = stmt_u64(run);
+    struct store_reader *reader = subject->reader;
+    uint64_t key = subject_trial_key(subject, number);
     size_t before = json_array_size(rows);
-    push_trials(reader, stmt_of(&reader->db, SQL_TRIAL_ONE, key), rows);
+    subject_push_trial(subject, key, rows);
+    json_t *trial = json_array_get(rows, before);
     struct stmt *row = stmt_of(&reader->db, SQL_ROW_LOG, key);
-    if (stmt_next(row)) {
-        json_t *trial = json_array_get(rows, before);
-        put_last_line(reader, trial, row);
+    if (trial != NULL && stmt_next(row)) {
+        if (col_u32(row, COL_ATTEMPTS) > 0) {
+            put_last_line(reader, trial, row);
+        }
         if (col_i64(row, COL_CHILDREN) > 0) {
             put_col_i64(trial, "children", row, COL_CHILDREN);
         }
@@ -102,23 +100,23 @@ static void push_trial_row(struct store_reader *reader,
     }
 }
 
-static void
-push_row(struct store_reader *reader, uint64_t sweep, struct str number, json_t *rows)
+static void push_row(struct subject *subject, struct str number, json_t *rows)
 {
     uint64_t value = 0;
     if (num_parse_u64(str_trim(number), &value) != ERR_OK) {
-        db_fail(&reader->db, ERR_INVALID,
+        db_fail(&subject->reader->db, ERR_INVALID,
                 "numbers: expected comma-separated trial numbers");
         return;
     }
-    push_trial_row(reader, sweep, value, rows);
+    push_trial_row(subject, value, rows);
 }
 
 json_t *query_rows(struct store_reader *reader, struct json_reader *args)
 {
-    const char *text = json_read_str(args, "sweep");
+    const struct subject_args given = subject_read_args(args);
     const char *numbers = json_read_str(args, "numbers");
-    AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
+    AUTO_SUBJECT struct subject subject;
+    subject_open(reader, &given, &subject);
     json_t *rows = json_array();
     struct str rest = str_from(numbers);
     struct str number;
@@ -127,13 +125,11 @@ json_t *query_rows(struct store_reader *reader, struct json_reader *args)
             db_fail(&reader->db, ERR_TOOBIG, "numbers: at most %d per request",
                     ROWS_MAX);
         } else {
-            push_row(reader, sweep.run, number, rows);
+            push_row(&subject, number, rows);
         }
     }
-    AUTO_TRIAL_RANKING struct trial_ranking own = { .spec = NULL };
-    const struct trial_ranking *ranking = cache_ranking(reader, sweep.run, &own);
-    if (ranking != NULL) {
-        pareto_flags_put_rows(ranking, rows);
+    if (subject.ranking != NULL) {
+        pareto_flags_put_rows(subject.ranking, rows);
     }
     return rows;
 }
@@ -152,14 +148,15 @@ order_in_store(struct store_reader *reader, struct search *search, json_t *numbe
 }
 
 /* With one objective and no constraints, the values determine the order. */
-static void order_by_value(struct store_reader *reader, struct search *search)
+static void
+order_by_default(const struct subject *subject, bool best, struct search *search)
 {
-    struct stmt *row = stmt_of(&reader->db, SQL_SWEEP_OBJECTIVE, search->parent);
-    bool most = stmt_next(row) && col_i64(row, 2) != 0;
-    stmt_end(row);
-    DB_TRY(&reader->db,
-           filter_order_parse(search->of, str_from(most ? "value desc" : "value"),
-                              &search->order, &reader->db.failure));
+    struct db *db = &subject->reader->db;
+    const char *order = !best || subject->ranking != NULL     ? "number"
+                        : subject->objective.goal == GOAL_MAX ? "value desc"
+                                                              : "value";
+    DB_TRY(db, filter_order_parse(search->of, str_from(order), &search->order,
+                                  &db->failure));
 }
 
 /* The numbers of all trials that fit, in the order of the search; `first` of them. */
@@ -184,41 +181,57 @@ static json_t *find_numbers(struct store_reader *reader,
     return numbers;
 }
 
+/* Without a known goal no run is the best, so they stay in the order of their numbers.
+ */
+static json_t *
+find_members(struct subject *subject, const struct search *search, bool best)
+{
+    AUTO_VEC row_list rows = members_search(subject, search);
+    const struct columns *columns = subject_runs(subject);
+    json_t *numbers = json_array();
+    if (best && search->order.keys.len == 0
+        && subject->choice.goal_source != CHOICE_UNKNOWN) {
+        (void)members_sort_best(subject, &rows);
+    }
+    for (size_t i = 0; i < rows.len && i < search->max; i++) {
+        json_push(numbers, json_integer(columns->numbers[rows.ptr[i]]));
+    }
+    return numbers;
+}
+
 json_t *query_order(struct store_reader *reader, struct json_reader *args)
 {
     AUTO_SEARCH struct search search = { .of = FILTER_WINNOW,
                                          .view = SEARCH_ALL,
                                          .every_experiment = true,
                                          .trials = true };
-    const char *text = json_read_str(args, "sweep");
+    const struct subject_args given = subject_read_args(args);
     int64_t rows = 0;
     int64_t best = 0;
     json_read_opt_i64(args, "limit", &rows);
     json_read_opt_i64(args, "best", &best);
     search_read_args(args, &search);
-    AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
-    search.parent = sweep.run;
+    AUTO_SUBJECT struct subject subject;
+    subject_open(reader, &given, &subject);
+    search.parent = subject.run;
     /* The first screen comes from an index at once; all of them take longer. */
     if (json_object_get(args->object, "max_results") == NULL) {
         search.max = TRIALS_MAX;
     }
-    AUTO_TRIAL_RANKING struct trial_ranking own = { .spec = NULL };
-    const struct trial_ranking *ranking = cache_ranking(reader, sweep.run, &own);
-    if (best != 0 && ranking == NULL && search.order.keys.len == 0) {
-        order_by_value(reader, &search);
-    }
-    if (search.order.keys.len == 0) {
-        DB_TRY(&reader->db, filter_order_parse(search.of, STR_LIT("number"),
-                                               &search.order, &reader->db.failure));
+    const struct trial_ranking *ranking = subject.ranking;
+    if (subject.members == NULL && search.order.keys.len == 0) {
+        order_by_default(&subject, best != 0, &search);
     }
     json_t *result = json_object();
-    json_t *numbers = find_numbers(reader, &search, best != 0 ? ranking : NULL);
+    json_t *numbers = subject.members != NULL
+                          ? find_members(&subject, &search, best != 0)
+                          : find_numbers(reader, &search, best != 0 ? ranking : NULL);
     json_put(result, "number", numbers);
     json_t *first = rows > 0 ? put_array(result, "rows") : NULL;
     for (size_t i = 0;
          (int64_t)i < rows && i < json_array_size(numbers) && i < ROWS_MAX; i++) {
         json_int_t number = json_integer_value(json_array_get(numbers, i));
-        push_trial_row(reader, sweep.run, (uint64_t)number, first);
+        push_trial_row(&subject, (uint64_t)number, first);
     }
     if (ranking != NULL) {
         pareto_flags_put_rows(ranking, first);

@@ -157,6 +157,9 @@ json_t *run_show(struct store_reader *reader, const struct ref *ref)
     push_runs(reader, stmt_of(&reader->db, SQL_RUN_ONE, ref->run), runs);
     if (json_array_size(runs) == 0) {
         db_fail(&reader->db, ERR_CORRUPT, "run has no row");
+    } else if (ref->state != NULL) {
+        json_put_i64(json_array_get(runs, 0), "number", ref->number);
+        json_put_str(json_array_get(runs, 0), "state", ref->state);
     }
     return json_incref(json_array_get(runs, 0));
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* query_search.c – the `search` and `search_trials` queries: parses their arguments,
  * applies defaults and returns a page of JSON. */
-#include "store/query/reader.h"
+#include "store/query/subject.h"
 #include "store/track/search.h"
 
 #include <string.h>
@@ -10,8 +10,8 @@
 #include "base/num.h"
 
 /* MLflow's limits and default. */
-#define RESULTS_MAX     50000
-#define RESULTS_DEFAULT 1000
+#define PAGE_RUNS_MAX     50000
+#define PAGE_RUNS_DEFAULT 1000
 
 static void
 add_order(struct json_reader *args, const json_t *item, struct search *search)
@@ -55,13 +55,13 @@ void search_read_filter(struct json_reader *args, struct search *search)
 
 void search_read_args(struct json_reader *args, struct search *search)
 {
-    int64_t max = RESULTS_DEFAULT;
+    int64_t max = PAGE_RUNS_DEFAULT;
     search_read_filter(args, search);
     search_read_order(args, search);
     json_read_opt_i64(args, "max_results", &max);
-    if (max < 1 || max > RESULTS_MAX) {
+    if (max < 1 || max > PAGE_RUNS_MAX) {
         json_reader_fail(args, ERR_INVALID, "max_results: expected 1 to %d, got %lld",
-                         RESULTS_MAX, (long long)max);
+                         PAGE_RUNS_MAX, (long long)max);
     }
     search->max = (size_t)max;
     json_read_opt_str(args, "page_token", &search->token);
@@ -146,12 +146,16 @@ json_t *query_search_trials(struct store_reader *reader, struct json_reader *arg
                                          .view = SEARCH_ALL,
                                          .every_experiment = true,
                                          .trials = true };
-    const char *text = json_read_str(args, "sweep");
+    const struct subject_args given = subject_read_args(args);
     bool metrics = false;
     search_read_args(args, &search);
     json_read_opt_bool(args, "metrics", &metrics);
-    AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
-    search.parent = sweep.run;
+    AUTO_SUBJECT struct subject subject;
+    subject_open(reader, &given, &subject);
+    if (subject.members != NULL) {
+        return members_search_page(&subject, &search, metrics);
+    }
+    search.parent = subject.run;
     if (search.order.keys.len == 0) {
         DB_TRY(&reader->db, filter_order_parse(search.of, STR_LIT("number"),
                                                &search.order, &reader->db.failure));

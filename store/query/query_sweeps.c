@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* query_sweeps.c – the `ls`, `summary`, `progress`, `show`, `revisions` and `resolve`
+/* query_sweeps.c – the `ls`, `progress`, `show`, `revisions` and `resolve`
  * queries. Counting trials takes one pass over the sweep's runs. */
 #include "core/spec/results.h"
 #include "store/query/cache.h"
@@ -338,11 +338,9 @@ static json_t *one_sweep(struct store_reader *reader, uint64_t run, bool details
     return sweep;
 }
 
-json_t *query_summary(struct store_reader *reader, struct json_reader *args)
+json_t *sweep_summary(struct store_reader *reader, uint64_t run)
 {
-    const char *text = json_read_str(args, "sweep");
-    AUTO_REF struct ref ref = ref_find_sweep(reader, text);
-    return one_sweep(reader, ref.run, false);
+    return one_sweep(reader, run, false);
 }
 
 json_t *query_progress(struct store_reader *reader, struct json_reader *args)
@@ -436,6 +434,9 @@ json_t *query_resolve(struct store_reader *reader, struct json_reader *args)
     }
     if (ref.kind == RUN_REPEAT) {
         json_put_i64(found, "repeat", ref.repeat);
+    }
+    if (ref.shares_name) {
+        json_put_bool(found, "shares_name", true);
     }
     return found;
 }

@@ -9,8 +9,9 @@
  *
  * The time is divided into `buckets` equal intervals. `busy` is the mean number of
  * running attempts in each, and `ended` and `failed` count attempts. `attempts` is
- * omitted when there are many. */
-#include "store/query/reader.h"
+ * omitted when there are more than `limit`. A logged run counts as one attempt of the
+ * agent "runs". */
+#include "store/query/subject.h"
 
 #include "base/mem.h"
 #include "base/sys/clock.h"
@@ -20,7 +21,10 @@
 #define BUCKETS_DEFAULT 120
 #define BUCKETS_MAX     2000
 #define ATTEMPTS_LISTED 500
+#define ATTEMPTS_MAX    20000
 #define AGENTS_LISTED   200
+/* A logged run that is RUNNING without logging for so long was probably killed. */
+#define SILENCE_MS_MAX (INT64_C(60) * 60 * 1000)
 
 struct stretch {
     int64_t agent;
@@ -63,7 +67,7 @@ add_lane(struct store_reader *reader, struct timeline *t, int64_t agent)
     }
     struct stmt *row = stmt_of(&reader->db, SQL_AGENT_NAME, (uint64_t)agent);
     bool known = stmt_next(row);
-    char *name = mem_strdup(known ? col_text(row, 0) : "");
+    char *name = mem_strdup(known ? col_text(row, 0) : agent == 0 ? "runs" : "");
     if (known) {
         stmt_end(row);
     }
@@ -74,6 +78,20 @@ add_lane(struct store_reader *reader, struct timeline *t, int64_t agent)
                              .ended = mem_alloc_array(t->buckets, sizeof(int64_t)),
                              .failed = mem_alloc_array(t->buckets, sizeof(int64_t)) }));
     return &t->lanes.ptr[t->lanes.len - 1];
+}
+
+static void
+add_stretch(struct store_reader *reader, struct timeline *t, struct stretch s)
+{
+    s.end = s.end < s.start ? s.start : s.end;
+    t->from = t->all.len == 0 || s.start < t->from ? s.start : t->from;
+    t->to = s.end > t->to ? s.end : t->to;
+    vec_push(&t->all, s);
+    struct lane *lane = lane_of(t, s.agent);
+    lane = lane != NULL ? lane : add_lane(reader, t, s.agent);
+    if (lane != NULL) {
+        lane->attempts++;
+    }
 }
 
 static void read_all(struct store_reader *reader, uint64_t run, struct timeline *t)
@@ -87,15 +105,45 @@ static void read_all(struct store_reader *reader, uint64_t run, struct timeline 
                              .start = col_i64(row, 3),
                              .end = col_is_null(row, 4) ? now : col_i64(row, 4),
                              .end_kind = (int)col_i64(row, 5) };
-        s.end = s.end < s.start ? s.start : s.end;
-        t->from = t->all.len == 0 || s.start < t->from ? s.start : t->from;
-        t->to = s.end > t->to ? s.end : t->to;
-        vec_push(&t->all, s);
-        struct lane *lane = lane_of(t, s.agent);
-        lane = lane != NULL ? lane : add_lane(reader, t, s.agent);
-        if (lane != NULL) {
-            lane->attempts++;
+        add_stretch(reader, t, s);
+    }
+}
+
+/* For a run without an end time: now while it is active, else its last activity. */
+static int64_t estimate_end(struct db *db, const struct columns *columns, size_t row)
+{
+    int64_t now = clock_wall().ms;
+    int64_t last =
+        stmt_i64(stmt_of(db, SQL_MEMBER_LAST_ACTIVITY, columns->runs[row]), 0);
+    last = last > columns->starts[row] ? last : columns->starts[row];
+    return columns->states[row] == TRIAL_RUNNING && now - last < SILENCE_MS_MAX ? now
+                                                                                : last;
+}
+
+static void read_members(struct subject *subject, struct timeline *t)
+{
+    static const enum attempt_end ends[TRIAL_STATE_NR] = {
+        [TRIAL_FINISHED] = END_EXITED,
+        [TRIAL_PRUNED] = END_PRUNED,
+        [TRIAL_FAILED] = END_FAILED,
+        [TRIAL_CANCELLED] = END_CANCELLED,
+    };
+    const struct columns *columns = subject_runs(subject);
+    for (size_t i = 0; i < columns->rows; i++) {
+        if (columns->starts[i] <= 0 || columns->attempts[i] == 0) {
+            continue;
         }
+        struct stretch s = {
+            .agent = (int64_t)columns->agents[i],
+            .trial = columns->numbers[i],
+            .attempt = columns->attempts[i],
+            .start = columns->starts[i],
+            .end = columns->ends[i] > 0
+                       ? columns->ends[i]
+                       : estimate_end(&subject->reader->db, columns, i),
+            .end_kind = (int)ends[columns->states[i] % TRIAL_STATE_NR],
+        };
+        add_stretch(subject->reader, t, s);
     }
 }
 
@@ -153,7 +201,7 @@ static void put_attempt(struct timeline *t, const struct stretch *s, json_t *att
     json_put_str(object, "end", attempt_end_name((enum attempt_end)s->end_kind));
 }
 
-static json_t *timeline_json(struct timeline *t)
+static json_t *timeline_json(struct timeline *t, size_t limit)
 {
     json_t *result = json_object();
     json_put_i64(result, "from_time", t->from);
@@ -162,7 +210,7 @@ static json_t *timeline_json(struct timeline *t)
     for (size_t i = 0; i < t->lanes.len; i++) {
         put_lane(t, &t->lanes.ptr[i], agents);
     }
-    if (t->all.len <= ATTEMPTS_LISTED) {
+    if (t->all.len <= limit) {
         json_t *attempts = put_array(result, "attempts");
         for (size_t i = 0; i < t->all.len; i++) {
             put_attempt(t, &t->all.ptr[i], attempts);
@@ -173,21 +221,31 @@ static json_t *timeline_json(struct timeline *t)
 
 json_t *query_timeline(struct store_reader *reader, struct json_reader *args)
 {
-    const char *text = json_read_str(args, "sweep");
+    const struct subject_args given = subject_read_args(args);
     int64_t buckets = BUCKETS_DEFAULT;
+    int64_t limit = ATTEMPTS_LISTED;
     json_read_opt_i64(args, "buckets", &buckets);
+    json_read_opt_i64(args, "limit", &limit);
+    if (limit < 0 || limit > ATTEMPTS_MAX) {
+        json_reader_fail(args, ERR_USAGE, "'limit' must be 0 to %d", ATTEMPTS_MAX);
+    }
     if (buckets < 1 || buckets > BUCKETS_MAX) {
         json_reader_fail(args, ERR_USAGE, "'buckets' must be 1 to %d", BUCKETS_MAX);
         buckets = 1;
     }
-    AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
+    AUTO_SUBJECT struct subject subject;
+    subject_open(reader, &given, &subject);
     struct timeline t = { .buckets = (size_t)buckets };
-    read_all(reader, sweep.run, &t);
+    if (subject_is_logged(&subject)) {
+        read_members(&subject, &t);
+    } else {
+        read_all(reader, subject.run, &t);
+    }
     for (size_t i = 0; i < t.all.len; i++) {
         cover(&t, &t.all.ptr[i]);
     }
-    json_t *result = timeline_json(&t);
-    put_objective(reader, result, sweep.run);
+    json_t *result = timeline_json(&t, (size_t)limit);
+    subject_put_objective(&subject, result);
     for (size_t i = 0; i < t.lanes.len; i++) {
         mem_free(t.lanes.ptr[i].name);
         mem_free(t.lanes.ptr[i].busy);

@@ -5,7 +5,7 @@
 #include "core/spec/results.h"
 #include "store/query/cache.h"
 #include "store/query/query_results.h"
-#include "store/query/reader.h"
+#include "store/query/subject.h"
 
 #include <math.h>
 #include <string.h>
@@ -13,6 +13,7 @@
 #include "base/json_reader.h"
 #include "core/spec/sweep_spec.h"
 #include "core/states.h"
+#include "store/track/search.h"
 
 /* Columns of SQL_TRIAL_COLUMNS. */
 enum trial_column {
@@ -144,14 +145,32 @@ static int64_t arg_state(struct json_reader *args)
     return -1;
 }
 
+static void
+push_members(struct subject *subject, int64_t state, struct page page, json_t *trials)
+{
+    const struct columns *columns = subject_runs(subject);
+    int64_t matched = 0;
+    for (size_t i = 0; i < columns->rows && matched - page.offset < page.limit; i++) {
+        if ((state < 0 || columns->states[i] == state) && matched++ >= page.offset) {
+            subject_push_trial(subject, columns->runs[i], trials);
+            reader_spill(subject->reader, trials);
+        }
+    }
+}
+
 json_t *query_trials(struct store_reader *reader, struct json_reader *args)
 {
-    const char *text = json_read_str(args, "sweep");
+    const struct subject_args given = subject_read_args(args);
     int64_t state = arg_state(args);
     struct page page = arg_page(args);
-    AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
+    AUTO_SUBJECT struct subject subject;
+    subject_open(reader, &given, &subject);
     json_t *trials = json_array();
-    struct stmt *row = stmt_of(&reader->db, SQL_TRIALS, sweep.run);
+    if (subject.members != NULL) {
+        push_members(&subject, state, page, trials);
+        return trials;
+    }
+    struct stmt *row = stmt_of(&reader->db, SQL_TRIALS, subject.run);
     bind_i64(row, state);
     bind_i64(row, page.limit);
     bind_i64(row, page.offset);
@@ -261,14 +280,25 @@ json_t *best_trials(struct store_reader *reader, uint64_t sweep, int64_t count)
 }
 
 /* The last value of each metric. */
-static void measure(struct store_reader *reader, uint64_t sweep, json_t *trials)
+static void measure(const struct subject *subject, json_t *trials)
 {
     for (size_t i = 0; i < json_array_size(trials); i++) {
         json_t *trial = json_array_get(trials, i);
-        struct stmt *run = stmt_of(&reader->db, SQL_REF_NUMBER, sweep);
-        bind_i64(run, json_int(trial, "number"));
-        put_metrics(reader, trial, stmt_u64(run));
+        put_metrics(subject->reader, trial,
+                    subject_trial_key(subject, (uint64_t)json_int(trial, "number")));
     }
+}
+
+static json_t *best_members(struct subject *subject, int64_t count)
+{
+    const struct search all = { .of = FILTER_WINNOW };
+    AUTO_VEC row_list rows = members_search(subject, &all);
+    size_t len = members_sort_best(subject, &rows);
+    json_t *best = json_array();
+    for (size_t i = 0; i < len && (int64_t)i < count; i++) {
+        subject_push_trial(subject, subject_runs(subject)->runs[rows.ptr[i]], best);
+    }
+    return best;
 }
 
 /* What is asked for of a sweep's best trials. */
@@ -295,47 +325,58 @@ static bool is_refuted(const json_t *expected, const json_t *best)
            > noise_margin(&noise, runs, 1);
 }
 
-static json_t *
-best_by_one(struct store_reader *reader, uint64_t sweep, const struct best_ask *ask)
+static json_t *best_by_one(struct subject *subject, const struct best_ask *ask)
 {
     int64_t count = ask->count > 0 ? ask->count : 1;
-    AUTO_JSON json_t *expected =
-        ask->expected ? expected_best(reader, sweep, count) : NULL;
-    AUTO_JSON json_t *best = best_by_value(reader, sweep, count);
+    AUTO_JSON json_t *expected = ask->expected ? expected_best(subject, count) : NULL;
+    AUTO_JSON json_t *best = subject->members != NULL
+                                 ? best_members(subject, count)
+                                 : best_by_value(subject->reader, subject->run, count);
     bool by_model =
         json_array_size(expected) > 0
         && !is_refuted(json_array_get(expected, 0), json_array_get(best, 0));
     return json_incref(by_model ? expected : best);
 }
 
-static json_t *find_best(struct store_reader *reader,
-                         const struct ref *sweep,
-                         const struct best_ask *ask,
-                         bool *list_out)
+static json_t *
+find_best(struct subject *subject, const struct best_ask *ask, bool *list_out)
 {
-    AUTO_TRIAL_RANKING struct trial_ranking ranking;
+    struct store_reader *reader = subject->reader;
+    const struct trial_ranking *ranking = subject->ranking;
     *list_out = ask->count > 0;
-    if (!trial_ranking_read(&reader->db, sweep->run, &ranking)) {
+    if (ranking == NULL) {
         if (ask->prefer != NULL) {
             db_fail(&reader->db, ERR_INVALID,
                     "a preference requires several objectives or a constraint, but "
-                    "sweep '%s' has a single objective",
-                    sweep->name);
+                    "%s'%s' has a single objective",
+                    subject_is_logged(subject) ? "" : "sweep ", subject->name);
         }
-        return best_by_one(reader, sweep->run, ask);
+        return best_by_one(subject, ask);
     }
-    *list_out = ask->prefer == NULL && (ask->count > 0 || ranking.spec->more_len > 0);
-    json_t *best = ranking_best(reader, &ranking, ask->count, ask->prefer);
-    if (ask->prefer != NULL && json_array_size(best) == 0 && ranking.trials.len > 0) {
+    *list_out = ask->prefer == NULL && (ask->count > 0 || ranking->spec->more_len > 0);
+    json_t *best = ranking_best(reader, ranking, ask->count, ask->prefer);
+    if (ask->prefer != NULL && json_array_size(best) == 0 && ranking->trials.len > 0) {
         db_fail(&reader->db, ERR_NOTFOUND, "no trial %swith %s",
-                ranking.spec->more_len > 0 ? "on the Pareto front " : "", ask->prefer);
+                ranking->spec->more_len > 0 ? "on the Pareto front " : "", ask->prefer);
     }
     return best;
 }
 
+static void fail_without_best(const struct subject *subject)
+{
+    if (subject_is_logged(subject)) {
+        db_fail(&subject->reader->db, ERR_NOTFOUND,
+                "'%s' has no finished run with a value of '%s'", subject->name,
+                subject->objective.metric);
+    } else {
+        db_fail(&subject->reader->db, ERR_NOTFOUND,
+                "sweep '%s' has no finished trial with a value", subject->name);
+    }
+}
+
 json_t *query_best(struct store_reader *reader, struct json_reader *args)
 {
-    const char *text = json_read_str(args, "sweep");
+    const struct subject_args given = subject_read_args(args);
     struct best_ask ask = { .count = 0 };
     bool list = false;
     json_read_opt_i64(args, "count", &ask.count);
@@ -345,14 +386,17 @@ json_t *query_best(struct store_reader *reader, struct json_reader *args)
     if (ask.count < 0) {
         json_reader_fail(args, ERR_INVALID, "count: expected 1 or more");
     }
-    AUTO_REF struct ref sweep = ref_find_sweep(reader, text);
-    AUTO_JSON json_t *best = find_best(reader, &sweep, &ask, &list);
-    if (json_array_size(best) == 0 && db_ok(&reader->db)) {
-        db_fail(&reader->db, ERR_NOTFOUND,
-                "sweep '%s' has no finished trial with a value", sweep.name);
+    AUTO_SUBJECT struct subject subject;
+    subject_open(reader, &given, &subject);
+    if (!subject_require_goal(&subject)) {
+        return NULL;
+    }
+    AUTO_JSON json_t *best = find_best(&subject, &ask, &list);
+    if (json_array_size(best) == 0) {
+        fail_without_best(&subject);
     }
     if (ask.metrics) {
-        measure(reader, sweep.run, best);
+        measure(&subject, best);
     }
     return json_incref(list ? best : json_array_get(best, 0));
 }

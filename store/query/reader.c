@@ -10,6 +10,7 @@
 #include "base/sys/fsx.h"
 #include "store/query/browse/browse.h"
 #include "store/query/cache.h"
+#include "store/query/logged/members.h"
 #include "store/store.h"
 
 static const struct verb {
@@ -29,6 +30,7 @@ static const struct verb {
     { "artifacts", query_artifacts },
     { "progress", query_progress },
     { "summary", query_summary },
+    { "subject", query_subject },
     { "resolve", query_resolve },
     { "history", query_history },
     { "events", query_events },
@@ -133,6 +135,7 @@ void store_reader_close(struct store_reader *reader)
 {
     if (reader != NULL) {
         cache_destroy(reader->cache);
+        members_destroy(reader->members);
         db_close(&reader->db);
         mem_free(reader->home);
         mem_free(reader->logs_dir);

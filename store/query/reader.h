@@ -22,7 +22,8 @@ struct store_reader {
     const struct store_text
         *to;      /* receives long responses row by row; NULL: no text is wanted */
     bool spilled; /* some rows are there already */
-    struct cache *cache; /* NULL: the reader serves a single query */
+    struct cache *cache;     /* NULL: the reader serves a single query */
+    struct members *members; /* of the last subject that had any; NULL: none */
 };
 
 /* Between these two the reader sees one state of the store. The end gives the first
@@ -48,13 +49,16 @@ struct ref {
     struct run_id parent_id; /* empty: none */
     char *name;              /* owned: "digits" or "digits/17"; "" when it has none,
                               * NULL when nothing was found */
+    /* Of a logged run that was found as PARENT/N, with N in `number`; else NULL. */
+    const char *state;
+    bool shares_name; /* it was found by a name that other active runs have too */
 };
 
 void ref_fini(struct ref *ref);
 #define AUTO_REF CLEANUP(ref_fini)
 
 /* What `text` names; NULL names nothing. ERR_NOTFOUND, or ERR_INVALID when a prefix
- * fits several. */
+ * or a run's name fits several. */
 struct ref ref_find(struct store_reader *reader, const char *text);
 /* … ERR_INVALID when it is not a sweep. */
 struct ref ref_find_sweep(struct store_reader *reader, const char *text);
@@ -101,6 +105,7 @@ json_t *query_runs(struct store_reader *reader, struct json_reader *args);
 json_t *query_search(struct store_reader *reader, struct json_reader *args);
 json_t *query_search_trials(struct store_reader *reader, struct json_reader *args);
 json_t *query_show(struct store_reader *reader, struct json_reader *args);
+json_t *query_subject(struct store_reader *reader, struct json_reader *args);
 json_t *query_summary(struct store_reader *reader, struct json_reader *args);
 json_t *query_timeline(struct store_reader *reader, struct json_reader *args);
 json_t *query_trials(struct store_reader *reader, struct json_reader *args);
@@ -140,8 +145,8 @@ void put_col_f64(json_t *object, const char *name, struct stmt *row, int column)
 /* A new array as a member; borrowed. */
 json_t *put_array(json_t *object, const char *name);
 
-/* Members `sweep` (its name), `metric` and `goal` ("min", "max") of a sweep. */
-void put_objective(struct store_reader *reader, json_t *object, uint64_t sweep_run);
+/* A parameter's value as JSON, lists too; null if it has none. New reference. */
+json_t *value_json(struct value value) MUST_USE;
 
 /* Members `params`, `tags` and `metrics` (latest values) of a run. */
 void put_params(struct store_reader *reader, json_t *object, uint64_t run);
@@ -201,15 +206,14 @@ void put_children(struct store_reader *reader, json_t *run, uint64_t key);
 /* Goal and reading of the sweep's objective, without its name. */
 struct objective sweep_objective(struct store_reader *reader, uint64_t run);
 
+/* The sweep as `ls` lists it; new reference. */
+json_t *sweep_summary(struct store_reader *reader, uint64_t run);
+
 /* Whether further trials of the sweep would be like those so far. */
 bool sweep_has_forecast(struct store_reader *reader, uint64_t run);
 
 /* So many trials of the sweep with this key, the best first; new reference. */
 json_t *best_trials(struct store_reader *reader, uint64_t sweep, int64_t count);
-
-/* The same, of a sweep with one objective, by what a model expects of them, `expected`.
- * Empty when it finds no noise. New reference. */
-json_t *expected_best(struct store_reader *reader, uint64_t sweep, int64_t count);
 
 /* One trial or run with all that `show` gives; new reference. */
 json_t *trial_show(struct store_reader *reader, const struct ref *ref);

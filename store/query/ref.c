@@ -1,19 +1,27 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ref.c – resolves references to runs: ids, id prefixes, names, `last` and
- * SWEEP/NUMBER.
+/* ref.c – resolves references to runs and experiments: ids, id prefixes, names, `last`,
+ * experiment:NAME and PARENT/NUMBER.
+ *
+ * Names are arbitrary text, so the forms overlap. A sweep and its trials take
+ * precedence, then an id, the name of a run, and the name of an experiment.
  *
  * A trial's id is derived from its sweep's, so trials need no index. A full id is
  * tested against each sweep; for a prefix, the ids of all trials are derived again (0.1
  * s for a million). */
-#include "store/query/reader.h"
+#include "store/query/subject.h"
 
 #include <string.h>
 
 #include "base/mem.h"
 #include "base/num.h"
+#include "core/states.h"
 
 #define PREFIX_DIGITS_MIN 6
 #define RUN_ID_DIGITS     32
+/* Numbers after a reference, as in PARENT/3/0. */
+#define DEPTH_MAX 16
+/* Ids in the error about a shared name. */
+#define IDS_LISTED_MAX 8
 
 void ref_fini(struct ref *ref)
 {
@@ -185,51 +193,232 @@ static uint64_t find_sweep_name(struct store_reader *reader, const char *text)
     return stmt_u64(row);
 }
 
-/* Without a slash. */
-static struct ref find_plain(struct store_reader *reader, const char *text)
+/* Of runs that share a name, the only active one with children is meant. */
+static uint64_t
+find_run_name(struct store_reader *reader, const char *text, bool *shared_out)
 {
-    uint64_t run = find_sweep_name(reader, text);
-    run = run != 0 ? run : find_prefix(reader, text);
-    if (run == 0 && db_ok(&reader->db)) {
-        AUTO_FREE char *near = nearest_name(stmt_use(&reader->db, SQL_REF_SWEEP_NAMES),
-                                            text, ": there is none yet");
-        db_fail(&reader->db, ERR_NOTFOUND, "no sweep or run '%s'%s", text, near);
+    AUTO_STRBUF struct strbuf ids = STRBUF_INIT(ERR_MSG_SIZE);
+    uint64_t run = 0;
+    size_t count = 0;
+    int64_t deleted = 0;
+    int64_t childless = 0;
+    struct stmt *row = stmt_use(&reader->db, SQL_REF_RUN_NAME);
+    bind_text(row, text);
+    while (stmt_next(row)) {
+        struct run_id id = { "" };
+        if (run == 0) {
+            run = col_u64(row, 0);
+            deleted = col_i64(row, 2);
+            childless = col_i64(row, 3);
+        }
+        bool alike = col_i64(row, 2) == deleted;
+        *shared_out = *shared_out || (alike && col_u64(row, 0) != run);
+        if (alike && col_i64(row, 3) == childless && ++count <= IDS_LISTED_MAX
+            && col_uuid(row, 1, id.hex)) {
+            strbuf_addf(&ids, "%s%.8s", count > 1 ? ", " : "", id.hex);
+        }
     }
-    return load(reader, run);
+    if (count > 1) {
+        db_fail(
+            &reader->db, ERR_INVALID,
+            "several runs are named '%.60s'; use one of their ids (newest first): %s%s",
+            text, strbuf_cstr(&ids), count > IDS_LISTED_MAX ? ", …" : "");
+    }
+    return run;
+}
+
+/* By id if `by_id` allows it, else by name; -1: none. */
+static int64_t
+find_experiment(struct store_reader *reader, const char *text, bool by_id)
+{
+    uint64_t id = 0;
+    if (by_id && num_parse_u64(str_from(text), &id) == ERR_OK) {
+        struct stmt *row = stmt_of(&reader->db, SQL_SUBJECT_EXPERIMENT, id);
+        if (stmt_next(row)) {
+            stmt_end(row);
+            return (int64_t)id;
+        }
+    }
+    struct stmt *row = stmt_use(&reader->db, SQL_EXPERIMENT_BY_NAME);
+    bind_text(row, text);
+    return stmt_i64(row, -1);
+}
+
+static const char *after_experiment_prefix(const char *text)
+{
+    return str_starts(str_from(text), STR_LIT(REF_EXPERIMENT_PREFIX))
+               ? text + strlen(REF_EXPERIMENT_PREFIX)
+               : NULL;
+}
+
+static struct subject_ref ref_of_run(struct store_reader *reader, uint64_t run)
+{
+    struct subject_ref ref = { .run = load(reader, run) };
+    ref.kind = ref.run.kind == RUN_SWEEP ? SUBJECT_SWEEP : SUBJECT_RUN;
+    return ref;
+}
+
+/* A reference without a number; false: it names nothing. */
+static bool
+find_plain(struct store_reader *reader, const char *text, struct subject_ref *out)
+{
+    const char *explicit = after_experiment_prefix(text);
+    int64_t experiment =
+        explicit != NULL ? find_experiment(reader, explicit, true) : -1;
+    bool shared = false;
+    uint64_t run = experiment < 0 ? find_sweep_name(reader, text) : 0;
+    run = run != 0 ? run : find_prefix(reader, text);
+    /* Programs test by a full id whether a run exists, so that is never a name. */
+    if (run == 0 && experiment < 0 && !run_id_is_valid(text) && text[0] != '\0') {
+        run = find_run_name(reader, text, &shared);
+        experiment = run == 0 ? find_experiment(reader, text, false) : -1;
+    }
+    if (run != 0) {
+        *out = ref_of_run(reader, run);
+        out->run.shares_name = shared;
+    } else if (experiment >= 0) {
+        *out = (struct subject_ref){ .kind = SUBJECT_EXPERIMENT,
+                                     .experiment = experiment };
+    }
+    return run != 0 || experiment >= 0;
+}
+
+static void fail_not_found(struct store_reader *reader, const char *text)
+{
+    const char *experiment = after_experiment_prefix(text);
+    if (experiment != NULL) {
+        AUTO_FREE char *near = nearest_name(
+            stmt_use(&reader->db, SQL_SUBJECT_EXPERIMENT_NAMES), experiment, "");
+        db_fail(&reader->db, ERR_NOTFOUND, "no experiment '%s'%s", experiment, near);
+        return;
+    }
+    AUTO_FREE char *near = nearest_name(stmt_use(&reader->db, SQL_SUBJECT_NAMES), text,
+                                        ": there is none yet");
+    db_fail(&reader->db, ERR_NOTFOUND, "no sweep or run '%s'%s", text, near);
 }
 
 /* "7", or "7.2": the second run of trial 7. */
-static bool read_number(const char *text, uint64_t *number, uint64_t *repeat)
+static bool read_number(struct str text, uint64_t *number, uint64_t *repeat)
 {
-    const char *dot = strchr(text, '.');
-    size_t len = dot != NULL ? (size_t)(dot - text) : strlen(text);
-    return num_parse_u64(str_from_n(text, len), number) == ERR_OK
-           && (dot == NULL || num_parse_u64(str_from(dot + 1), repeat) == ERR_OK)
+    size_t dot = str_chr(text, '.');
+    *repeat = 1;
+    return num_parse_u64(str_sub(text, 0, dot), number) == ERR_OK
+           && (dot == text.len
+               || num_parse_u64(str_sub(text, dot + 1, text.len), repeat) == ERR_OK)
            && *number <= UINT32_MAX && *repeat >= 1 && *repeat <= UINT32_MAX;
 }
 
-static struct ref
-find_trial(struct store_reader *reader, const char *text, const char *slash)
+static struct subject_ref find_trial(struct store_reader *reader,
+                                     const struct ref *sweep,
+                                     uint64_t number,
+                                     uint64_t repeat)
 {
-    AUTO_FREE char *sweep_text = mem_strndup(text, (size_t)(slash - text));
-    uint64_t number = 0;
-    uint64_t repeat = 1;
-    if (!read_number(slash + 1, &number, &repeat)) {
-        db_fail(&reader->db, ERR_INVALID, "'%s': expected a trial number after the '/'",
-                text);
-    }
-    AUTO_REF struct ref sweep = ref_find_sweep(reader, sweep_text);
-    uint64_t trial = trial_key(reader, sweep.run, (uint32_t)number);
+    uint64_t trial = trial_key(reader, sweep->run, (uint32_t)number);
     uint64_t run =
         trial != 0 && repeat > 1 ? trial_key(reader, trial, (uint32_t)repeat) : trial;
     if (trial == 0) {
-        db_fail(&reader->db, ERR_NOTFOUND, "sweep '%s' has no trial %llu", sweep.name,
+        db_fail(&reader->db, ERR_NOTFOUND, "sweep '%s' has no trial %llu", sweep->name,
                 (unsigned long long)number);
     } else if (run == 0) {
         db_fail(&reader->db, ERR_NOTFOUND, "trial %llu of sweep '%s' has no run %llu",
-                (unsigned long long)number, sweep.name, (unsigned long long)repeat);
+                (unsigned long long)number, sweep->name, (unsigned long long)repeat);
     }
-    return load(reader, run);
+    return ref_of_run(reader, run);
+}
+
+/* `text` is the whole reference, for messages. */
+static struct subject_ref find_member(struct store_reader *reader,
+                                      const struct subject_ref *parent,
+                                      const char *text,
+                                      struct str part)
+{
+    uint64_t number = 0;
+    uint64_t repeat = 1;
+    if (!read_number(part, &number, &repeat)
+        || (repeat > 1 && parent->kind != SUBJECT_SWEEP)) {
+        db_fail(&reader->db, ERR_INVALID, "'%s': expected a trial number after the '/'",
+                text);
+    }
+    if (parent->kind == SUBJECT_SWEEP) {
+        return find_trial(reader, &parent->run, number, repeat);
+    }
+    const struct members *members =
+        members_get(reader, parent->kind, subject_ref_key(parent));
+    uint64_t run = members_run(members, number);
+    if (run == 0) {
+        db_fail(&reader->db, ERR_NOTFOUND,
+                "no run '%s': the %s has no active run with the number %llu", text,
+                parent->kind == SUBJECT_RUN ? "parent" : "experiment",
+                (unsigned long long)number);
+    }
+    struct subject_ref ref = ref_of_run(reader, run);
+    if (run != 0 && ref.run.kind == RUN_CLIENT) {
+        uint8_t state =
+            members->columns.states[columns_row(&members->columns, (uint32_t)number)];
+        ref.run.number = (uint32_t)number;
+        ref.run.state = trial_state_name((enum trial_state)state);
+    }
+    ref.run.shares_name = parent->run.shares_name;
+    return ref;
+}
+
+/* Whether the text starts with SWEEP/NUMBER of an existing trial. */
+static bool starts_with_trial(struct store_reader *reader, const char *text)
+{
+    struct str rest = str_from(text);
+    struct str head;
+    struct str part;
+    uint64_t number = 0;
+    uint64_t repeat = 1;
+    if (!str_split_next(&rest, '/', &head) || !str_split_next(&rest, '/', &part)
+        || !read_number(part, &number, &repeat)) {
+        return false;
+    }
+    AUTO_FREE char *name = mem_strndup(head.ptr, head.len);
+    return trial_key(reader, find_sweep_name(reader, name), (uint32_t)number) != 0;
+}
+
+/* Resolves the longest part of the text that ends before a slash or at its end, and
+ * returns its length. */
+static size_t
+find_head(struct store_reader *reader, const char *text, struct subject_ref *out)
+{
+    AUTO_FREE char *head = mem_strdup(text);
+    size_t missing = strlen(text); /* the text without trailing numbers */
+    if (starts_with_trial(reader, text)) {
+        head[strcspn(head, "/")] = '\0';
+    }
+    for (size_t depth = 0; !find_plain(reader, head, out); depth++) {
+        char *slash = strrchr(head, '/');
+        uint64_t number = 0;
+        uint64_t repeat = 1;
+        if (slash == NULL || depth == DEPTH_MAX) {
+            AUTO_FREE char *name = mem_strndup(text, missing);
+            fail_not_found(reader, name);
+            break;
+        }
+        if (missing == strlen(head)
+            && read_number(str_from(slash + 1), &number, &repeat)) {
+            missing = (size_t)(slash - head);
+        }
+        *slash = '\0';
+    }
+    return strlen(head);
+}
+
+static struct subject_ref find_any(struct store_reader *reader, const char *text)
+{
+    struct subject_ref ref = { .kind = SUBJECT_RUN };
+    size_t len = find_head(reader, text, &ref);
+    struct str rest = text[len] == '/' ? str_from(text + len + 1) : str_from(NULL);
+    struct str part;
+    while (text[len] == '/' && db_ok(&reader->db)
+           && str_split_next(&rest, '/', &part)) {
+        struct subject_ref member = find_member(reader, &ref, text, part);
+        subject_ref_fini(&ref);
+        ref = member;
+    }
+    return ref;
 }
 
 struct ref ref_find(struct store_reader *reader, const char *text)
@@ -237,16 +426,46 @@ struct ref ref_find(struct store_reader *reader, const char *text)
     if (text == NULL) {
         return (struct ref){ 0 };
     }
-    const char *slash = strrchr(text, '/');
-    return slash == NULL ? find_plain(reader, text) : find_trial(reader, text, slash);
+    struct subject_ref ref = find_any(reader, text);
+    if (ref.kind == SUBJECT_EXPERIMENT) {
+        db_fail(&reader->db, ERR_NOTFOUND, "'%s' is an experiment, not a sweep or run",
+                text);
+    }
+    return ref.run;
 }
 
 struct ref ref_find_sweep(struct store_reader *reader, const char *text)
 {
-    struct ref ref = text != NULL ? find_plain(reader, text) : (struct ref){ 0 };
+    struct ref ref = ref_find(reader, text);
     if (text != NULL && ref.kind != RUN_SWEEP) {
         db_fail(&reader->db, ERR_INVALID, "'%s' is a %s, not a sweep", text,
                 ref.kind == RUN_TRIAL ? "trial" : "run");
     }
     return ref;
+}
+
+struct subject_ref ref_find_subject(struct store_reader *reader, const char *text)
+{
+    struct subject_ref ref = find_any(reader, text);
+    if (ref.kind == SUBJECT_RUN
+        && stmt_u64(stmt_of(&reader->db, SQL_LOGGED_CHILD_ANY, ref.run.run)) == 0) {
+        db_fail(
+            &reader->db, ERR_INVALID,
+            ref.run.kind == RUN_TRIAL
+                ? "'%s' is a trial, not a sweep"
+                : "'%s' has no child runs to analyse; specify a sweep, a parent run "
+                  "or experiment:NAME",
+            text);
+    }
+    return ref;
+}
+
+void subject_ref_fini(struct subject_ref *ref)
+{
+    ref_fini(&ref->run);
+}
+
+uint64_t subject_ref_key(const struct subject_ref *ref)
+{
+    return ref->kind == SUBJECT_EXPERIMENT ? (uint64_t)ref->experiment : ref->run.run;
 }

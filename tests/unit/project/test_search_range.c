@@ -6,6 +6,7 @@
 
 #include "base/limits.h"
 #include "base/mem.h"
+#include "core/metric_name.h"
 #include "project/infer/help_text.h"
 #include "project/infer/search_range.h"
 #include "project/infer/source.h"

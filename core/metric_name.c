@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* metric_name.c – matches metric names against lists of words. A word is a run of
+ * letters, so `acc` is in "val/acc1" but not in "accumulated". */
+#include "core/metric_name.h"
+
+#include <string.h>
+
+#include "base/ascii.h"
+#include "base/text.h"
+
+/* These may also end a longer word, as in "mlogloss". */
+static const char *const low_endings[] = {
+    "loss", "error", "mse", "mae", "mape", NULL
+};
+static const char *const low_words[] = {
+    "err",   "nll", "ppl",  "perplexity", "wer", "cer",   "deviance", "cost", "fid",
+    "brier", "ece", "crps", "aic",        "bic", "rmsle", "msle",     NULL
+};
+static const char *const high_words[] = {
+    "acc",      "accuracy",  "auc",    "auroc", "auprc", "f1",
+    "score",    "precision", "recall", "r2",    "r^2",   "r-squared",
+    "rsquared", "reward",    "return", "bleu",  "rouge", "map",
+    "iou",      "miou",      "dice",   "psnr",  "ssim",  "kappa",
+    "ndcg",     "mrr",       "top1",   "top-1", NULL
+};
+/* These make a different quantity of any metric, as in "std_test_score". */
+static const char *const derived_words[] = { "std",    "stdev",  "stddev",
+                                             "stderr", "rank",   "time",
+                                             "scale",  "config", NULL };
+static const char *const counter_words[] = {
+    "epoch",     "epochs",  "step",   "steps",   "iter",     "iteration", "iterations",
+    "timestamp", "runtime", "second", "seconds", "duration", "lr",        "learning",
+    "pid",       "done",    "norm",   "samples", NULL
+};
+static const char *const training_words[] = { "train", "training", "batch", "running",
+                                              NULL };
+static const char *const validation_words[] = { "val",  "valid", "validation",
+                                                "eval", "dev",   "holdout",
+                                                "cv",   "oob",   NULL };
+static const char *const objective_names[] = { "value", "objective",
+                                               "objective_value" };
+
+static bool has_part(struct str name, const char *word, bool whole)
+{
+    size_t len = strlen(word);
+    for (size_t at = 0; at + len <= name.len; at++) {
+        if (ascii_lower(name.ptr[at]) == word[0]
+            && (!whole || at == 0 || !ascii_is_letter(name.ptr[at - 1]))
+            && !ascii_is_letter(str_at(name, at + len))
+            && str_eq_nocase_c(str_sub(name, at, len), word)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_any(struct str name, const char *const *words, bool whole)
+{
+    while (*words != NULL && !has_part(name, *words, whole)) {
+        words++;
+    }
+    return *words != NULL;
+}
+
+bool metric_is_max(struct str name, bool *known_out)
+{
+    bool low = has_any(name, low_endings, false) || has_any(name, low_words, true);
+    bool high = has_any(name, high_words, true);
+    *known_out = (low || high) && !has_any(name, derived_words, true);
+    /* The scorers of scikit-learn negate losses, but a negative log-likelihood is one.
+     */
+    return low ? has_part(name, "neg", true) && !has_part(name, "likelihood", false)
+               : high;
+}
+
+/* "split3_test_score" of scikit-learn, or "fold_3_auc". */
+static bool is_of_one_fold(struct str name)
+{
+    struct str rest = str_starts(name, STR_LIT("split"))  ? str_sub(name, 5, 2)
+                      : str_starts(name, STR_LIT("fold")) ? str_sub(name, 4, 2)
+                                                          : STR_LIT("");
+    return ascii_is_digit(str_at(rest, str_at(rest, 0) == '_' ? 1 : 0));
+}
+
+enum metric_role metric_role_of(struct str name)
+{
+    bool known = false;
+    (void)metric_is_max(name, &known);
+    if (str_starts(name, STR_LIT("system/")) || is_of_one_fold(name)
+        || has_any(name, derived_words, true)
+        || (!known && has_any(name, counter_words, true))) {
+        return METRIC_ROLE_AUXILIARY;
+    }
+    if (str_is_one_of(name, objective_names, ARRAY_LEN(objective_names))) {
+        return METRIC_ROLE_OBJECTIVE;
+    }
+    return has_any(name, training_words, true)     ? METRIC_ROLE_TRAINING
+           : has_any(name, validation_words, true) ? METRIC_ROLE_VALIDATION
+           : has_part(name, "test", true)          ? METRIC_ROLE_TEST
+           : str_eq_nocase_c(name, "loss")         ? METRIC_ROLE_LOSS
+           : known                                 ? METRIC_ROLE_RESULT
+                                                   : METRIC_ROLE_UNKNOWN;
+}

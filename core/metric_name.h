@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* metric_name.h – what the name of a metric suggests: its goal, and how likely it is to
+ * be the objective. */
+#ifndef CORE_METRIC_NAME_H
+#define CORE_METRIC_NAME_H
+
+#include <stdbool.h>
+
+#include "base/str.h"
+
+/* Whether greater is better, judging by the name; *known_out: the name is
+ * conclusive. */
+bool metric_is_max(struct str name, bool *known_out);
+
+/* In ascending order of the likelihood of being the objective. */
+enum metric_role {
+    METRIC_ROLE_AUXILIARY, /* times, counters, deviations, results of single folds */
+    METRIC_ROLE_TRAINING,
+    METRIC_ROLE_UNKNOWN,
+    METRIC_ROLE_LOSS, /* a plain loss is usually that of the training */
+    METRIC_ROLE_RESULT,
+    METRIC_ROLE_TEST,
+    METRIC_ROLE_VALIDATION,
+    METRIC_ROLE_OBJECTIVE
+};
+enum metric_role metric_role_of(struct str name);
+
+#endif

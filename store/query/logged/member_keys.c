@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* member_keys.c – reads one metric, parameter, tag or attribute of all members. */
+#include "store/query/logged/members.h"
+
+#include <math.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "store/track/search.h"
+
+/* An entry of the index of values is read several times as fast as one run is looked
+ * up, but the index also has the experiment's other runs. */
+#define INDEX_ROWS_PER_RUN 3
+
+void metric_read_last(struct db *db,
+                      const struct columns *columns,
+                      const char *metric,
+                      double *values_out,
+                      bool *found_out)
+{
+    AUTO_FREE bool *found = mem_alloc_array(columns->rows + 1, sizeof *found);
+    int64_t key = search_name(db, metric);
+    struct stmt *row =
+        stmt_of(db, SQL_METRIC_IN_EXPERIMENT, columns->rows > 0 ? columns->runs[0] : 0);
+    bind_i64(row, key);
+    bind_u64(row, INDEX_ROWS_PER_RUN * columns->rows);
+    while (stmt_next(row)) {
+        size_t at = columns_row_of_run(columns, col_u64(row, 0));
+        if (at < columns->rows) {
+            values_out[at] = col_f64(row, 1);
+            found[at] = true;
+        }
+    }
+    for (size_t i = 0; i < columns->rows; i++) {
+        if (!found[i]) {
+            row = stmt_of(db, SQL_METRIC_OF_RUN, columns->runs[i]);
+            bind_i64(row, key);
+            found[i] = key != 0 && stmt_next(row);
+            values_out[i] = found[i] ? col_f64(row, 0) : (double)NAN;
+            stmt_end(row);
+        }
+    }
+    if (found_out != NULL) {
+        memcpy(found_out, found, columns->rows);
+    }
+}
+
+/* Returns the number of folds. */
+static uint32_t
+read_mean_of_folds(struct db *db, uint64_t run, int64_t key, double *out)
+{
+    uint32_t folds = 0;
+    struct stmt *row = stmt_of(db, SQL_METRIC_OF_FOLDS, run);
+    bind_i64(row, key);
+    if (stmt_next(row)) {
+        folds = col_u32(row, 0);
+        *out = col_f64(row, 1);
+        stmt_end(row);
+    }
+    return folds;
+}
+
+static void
+read_metric(struct db *db, const struct columns *columns, struct member_key *out)
+{
+    AUTO_FREE double *values = mem_alloc_array(columns->rows + 1, sizeof *values);
+    AUTO_FREE bool *found = mem_alloc_array(columns->rows + 1, sizeof *found);
+    int64_t key = search_name(db, out->column.name);
+    out->folds = mem_alloc_array(columns->rows + 1, sizeof *out->folds);
+    metric_read_last(db, columns, out->column.name, values, found);
+    for (size_t i = 0; i < columns->rows; i++) {
+        if (!found[i] && key != 0) {
+            out->folds[i] = read_mean_of_folds(db, columns->runs[i], key, &values[i]);
+        }
+        struct value value = { .kind = VALUE_FLOAT, .as.real = values[i] };
+        if (isnan(values[i])) {
+            bool logged = found[i] || out->folds[i] > 0;
+            value = (struct value){ logged ? VALUE_STR : VALUE_NONE, .as.str = "NaN" };
+        }
+        logged_column_add(&out->column, i, value);
+    }
+}
+
+static struct value value_of_row(struct stmt *row, const struct filter_key *key)
+{
+    if (col_is_null(row, 0)) {
+        return (struct value){ .kind = VALUE_NONE };
+    }
+    return key->entity == FILTER_ATTRIBUTE && col_is_text(row, 0)
+               ? (struct value){ .kind = VALUE_STR, .as.str = col_text(row, 0) }
+               : logged_value(col_text(row, 0));
+}
+
+static void read_by_search(struct db *db,
+                           const struct columns *columns,
+                           const struct filter_key *key,
+                           struct logged_column *out)
+{
+    AUTO_SQL struct sql sql;
+    sql_init(&sql);
+    sql_add(&sql, "SELECT ");
+    search_add_value(db, &sql, key);
+    sql_add(&sql, " FROM json_each(");
+    AUTO_FREE char *runs = columns_runs_json(columns, NULL);
+    sql_add_text(&sql, runs);
+    sql_add(&sql, ") j CROSS JOIN runs r ON r.id = j.value");
+    AUTO_STMT struct stmt row = sql_open(&sql, db);
+    sql_bind(&sql, &row);
+    for (size_t i = 0; i < columns->rows; i++) {
+        logged_column_add(out, i,
+                          stmt_next(&row) ? value_of_row(&row, key)
+                                          : (struct value){ .kind = VALUE_NONE });
+    }
+}
+
+static const struct member_key *find_or_read(struct db *db,
+                                             struct members *members,
+                                             const struct filter_key *key,
+                                             const char *name)
+{
+    for (size_t i = 0; i < MEMBER_KEYS_MAX; i++) {
+        const struct member_key *cached = &members->keys[i];
+        if (cached->column.name != NULL && cached->entity == key->entity
+            && cached->field == key->field && strcmp(cached->column.name, name) == 0) {
+            return cached;
+        }
+    }
+    struct member_key *slot = &members->keys[members->keys_read++ % MEMBER_KEYS_MAX];
+    member_key_fini(slot);
+    slot->entity = key->entity;
+    slot->field = key->field;
+    slot->column.name = mem_strdup(name);
+    if (key->entity == FILTER_METRIC) {
+        read_metric(db, &members->columns, slot);
+    } else {
+        read_by_search(db, &members->columns, key, &slot->column);
+    }
+    members->version = db_ok(db) ? members->version : -1;
+    return slot;
+}
+
+const struct member_key *
+members_key(struct db *db, struct members *members, const struct filter_key *key)
+{
+    return find_or_read(db, members, key, text_or(key->name, ""));
+}
+
+const struct member_key *
+members_metric(struct db *db, struct members *members, const char *metric)
+{
+    const struct filter_key key = { .entity = FILTER_METRIC };
+    return find_or_read(db, members, &key, metric);
+}
+
+void member_key_fini(struct member_key *key)
+{
+    logged_column_fini(&key->column);
+    mem_free(key->folds);
+    key->folds = NULL;
+}

@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* members.c – reads the members of a subject and their states, and caches them. */
+#include "store/query/logged/members.h"
+
+#include "core/states.h"
+
+/* Columns of SQL_MEMBER_COLUMNS. */
+enum {
+    COL_RUN,
+    COL_KIND,
+    COL_NUMBER,
+    COL_STATUS,
+    COL_STATE,
+    COL_LIFECYCLE,
+    COL_START,
+    COL_END,
+    COL_AGENT,
+    COL_ATTEMPTS,
+    COL_PARENT,
+};
+
+/* Tags by which programs report a state that MLflow's status cannot express. Optuna's
+ * MLflowCallback ends every run as FINISHED, and sets `state`. */
+static const char *const state_tags[] = { "state",        "trial_state",  "trial.state",
+                                          "optuna_state", "optuna.state", "status",
+                                          "winnow.state" };
+static const char *const pruned_tags[] = { "pruned", "optuna.pruned" };
+static const char pruned_values[] =
+    "[\"pruned\",\"Pruned\",\"PRUNED\",\"TrialState.PRUNED\"]";
+static const char failed_values[] = "[\"FAIL\",\"TrialState.FAIL\"]";
+static const char true_values[] = "[\"true\",\"True\",\"1\",\"yes\"]";
+
+static enum trial_state state_of_status(int64_t status)
+{
+    return status == STATUS_FINISHED    ? TRIAL_FINISHED
+           : status == STATUS_FAILED    ? TRIAL_FAILED
+           : status == STATUS_KILLED    ? TRIAL_CANCELLED
+           : status == STATUS_SCHEDULED ? TRIAL_QUEUED
+                                        : TRIAL_RUNNING;
+}
+
+static struct member member_of(struct stmt *row)
+{
+    struct member member = { .run = col_u64(row, COL_RUN),
+                             .parent = col_u64(row, COL_PARENT),
+                             .start_ms = col_i64(row, COL_START),
+                             .end_ms = col_i64(row, COL_END),
+                             .kind = (uint8_t)col_u32(row, COL_KIND),
+                             .deleted = col_i64(row, COL_LIFECYCLE) != 0 };
+    if (member.kind == RUN_CLIENT) {
+        member.state = (uint8_t)state_of_status(col_i64(row, COL_STATUS));
+        member.attempts = member.state != TRIAL_QUEUED ? 1 : 0;
+    } else {
+        member.state = (uint8_t)col_u32(row, COL_STATE);
+        member.number = col_u32(row, COL_NUMBER);
+        member.agent = col_u64(row, COL_AGENT);
+        member.attempts = col_u32(row, COL_ATTEMPTS);
+    }
+    return member;
+}
+
+static void fill_columns(struct members *members, const member_list *list)
+{
+    struct columns *out = &members->columns;
+    bool sweep = members->kind == SUBJECT_SWEEP;
+    columns_reserve(out, list->len + 1);
+    for (size_t i = 0; i < list->len; i++) {
+        const struct member *member = &list->ptr[i];
+        if (member->deleted && !sweep) {
+            members->deleted++;
+            continue;
+        }
+        size_t row = out->rows++;
+        out->runs[row] = member->run;
+        out->numbers[row] = sweep ? member->number : (uint32_t)i;
+        out->states[row] = member->state;
+        out->starts[row] = member->start_ms;
+        out->ends[row] = member->end_ms;
+        out->agents[row] = member->agent;
+        out->attempts[row] = member->attempts;
+    }
+}
+
+static void apply_tag(struct db *db,
+                      struct columns *columns,
+                      const char *name,
+                      const char *values,
+                      enum trial_state state)
+{
+    struct stmt *row = stmt_use(db, SQL_RUNS_WITH_TAG);
+    bind_text(row, name);
+    bind_text(row, values);
+    while (stmt_next(row)) {
+        size_t at = columns_row_of_run(columns, col_u64(row, 0));
+        if (at < columns->rows && columns->agents[at] == 0) {
+            columns->states[at] = (uint8_t)state;
+        }
+    }
+}
+
+static void apply_state_tags(struct db *db, struct columns *columns)
+{
+    for (size_t i = 0; i < ARRAY_LEN(state_tags); i++) {
+        apply_tag(db, columns, state_tags[i], failed_values, TRIAL_FAILED);
+        apply_tag(db, columns, state_tags[i], pruned_values, TRIAL_PRUNED);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(pruned_tags); i++) {
+        apply_tag(db, columns, pruned_tags[i], true_values, TRIAL_PRUNED);
+    }
+}
+
+static void read_members(struct db *db, struct members *members)
+{
+    static const enum sql_id statements[] = {
+        [SUBJECT_SWEEP] = SQL_MEMBERS_OF_SWEEP,
+        [SUBJECT_RUN] = SQL_MEMBERS_OF_PARENT,
+        [SUBJECT_EXPERIMENT] = SQL_MEMBERS_OF_EXPERIMENT,
+    };
+    AUTO_VEC member_list list = { 0 };
+    struct stmt *row = stmt_of(db, statements[members->kind], members->key);
+    while (stmt_next(row)) {
+        vec_push(&list, member_of(row));
+    }
+    if (members->kind == SUBJECT_EXPERIMENT) {
+        experiment_select_members(db, &list, members);
+    }
+    fill_columns(members, &list);
+    if (members->kind != SUBJECT_SWEEP) {
+        apply_state_tags(db, &members->columns);
+    }
+}
+
+struct members *
+members_get(struct store_reader *reader, enum subject_kind kind, uint64_t key)
+{
+    int64_t version = stmt_i64(stmt_use(&reader->db, SQL_DATA_VERSION), -1);
+    struct members *members = reader->members;
+    if (members == NULL || version < 0 || members->version != version
+        || members->kind != kind || members->key != key) {
+        members_destroy(members);
+        members = mem_alloc(sizeof *members);
+        members->kind = kind;
+        members->key = key;
+        read_members(&reader->db, members);
+        members->version = db_ok(&reader->db) ? version : -1;
+        reader->members = members;
+    }
+    return members;
+}
+
+void members_destroy(struct members *members)
+{
+    if (members != NULL) {
+        for (size_t i = 0; i < MEMBER_KEYS_MAX; i++) {
+            member_key_fini(&members->keys[i]);
+        }
+        columns_fini(&members->columns);
+        json_decref(members->param_notes);
+        mem_free(members);
+    }
+}
+
+uint64_t members_run(const struct members *members, uint64_t number)
+{
+    const struct columns *columns = &members->columns;
+    size_t row =
+        number <= UINT32_MAX ? columns_row(columns, (uint32_t)number) : columns->rows;
+    return row < columns->rows ? columns->runs[row] : 0;
+}

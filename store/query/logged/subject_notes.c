@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* subject_notes.c – describes which runs and values represent a subject, so that no run
+ * is left out of a result silently. */
+#include "store/query/subject.h"
+
+#include <math.h>
+
+#include "core/states.h"
+#include "store/track/search.h"
+
+/* Of more trials, the curves of the best ones are examined. */
+#define PEAKS_READ_MAX 5000
+
+/* What became of the chosen metric in the members. */
+struct tally {
+    size_t have;
+    size_t missing, nan, infinite; /* among the finished ones */
+    size_t running;
+    double best_running; /* NaN: none */
+    size_t of_folds, fewer_folds;
+};
+
+static const char *runs_are(size_t count)
+{
+    return count == 1 ? "run is" : "runs are";
+}
+
+static const char *plural(size_t count)
+{
+    return count == 1 ? "" : "s";
+}
+
+/* Takes the text. */
+static void add_note(json_t *notes, char *text)
+{
+    json_push(notes, json_utf8(text));
+    mem_free(text);
+}
+
+static void
+tally_folds(const struct columns *columns, const uint32_t *folds, struct tally *tally)
+{
+    uint32_t most = 0;
+    for (size_t i = 0; i < columns->rows; i++) {
+        most = folds[i] > most ? folds[i] : most;
+    }
+    for (size_t i = 0; i < columns->rows; i++) {
+        tally->of_folds += folds[i] > 0 ? 1 : 0;
+        tally->fewer_folds +=
+            folds[i] > 0 && folds[i] < most && columns->states[i] == TRIAL_FINISHED ? 1
+                                                                                    : 0;
+    }
+}
+
+static struct tally tally_metric(struct subject *subject)
+{
+    const struct columns *columns = subject_runs(subject);
+    const struct member_key *metric = members_metric(
+        &subject->reader->db, subject->members, subject->objective.metric);
+    struct tally tally = { .best_running = (double)NAN };
+    for (size_t i = 0; i < columns->rows; i++) {
+        const struct logged_cell *cell = &metric->column.cells.ptr[i];
+        bool has = cell->label != 0 || !isnan(cell->number);
+        tally.have += has ? 1 : 0;
+        if (columns->states[i] == TRIAL_FINISHED) {
+            tally.missing += has ? 0 : 1;
+            tally.nan += cell->label != 0 ? 1 : 0;
+            tally.infinite += isinf(cell->number) ? 1 : 0;
+        } else if (columns->states[i] == TRIAL_RUNNING) {
+            tally.running++;
+            if (objective_better(&subject->objective, cell->number,
+                                 tally.best_running)) {
+                tally.best_running = cell->number;
+            }
+        }
+    }
+    tally_folds(columns, metric->folds, &tally);
+    return tally;
+}
+
+static void note_members(const struct members *members, json_t *notes)
+{
+    size_t rows = members->columns.rows;
+    if (members->kind == SUBJECT_EXPERIMENT && members->searches > 0) {
+        add_note(
+            notes,
+            mem_printf("using %zu run%s: the top-level runs of the experiment, with "
+                       "%zu search%s replaced by %s child runs",
+                       rows, plural(rows), members->searches,
+                       members->searches == 1 ? "" : "es",
+                       members->searches == 1 ? "its" : "their"));
+    } else if (members->kind == SUBJECT_EXPERIMENT) {
+        add_note(notes, mem_printf("using the %zu top-level run%s of the experiment",
+                                   rows, plural(rows)));
+    }
+    if (members->internal > 0) {
+        add_note(notes,
+                 mem_strdup("internal sweeps of serve, score and check are left out"));
+    }
+    if (members->deleted > 0) {
+        add_note(notes, mem_printf("%zu deleted %s left out", members->deleted,
+                                   runs_are(members->deleted)));
+    }
+}
+
+static void
+note_unranked(size_t count, const char *metric, const char *why, json_t *notes)
+{
+    if (count > 0) {
+        add_note(notes, mem_printf("'%s' is %s in %zu finished run%s", metric, why,
+                                   count, plural(count)));
+    }
+}
+
+static void
+note_running(const struct subject *subject, const struct tally *tally, json_t *notes)
+{
+    if (tally->running == 0 || !subject_is_logged(subject)) {
+        return;
+    }
+    AUTO_FREE char *best =
+        isnan(tally->best_running) || subject->choice.goal_source == CHOICE_UNKNOWN
+            ? mem_strdup("")
+            : mem_printf(" (best so far: %g)", tally->best_running);
+    add_note(notes,
+             mem_printf("%zu %s still RUNNING and not ranked%s; a script that was "
+                        "killed leaves its run in that state",
+                        tally->running, runs_are(tally->running), best));
+}
+
+static void note_values(struct subject *subject, json_t *notes)
+{
+    const char *metric = subject->objective.metric;
+    const struct tally tally = tally_metric(subject);
+    if (tally.have == 0) {
+        add_note(notes, mem_printf("no run has the metric '%s'", metric));
+        return;
+    }
+    if (tally.of_folds > 0) {
+        add_note(notes,
+                 mem_printf("in %zu run%s, '%s' is the mean of the child runs, such "
+                            "as folds",
+                            tally.of_folds, plural(tally.of_folds), metric));
+    }
+    if (tally.fewer_folds > 0) {
+        add_note(notes,
+                 mem_printf("in %zu finished run%s, that mean has fewer child runs "
+                            "than in the others",
+                            tally.fewer_folds, plural(tally.fewer_folds)));
+    }
+    note_unranked(tally.missing, metric, "missing", notes);
+    note_unranked(tally.nan, metric, "NaN", notes);
+    note_unranked(tally.infinite, metric, "infinite", notes);
+    note_running(subject, &tally, notes);
+}
+
+/* scikit-learn's autologging keeps only the best candidates of a search as children. */
+static void note_autologging(const struct subject *subject, json_t *notes)
+{
+    struct db *db = &subject->reader->db;
+    struct stmt *row = stmt_of(db, SQL_HISTORY_COUNT, subject->run);
+    bind_text(row, "best_cv_score");
+    if (stmt_i64(row, 0) > 0 && subject->members->columns.rows == 5) {
+        add_note(notes,
+                 mem_strdup("mlflow.sklearn.autolog logs only the best 5 candidates "
+                            "unless it is called with max_tuning_runs=None"));
+    }
+}
+
+json_t *subject_notes(struct subject *subject, bool params)
+{
+    json_t *notes = json_array();
+    if (subject->members == NULL) {
+        return notes;
+    }
+    note_members(subject->members, notes);
+    if (subject->choice.metric != NULL) {
+        note_values(subject, notes);
+    }
+    if (!subject_is_logged(subject)) {
+        add_note(notes,
+                 mem_printf("trials are ranked by '%s' alone, without the sweep's "
+                            "own objective and constraints",
+                            subject->objective.metric));
+        return notes;
+    }
+    note_autologging(subject, notes);
+    const json_t *inferred =
+        params ? members_param_notes(&subject->reader->db, subject->members) : NULL;
+    for (size_t i = 0; i < json_array_size(inferred); i++) {
+        json_push(notes, json_incref(json_array_get(inferred, i)));
+    }
+    return notes;
+}
+
+/* The best value of a run's curve; NaN: none. */
+static double read_peak(const struct subject *subject, uint64_t run, int64_t key)
+{
+    double peak = (double)NAN;
+    struct stmt *row = stmt_of(&subject->reader->db, SQL_METRIC_OF_RUN, run);
+    bind_i64(row, key);
+    if (stmt_next(row)) {
+        peak = col_f64(row, subject->objective.goal == GOAL_MAX ? 2 : 1);
+        stmt_end(row);
+    }
+    return isfinite(peak) ? peak : (double)NAN;
+}
+
+void subject_put_peak(struct subject *subject, size_t best_row, json_t *findings)
+{
+    const struct columns *columns = subject_runs(subject);
+    const struct search all = { .of = FILTER_WINNOW };
+    AUTO_VEC row_list rows = members_search(subject, &all);
+    size_t len = members_sort_best(subject, &rows);
+    int64_t key = search_name(&subject->reader->db, subject->objective.metric);
+    double best = read_peak(subject, columns->runs[best_row], key);
+    size_t peak_row = best_row;
+    for (size_t i = 0; i < len && i < PEAKS_READ_MAX && !isnan(best); i++) {
+        double peak = read_peak(subject, columns->runs[rows.ptr[i]], key);
+        if (objective_better(&subject->objective, peak, best)) {
+            best = peak;
+            peak_row = rows.ptr[i];
+        }
+    }
+    if (peak_row != best_row) {
+        json_t *peak = json_object();
+        json_put_i64(peak, "trial", columns->numbers[peak_row]);
+        json_put_f64(peak, "value", best);
+        json_put(findings, "peak", peak);
+    }
+}

@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* query_summary.c – the `summary` query, which the page polls, and the `subject` query,
+ * which is the part of it that needs no pass over a sweep's trials. */
+#include "store/query/subject.h"
+
+#include <math.h>
+
+#include "core/states.h"
+
+#define METRICS_LISTED 200
+
+static void put_subject(struct subject *subject, bool params, json_t *result)
+{
+    static const char *const kinds[] = { [SUBJECT_SWEEP] = "sweep",
+                                         [SUBJECT_RUN] = "run",
+                                         [SUBJECT_EXPERIMENT] = "experiment" };
+    AUTO_FREE char *experiment = mem_printf("%lld", (long long)subject->experiment);
+    json_put_str(result, "id", subject->id);
+    json_put_str(result, "name", subject->name);
+    if (subject->choice.metric != NULL) {
+        json_put_str(result, "goal", goal_name(subject->objective.goal));
+        json_put_str(result, "metric", subject->choice.metric);
+        json_put_str(result, "metric_source",
+                     choice_source_name(subject->choice.metric_source));
+        json_put_str(result, "goal_source",
+                     choice_source_name(subject->choice.goal_source));
+    }
+    json_put_str(result, "kind", kinds[subject->kind]);
+    json_put_str(result, "experiment_id", experiment);
+    json_put(result, "metrics", subject_metrics(subject, METRICS_LISTED));
+    json_put(result, "notes", subject_notes(subject, params));
+}
+
+/* The value of the trial that `best` returns. */
+static void put_best(struct subject *subject, json_t *result)
+{
+    const struct columns *columns = subject_runs(subject);
+    const struct objective *objective = &subject->objective;
+    double best[2] = { (double)NAN, (double)NAN }; /* final values, and pruned trials */
+    for (size_t i = 0; i < columns->rows; i++) {
+        double value = columns->values[i];
+        bool pruned = columns->states[i] == TRIAL_PRUNED;
+        double *of = &best[pruned && !objective_keeps_best(objective) ? 1 : 0];
+        if ((pruned || columns->states[i] == TRIAL_FINISHED)
+            && objective_better(objective, value, *of)
+            && !objective_diverged(objective, value)) {
+            *of = value;
+        }
+    }
+    double value = isnan(best[0]) ? best[1] : best[0];
+    if (!isnan(value) && subject->choice.goal_source != CHOICE_UNKNOWN) {
+        json_put_f64(result, "best", value);
+    }
+}
+
+/* Returns whether any trial is running. */
+static bool put_counts(const struct columns *columns, json_t *result)
+{
+    int64_t counts[TRIAL_STATE_NR] = { 0 };
+    int64_t first_ms = 0;
+    int64_t last_ms = 0;
+    for (size_t i = 0; i < columns->rows; i++) {
+        int64_t start = columns->starts[i];
+        counts[columns->states[i] % TRIAL_STATE_NR]++;
+        first_ms = start > 0 && (first_ms == 0 || start < first_ms) ? start : first_ms;
+        last_ms = columns->ends[i] > last_ms ? columns->ends[i] : last_ms;
+    }
+    json_t *trials = json_object();
+    json_put(result, "trials", trials);
+    for (int i = 0; i < TRIAL_STATE_NR; i++) {
+        json_put_i64(trials, trial_state_name((enum trial_state)i), counts[i]);
+    }
+    if (first_ms > 0) {
+        json_put_i64(result, "start_time", first_ms);
+        json_put_i64(result, "first_start_time", first_ms);
+    }
+    if (last_ms > 0) {
+        json_put_i64(result, "last_end_time", last_ms);
+    }
+    return counts[TRIAL_RUNNING] > 0;
+}
+
+/* A parent has a status and times of its own; an experiment has those of its runs. */
+static void put_state(const struct subject *subject, bool any_running, json_t *result)
+{
+    int64_t status = any_running ? STATUS_RUNNING : STATUS_FINISHED;
+    struct stmt *row = stmt_of(&subject->reader->db, SQL_SUBJECT_RUN, subject->run);
+    if (stmt_next(row)) {
+        status = col_i64(row, 2);
+        put_col_i64(result, "start_time", row, 3);
+        put_col_i64(result, "end_time", row, 4);
+        stmt_end(row);
+    } else if (!any_running) {
+        json_copy_member(result, "last_end_time", result, "end_time");
+    }
+    json_put_str(result, "state",
+                 sweep_state_name(status == STATUS_FINISHED ? SWEEP_FINISHED
+                                  : status == STATUS_FAILED ? SWEEP_FAILED
+                                  : status == STATUS_KILLED ? SWEEP_STOPPED
+                                                            : SWEEP_RUNNING));
+}
+
+/* These describe the sweep's objective, not the chosen metric. */
+static void drop_objective(json_t *summary)
+{
+    static const char *const keys[] = { "best", "forecast", "objectives", "constraints",
+                                        "front" };
+    for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
+        IGNORE_ERR(json_object_del(summary, keys[i]), "it may be absent");
+    }
+}
+
+json_t *query_summary(struct store_reader *reader, struct json_reader *args)
+{
+    const struct subject_args given = subject_read_args(args);
+    AUTO_SUBJECT struct subject subject;
+    subject_open(reader, &given, &subject);
+    json_t *result = subject_is_logged(&subject) ? json_object()
+                                                 : sweep_summary(reader, subject.run);
+    put_subject(&subject, true, result);
+    if (subject_is_logged(&subject)) {
+        put_state(&subject, put_counts(subject_runs(&subject), result), result);
+    }
+    if (subject.members != NULL) {
+        drop_objective(result);
+        put_best(&subject, result);
+    }
+    return result;
+}
+
+json_t *query_subject(struct store_reader *reader, struct json_reader *args)
+{
+    const struct subject_args given = subject_read_args(args);
+    bool params = false;
+    json_read_opt_bool(args, "params", &params);
+    AUTO_SUBJECT struct subject subject;
+    subject_open(reader, &given, &subject);
+    json_t *result = json_object();
+    put_subject(&subject, params, result);
+    json_put_bool(result, "search",
+                  subject.kind != SUBJECT_RUN
+                      || runs_are_search(&reader->db, subject.members->columns.runs,
+                                         subject.members->columns.rows));
+    return result;
+}
