@@ -30,7 +30,7 @@ static const struct v1_route routes[] = {
     { "GET", "sweeps/{sweep}/effects", "effects", "get the effect of one or two parameters on the objective" },
     { "GET", "sweeps/{sweep}/failures", "failures", "group failed trials by cause, with the parameters that they share" },
     { "GET", "sweeps/{sweep}/findings", "findings", "get findings about bounds, noise, the gain over the guess, and the forecast" },
-    { "GET", "sweeps/{sweep}/summary", "summary", "get the state, trial counts and best value; cheap enough for polling" },
+    { "GET", "sweeps/{sweep}/summary", "summary", "get the state, trial counts and best value of a sweep, a parent run or experiment:ID; cheap enough for polling" },
     { "GET", "sweeps/{sweep}/progress", "progress", "get the progress of a sweep and its running trials" },
     { "GET", "sweeps/{sweep}/revisions", "revisions", "list the revisions of the sweep file" },
     { "GET", "sweeps/{sweep}/explain", "explain", "explain the state of a sweep" },

@@ -1,0 +1,237 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Parent runs and experiments are analysed like sweeps. Expected results are computed from what
+was logged."""
+
+import json
+import math
+import random
+import re
+import urllib.parse
+
+from lab import equal, grid, main, wait_for
+from mlflow_http import Client
+
+
+class Server:
+    def __init__(self, lab):
+        self.process, url = lab.tracking()
+        self.client = Client(url)
+        self.experiment = "0"
+
+    def use(self, name):
+        self.experiment = self.client.post("experiments/create", name=name)["experiment_id"]
+
+    def log(self, name, parent=None, params=None, metrics=None, tags=None, status="FINISHED"):
+        """A metric may be a list, which is its curve."""
+        tags = {**(tags or {}), **({"mlflow.parentRunId": parent} if parent else {})}
+        run = self.client.new_run(experiment_id=self.experiment, run_name=name, start_time=1000,
+                                  tags=pairs(tags))
+        points = [{"key": key, "value": value, "timestamp": 1500, "step": step}
+                  for key, curve in (metrics or {}).items()
+                  for step, value in enumerate(curve if isinstance(curve, list) else [curve])]
+        for i in range(0, len(points) + 1, 500):
+            self.client.post("runs/log-batch", run_id=run, metrics=points[i:i + 500],
+                             params=pairs(params or {}) if i == 0 else [])
+        if status != "RUNNING":
+            self.client.post("runs/update", run_id=run, status=status, end_time=2000)
+        return run
+
+    def get(self, subject, route, status=200, **fields):
+        path = f"/api/winnow/v1/sweeps/{subject}/{route}?{urllib.parse.urlencode(fields)}"
+        code, body, _ = self.client.raw("GET", path)
+        equal(code, status, f"{path}: {body}")
+        return json.loads(body) if status == 200 else body.decode()
+
+    def order(self, subject, **fields):
+        return self.get(subject, "order", **fields)["number"]
+
+
+def pairs(values):
+    return [{"key": key, "value": str(value)} for key, value in values.items()]
+
+
+def has_note(summary, text):
+    assert any(text in note for note in summary["notes"]), (text, summary["notes"])
+
+
+def log_study(server):
+    """Returns the parent and, for each child, its parameters and its last val_loss if finished."""
+    draw = random.Random(1)
+    parent = server.log("my study/v1", params={"best_lr": 0.01}, metrics={"best_val_loss": 0})
+    children = []
+    for n in range(60):
+        params = {"lr": 10 ** draw.uniform(-5, 0), "depth": draw.choice([3, 5, None]),
+                  "noise": draw.random(), "epochs": 4, "out": f"/runs/{n}", "trial": n}
+        loss = (math.log10(params["lr"]) + 2) ** 2 + draw.random() / 10
+        failed = params["noise"] > 0.85
+        server.log(f"child-{n}", parent, params,
+                   {} if failed else {"val_loss": [loss + 3, loss + 1, loss], "train_loss": -loss,
+                                      "flux": params["noise"]},
+                   {"error": f"Traceback:\nMemoryError: {n} GB"} if failed else {},
+                   "FAILED" if failed else "FINISHED")
+        children.append({**params, "number": n, "loss": None if failed else loss})
+    return parent, children
+
+
+def study_over_http(server, parent, children):
+    done = sorted((c for c in children if c["loss"] is not None), key=lambda c: c["loss"])
+    summary = server.get(parent, "summary")
+    equal([summary[key] for key in ("kind", "metric", "goal", "metric_source", "best")],
+          ["run", "val_loss", "min", "guessed", done[0]["loss"]])
+    equal(summary["trials"]["failed"], 60 - len(done))
+    for text in ("log scale: lr", "do not vary: epochs", "strings: out", "count the runs: trial"):
+        has_note(summary, text)
+    equal(server.order(parent, best=1)[:len(done)], [c["number"] for c in done])
+    equal(server.order(parent, filter="params.depth = 'None' AND params.lr < 1e-2",
+                       order_by="params.lr desc"),
+          [c["number"] for c in sorted(children, key=lambda c: -c["lr"])
+           if c["depth"] is None and c["lr"] < 0.01])
+    equal(server.order(parent, filter="tags.error LIKE '%Memory%'"),
+          server.order(parent, filter="state = 'failed' AND metrics.flux IS NULL"))
+    columns = server.get(parent, "columns", ids=1)
+    equal(columns["x"][columns["params"].index("depth")], [c["depth"] for c in children])
+    equal(columns["value"], [c["loss"] for c in children])
+    shown = server.get(parent, "trials/7")
+    equal((shown["run_id"], shown["name"], shown["number"]), (columns["run_id"][7], "child-7", 7))
+    curve = server.get(parent, "curves", limit=1000)["curves"][0]
+    equal((curve["number"], curve["value"]), (done[0]["number"], [done[0]["loss"] + d for d in (3, 1, 0)]))
+    equal(len(server.get(parent, "curves", key="flux", numbers=f"{done[3]['number']},999")["curves"]), 1)
+    equal(len(server.get(parent, "timeline")["attempts"]), 60)
+    cause, = server.get(parent, "failures")["causes"]
+    assert cause["cause"].startswith("MemoryError") and cause["rule"]["text"].startswith("noise >="), cause
+    assert "did you mean 'val_loss'" in server.get(parent, "best", 404, metric="val_los")
+    assert "best" not in server.get(parent, "summary", metric="flux")
+    return done
+
+
+def study_in_the_terminal(lab, server, done):
+    name = "my study/v1"
+    result = lab.winnow("best", name)
+    assert re.search(rf"name +child-{done[0]['number']}\n", result.out), result
+    assert "'val_loss' (guessed), goal min (guessed)" in result.err, result
+    equal(lab.json("importance", name)[0]["parameter"], "lr")
+    assert "--goal" in lab.winnow("best", name, "--metric", "flux", status=2).err
+    equal(lab.json("importance", name)[0]["parameter"], "noise", "flux is remembered")
+    most = max(done, key=lambda c: c["noise"])["number"]
+    equal(lab.json("best", name, "--goal", "max")["number"], most)
+    lab.fails("pause", name, says="not a sweep")
+    server.process.end()
+    equal(lab.json("best", name)["number"], most)
+    equal(lab.json("best", name, "--metric", "val_loss")["number"], done[0]["number"],
+          "the goal of flux does not apply")
+    equal(lab.json("trials", name, "--order-by", "value", "-n", "1")[0]["value"], done[0]["loss"])
+    table = lab.winnow("compare", f"{name}/{done[1]['number']}", f"child-{done[0]['number']}").out
+    assert re.search(r"^val_loss +[\d.e-]+ +[\d.e-]+\*$", table, re.MULTILINE), table
+
+
+def study(lab):
+    server = Server(lab)
+    server.use("churn")
+    parent, children = log_study(server)
+    study_in_the_terminal(lab, server, study_over_http(server, parent, children))
+
+
+def unusual_children(server):
+    parent = server.log("unusual")
+    runs = [server.log("a", parent, {"x": "1e-3"}, {"auc": [0.99, 0.6]}),
+            server.log("a", parent, {"x": "0.001"}, {"auc": 0.7}),
+            server.log("nan", parent, {"x": "auto"}, {"auc": "NaN"}),
+            server.log("inf", parent, {}, {"auc": "Infinity"}),
+            server.log("killed", parent, {}, {"auc": 0.9}, status="RUNNING"),
+            server.log("pruned", parent, {}, {"auc": 0.8}, {"state": "PRUNED"}),
+            server.log("fail", parent, {}, {}, {"state": "FAIL"})]
+    equal([row["state"] for row in server.get(parent, "trials")],
+          ["finished"] * 4 + ["running", "pruned", "failed"])
+    summary = server.get(parent, "summary")
+    equal((summary["best"], server.get(parent, "best")["number"]), (0.7, 1))
+    for text in ("NaN in 1", "infinite in 1", "RUNNING and not ranked (best so far: 0.9)"):
+        has_note(summary, text)
+    equal(server.get(parent, "findings")["peak"], {"trial": 0, "value": 0.99})
+    equal(server.order(parent, filter="params.x = '0.0010'"), [0, 1])
+    equal(sorted(cause["cause"][:13] for cause in server.get(parent, "failures")["causes"]),
+          ["FAILED", "diverged: NaN", "diverged: inf"])
+    assert runs[0][:8] in server.get("a", "summary", 400)
+    server.client.post("runs/delete", run_id=runs[0])
+    equal(server.order(parent), [1, 2, 3, 4, 5, 6], "deleting renumbers nothing")
+    server.client.post("runs/log-metric", run_id=runs[1], key="auc", value=0.75, timestamp=1, step=1)
+    equal(server.get(parent, "summary")["best"], 0.75, "the cache follows writes")
+    server.use("elsewhere")
+    late = server.log("late", metrics={"auc": 0.77})
+    server.client.post("runs/set-tag", run_id=late, key="mlflow.parentRunId", value=parent)
+    equal(server.get(parent, "best")["run_id"], late)
+    server.client.post("runs/delete", run_id=parent)
+    assert "is deleted" in server.get(parent, "summary", 404)
+
+
+def folds_and_experiments(lab, server):
+    server.use("mixed")
+    for name, scores in (("first", [[0.5, 0.7], [0.9, 0.1]]), ("second", [[0.6, 0.8], [0.1, 0.2]])):
+        parent = server.log(name)
+        for n, folds in enumerate(scores):
+            trial = server.log(f"{name}-{n}", parent, {"c": n})
+            for k, score in enumerate(folds):
+                server.log("fold", trial, {"fold": k}, {"val_f1": score})
+    server.log("alone", params={"c": 5}, metrics={"val_f1": 0.65})
+    rows = server.get("experiment:mixed", "trials")
+    equal([(row["name"], round(row["value"], 9)) for row in rows],
+          [("first-0", 0.6), ("first-1", 0.5), ("second-0", 0.7), ("second-1", 0.15), ("alone", 0.65)])
+    summary = server.get("mixed", "summary")
+    equal(summary["id"], f"experiment:{server.experiment}")
+    has_note(summary, "2 searches replaced")
+    has_note(summary, "mean of the child runs")
+    equal(server.get(summary["id"], "trials/2")["name"], "second-0")
+    equal(server.get("first", "curves", numbers=1)["curves"][0]["value"], [0.5])
+    table = lab.winnow("compare", "first", "second").out
+    assert re.search(r"best run +first-0 +second-0\n", table) and "0.7*" in table, table
+    assert "0.9*" in lab.winnow("compare", "first/1/0", "second/0/0").out, "equal names"
+    equal(lab.json("best", "experiment:mixed", "--goal", "min")["name"], "second-1")
+    equal(server.get("mixed", "summary")["goal_source"], "remembered")
+
+
+def bad_input(server):
+    server.use("cycle")
+    one = server.log("one", metrics={"acc": 1})
+    other = server.log("other", one, metrics={"acc": 2})
+    server.client.raw("POST", "/api/2.0/mlflow/runs/set-tag",
+                      json.dumps({"run_id": one, "key": "mlflow.parentRunId", "value": other}))
+    equal(server.get(one, "best")["name"], "other")
+    equal(len(server.get("experiment:cycle", "trials")), 1)
+    server.use("empty")
+    assert "metric" not in server.get("experiment:empty", "summary")
+    assert "no runs" in server.get("experiment:empty", "best", 404)
+    wide = server.log("17")
+    server.log("wide", wide, metrics={**{f"m{i}": i for i in range(10000)}, "val_acc": 1})
+    summary = server.get("17", "summary")
+    equal((summary["metric"], len(summary["metrics"])), ("val_acc", 200))
+    for route in ("columns", "importance", "failures", "findings", "curves", "timeline"):
+        server.get(wide, route)
+    assert "no child runs" in server.get("wide", "summary", 400)
+
+
+def same_as_a_sweep(lab, server):
+    lab.agent(re.search(r"tcp://[0-9.:]+", server.process.out()).group(0), "a", "--slots", "2")
+    script = "echo value=$(({x} * 10 + {y})) cost=$((50 - {y} * 10 + {x}))"
+    lab.winnow("submit", lab.write("own.yaml", grid("own", 4, 4, script)))
+    wait_for("the sweep", lambda: server.get("own", "summary")["state"] == "finished")
+    copy = server.log("copy")
+    for trial in server.get("own", "trials"):
+        server.log("run", copy, trial["params"], {"value": trial["value"]})
+    equal(server.get(copy, "importance")["parameters"], server.get("own", "importance")["parameters"])
+    equal(server.get("own", "importance", metric="cost")["parameters"][0]["parameter"], "y")
+    best = lab.json("best", "own", "--metric", "cost")
+    equal((best["params"], best["value"]), ({"x": 1, "y": 4}, 11))
+    summary = server.get("own", "summary")
+    equal((summary["metric"], summary["metric_source"], summary["best"]), ("value", "file", 44))
+    equal(server.get("experiment:0", "best")["value"], 44, "the goal is that of the sweep")
+
+
+def shapes(lab):
+    server = Server(lab)
+    server.use("shapes")
+    unusual_children(server)
+    folds_and_experiments(lab, server)
+    bad_input(server)
+    same_as_a_sweep(lab, server)
+
+
+main(study, shapes)
