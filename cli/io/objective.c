@@ -13,7 +13,7 @@
 #include "core/tracking/objective_tags.h"
 
 #define OTHER_METRICS_SHOWN 4
-#define LINE_BYTES_MAX      ((size_t)16 * 1024)
+#define MESSAGE_LINE_MAX    ((size_t)16 * 1024)
 
 json_t *objective_args(const struct opts *opts, const char *ref)
 {
@@ -59,7 +59,7 @@ static void print_choice(const json_t *subject, enum objective_use use)
     if (!metric && !goal) {
         return;
     }
-    AUTO_STRBUF struct strbuf line = STRBUF_INIT(LINE_BYTES_MAX);
+    AUTO_STRBUF struct strbuf line = STRBUF_INIT(MESSAGE_LINE_MAX);
     strbuf_addf(&line, "%s: metric '%s'", json_text(subject, "name"),
                 json_text(subject, "metric"));
     if (metric) {

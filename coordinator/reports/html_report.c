@@ -24,9 +24,9 @@
 #define CURVE_POINTS   300
 #define OUTPUT_BYTES   INT64_C(65536)
 /* As the page requests them for its chart of all curves, and for its timeline. */
-#define ALL_CURVES_MAX    1000
-#define ALL_CURVES_POINTS 50
-#define ATTEMPTS_MAX      5000
+#define ALL_CURVES_MAX      1000
+#define ALL_CURVES_POINTS   50
+#define ATTEMPTS_LISTED_MAX 5000
 /* The most important parameters whose effects are included, alone and in pairs. */
 #define EFFECTS_MAX      12
 #define EFFECT_PAIRS_MAX 4
@@ -99,7 +99,7 @@ static void add_plots(struct page_data *report)
     json_put_i64(curves, "points", ALL_CURVES_POINTS);
     add_part(report, "curves", curves);
     json_t *timeline = json_object();
-    json_put_i64(timeline, "limit", ATTEMPTS_MAX);
+    json_put_i64(timeline, "limit", ATTEMPTS_LISTED_MAX);
     add_part(report, "timeline", timeline);
 }
 

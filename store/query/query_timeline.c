@@ -18,11 +18,11 @@
 #include "base/vec.h"
 #include "core/states.h"
 
-#define BUCKETS_DEFAULT 120
-#define BUCKETS_MAX     2000
-#define ATTEMPTS_LISTED 500
-#define ATTEMPTS_MAX    20000
-#define AGENTS_LISTED   200
+#define BUCKETS_DEFAULT     120
+#define BUCKETS_MAX         2000
+#define ATTEMPTS_LISTED     500
+#define ATTEMPTS_LISTED_MAX 20000
+#define AGENTS_LISTED       200
 /* A logged run that is RUNNING without logging for so long was probably killed. */
 #define SILENCE_MS_MAX (INT64_C(60) * 60 * 1000)
 
@@ -226,8 +226,9 @@ json_t *query_timeline(struct store_reader *reader, struct json_reader *args)
     int64_t limit = ATTEMPTS_LISTED;
     json_read_opt_i64(args, "buckets", &buckets);
     json_read_opt_i64(args, "limit", &limit);
-    if (limit < 0 || limit > ATTEMPTS_MAX) {
-        json_reader_fail(args, ERR_USAGE, "'limit' must be 0 to %d", ATTEMPTS_MAX);
+    if (limit < 0 || limit > ATTEMPTS_LISTED_MAX) {
+        json_reader_fail(args, ERR_USAGE, "'limit' must be 0 to %d",
+                         ATTEMPTS_LISTED_MAX);
     }
     if (buckets < 1 || buckets > BUCKETS_MAX) {
         json_reader_fail(args, ERR_USAGE, "'buckets' must be 1 to %d", BUCKETS_MAX);
