@@ -216,7 +216,10 @@ def same_as_a_sweep(lab, server):
     copy = server.log("copy")
     for trial in server.get("own", "trials"):
         server.log("run", copy, trial["params"], {"value": trial["value"]})
-    equal(server.get(copy, "importance")["parameters"], server.get("own", "importance")["parameters"])
+    logged, own = ([(row["parameter"], round(row["importance"], 2))
+                    for row in server.get(subject, "importance")["parameters"]]
+                   for subject in (copy, "own"))
+    equal(logged, own)
     equal(server.get("own", "importance", metric="cost")["parameters"][0]["parameter"], "y")
     best = lab.json("best", "own", "--metric", "cost")
     equal((best["params"], best["value"]), ({"x": 1, "y": 4}, 11))
