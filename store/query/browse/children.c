@@ -23,7 +23,12 @@ static void put_best_trial(struct store_reader *reader, const struct tree_row *s
     }
     json_t *best = json_object();
     json_put(sweep->json, "best", best);
-    put_objective(reader, best, sweep->run);
+    struct stmt *objective = stmt_of(&reader->db, SQL_SWEEP_OBJECTIVE, sweep->run);
+    if (stmt_next(objective)) {
+        put_col_text(best, "metric", objective, 1);
+        json_put_str(best, "goal", col_i64(objective, 2) != 0 ? "max" : "min");
+        stmt_end(objective);
+    }
     json_copy_member(trial, "value", best, "value");
     struct stmt *row = stmt_of(&reader->db, SQL_REF_NUMBER, sweep->run);
     bind_i64(row, json_int(trial, "number"));

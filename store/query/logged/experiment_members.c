@@ -60,10 +60,9 @@ bool runs_are_search(struct db *db, const uint64_t *runs, size_t len)
 
 /* ---- the tree ---- */
 
-/* Indexes into the list of runs. */
+/* Indexes into the list of runs, which form a forest (store/track/nesting.h). */
 struct node {
     size_t parent, first_child, next_sibling;
-    size_t visited_from; /* index + 1 of the run whose ancestors were followed */
     bool member;
 };
 
@@ -72,21 +71,6 @@ static int compare_runs(const void *key, const void *item)
     uint64_t a = *(const uint64_t *)key;
     uint64_t b = ((const struct member *)item)->run;
     return (a > b) - (a < b);
-}
-
-/* Makes one run of each cycle of parent tags a top-level run. */
-static void cut_cycles(struct node *nodes, size_t len)
-{
-    for (size_t i = 0; i < len; i++) {
-        size_t at = i;
-        while (at != NO_NODE && nodes[at].visited_from == 0) {
-            nodes[at].visited_from = i + 1;
-            at = nodes[at].parent;
-        }
-        if (at != NO_NODE && nodes[at].visited_from == i + 1) {
-            nodes[at].parent = NO_NODE;
-        }
-    }
 }
 
 static struct node *build_tree(const member_list *runs)
@@ -102,7 +86,6 @@ static struct node *build_tree(const member_list *runs)
             .next_sibling = NO_NODE,
         };
     }
-    cut_cycles(nodes, runs->len);
     for (size_t i = runs->len; i-- > 0;) {
         if (nodes[i].parent != NO_NODE) {
             nodes[i].next_sibling = nodes[nodes[i].parent].first_child;
