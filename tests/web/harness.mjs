@@ -16,6 +16,13 @@ const WINNOW = process.env.WINNOW;
 /** Sets `window.broken` if it is ever taken for HTML. */
 export const HOSTILE = "<img src=x onerror=window.broken=1>";
 
+/** Debian's launcher turns on GPU rasterization, which is emulated at great cost without a GPU, and
+ * even a headless window loads two pages for its address bar. This list of features replaces
+ * Playwright's, so it repeats those that affect the tests. */
+const CHROMIUM_FLAGS = ["--disable-gpu", "--disable-software-rasterizer", "--disable-features=" + [
+  "WebUIOmniboxPopup", "WebUIOmniboxAimPopup", "SpareRendererForSitePerProcess",
+  "PaintHolding", "HttpsUpgrades", "MediaRouter", "OptimizationHints", "Translate"].join(",")];
+
 /** The working directory of all commands; the home is below it. */
 export const directory = mkdtempSync(join(tmpdir(), "winnow-page-"));
 export let url;
@@ -57,9 +64,13 @@ export async function setUp() {
   url = found[2].replace(/\/$/, "");
   const executablePath = process.env.CHROMIUM ??
     execFileSync("sh", ["-c", "command -v chromium"], { encoding: "utf8" }).trim();
-  browser = await chromium.launch({ executablePath });
-  page = await browser.newPage({ viewport: { width: 1400, height: 1000 } });
+  browser = await chromium.launch({ executablePath, args: CHROMIUM_FLAGS });
+  page = await browser.newPage({ viewport: { width: 1400, height: 1000 }, locale: "en-US" });
   page.on("pageerror", (error) => assert.fail(error));
+  // The page logs the exceptions of its views. The browser's own messages have no arguments.
+  page.on("console", (message) => {
+    assert.ok(message.type() !== "error" || message.args().length === 0, message.text());
+  });
   page.on("dialog", (dialog) => dialog.accept());
   page.on("request", (request) => pendingRequests.add(request));
   page.on("requestfinished", (request) => pendingRequests.delete(request));
@@ -79,11 +90,22 @@ after(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-/** Opens the view at `#/path` with no state left from the previous one. */
+/** Opens the view at `#/path` with no state left from the previous one. Loading the scripts again
+ * would cost more than most tests, so a page that has them only unmounts its view. */
 export async function open(path) {
-  await page.goto("about:blank");
-  pendingRequests.clear();
-  await page.goto(`${url}/#/${path}`);
+  if (!page.url().startsWith(url)) {
+    await page.goto(`${url}/#/${path}`);
+    return;
+  }
+  await page.evaluate(async (hashes) => {
+    for (const hash of hashes) {
+      await new Promise((resolve) => {
+        addEventListener("hashchange", () => setTimeout(resolve), { once: true });
+        location.hash = hash;
+      });
+    }
+    scrollTo(0, 0);
+  }, ["#/no-such-view", `#/${path}`]);
 }
 
 /** Waits until the view has loaded and drawn everything that it requested. */

@@ -455,6 +455,7 @@ test("a running sweep is followed and steered", async () => {
 test("hostile text stays text, and nothing is asked elsewhere", async () => {
   const asked = [];
   page.on("request", (request) => asked.push(request.url()));
+  await page.reload();
   for (const path of ["sweeps", "sweeps/digits", "sweeps/digits/0", "compare/digits/0,1", "models"]) {
     await open(path);
     await settled();
