@@ -94,7 +94,8 @@ export function spread(mean: number | string | undefined, deviation?: number | s
 
 /** Formats the numbers in a sentence from the server, which has all their digits. */
 export function shortened(text: string): string {
-  return text.replace(/(?<![\w.])\d+(\.\d+)?(e[+-]?\d+)?(?!\w|\.\d)/g, (number) => cell(number));
+  // Whole words, so that versions and hashes are not taken apart.
+  return text.replace(/\w+(\.\w+)*((?<=\de)[+-]\d+)?/g, (word) => cell(word));
 }
 
 /** "1 run", "12,000 runs". */

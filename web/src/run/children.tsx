@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import { linkTo } from "../address";
 import { useAnswer } from "../answer";
-import { apart, exact, spread } from "../format";
+import { apart, count, exact, spread } from "../format";
 import { Scroll } from "../scroll";
 import { Card, StateBadge, useListing, Value } from "../ui";
 import { SYSTEM } from "./metrics";
@@ -76,7 +76,7 @@ export function Children({ runs, partial }: Family): JSX.Element | null {
   }
   const texts = columns.map(({ of, name }) => apart(shown.map((child) => child[of][name])));
   const note = (partial ? `the first ${runs.length}` : String(runs.length)) +
-    (omitted === 0 ? "" : ` · ${columns.length} of ${columns.length + omitted} columns`);
+    (omitted === 0 ? "" : ` (${count(omitted, "column")} not shown)`);
   return (
     <Card flush title="Child runs" note={note} actions={search}>
       <Scroll low label="children"><table class="rows">

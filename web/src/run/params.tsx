@@ -83,7 +83,7 @@ function Row({ name, value, best }: { name: string; value: unknown; best: Trial[
   const range = values.length === 0 ? undefined : rangeOf(values, value);
   return (
     <tr><th scope="row" class="words">{name}</th>
-      <td class="number words"><Value value={value} /></td>
+      <td class={best.length === 0 ? "words" : "number words"}><Value value={value} /></td>
       {best.length === 0 ? null : <>
         <td class="quiet words">{range?.text}</td>
         <td>{range?.places === undefined ? null : <Band places={range.places} />}</td></>}
@@ -107,7 +107,7 @@ export function Params({ run, sweep }: Props): JSX.Element | null {
   return names.length === 0 ? null : (
     <Card flush title="Parameters" note={names.length} actions={<>{legend}{search}</>}>
       <Scroll low label="parameters"><table class="rows">
-        <thead><tr><th>Parameter</th><th class="number">Value</th>
+        <thead><tr><th>Parameter</th><th class={best.length === 0 ? "half" : "number"}>Value</th>
           {best.length === 0 ? null : <th colSpan={2}>In the best {best.length} trials</th>}
         </tr></thead>
         <tbody>{shown.map((name) => (

@@ -77,15 +77,16 @@ function Run({ run, position, version, onChange }: Props): JSX.Element {
       <Curves runs={[{ run_id: id, label: run.name ?? "" }]} live={state === "running"}
         metrics={(metrics ?? []).filter(({ count }) => count !== 1).map(({ key }) => key)} />
       {family === undefined ? null : <Children {...family} />}
-      {files === undefined ? null : <Images run={id} files={files} />}
+      {files === undefined ? null
+        : <div class="grid"><Images run={id} files={files} /><Files run={id} files={files} /></div>}
       {attempts === undefined ? null : <Output run={id} attempts={attempts.length} />}
       <div class="grid">
         {trial === undefined ? null : <Events {...{ explanation, history }} />}
         <Attempts attempts={attempts ?? []} />
         {tracked === undefined ? null : <><Datasets run={tracked} /><RunModels run={tracked} /></>}
       </div>
-      <div class="grid"><Files run={id} files={files ?? []} /><Origin {...{ run, sweep }} /></div>
-      <div class="grid">
+      <div class="grid" style={{ "--column": "360px" }}>
+        <Origin {...{ run, sweep }} />
         <Notes run={id} {...{ tags, fixed, onChange }} />
         <Tags run={id} {...{ tags, fixed, onChange }} />
       </div>
