@@ -77,7 +77,9 @@ static void begin_sweep(struct bench *bench)
     bench->sweep++;
     bench->sweep_id = run_id_from_bytes(bytes);
     AUTO_FREE char *name = mem_printf("sweep-%u", (unsigned)bench->sweep);
-    const struct rec_note tags[] = { { NOTE_TAG, "team", "vision" } };
+    const struct rec_note tags[] = {
+        { .kind = NOTE_TAG, .name = "team", .value = "vision" }
+    };
     struct record record = { .kind = REC_SWEEP_CREATED,
                              .time.ms = bench->now_ms,
                              .key.sweep = bench->sweep,
@@ -118,7 +120,8 @@ static void draw(struct bench *bench, struct trial *trial)
             (struct rec_param){ "data", VALUE_STR, trial->path };
     }
     num_format_f64((double)rng_below(&bench->rng, 5000), trial->tag);
-    trial->note = (struct rec_note){ NOTE_TAG, "model", trial->tag };
+    trial->note =
+        (struct rec_note){ .kind = NOTE_TAG, .name = "model", .value = trial->tag };
     for (uint32_t i = 0; i < METRICS; i++) {
         double digits = pow(10, METRICS - (int)i);
         double value = rng_uniform(&bench->rng);

@@ -2,6 +2,10 @@
 -- Schema 8: sorting by parameters, nesting that follows the parent tags, and views of the
 -- model registry and of datasets.
 
+-- Statements are written for the plans that SQLite makes without statistics. Older versions
+-- left statistics of some tables, with which joins scan whole tables into Bloom filters.
+DROP TABLE IF EXISTS sqlite_stat1;
+
 -- ---- parameters ----
 
 -- The value as a number; NULL: it is none. It is stored, because an index on a CAST would

@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/bits.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "store/track/nesting.h"
@@ -172,8 +173,9 @@ static size_t compose(const struct searcher *s, struct phase *phase, struct sql 
     return experiment;
 }
 
-struct search_value
-search_read_value(struct stmt *stmt, int column, const struct filter_key *key)
+/* Its text is borrowed from the row. */
+static struct search_value
+peek_value(struct stmt *stmt, int column, const struct filter_key *key)
 {
     bool number = key->entity == FILTER_METRIC || filter_field_is_number(key->field);
     bool text = col_is_text(stmt, column);
@@ -185,17 +187,25 @@ search_read_value(struct stmt *stmt, int column, const struct filter_key *key)
     } else if (number) {
         value.number = col_f64(stmt, column);
     } else {
-        value.text = mem_strdup(col_text(stmt, column));
+        value.text = unconst(col_text(stmt, column));
     }
     return value;
 }
 
-struct search_value search_read_order_value(enum filter_of of,
+struct search_value
+search_read_value(struct stmt *stmt, int column, const struct filter_key *key)
+{
+    struct search_value value = peek_value(stmt, column, key);
+    value.text = mem_strdup(value.text);
+    return value;
+}
+
+struct search_value search_peek_order_value(enum filter_of of,
                                             struct stmt *stmt,
                                             int column,
                                             const struct filter_key *key)
 {
-    struct search_value value = search_read_value(stmt, column, key);
+    struct search_value value = peek_value(stmt, column, key);
     if (of == FILTER_WINNOW && key->entity == FILTER_PARAM && value.text != NULL
         && (num_parse_f64_ext(str_from(value.text), &value.number) != ERR_OK
             || isnan(value.number))) {
@@ -216,8 +226,9 @@ static struct search_row read_row(const struct search *search, struct stmt *stmt
     }
     row.values = mem_alloc_array(order->keys.len, sizeof *row.values);
     for (size_t i = 0; i < order->keys.len; i++) {
-        row.values[i] = search_read_order_value(search->of, stmt, COL_VALUES + (int)i,
+        row.values[i] = search_peek_order_value(search->of, stmt, COL_VALUES + (int)i,
                                                 &order->keys.ptr[i].key);
+        row.values[i].text = mem_strdup(row.values[i].text);
     }
     return row;
 }
@@ -287,10 +298,9 @@ static bool check_run(struct check *check, uint64_t run)
 static bool may_fit(const struct searcher *s, struct check *check, struct stmt *row)
 {
     struct search_value first =
-        search_read_order_value(s->search->of, row, COL_VALUES, &first_key(s)->key);
-    bool fits = search_rows_may_want(&s->rows, &first);
-    mem_free(first.text);
-    return fits && check_run(check, col_u64(row, COL_RUN));
+        search_peek_order_value(s->search->of, row, COL_VALUES, &first_key(s)->key);
+    return search_rows_may_want(&s->rows, &first)
+           && check_run(check, col_u64(row, COL_RUN));
 }
 
 static void run_phase(struct searcher *s, struct phase *phase)

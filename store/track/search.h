@@ -129,8 +129,9 @@ void search_page_fini(struct search_page *page);
 /* A column that search_add_value made. */
 struct search_value
 search_read_value(struct stmt *stmt, int column, const struct filter_key *key);
-/* The same for sorting: in FILTER_WINNOW, parameters that are numbers sort as such. */
-struct search_value search_read_order_value(enum filter_of of,
+/* The same for sorting: in FILTER_WINNOW, parameters that are numbers sort as such. The
+ * text is borrowed from the row. */
+struct search_value search_peek_order_value(enum filter_of of,
                                             struct stmt *stmt,
                                             int column,
                                             const struct filter_key *key);

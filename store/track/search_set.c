@@ -6,8 +6,10 @@
  * proportion to the set, and lookups take over if it runs out. */
 #include "store/track/search_set.h"
 
+#include <math.h>
 #include <string.h>
 
+#include "base/bits.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/owned.h"
@@ -113,26 +115,54 @@ static void add_runs(struct sql *sql, const struct run_set *set)
 /* ---- columns ---- */
 
 struct column_reader {
+    struct db *db;
     enum filter_of of;
     const struct filter_key *key;
-    struct search_value *values;
+    struct search_column *column;
+    bool has_number; /* rows have the parameter's number, which saves parsing it */
 };
+
+static struct search_value peek_row(const struct column_reader *reader,
+                                    struct stmt *row)
+{
+    if (!reader->has_number) {
+        return search_peek_order_value(reader->of, row, 1, reader->key);
+    }
+    double number = col_f64(row, 2);
+    return (struct search_value){ .rank = isnan(number) ? SEARCH_NAN : SEARCH_VALUE,
+                                  .number = isnan(number) ? 0 : number,
+                                  .text = unconst(col_text(row, 1)) };
+}
 
 static void on_value(void *ctx, size_t position, struct stmt *row)
 {
     const struct column_reader *reader = ctx;
-    mem_free(reader->values[position].text);
-    reader->values[position] = search_read_order_value(reader->of, row, 1, reader->key);
+    struct search_value value = peek_row(reader, row);
+    if (value.text != NULL) {
+        value.text =
+            arena_strndup(&reader->column->texts, value.text, strlen(value.text));
+        if (value.text == NULL) {
+            db_fail(reader->db, ERR_NOMEM,
+                    "out of memory for the values of so many runs");
+            return;
+        }
+    }
+    reader->column->values[position] = value;
 }
 
-static bool read_by_index(const struct scan *scan, const struct filter_key *key)
+static bool read_by_index(const struct scan *scan, struct column_reader *reader)
 {
+    const struct filter_key *key = reader->key;
     AUTO_SQL struct sql sql;
     sql_init(&sql);
+    reader->has_number = key->entity == FILTER_PARAM && reader->of == FILTER_WINNOW;
     sql_add(&sql, key->entity == FILTER_METRIC ? "SELECT x.run, coalesce(x.value, 'n')"
+                  : reader->has_number         ? "SELECT x.run, x.value, x.as_number"
                                                : "SELECT x.run, x.value");
     search_add_index(&sql, scan->search, key->entity, search_name(scan->db, key->name));
-    return scan_index(scan, &sql);
+    bool complete = scan_index(scan, &sql);
+    reader->has_number = false;
+    return complete;
 }
 
 static void read_by_lookup(const struct scan *scan, const struct filter_key *key)
@@ -155,9 +185,13 @@ struct search_column search_set_column(struct db *db,
     for (size_t i = 0; i < column.len; i++) {
         column.values[i].rank = SEARCH_MISSING;
     }
-    struct column_reader reader = { search->of, key, column.values };
+    arena_init(&column.texts, SIZE_MAX / 2);
+    struct column_reader reader = {
+        .db = db, .of = search->of, .key = key, .column = &column
+    };
     const struct scan scan = { db, search, set, on_value, &reader };
-    if (column.len > 0 && !(can_scan_index(&scan, key) && read_by_index(&scan, key))) {
+    if (column.len > 0
+        && !(can_scan_index(&scan, key) && read_by_index(&scan, &reader))) {
         read_by_lookup(&scan, key);
     }
     return column;
@@ -165,9 +199,7 @@ struct search_column search_set_column(struct db *db,
 
 void search_column_fini(struct search_column *column)
 {
-    for (size_t i = 0; i < column->len; i++) {
-        mem_free(column->values[i].text);
-    }
+    arena_fini(&column->texts);
     mem_free(column->values);
     *column = (struct search_column){ .len = 0 };
 }
@@ -178,8 +210,6 @@ static void column_keep(struct search_column *column, const bool *keep)
     for (size_t i = 0; i < column->len; i++) {
         if (keep[i]) {
             column->values[len++] = column->values[i];
-        } else {
-            mem_free(column->values[i].text);
         }
     }
     column->len = len;
@@ -318,8 +348,8 @@ static void narrow_candidates(struct candidates *candidates)
     }
 }
 
-/* Takes the values of the columns. */
-static void sort_candidates(struct candidates *candidates, struct search_page *page)
+static void sort_candidates(const struct candidates *candidates,
+                            struct search_page *page)
 {
     struct search_rows rows = { .order = candidates->order, .want = candidates->limit };
     for (size_t i = 0; i < candidates->set->runs.len; i++) {
@@ -327,7 +357,7 @@ static void sort_candidates(struct candidates *candidates, struct search_page *p
         row.values = mem_alloc_array(candidates->columns.len, sizeof *row.values);
         for (size_t k = 0; k < candidates->columns.len; k++) {
             row.values[k] = candidates->columns.ptr[k].values[i];
-            candidates->columns.ptr[k].values[i].text = NULL;
+            row.values[k].text = mem_strdup(row.values[k].text);
         }
         vec_push(&rows.items, row);
     }

@@ -15,6 +15,7 @@
 struct search_column {
     struct search_value *values;
     size_t len;
+    struct arena texts; /* owns those of the values */
 };
 
 void search_column_fini(struct search_column *column);

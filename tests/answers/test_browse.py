@@ -353,6 +353,7 @@ def examples(lab):
     api = Api(url)
     bulk(api, parent_tags(api))
     bad_requests(api)
+    best_children(api)
     sweeps(lab, api)
 
 

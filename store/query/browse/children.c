@@ -1,39 +1,181 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* children.c – counts the children of each row and finds the best one, by the same rule
- * as `winnow best`. Parents with the same objective metric share one read of it. */
+/* children.c – counts the children of each row and finds the one that `winnow best`
+ * reports. Parents with the same objective metric share one read of it. */
 #include "store/query/browse/children.h"
 
-/* The keys `run_id` and `name` of a run. */
-static void put_identity(struct db *db, json_t *object, uint64_t run)
+#include <math.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "core/spec/results.h"
+#include "core/states.h"
+#include "store/query/subject.h"
+
+/* A logged parent whose best child is still to be found, if `choice` has a metric. */
+struct family {
+    struct objective_choice choice;
+    VEC(struct child) children;
+};
+
+/* The children of several families. */
+struct candidates {
+    struct run_set runs;
+    const uint8_t *states;            /* by position */
+    const struct logged_cell *values; /* by position */
+};
+
+static void put_best(struct db *db,
+                     json_t *parent,
+                     const struct objective_choice *choice,
+                     uint64_t run,
+                     double value)
 {
-    struct stmt *row = stmt_of(db, SQL_BROWSE_ROW, run);
-    if (stmt_next(row)) {
-        put_col_uuid(object, "run_id", row, 0);
-        put_col_text(object, "name", row, 1);
-        stmt_end(row);
-    }
+    json_t *best = json_object_with("metric", choice->metric);
+    json_put(parent, "best", best);
+    json_put_str(best, "goal", goal_name(choice->goal));
+    json_put_f64(best, "value", value);
+    put_run_identity(db, run, best);
+    json_put_bool(best, "guessed",
+                  choice->metric_source == CHOICE_GUESSED
+                      || choice->goal_source == CHOICE_GUESSED);
 }
 
 static void put_best_trial(struct store_reader *reader, const struct tree_row *sweep)
 {
     AUTO_JSON json_t *trials = best_trials(reader, sweep->run, 1);
     const json_t *trial = json_array_get(trials, 0);
-    if (trial == NULL) {
+    double value = 0;
+    if (trial == NULL
+        || json_f64_value(json_object_get(trial, "value"), &value) != ERR_OK) {
         return;
     }
-    json_t *best = json_object();
-    json_put(sweep->json, "best", best);
-    struct stmt *objective = stmt_of(&reader->db, SQL_SWEEP_OBJECTIVE, sweep->run);
-    if (stmt_next(objective)) {
-        put_col_text(best, "metric", objective, 1);
-        json_put_str(best, "goal", col_i64(objective, 2) != 0 ? "max" : "min");
-        stmt_end(objective);
+    struct stmt *number = stmt_of(&reader->db, SQL_REF_NUMBER, sweep->run);
+    bind_i64(number, json_int(trial, "number"));
+    uint64_t run = stmt_u64(number);
+    struct stmt *row = stmt_of(&reader->db, SQL_SWEEP_OBJECTIVE, sweep->run);
+    if (stmt_next(row)) {
+        AUTO_OBJECTIVE_CHOICE struct objective_choice choice = {
+            .metric = mem_strdup(col_text(row, 1)),
+            .goal = col_i64(row, 2) != 0 ? GOAL_MAX : GOAL_MIN,
+        };
+        stmt_end(row);
+        put_best(&reader->db, sweep->json, &choice, run, value);
     }
-    json_copy_member(trial, "value", best, "value");
-    struct stmt *row = stmt_of(&reader->db, SQL_REF_NUMBER, sweep->run);
-    bind_i64(row, json_int(trial, "number"));
-    put_identity(&reader->db, best, stmt_u64(row));
-    json_put_bool(best, "guessed", false);
+}
+
+static struct family read_family(struct store_reader *reader,
+                                 const struct selection *selection,
+                                 const struct tree_row *parent)
+{
+    struct family family = { .choice.metric = NULL };
+    bool ranked = parent->kind != RUN_SWEEP && !parent->deleted;
+    struct child child;
+    int64_t count = 0;
+    struct stmt *row = selection_stmt(selection, SQL_BROWSE_CHILDREN, parent->run);
+    while (selection_next_child(selection, row, &child)) {
+        count += child.in_scope ? 1 : 0;
+        if (ranked && child.is_member) {
+            vec_push(&family.children, child);
+        }
+    }
+    json_put_i64(parent->json, "children", count);
+    if (count > 0 && parent->kind == RUN_SWEEP) {
+        put_best_trial(reader, parent);
+    } else if (count > 0 && family.children.len > 0) {
+        family.choice = objective_choice_of_parent(&reader->db, parent->run);
+    }
+    if (family.choice.goal_source == CHOICE_UNKNOWN) {
+        objective_choice_fini(&family.choice);
+    }
+    return family;
+}
+
+/* The position of the best child in a state, the first among equals; RUN_SET_ABSENT if
+ * none has a usable value. */
+static size_t find_best_child(const struct family *family,
+                              const struct candidates *candidates,
+                              enum trial_state state)
+{
+    const struct objective objective = { .goal = family->choice.goal };
+    size_t best = RUN_SET_ABSENT;
+    double best_value = (double)NAN;
+    for (size_t i = 0; i < family->children.len; i++) {
+        size_t at = run_set_find(&candidates->runs, family->children.ptr[i].run);
+        double value = candidates->values[at].number;
+        if (candidates->states[at] == state
+            && objective_better(&objective, value, best_value)
+            && !objective_diverged(&objective, value)) {
+            best = at;
+            best_value = value;
+        }
+    }
+    return best;
+}
+
+/* Pruned children count only while none has finished. */
+static void put_best_child(struct db *db,
+                           const struct family *family,
+                           const struct candidates *candidates,
+                           json_t *parent)
+{
+    size_t best = find_best_child(family, candidates, TRIAL_FINISHED);
+    best = best != RUN_SET_ABSENT ? best
+                                  : find_best_child(family, candidates, TRIAL_PRUNED);
+    if (best != RUN_SET_ABSENT) {
+        put_best(db, parent, &family->choice, candidates->runs.runs.ptr[best],
+                 candidates->values[best].number);
+    }
+}
+
+static bool has_metric(const struct family *family, const char *metric)
+{
+    return family->choice.metric != NULL && strcmp(family->choice.metric, metric) == 0;
+}
+
+/* The children of the families with that metric; `runs_out` gets their keys. */
+static struct members *gather_children(struct db *db,
+                                       const struct family *families,
+                                       size_t len,
+                                       const char *metric,
+                                       struct run_set *runs_out)
+{
+    AUTO_VEC VEC(struct child) children = { 0 };
+    for (size_t i = 0; i < len; i++) {
+        size_t count = has_metric(&families[i], metric) ? families[i].children.len : 0;
+        for (size_t k = 0; k < count; k++) {
+            vec_push(&children, families[i].children.ptr[k]);
+            vec_push(&runs_out->runs, families[i].children.ptr[k].run);
+        }
+    }
+    run_set_seal(runs_out);
+    AUTO_FREE uint8_t *statuses = mem_alloc(children.len);
+    for (size_t i = 0; i < children.len; i++) {
+        statuses[run_set_find(runs_out, children.ptr[i].run)] =
+            (uint8_t)children.ptr[i].status;
+    }
+    return members_of_runs(db, runs_out->runs.ptr, statuses, children.len);
+}
+
+/* Completes all families with the same metric as the first. */
+static void put_best_children(struct db *db,
+                              struct family *families,
+                              const struct tree_row *rows,
+                              size_t len)
+{
+    AUTO_FREE char *metric = mem_strdup(families[0].choice.metric);
+    struct candidates candidates = { .states = NULL };
+    struct members *members =
+        gather_children(db, families, len, metric, &candidates.runs);
+    candidates.states = members->columns.states;
+    candidates.values = members_metric(db, members, metric)->column.cells.ptr;
+    for (size_t i = 0; i < len; i++) {
+        if (has_metric(&families[i], metric)) {
+            put_best_child(db, &families[i], &candidates, rows[i].json);
+            objective_choice_fini(&families[i].choice);
+        }
+    }
+    members_destroy(members);
+    run_set_fini(&candidates.runs);
 }
 
 void children_summarize(struct store_reader *reader,
@@ -41,16 +183,14 @@ void children_summarize(struct store_reader *reader,
                         const struct tree_row *rows,
                         size_t len)
 {
+    AUTO_FREE struct family *families = mem_alloc_array(len, sizeof *families);
     for (size_t i = 0; i < len; i++) {
-        struct child child;
-        int64_t count = 0;
-        struct stmt *row = selection_stmt(selection, SQL_BROWSE_CHILDREN, rows[i].run);
-        while (selection_next_child(selection, row, &child)) {
-            count++;
+        families[i] = read_family(reader, selection, &rows[i]);
+    }
+    for (size_t i = 0; i < len; i++) {
+        if (families[i].choice.metric != NULL) {
+            put_best_children(&reader->db, &families[i], &rows[i], len - i);
         }
-        json_put_i64(rows[i].json, "children", count);
-        if (rows[i].kind == RUN_SWEEP && count > 0) {
-            put_best_trial(reader, &rows[i]);
-        }
+        vec_fini(&families[i].children);
     }
 }

@@ -15,6 +15,7 @@
 #include "base/owned.h"
 #include "store/query/browse/arguments.h"
 #include "store/query/browse/selection.h"
+#include "store/query/objective_choice.h"
 
 #define KEYS_DEFAULT 200
 #define SAMPLE_RUNS  256
@@ -227,6 +228,23 @@ static bool list_keys(struct key_finder finder, size_t limit, json_t *result)
     return truncated;
 }
 
+static struct objective_choice choose_objective(const struct selection *selection,
+                                                const struct run_set *runs)
+{
+    uint64_t sample[32];
+    const struct search *search = &selection->search;
+    struct choice_scope scope = {
+        .parent = search->parent,
+        .experiment = search->experiments.len == 1 ? search->experiments.ptr[0] : -1,
+        .runs = sample,
+    };
+    for (; scope.runs_len < ARRAY_LEN(sample) && scope.runs_len < runs->runs.len;
+         scope.runs_len++) {
+        sample[scope.runs_len] = sampled_run(runs, scope.runs_len);
+    }
+    return objective_choose(selection->db, &scope, NULL, NULL);
+}
+
 json_t *query_keys(struct store_reader *reader, struct json_reader *args)
 {
     static const enum filter_entity entities[] = { FILTER_PARAM, FILTER_METRIC,
@@ -240,7 +258,10 @@ json_t *query_keys(struct store_reader *reader, struct json_reader *args)
         json_reader_fail(args, ERR_INVALID, "limit: must not be negative");
     }
     AUTO_RUN_SET struct run_set runs = selection_runs(&selection);
+    AUTO_OBJECTIVE_CHOICE struct objective_choice choice =
+        choose_objective(&selection, &runs);
     finder.runs = &runs;
+    finder.objective = choice.metric;
     json_t *result = json_object();
     bool truncated = false;
     for (size_t i = 0; i < ARRAY_LEN(entities); i++) {

@@ -104,24 +104,29 @@ bool selection_next_child(const struct selection *selection,
                           struct stmt *row,
                           struct child *child_out)
 {
-    while (stmt_next(row)) {
-        if (map_u64_has(&selection->experiments, col_u64(row, 1))) {
-            *child_out = (struct child){ .run = col_u64(row, 0),
-                                         .deleted = col_i64(row, 2) != 0,
-                                         .status = (enum run_status)col_u32(row, 3) };
-            return true;
-        }
+    if (!stmt_next(row)) {
+        return false;
     }
-    return false;
+    int64_t status = col_i64(row, 2);
+    *child_out = (struct child){ .run = col_u64(row, 0),
+                                 .status = (enum run_status)status,
+                                 .in_scope = map_u64_has(&selection->experiments,
+                                                         col_u64(row, 1)),
+                                 .is_member = status != 0 };
+    return true;
 }
 
 static bool has_children(const struct selection *selection, uint64_t run)
 {
     struct child child;
     struct stmt *row = selection_stmt(selection, SQL_BROWSE_CHILDREN, run);
-    bool found = selection_next_child(selection, row, &child);
-    stmt_end(row);
-    return found;
+    while (selection_next_child(selection, row, &child)) {
+        if (child.in_scope) {
+            stmt_end(row);
+            return true;
+        }
+    }
+    return false;
 }
 
 static struct run_set find_children(const struct selection *selection)
@@ -131,7 +136,9 @@ static struct run_set find_children(const struct selection *selection)
     struct stmt *row =
         selection_stmt(selection, SQL_BROWSE_CHILDREN, selection->search.parent);
     while (selection_next_child(selection, row, &child)) {
-        vec_push(&set.runs, child.run);
+        if (child.in_scope) {
+            vec_push(&set.runs, child.run);
+        }
     }
     run_set_seal(&set);
     if (selection->only_parents) {

@@ -36,11 +36,12 @@ selection_stmt(const struct selection *selection, enum sql_id id, uint64_t key);
 
 struct child {
     uint64_t run;
-    bool deleted;
     enum run_status status;
+    bool in_scope;  /* its experiment is selected */
+    bool is_member; /* it is an active logged run, as the parent's analysis includes */
 };
 
-/* The next child in the scope, from selection_stmt with SQL_BROWSE_CHILDREN. */
+/* The next child in the view, from selection_stmt with SQL_BROWSE_CHILDREN. */
 bool selection_next_child(const struct selection *selection,
                           struct stmt *row,
                           struct child *child_out);

@@ -148,6 +148,25 @@ members_get(struct store_reader *reader, enum subject_kind kind, uint64_t key)
     return members;
 }
 
+struct members *members_of_runs(struct db *db,
+                                const uint64_t *runs,
+                                const uint8_t *statuses,
+                                size_t len)
+{
+    struct members *members = mem_alloc(sizeof *members);
+    struct columns *columns = &members->columns;
+    members->kind = SUBJECT_RUN;
+    columns_reserve(columns, len + 1);
+    for (; columns->rows < len; columns->rows++) {
+        columns->runs[columns->rows] = runs[columns->rows];
+        columns->states[columns->rows] =
+            (uint8_t)state_of_status(statuses[columns->rows]);
+        columns->agents[columns->rows] = 0;
+    }
+    apply_state_tags(db, columns);
+    return members;
+}
+
 void members_destroy(struct members *members)
 {
     if (members != NULL) {

@@ -47,6 +47,12 @@ struct members {
 /* Borrowed until the next call or query. Empty after an error. */
 struct members *
 members_get(struct store_reader *reader, enum subject_kind kind, uint64_t key);
+/* Logged runs with ascending keys and MLflow's statuses, whatever their parents. Owned
+ * by the caller. */
+struct members *members_of_runs(struct db *db,
+                                const uint64_t *runs,
+                                const uint8_t *statuses,
+                                size_t len);
 void members_destroy(struct members *members);
 
 /* The key of the member with that number; 0: none. */
