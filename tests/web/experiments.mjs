@@ -333,9 +333,9 @@ test("hostile names and a cycle of parents work everywhere", async () => {
   await go(`experiments/${experiment}?open=${first},${second}`);
   await heading(HOSTILE).waitFor();
   assert.deepEqual((await column("Run")).sort(), [value, "second"]);
-  await button("Flat").click();
-  await go(`experiments/${experiment}?flat=1`);
-  await header(name).first().click();
+  const columns = (...keys) => "columns=" + encodeURIComponent(JSON.stringify(keys));
+  await go(`experiments/${experiment}?flat=1&${columns("metrics." + name, "params.constructor")}`);
+  await header(name).click();
   assert.deepEqual(await column(name), ["2", "NaN"]);
   assert.deepEqual(await column("constructor"), ["", "1"]);
   await filter(`params.\`${name}\` = '${value.replaceAll("'", "''")}'`);
@@ -346,7 +346,7 @@ test("hostile names and a cycle of parents work everywhere", async () => {
   await link(value).waitFor();
   assert.deepEqual(await column("Group"), [`${name} = ${value}`, value]);
   const odd = "metrics.`,%\"'<b>";
-  await go(`experiments/${experiment}?flat=1&columns=${encodeURIComponent(JSON.stringify([odd]))}`);
+  await go(`experiments/${experiment}?flat=1&${columns(odd)}`);
   await grid().locator("th button", { hasText: odd.slice(8) }).click();
   assert.equal((await column("Run")).length, 2);
   assert.equal(await grid().locator("th[aria-sort=ascending]").count(), 1);

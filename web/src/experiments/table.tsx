@@ -94,7 +94,7 @@ export function RunTable({ query, keyScope, columns, experiments }: Props): JSX.
   return (
     <Card flush class="run-table">
       <div class="toolbar">
-        <RunFilter text={filter} />
+        <RunFilter text={filter} scope={keyScope} />
         {parent === "" ? null : <ParentChip key={parent} parent={parent} />}
         <Segments label="layout" name="flat" value={flat || listed ? "1" : ""} disabled={listed}
           choices={[["", "Tree"], ["1", "Flat"]]} />

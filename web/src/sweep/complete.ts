@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Completions for a filter (docs/reference/search.md): a name, an operator, a value, or AND.
-import type { Column } from "./columns";
+import { searchKey, searchString } from "../experiments/keys";
 
 export interface Words {
-  params: Column[];
+  params: { name: string; axis: { items?: unknown[] } }[];
   metrics: string[];
+  tags?: string[];
+  /** The default is those of a trial. */
+  attributes?: string[];
 }
 
 export interface Completion {
@@ -16,14 +19,12 @@ export interface Completion {
 const SHOWN = 12;
 const ATTRIBUTES = ["value", "state", "number", "start_time", "end_time", "attempts", "agent",
   "cause", "phase", "step"];
-const TEXTS = new Set(["state", "agent", "cause", "phase"]);
+const TEXTS = new Set(["state", "agent", "cause", "phase", "status", "run_name", "run_id",
+  "user_id"]);
 const STATES = ["queued", "running", "finished", "pruned", "failed", "cancelled"];
+const STATUSES = ["RUNNING", "FINISHED", "FAILED", "KILLED", "SCHEDULED"];
 
-const quoted = (text: string): string => "'" + text.replaceAll("'", "''") + "'";
-
-function keyOf(entity: string, name: string): string {
-  return entity + "." + (/^[\w.]+$/.test(name) ? name : "`" + name + "`");
-}
+const keyOf = (entity: string, name: string): string => searchKey(`${entity}.${name}`);
 
 /** Those that begin so, then those that contain it. */
 function fitting(items: string[], typed: string): string[] {
@@ -35,7 +36,7 @@ function fitting(items: string[], typed: string): string[] {
 
 function choicesOf(key: string, words: Words): string[] | undefined {
   const column = words.params.find((param) => keyOf("params", param.name) === key);
-  return key === "state" ? STATES : column?.axis.items?.map((item) =>
+  return key === "state" ? STATES : key === "status" ? STATUSES : column?.axis.items?.map((item) =>
     (typeof item === "string" ? item : JSON.stringify(item)));
 }
 
@@ -54,8 +55,9 @@ export function complete(text: string, words: Words): Completion {
   const signAt = keyAt + key.length + gap.length;
   const valueAt = signAt + sign.length + pause.length;
   if (gap === "" && sign === "") {
-    const keys = [...words.params.map((param) => keyOf("params", param.name)), ...ATTRIBUTES,
-      ...words.metrics.map((name) => keyOf("metrics", name))];
+    const keys = [...words.params.map((param) => keyOf("params", param.name)),
+      ...words.attributes ?? ATTRIBUTES, ...words.metrics.map((name) => keyOf("metrics", name)),
+      ...(words.tags ?? []).map((name) => keyOf("tags", name))];
     return { from: keyAt, items: fitting(keys, key) };
   }
   const choices = choicesOf(key, words);
@@ -67,6 +69,6 @@ export function complete(text: string, words: Words): Completion {
   if (/\s$/.test(value) && !/^'[^']*$/.test(value)) {
     return { from: text.length, items: ["AND"] };
   }
-  const values = sign.length > 2 ? [] : (choices ?? []).map(quoted);
+  const values = sign.length > 2 ? [] : (choices ?? []).map(searchString);
   return { from: valueAt, items: fitting(values, value) };
 }

@@ -4,18 +4,19 @@ import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { choose } from "../address";
 import { complete } from "./complete";
-import type { Completion } from "./complete";
-import type { Column } from "./columns";
+import type { Completion, Words } from "./complete";
 
-interface Props {
+interface Props extends Words {
   text: string;
-  params: Column[];
-  metrics: string[];
+  example?: string;
+  /** Called before the filter is submitted, so that names can be looked up. */
+  onType?: (typed: string) => void;
 }
 
+const EXAMPLE = "value < 0.1 and params.lr > 0.01";
 const NONE: Completion = { from: 0, items: [] };
 
-export function Filter({ text, params, metrics }: Props): JSX.Element {
+export function Filter({ text, example = EXAMPLE, onType, ...words }: Props): JSX.Element {
   const field = useRef<HTMLInputElement>(null);
   const [typed, setTyped] = useState(text);
   const [open, setOpen] = useState(false);
@@ -23,7 +24,7 @@ export function Filter({ text, params, metrics }: Props): JSX.Element {
   useEffect(() => {
     setTyped(text);
   }, [text]);
-  const { from, items } = open ? complete(typed, { params, metrics }) : NONE;
+  const { from, items } = open ? complete(typed, words) : NONE;
   const submit = (): void => {
     setOpen(false);
     if (field.current !== null && field.current.value !== text) {
@@ -54,11 +55,12 @@ export function Filter({ text, params, metrics }: Props): JSX.Element {
   };
   return (
     <label class="completing sweep-filter">Filter <input type="search" ref={field} value={typed}
-      autocomplete="off" spellcheck={false} placeholder="value < 0.1 and params.lr > 0.01"
+      autocomplete="off" spellcheck={false} placeholder={example}
       aria-autocomplete="list" {...(items.length === 0 ? {} : { "aria-controls": "words" })}
       {...(active < 0 ? {} : { "aria-activedescendant": `word-${active}` })}
       onInput={(event) => {
         setTyped(event.currentTarget.value);
+        onType?.(event.currentTarget.value);
         setOpen(true);
         setActive(-1);
       }} onKeyDown={onKeyDown} onChange={submit} onBlur={submit} />
