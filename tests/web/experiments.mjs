@@ -96,7 +96,7 @@ test("two clicks from the start page lead to the best child and the main paramet
   await assertAccessible();
   await link("study-a").click();
   await page.getByLabel("parameter importance").getByText("lr", { exact: true }).first().waitFor();
-  await page.getByLabel("best trial").getByRole("link", { name: `trial-${BEST}` }).click();
+  await page.getByLabel("best run").getByRole("link", { name: `trial-${BEST}` }).click();
   await heading(`trial-${BEST}`).waitFor();
 });
 
