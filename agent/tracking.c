@@ -12,6 +12,7 @@
 #include "core/spec/sweep_spec.h"
 #include "core/tracking/endpoint.h"
 #include "core/tracking/mlflow_words.h"
+#include "http/allow.h"
 #include "http/args.h"
 
 #define SECRET_BYTES 16
@@ -267,19 +268,26 @@ static void answer_endpoint(struct tracking *tracking,
 
 /* What programs ask before they begin, with or without a token; NULL: something else.
  */
-static const char *greeting_of(const struct http_request *request)
+static const char *greeting_of(const char *method, const char *path)
 {
-    const char *path = http_request_path(request);
-    return strcmp(http_request_method(request), "GET") != 0 ? NULL
-           : strcmp(path, "/health") == 0                   ? "OK"
-           : strcmp(path, "/version") == 0                  ? MLFLOW_VERSION
-                                                            : NULL;
+    return strcmp(method, "GET") != 0      ? NULL
+           : strcmp(path, "/health") == 0  ? "OK"
+           : strcmp(path, "/version") == 0 ? MLFLOW_VERSION
+                                           : NULL;
+}
+
+static bool has_route(const char *method, const char *path)
+{
+    return greeting_of(method, path) != NULL || tracking_is_file(method, path)
+           || endpoint_find(method, path) != EP_NR;
 }
 
 static void begin(void *ctx, struct http_request *request, struct http_body_plan *plan)
 {
     struct tracking *tracking = ctx;
-    const char *greeting = greeting_of(request);
+    const char *method = http_request_method(request);
+    const char *path = http_request_path(request);
+    const char *greeting = greeting_of(method, path);
     plan->bytes_max = JSON_BYTES_MAX;
     if (greeting != NULL) {
         struct http_answer answer = { .type = "text/plain",
@@ -289,8 +297,7 @@ static void begin(void *ctx, struct http_request *request, struct http_body_plan
     } else if (asker_of(tracking, request) == NULL) {
         struct http_answer refusal = { .status = 401 };
         http_answer(tracking->server, http_request_id(request), &refusal);
-    } else if (tracking_is_file(http_request_path(request))
-               && strcmp(http_request_method(request), "PUT") == 0) {
+    } else if (tracking_is_file(method, path) && strcmp(method, "PUT") == 0) {
         tracking_file_begin(tracking, plan);
     }
 }
@@ -299,27 +306,29 @@ static void handle(void *ctx, struct http_request *request)
 {
     struct tracking *tracking = ctx;
     struct err err = { 0 };
-    bool known = false;
     AUTO_JSON json_t *args = NULL;
     uint64_t ticket = http_request_id(request);
+    const char *method = http_request_method(request);
+    const char *path = http_request_path(request);
     struct trial *trial = asker_of(tracking, request);
-    if (trial != NULL) {
-        trial_speaks(trial);
+    if (trial == NULL) { /* it ended while the body was arriving */
+        struct http_answer refusal = { .status = 404 };
+        http_answer(tracking->server, ticket, &refusal);
+        return;
     }
-    if (trial != NULL && tracking_is_file(http_request_path(request))) {
+    trial_speaks(trial);
+    if (tracking_is_file(method, path)) {
         tracking_file(tracking, trial, request);
         return;
     }
-    enum endpoint_id id =
-        endpoint_find(http_request_method(request), http_request_path(request), &known);
-    if (trial == NULL || id == EP_NR) {
-        struct http_answer refusal = { .status = known ? 405 : 404 };
-        http_answer(tracking->server, ticket, &refusal);
+    enum endpoint_id id = endpoint_find(method, path);
+    if (id == EP_NR) {
+        http_reject_unrouted(tracking->server, request, has_route);
         return;
     }
     enum err_code code = http_args(request, &args, &err);
     if (code == ERR_OK) {
-        endpoint_take_path(id, http_request_path(request), args);
+        endpoint_take_path(id, path, args);
         code = endpoint_check(id, args, &err);
     }
     if (code == ERR_OK && id == EP_ARTIFACT_LIST) {

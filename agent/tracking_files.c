@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "agent/capture.h"
+#include "base/assert.h"
 #include "base/json_reader.h"
 #include "base/num.h"
 #include "base/sys/clock.h"
@@ -34,9 +35,10 @@
 /* Of a file that an older coordinator tells nothing else of. */
 #define SIZE_UNKNOWN UINT64_MAX
 
-bool tracking_is_file(const char *path)
+bool tracking_is_file(const char *method, const char *path)
 {
-    return artifact_path_rest(path) != NULL || strcmp(path, GET_ONE) == 0;
+    return artifact_path_has_route(method, path)
+           || (strcmp(method, "GET") == 0 && strcmp(path, GET_ONE) == 0);
 }
 
 void tracking_file_begin(const struct tracking *tracking, struct http_body_plan *plan)
@@ -500,11 +502,9 @@ static void at_place(struct tracking *tracking,
         put(tracking, trial, request, &place);
     } else if (strcmp(method, "GET") == 0) {
         get(tracking, trial, ticket, run, place.path);
-    } else if (strcmp(method, "DELETE") == 0) {
-        drop(tracking, trial, ticket, run, place.path);
     } else {
-        struct http_answer answer = { .status = 405 };
-        http_answer(tracking->server, ticket, &answer);
+        ASSERT(strcmp(method, "DELETE") == 0);
+        drop(tracking, trial, ticket, run, place.path);
     }
 }
 

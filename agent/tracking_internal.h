@@ -40,7 +40,7 @@ void tracking_forward(struct tracking *tracking,
 /* ---- tracking_files.c: files over HTTP ---- */
 
 /* Whether the path is one of those that bytes come and go by. */
-bool tracking_is_file(const char *path);
+bool tracking_is_file(const char *method, const char *path);
 /* Where the body of such a request goes. */
 void tracking_file_begin(const struct tracking *tracking, struct http_body_plan *plan);
 void tracking_file(struct tracking *tracking,

@@ -391,10 +391,9 @@ handle_place(struct http_thread *http, struct http_request *request, const char 
         artifacts_send(http, id, EP_ARTIFACT_FIND, fields);
     } else if (strcmp(method, "PUT") == 0) {
         artifacts_receive(http, request, fields);
-    } else if (strcmp(method, "DELETE") == 0) {
-        http_thread_write(http, id, op_of(EP_ARTIFACT_DROP, fields));
     } else {
-        http_thread_answer_text(http, id, 405, "text/plain", "Method Not Allowed\n");
+        ASSERT(strcmp(method, "DELETE") == 0);
+        http_thread_write(http, id, op_of(EP_ARTIFACT_DROP, fields));
     }
 }
 

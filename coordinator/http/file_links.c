@@ -54,12 +54,11 @@ static const struct link links[] = {
 };
 
 /* With `args`, the places of the path are put there. */
-static const struct link *find_link(const struct http_request *request, json_t *args)
+static const struct link *find_route(const char *method, struct str path, json_t *args)
 {
-    struct str path = str_from(http_request_path(request));
     path = str_sub(path, 1, path.len);
     for (size_t i = 0; i < ARRAY_LEN(links); i++) {
-        if (strcmp(links[i].method, http_request_method(request)) == 0
+        if (strcmp(links[i].method, method) == 0
             && path_form_fits(links[i].form, path, args)) {
             return &links[i];
         }
@@ -67,9 +66,15 @@ static const struct link *find_link(const struct http_request *request, json_t *
     return NULL;
 }
 
-bool file_links_is_asked(const struct http_request *request)
+static const struct link *find_link(const struct http_request *request, json_t *args)
 {
-    return find_link(request, NULL) != NULL;
+    return find_route(http_request_method(request),
+                      str_from(http_request_path(request)), args);
+}
+
+bool file_links_has_route(const char *method, const char *path)
+{
+    return find_route(method, str_from(path), NULL) != NULL;
 }
 
 bool file_links_brings(const struct http_request *request)

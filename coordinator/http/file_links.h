@@ -16,7 +16,7 @@
 
 struct http_thread;
 
-bool file_links_is_asked(const struct http_request *request);
+bool file_links_has_route(const char *method, const char *path);
 /* Whether the request brings a file as its body. */
 bool file_links_brings(const struct http_request *request);
 /* Answers it, now or later. */

@@ -81,15 +81,19 @@ static char *inflated(const struct file *file, size_t *len_out)
 
 /* All of the path was the prefix: without a slash at its end, a browser would look for
  * the page's files beside it. */
-static bool is_bare(const struct http_request *request)
+static bool is_bare(const char *path)
 {
-    return http_request_path(request)[0] == '\0';
+    return path[0] == '\0';
+}
+
+bool page_has_route(const char *method, const char *path)
+{
+    return strcmp(method, "GET") == 0 && (is_bare(path) || find(path) != NULL);
 }
 
 bool page_is_asked(const struct http_request *request)
 {
-    return strcmp(http_request_method(request), "GET") == 0
-           && (is_bare(request) || find(http_request_path(request)) != NULL);
+    return page_has_route(http_request_method(request), http_request_path(request));
 }
 
 static void add_slash(struct http_thread *http, const struct http_request *request)
@@ -103,7 +107,7 @@ static void add_slash(struct http_thread *http, const struct http_request *reque
 
 void page_answer(struct http_thread *http, struct http_request *request)
 {
-    if (is_bare(request)) {
+    if (is_bare(http_request_path(request))) {
         add_slash(http, request);
         return;
     }

@@ -10,6 +10,7 @@ struct http_thread;
 struct http_request;
 
 /* "/" and what it asks for. Everybody may have them: they hold no results. */
+bool page_has_route(const char *method, const char *path);
 bool page_is_asked(const struct http_request *request);
 void page_answer(struct http_thread *http, struct http_request *request);
 

@@ -5,6 +5,7 @@
  * Does not know what a request does. */
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/json.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
@@ -19,9 +20,11 @@
 #include "coordinator/http/page.h"
 #include "coordinator/http/trial_view.h"
 #include "coordinator/http/v1.h"
+#include "core/tracking/artifact_path.h"
 #include "core/tracking/endpoint.h"
 #include "core/tracking/metric_read.h"
 #include "core/tracking/mlflow_words.h"
+#include "http/allow.h"
 #include "http/args.h"
 
 /* MLflow's clients send batches of up to a megabyte; models' descriptions may be long.
@@ -167,14 +170,17 @@ static void answer_events(struct http_thread *http, struct http_request *request
                   http_request_query(request, "sweep"));
 }
 
-static void
-answer_v1(struct http_thread *http, struct http_request *request, struct str path)
+static struct str v1_path(const char *path)
+{
+    return str_from(path + strlen(V1_PREFIX));
+}
+
+static void answer_v1(struct http_thread *http, struct http_request *request)
 {
     static const char *const none[] = { NULL };
     struct err err = { 0 };
     uint64_t ticket = http_request_id(request);
     const char *method = http_request_method(request);
-    bool known = false;
     AUTO_JSON json_t *args = NULL;
     if (strcmp(method, "GET") != 0
         && refuse_query(http, request, none, "; send arguments in the JSON body")) {
@@ -186,19 +192,87 @@ answer_v1(struct http_thread *http, struct http_request *request, struct str pat
         http_thread_answer_err(http, ticket, code, err.msg);
         return;
     }
-    const struct v1_route *route = v1_find(method, path, args, &known);
+    const struct v1_route *route =
+        v1_find(method, v1_path(http_request_path(request)), args);
+    ASSERT(route != NULL);
     http_request_pack(request);
-    if (route != NULL && v1_gives_list(route)) {
+    if (v1_gives_list(route)) {
         http_thread_list(http, ticket, route->verb, args);
-    } else if (route != NULL) {
-        http_thread_ask(http, ticket, route->verb, args);
     } else {
-        http_thread_answer_text(http, ticket, known ? 405 : 404, "text/plain",
-                                known ? "Method Not Allowed\n" : "Not Found\n");
+        http_thread_ask(http, ticket, route->verb, args);
     }
 }
 
 /* ---- everything else ---- */
+
+static void answer_openapi(struct http_thread *http, struct http_request *request)
+{
+    AUTO_JSON json_t *page = openapi_describe();
+    AUTO_FREE char *text = json_dump_line(page);
+    http_thread_answer_text(http, http_request_id(request), 200, "application/json",
+                            text);
+}
+
+static void answer_gauges(struct http_thread *http, struct http_request *request)
+{
+    http_thread_ask_gauges(http, http_request_id(request));
+}
+
+static void answer_health(struct http_thread *http, struct http_request *request)
+{
+    http_thread_answer_text(http, http_request_id(request), 200, "text/plain", "OK");
+}
+
+static void answer_version(struct http_thread *http, struct http_request *request)
+{
+    http_thread_answer_text(http, http_request_id(request), 200, "text/plain",
+                            MLFLOW_VERSION);
+}
+
+typedef void (*handler_fn)(struct http_thread *http, struct http_request *request);
+
+static handler_fn find_fixed_route(const char *method, const char *path)
+{
+    static const struct {
+        const char *path;
+        handler_fn fn;
+    } routes[] = { { V1_PREFIX "events", answer_events },
+                   { "/openapi.json", answer_openapi },
+                   { "/metrics", answer_gauges },
+                   { "/health", answer_health },
+                   { "/version", answer_version } };
+    for (size_t i = 0; i < ARRAY_LEN(routes); i++) {
+        if (strcmp(method, "GET") == 0 && strcmp(path, routes[i].path) == 0) {
+            return routes[i].fn;
+        }
+    }
+    return NULL;
+}
+
+/* For everything but MLflow's endpoints; NULL: there is no such route. No route accepts
+ * OPTIONS, so a preflight request from another site always fails. */
+static handler_fn find_handler(const char *method, const char *path)
+{
+    if (artifact_path_has_route(method, path)) {
+        return artifacts_handle;
+    }
+    if (file_links_has_route(method, path)) {
+        return file_links_handle;
+    }
+    if (page_has_route(method, path)) {
+        return page_answer;
+    }
+    if (str_starts(str_from(path), STR_LIT(V1_PREFIX))
+        && v1_find(method, v1_path(path), NULL) != NULL) {
+        return answer_v1;
+    }
+    return find_fixed_route(method, path);
+}
+
+static bool has_route(const char *method, const char *path)
+{
+    return endpoint_find(method, path) != EP_NR || find_handler(method, path) != NULL;
+}
 
 static void begin(void *ctx, struct http_request *request, struct http_body_plan *plan)
 {
@@ -214,37 +288,15 @@ static void handle(void *ctx, struct http_request *request)
 {
     struct http_thread *http = ctx;
     const char *path = http_request_path(request);
-    uint64_t ticket = http_request_id(request);
     const char *method = http_request_method(request);
-    bool known = strcmp(method, "OPTIONS") == 0; /* no other site's page may do more */
-    enum endpoint_id id = known ? EP_NR : endpoint_find(method, path, &known);
+    enum endpoint_id id = endpoint_find(method, path);
+    handler_fn handler = id == EP_NR ? find_handler(method, path) : NULL;
     if (id != EP_NR) {
         answer_api(http, request, id);
-    } else if (known) {
-        http_thread_answer_text(http, ticket, 405, "text/plain",
-                                "Method Not Allowed\n");
-    } else if (artifacts_is_asked(request)) {
-        artifacts_handle(http, request);
-    } else if (file_links_is_asked(request)) {
-        file_links_handle(http, request);
-    } else if (strcmp(path, V1_PREFIX "events") == 0) {
-        answer_events(http, request);
-    } else if (page_is_asked(request)) {
-        page_answer(http, request);
-    } else if (strcmp(path, "/openapi.json") == 0) {
-        AUTO_JSON json_t *page = openapi_describe();
-        AUTO_FREE char *text = json_dump_line(page);
-        http_thread_answer_text(http, ticket, 200, "application/json", text);
-    } else if (strcmp(path, "/metrics") == 0) {
-        http_thread_ask_gauges(http, ticket);
-    } else if (str_starts(str_from(path), STR_LIT(V1_PREFIX))) {
-        answer_v1(http, request, str_from(path + strlen(V1_PREFIX)));
-    } else if (strcmp(path, "/health") == 0) {
-        http_thread_answer_text(http, ticket, 200, "text/plain", "OK");
-    } else if (strcmp(path, "/version") == 0) {
-        http_thread_answer_text(http, ticket, 200, "text/plain", MLFLOW_VERSION);
+    } else if (handler != NULL) {
+        handler(http, request);
     } else {
-        http_thread_answer_text(http, ticket, 404, "text/plain", "Not Found\n");
+        http_reject_unrouted(http->server, request, has_route);
     }
 }
 

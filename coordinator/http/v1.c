@@ -127,16 +127,11 @@ static void join_number(json_t *args)
     IGNORE_ERR(json_object_del(args, "number"), "mostly there is none");
 }
 
-const struct v1_route *
-v1_find(const char *method, struct str path, json_t *args, bool *known_out)
+const struct v1_route *v1_find(const char *method, struct str path, json_t *args)
 {
-    *known_out = false;
     for (size_t i = 0; i < ARRAY_LEN(routes); i++) {
-        if (!path_form_fits(routes[i].path, path, NULL)) {
-            continue;
-        }
-        *known_out = true;
-        if (strcmp(routes[i].method, method) == 0) {
+        if (strcmp(routes[i].method, method) == 0
+            && path_form_fits(routes[i].path, path, NULL)) {
             IGNORE_ERR(!path_form_fits(routes[i].path, path, args),
                        "it was just seen to fit");
             type_trial(args);

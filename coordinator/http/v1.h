@@ -25,9 +25,8 @@ struct v1_route {
 const struct v1_route *v1_routes(size_t *len_out);
 
 /* The row for a path below the prefix, with the path's arguments put into `args`; NULL:
- * none. *known_out: the path exists, for other methods. */
-const struct v1_route *
-v1_find(const char *method, struct str path, json_t *args, bool *known_out);
+ * none. `args` may be NULL. */
+const struct v1_route *v1_find(const char *method, struct str path, json_t *args);
 
 /* The fields of its query string or body, separated by spaces; NULL: not described. */
 const char *v1_fields(const struct v1_route *route);

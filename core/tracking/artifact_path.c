@@ -20,6 +20,22 @@ const char *artifact_path_rest(const char *path)
     return NULL;
 }
 
+bool artifact_path_has_route(const char *method, const char *path)
+{
+    const char *rest = artifact_path_rest(path);
+    if (rest == NULL) {
+        return false;
+    }
+    if (strcmp(method, "GET") == 0) {
+        return true;
+    }
+    if (str_starts(str_from(rest), STR_LIT("artifacts/"))) {
+        return strcmp(method, "PUT") == 0 || strcmp(method, "DELETE") == 0;
+    }
+    /* Multipart uploads get the error after which clients use an ordinary upload. */
+    return strcmp(method, "POST") == 0 && strcmp(rest, "artifacts") != 0;
+}
+
 char *artifact_list_names(const char *text)
 {
     AUTO_JSON json_t *list = NULL;

@@ -4,6 +4,8 @@
 #ifndef CORE_TRACKING_ARTIFACT_PATH_H
 #define CORE_TRACKING_ARTIFACT_PATH_H
 
+#include <stdbool.h>
+
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/str.h"
@@ -11,6 +13,8 @@
 /* What follows /api/2.0/mlflow-artifacts/ or the same below /ajax-api; NULL: it is
  * another path. */
 const char *artifact_path_rest(const char *path);
+/* Whether the artifact API accepts the method on this path. */
+bool artifact_path_has_route(const char *method, const char *path);
 
 /* Stands for a run's id where a file belongs to none. */
 #define ARTIFACT_SHARED "-"

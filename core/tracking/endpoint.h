@@ -73,8 +73,8 @@ struct endpoint {
 const struct endpoint *endpoint_get(enum endpoint_id id);
 
 /* The endpoint of "POST", "/api/2.0/mlflow/runs/create", or below /ajax-api; EP_NR:
- * none. *known_out: the path has one, for another method. */
-enum endpoint_id endpoint_find(const char *method, const char *path, bool *known_out);
+ * none. */
+enum endpoint_id endpoint_find(const char *method, const char *path);
 /* It makes something that has a run's key and id: a run, or a logged model. */
 bool endpoint_makes_run(enum endpoint_id id);
 /* Puts what the path of a found endpoint says into its request. */

@@ -73,17 +73,14 @@ void endpoint_take_path(enum endpoint_id id, const char *path, json_t *request)
         "it was found by that");
 }
 
-enum endpoint_id endpoint_find(const char *method, const char *path, bool *known_out)
+enum endpoint_id endpoint_find(const char *method, const char *path)
 {
     struct str name = str_from(behind_prefix(path));
-    *known_out = false;
+    unsigned wanted = method_of(method);
     for (size_t i = 0; i < EP_NR; i++) {
-        if (endpoints[i].methods != 0
+        if ((endpoints[i].methods & wanted) != 0
             && path_form_fits(endpoints[i].path, name, NULL)) {
-            *known_out = true;
-            if ((endpoints[i].methods & method_of(method)) != 0) {
-                return (enum endpoint_id)i;
-            }
+            return (enum endpoint_id)i;
         }
     }
     return EP_NR;

@@ -354,7 +354,9 @@ on_begin(void *ctx, struct http_request *request, struct http_body_plan *plan)
     if (route == NULL) {
         respond_unknown(service, request);
     } else if (strcmp(route->method, http_request_method(request)) != 0) {
-        const struct http_header allow = { "Allow", route->method };
+        bool is_get = strcmp(route->method, "GET") == 0;
+        const struct http_header allow = { "Allow",
+                                           is_get ? "GET, HEAD" : route->method };
         static const char text[] = "{\"detail\":\"Method Not Allowed\"}";
         const struct http_answer response = { .status = 405,
                                               .body = mem_strdup(text),
