@@ -5,7 +5,7 @@
  * a server that uses the database must never wait long for us. Numbers of metrics are
  * read as such, because SQLite's JSON has 15 digits of them. Owns the connection, which
  * cannot write. Does not know who wants to know. */
-#include "mlflow/source_internal.h"
+#include "mlflow/db_internal.h"
 
 #include <math.h>
 #include <string.h>
@@ -14,17 +14,9 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "mlflow/db_sql.h"
-#include "store/stmt.h"
 
 /* Points handed on at once. */
 #define CHUNK 4096
-
-struct mlflow_db {
-    struct mlflow_source source; /* first */
-    struct db db;
-    struct mlflow_roots roots;
-    struct stmt run, latest, points; /* prepared once */
-};
 
 static struct mlflow_db *db_of(struct mlflow_source *source)
 {
@@ -33,8 +25,7 @@ static struct mlflow_db *db_of(struct mlflow_source *source)
 
 /* ---- what there is ---- */
 
-/* A table of that name, not a view: that could be anything. column: NULL: any. */
-static bool has(struct mlflow_db *self, const char *table, const char *column)
+bool mlflow_db_has(struct mlflow_db *self, const char *table, const char *column)
 {
     struct stmt stmt;
     bool found = false;
@@ -56,7 +47,7 @@ static bool has(struct mlflow_db *self, const char *table, const char *column)
 static const char *
 column_or_null(struct mlflow_db *self, const char *table, const char *column)
 {
-    return has(self, table, column) ? column : "NULL";
+    return mlflow_db_has(self, table, column) ? column : "NULL";
 }
 
 /* ---- objects as JSON ---- */
@@ -104,7 +95,7 @@ static char *sql_of(struct mlflow_db *self, enum mlflow_kind kind)
                           column_or_null(self, "experiments", "creation_time"),
                           column_or_null(self, "experiments", "last_update_time"));
     case MLFLOW_MODELS: {
-        bool aliases = has(self, "registered_model_aliases", NULL);
+        bool aliases = mlflow_db_has(self, "registered_model_aliases", NULL);
         return mem_printf(DB_MODELS, aliases ? DB_ALIASES : DB_NO_LIST);
     }
     case MLFLOW_VERSIONS:
@@ -122,9 +113,9 @@ static char *sql_of(struct mlflow_db *self, enum mlflow_kind kind)
 
 static enum err_code prepare_runs(struct mlflow_db *self, struct err *err)
 {
-    bool models = has(self, "inputs", "step");
+    bool models = mlflow_db_has(self, "inputs", "step");
     AUTO_FREE char *sql = mem_printf(
-        DB_RUN, has(self, "datasets", NULL) ? DB_DATASET_INPUTS : DB_NO_LIST,
+        DB_RUN, mlflow_db_has(self, "datasets", NULL) ? DB_DATASET_INPUTS : DB_NO_LIST,
         models ? DB_MODEL_INPUTS : DB_NO_LIST, models ? DB_MODEL_OUTPUTS : DB_NO_LIST);
     enum err_code code = stmt_open(&self->run, &self->db, sql, err);
     if (code == ERR_OK) {
@@ -248,7 +239,7 @@ static enum err_code list(struct mlflow_source *source,
     struct mlflow_db *self = db_of(source);
     const struct mlflow_pager pager = { .fn = fn, .ctx = ctx };
     struct stmt row;
-    if (!has(self, tables[kind], NULL)) { /* an older schema */
+    if (!mlflow_db_has(self, tables[kind], NULL)) { /* an older schema */
         return ERR_OK;
     }
     if (kind == MLFLOW_RUNS) {
@@ -387,9 +378,11 @@ enum err_code mlflow_open_db(const struct mlflow_config *config,
                              struct mlflow_source **out,
                              struct err *err)
 {
-    static const struct mlflow_source_ops ops = {
-        .list = list, .points = points, .files = files, .close = close_db
-    };
+    static const struct mlflow_source_ops ops = { .survey = mlflow_db_survey,
+                                                  .list = list,
+                                                  .points = points,
+                                                  .files = files,
+                                                  .close = close_db };
     static const char *const tables[] = { "experiments", "runs", "metrics",
                                           "params",      "tags", "latest_metrics" };
     struct mlflow_db *self = mem_alloc(sizeof *self);
@@ -409,7 +402,7 @@ enum err_code mlflow_open_db(const struct mlflow_config *config,
                 config->place);
     }
     for (size_t i = 0; i < ARRAY_LEN(tables) && code == ERR_OK; i++) {
-        if (!has(self, tables[i], NULL)) {
+        if (!mlflow_db_has(self, tables[i], NULL)) {
             code = err_set(err, ERR_INVALID,
                            "'%s' is not an MLflow database: it has no table '%s'",
                            config->place, tables[i]);

@@ -18,13 +18,22 @@
     DB_PAIRS("t.key", "t.value", "experiment_tags t WHERE t.experiment_id = e.experiment_id") \
     ") FROM experiments e ORDER BY e.experiment_id"
 
+#define DB_TABLES \
+    "SELECT name FROM sqlite_master WHERE type = 'table' AND substr(name, 1, 7) <> 'sqlite_'" \
+    " ORDER BY name"
+#define DB_ORPHAN_RUNS \
+    "SELECT coalesce(run_uuid, '?') FROM runs r WHERE NOT EXISTS" \
+    " (SELECT 1 FROM experiments e WHERE e.experiment_id = r.experiment_id)"
+
 /* ---- the registry ---- */
 
 #define DB_MODELS \
     "SELECT json_object('name', m.name, 'description', m.description," \
     " 'creation_timestamp', m.creation_time, 'last_updated_timestamp', m.last_updated_time," \
     " 'tags', " DB_PAIRS("t.key", "t.value", "registered_model_tags t WHERE t.name = m.name") \
-    ", 'aliases', json(%s)) FROM registered_models m ORDER BY m.name"
+    ", 'aliases', json(%s), 'highest_version'," \
+    " (SELECT max(v.version) FROM model_versions v WHERE v.name = m.name))" \
+    " FROM registered_models m ORDER BY m.name"
 #define DB_ALIASES \
     DB_LIST("'alias', a.alias, 'version', CAST(a.version AS TEXT)", \
              "registered_model_aliases a WHERE a.name = m.name")

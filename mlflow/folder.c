@@ -199,7 +199,9 @@ static void push_input(struct mlflow_folder *self,
     }
     AUTO_FREE char *source =
         mem_printf("%s/datasets/%s", experiment, id != NULL ? id : "");
-    if (folder_meta(self, source, &dataset, NULL) != ERR_OK) {
+    struct err why = { 0 };
+    if (folder_meta(self, source, &dataset, &why) != ERR_OK) {
+        mlflow_report(&self->source, "a dataset input", why.msg);
         json_decref(input);
         return;
     }
@@ -247,7 +249,10 @@ static void add_outputs(struct mlflow_folder *self, const char *run, json_t *obj
         AUTO_JSON json_t *meta = NULL;
         int64_t step = 0;
         AUTO_FREE char *path = mlflow_path_below(folder, names.items.ptr[i]);
-        if (folder_meta(self, path, &meta, NULL) == ERR_OK) {
+        struct err why = { 0 };
+        if (folder_meta(self, path, &meta, &why) != ERR_OK) {
+            mlflow_report(&self->source, "a model output", why.msg);
+        } else {
             IGNORE_ERR(json_opt_i64(meta, "step", "", &step, NULL), "then it is 0");
             json_t *model = json_object_with("model_id", names.items.ptr[i]);
             json_put_i64(model, "step", step);
@@ -438,9 +443,11 @@ enum err_code mlflow_open_folder(const struct mlflow_config *config,
                                  struct mlflow_source **out,
                                  struct err *err)
 {
-    static const struct mlflow_source_ops ops = {
-        .list = list, .points = points, .files = files, .close = close_folder
-    };
+    static const struct mlflow_source_ops ops = { .survey = folder_survey,
+                                                  .list = list,
+                                                  .points = points,
+                                                  .files = files,
+                                                  .close = close_folder };
     struct mlflow_paths CLEANUP(mlflow_paths_fini) names = { 0 };
     struct mlflow_folder *self = mem_alloc(sizeof *self);
     self->source.ops = &ops;

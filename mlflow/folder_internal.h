@@ -23,6 +23,15 @@ void folder_list(struct mlflow_folder *self,
                  const char *path,
                  struct mlflow_paths *out);
 
+/* Whether folder_list reports an entry whose meta.yaml failed to open with `error`. */
+bool folder_reports_entry(const char *name, int error);
+/* Reports a directory that exists but could not be opened. */
+void folder_check_dir(const struct mlflow_folder *self,
+                      const char *path,
+                      const struct dir *dir);
+/* By the "lifecycle_stage" of a meta.yaml. */
+bool folder_is_deleted(const json_t *meta);
+
 /* All of path/meta.yaml: texts as texts, numbers too; lists left out. New reference. */
 enum err_code folder_meta(struct mlflow_folder *self,
                           const char *path,
@@ -53,5 +62,11 @@ void folder_versions(struct mlflow_folder *self, json_t *versions);
 void folder_logged_models(struct mlflow_folder *self,
                           const char *experiment_id,
                           json_t *models);
+
+/* ---- folder_survey.c: as `survey` of struct mlflow_source_ops ---- */
+
+enum err_code folder_survey(struct mlflow_source *source,
+                            struct mlflow_survey *survey,
+                            struct err *err) MUST_USE;
 
 #endif

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/owned.h"
@@ -33,6 +34,25 @@ static bool is_dir(const struct mlflow_folder *self, const char *path)
     return fd >= 0;
 }
 
+bool folder_reports_entry(const char *name, int error)
+{
+    return (error != ENOENT && error != ENOTDIR) || run_id_is_valid(name);
+}
+
+void folder_check_dir(const struct mlflow_folder *self,
+                      const char *path,
+                      const struct dir *dir)
+{
+    if (dir->error != 0 && dir->error != ENOENT) {
+        mlflow_report(&self->source, path, "it cannot be read as a directory");
+    }
+}
+
+bool folder_is_deleted(const json_t *meta)
+{
+    return strcmp(json_text(meta, "lifecycle_stage"), "deleted") == 0;
+}
+
 /* Why a folder without a readable meta.yaml is nothing to list, if that is news: others
  * lie between those of MLflow. */
 static void report_unreadable(const struct mlflow_folder *self,
@@ -41,7 +61,7 @@ static void report_unreadable(const struct mlflow_folder *self,
                               int error)
 {
     bool none = error == ENOENT || error == ENOTDIR;
-    if (!none || run_id_is_valid(name)) {
+    if (folder_reports_entry(name, error)) {
         mlflow_report(&self->source, path,
                       none ? "it has no meta.yaml"
                       : error == EXDEV
@@ -53,6 +73,7 @@ static void report_unreadable(const struct mlflow_folder *self,
 void folder_list(struct mlflow_folder *self, const char *path, struct mlflow_paths *out)
 {
     AUTO_DIR struct dir dir = mlflow_open_dir(self->root, path);
+    folder_check_dir(self, path, &dir);
     while (dir_next(&dir)) {
         AUTO_FREE char *inner = mlflow_path_below(path, dir.name);
         AUTO_FREE char *meta = mlflow_path_below(inner, META);
@@ -82,6 +103,7 @@ void folder_names(struct mlflow_folder *self,
         AUTO_FREE char *full =
             folder[0] != '\0' ? mlflow_path_below(path, folder) : mem_strdup(path);
         AUTO_DIR struct dir dir = mlflow_open_dir(self->root, full);
+        folder_check_dir(self, full, &dir);
         while (dir_next(&dir)) {
             char *name = mlflow_path_below(folder, dir.name);
             AUTO_FREE char *inner = mlflow_path_below(path, name);

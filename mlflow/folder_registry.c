@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/str.h"
+#include "mlflow/registry_words.h"
 
 #define MODELS  "models"
 #define VERSION "version-"
@@ -34,6 +35,22 @@ static json_t *read_tagged(struct mlflow_folder *self, const char *path)
     return mem_take(&meta);
 }
 
+/* A deleted version keeps its directory. */
+static int64_t highest_version(struct mlflow_folder *self, const char *model)
+{
+    int64_t highest = 0;
+    AUTO_DIR struct dir dir = mlflow_open_dir(self->root, model);
+    while (dir_next(&dir)) {
+        int64_t number = 0;
+        if (strncmp(dir.name, VERSION, strlen(VERSION)) == 0
+            && num_parse_i64(str_from(dir.name + strlen(VERSION)), &number) == ERR_OK
+            && number > highest) {
+            highest = number;
+        }
+    }
+    return highest;
+}
+
 void folder_models(struct mlflow_folder *self, json_t *models)
 {
     struct mlflow_paths CLEANUP(mlflow_paths_fini) names = { 0 };
@@ -45,6 +62,7 @@ void folder_models(struct mlflow_folder *self, json_t *models)
             json_put_str(model, "name", names.items.ptr[i]);
             json_put(model, "aliases",
                      json_pairs(json_object_get(model, "aliases"), "alias", "version"));
+            json_put_i64(model, "highest_version", highest_version(self, path));
             json_push(models, model);
         }
     }
@@ -61,9 +79,8 @@ static void add_versions(struct mlflow_folder *self, const char *name, json_t *v
         json_t *version = strncmp(names.items.ptr[i], VERSION, strlen(VERSION)) == 0
                               ? read_tagged(self, path)
                               : NULL;
-        const char *stage = json_str(version, "current_stage");
         if (version == NULL
-            || (stage != NULL && strcmp(stage, "Deleted_Internal") == 0)) {
+            || strcmp(json_text(version, "current_stage"), MLFLOW_STAGE_DELETED) == 0) {
             json_decref(version);
             continue;
         }
@@ -112,8 +129,10 @@ static json_t *metrics_of(struct mlflow_folder *self, const char *path)
     json_t *file = NULL;
     AUTO_JSON json_t *files = NULL;
     json_t *metrics = json_array();
-    IGNORE_ERR(folder_pairs(self, path, "metrics", &files, NULL),
-               "then there are none");
+    struct err why = { 0 };
+    if (folder_pairs(self, path, "metrics", &files, &why) != ERR_OK) {
+        mlflow_report(&self->source, "a logged model's metric history", why.msg);
+    }
     json_array_foreach(files, i, file)
     {
         struct str line;
@@ -148,8 +167,11 @@ void folder_logged_models(struct mlflow_folder *self,
         json_t *params = NULL;
         AUTO_FREE char *path = mlflow_path_below(folder, names.items.ptr[i]);
         json_t *info = read_tagged(self, path);
-        if (info != NULL
-            && folder_pairs(self, path, "params", &params, NULL) == ERR_OK) {
+        struct err why = { 0 };
+        bool wanted = info != NULL && !folder_is_deleted(info);
+        if (wanted && folder_pairs(self, path, "params", &params, &why) != ERR_OK) {
+            mlflow_report(&self->source, path, why.msg);
+        } else if (wanted) {
             json_t *model = json_object();
             json_t *data = json_object();
             json_put_str(info, "model_id", names.items.ptr[i]);

@@ -7,6 +7,7 @@
  * that is not called that is never read, and no link is followed out of it. */
 #include "mlflow/source_internal.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -111,39 +112,67 @@ static char *plain_path(const char *uri)
     return strstr(uri, ":/") == NULL ? mem_strdup(uri) : NULL;
 }
 
-/* root/sub/inner if it is there. */
+/* root/sub/inner if it has entries. A file store creates an empty directory for each
+ * run, even if the run's artifacts are elsewhere. */
 static char *look_in(const char *root, const char *sub, const char *inner)
 {
     AUTO_FREE char *folder = fsx_path_join(root, sub);
     AUTO_FREE char *path = fsx_path_join(folder, inner);
-    return fsx_is_dir(path) ? mem_take(&path) : NULL;
+    AUTO_DIR struct dir dir = dir_open(path);
+    bool unreadable = dir.error == EACCES; /* reported later */
+    return dir_next(&dir) || unreadable ? mem_take(&path) : NULL;
 }
 
-/* The folder of the holder's files (owned), or NULL. *known_out: others like it are
- * within reach, so this one has no files. */
+static bool has_dir(const char *root, const char *path)
+{
+    AUTO_FREE char *joined = fsx_path_join(root, path);
+    return fsx_is_dir(joined);
+}
+
+/* Whether the path is below the store's directory, which has therefore not moved. */
+static bool is_below_store(const struct mlflow_roots *roots, const char *path)
+{
+    AUTO_FREE char *store = NULL;
+    return fsx_real_path(roots->store, &store, NULL) == ERR_OK
+           && str_starts(str_from(path), str_from(store)) && path[strlen(store)] == '/';
+}
+
+/* Whether the root of the holder's artifacts is within reach, so that it has none if
+ * none were found. */
+static bool is_root_reachable(const struct mlflow_roots *roots,
+                              const struct mlflow_holder *holder,
+                              const char *inner)
+{
+    AUTO_FREE char *plain = plain_path(holder->uri);
+    if (roots->given != NULL || has_dir(roots->store, "mlartifacts")
+        || has_dir(roots->store, "../mlartifacts")) {
+        return true;
+    }
+    if (plain == NULL) { /* the server's artifact destination can be anywhere */
+        return false;
+    }
+    AUTO_FREE char *path = fsx_path_join(roots->store, plain);
+    AUTO_FREE char *trashed = mem_printf(".trash/%s", inner);
+    size_t tail = strlen(holder->id) + strlen("//artifacts"); /* "/ID/artifacts" */
+    AUTO_FREE char *above = mem_strndup(path, strlen(path) - tail);
+    return fsx_is_dir(above) || is_below_store(roots, plain)
+           || has_dir(roots->store, "mlruns") || has_dir(roots->store, inner)
+           || has_dir(roots->store, trashed);
+}
+
+/* The folder of the holder's files (owned), or NULL. */
 static char *find_folder(const struct mlflow_roots *roots,
                          const struct mlflow_holder *holder,
-                         const char *inner,
-                         bool *known_out)
+                         const char *inner)
 {
     static const char *const beside[] = { ".", ".trash", "mlartifacts", "mlruns",
                                           "../mlartifacts" };
     AUTO_FREE char *plain = plain_path(holder->uri);
-    size_t tail = strlen(holder->id) + strlen("//artifacts"); /* "/ID/artifacts" */
-    char *found = NULL;
-    if (plain != NULL) {
-        AUTO_FREE char *path = fsx_path_join(roots->store, plain);
-        AUTO_FREE char *above = mem_strndup(path, strlen(path) - tail);
-        *known_out = fsx_is_dir(above);
-        found = fsx_is_dir(path) ? mem_take(&path) : NULL;
-    }
+    char *found = plain != NULL ? look_in(roots->store, ".", plain) : NULL;
     if (roots->given != NULL && found == NULL) {
-        *known_out = true;
         found = look_in(roots->given, ".", inner);
     }
     for (size_t i = 0; i < ARRAY_LEN(beside) && found == NULL; i++) {
-        AUTO_FREE char *folder = fsx_path_join(roots->store, beside[i]);
-        *known_out = *known_out || (i >= 2 && fsx_is_dir(folder));
         found = look_in(roots->store, beside[i], inner);
     }
     return found;
@@ -227,13 +256,21 @@ static enum err_code take_all(struct walk *walk,
                               enum err_code *away_out,
                               struct err *err)
 {
-    bool known = false;
-    bool local = !mlflow_is_elsewhere(walk->holder->uri);
-    AUTO_FREE char *inner = local ? inner_path(walk->holder) : NULL;
-    AUTO_FREE char *folder =
-        inner != NULL ? find_folder(roots, walk->holder, inner, &known) : NULL;
+    const struct mlflow_holder *holder = walk->holder;
+    if (mlflow_is_elsewhere(holder->uri)) {
+        *away_out = ERR_UNSUPPORTED;
+        return ERR_OK;
+    }
+    AUTO_FREE char *inner = inner_path(holder);
+    if (inner == NULL) {
+        AUTO_FREE char *what =
+            mem_printf("artifact directory '%s' of %s", holder->uri, holder->id);
+        mlflow_report(walk->source, what, "its path does not end in ID/artifacts");
+        return ERR_OK;
+    }
+    AUTO_FREE char *folder = find_folder(roots, holder, inner);
     if (folder == NULL) {
-        *away_out = inner == NULL ? ERR_UNSUPPORTED : known ? ERR_OK : ERR_NOTFOUND;
+        *away_out = is_root_reachable(roots, holder, inner) ? ERR_OK : ERR_NOTFOUND;
         return ERR_OK;
     }
     AUTO_FD int root = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -242,8 +242,12 @@ static enum err_code write_experiment(struct mlruns *mlruns,
 {
     AUTO_FREE char *text = json_dump_line(experiment->json);
     AUTO_FREE char *stamp = mem_printf("%016" PRIx64, str_hash64(str_from(text)));
-    if (target_compare(mlruns->target, experiment->folder, "meta.yaml", "tags", stamp)
-        != TARGET_OPEN) {
+    enum target_found found =
+        target_compare(mlruns->target, experiment->folder, "meta.yaml", "tags", stamp);
+    if (found == TARGET_CHANGED) {
+        mlruns->config.modified(mlruns->config.ctx, "experiment", experiment->id);
+    }
+    if (found != TARGET_OPEN) {
         return ERR_OK;
     }
     enum err_code code = put_experiment(mlruns, experiment, err);
@@ -258,6 +262,11 @@ static enum err_code check_place(const char *dir, struct err *err)
 {
     AUTO_FREE char *path = NULL;
     struct str part;
+    if (strstr(dir, "://") != NULL) {
+        return err_set(err, ERR_USAGE,
+                       "cannot export to a server or database URL: specify a "
+                       "directory, such as mlruns");
+    }
     enum err_code code = fsx_mkdirs(dir, 0777, err);
     if (code == ERR_OK) {
         code = fsx_real_path(dir, &path, err);

@@ -24,6 +24,8 @@ struct mlruns_config {
     const char *origin; /* the same */
     /* Something was left out: "run 0a1b…", "metric 'a'", and why. */
     void (*report)(void *ctx, const char *whose, const char *what, const char *why);
+    /* An experiment was not updated, because it was modified in the directory. */
+    void (*modified)(void *ctx, const char *kind, const char *name);
     void *ctx;
 };
 

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "mlflow/meta.h"
+#include "mlflow/registry_words.h"
 
 static enum err_code
 put_version(struct mlruns *mlruns, const json_t *version, struct err *err)
@@ -41,6 +42,22 @@ put_version(struct mlruns *mlruns, const json_t *version, struct err *err)
     return code == ERR_OK
                ? mlruns_put_pairs(mlruns, tags, json_object_get(version, "tags"), err)
                : code;
+}
+
+/* MLflow numbers a new version after the highest directory, and hides those in this
+ * stage. */
+static enum err_code
+put_deleted_version(struct mlruns *mlruns, const json_t *model, struct err *err)
+{
+    long long number = json_int(model, "highest_version");
+    AUTO_FREE char *path = mem_printf("version-%lld/meta.yaml", number);
+    AUTO_STRBUF struct strbuf meta = STRBUF_INIT(JSON_BYTES_MAX);
+    meta_member(&meta, model, "creation_timestamp");
+    meta_text(&meta, "current_stage", MLFLOW_STAGE_DELETED);
+    meta_member(&meta, model, "last_updated_timestamp");
+    meta_member(&meta, model, "name");
+    meta_number(&meta, "version", number);
+    return target_write(mlruns->target, path, strbuf_str(&meta), err);
 }
 
 /* MLflow has them in the model's meta.yaml and each in a file of its own. */
@@ -100,5 +117,7 @@ enum err_code mlruns_begin_model(struct mlruns *mlruns,
     for (size_t i = 0; i < json_array_size(versions) && code == ERR_OK; i++) {
         code = put_version(mlruns, json_array_get(versions, i), err);
     }
-    return code;
+    return code == ERR_OK && json_int(model, "highest_version") > 0
+               ? put_deleted_version(mlruns, model, err)
+               : code;
 }

@@ -234,8 +234,9 @@ put_model_meta(struct mlruns *mlruns, const json_t *model, struct err *err)
     return put_meta(mlruns, "meta.yaml", &meta, err);
 }
 
-/* With the run that measured it and, where a line can hold them, the data. */
-static void add_model_point(const json_t *point, struct strbuf *out)
+/* With the run that measured it and, where a line can hold them, the data.
+ * False: the dataset was dropped. */
+static bool add_model_point(const json_t *point, struct strbuf *out)
 {
     const char *name = json_text(point, "dataset_name");
     const char *digest = json_text(point, "dataset_digest");
@@ -245,6 +246,7 @@ static void add_model_point(const json_t *point, struct strbuf *out)
     add_numbers(point, out);
     strbuf_addf(out, " %s%s%s%s%s\n", json_text(point, "run_id"), has_data ? " " : "",
                 has_data ? name : "", has_data ? " " : "", has_data ? digest : "");
+    return has_data || (name[0] == '\0' && digest[0] == '\0');
 }
 
 /* Points of one metric stand together. */
@@ -257,9 +259,16 @@ put_model_metrics(struct mlruns *mlruns, const json_t *points, struct err *err)
         const char *key = json_text(json_array_get(points, i), "key");
         AUTO_STRBUF struct strbuf lines = STRBUF_INIT(META_BYTES_MAX);
         AUTO_FD int fd = -1;
+        bool complete = true;
         while (i < len
                && strcmp(json_text(json_array_get(points, i), "key"), key) == 0) {
-            add_model_point(json_array_get(points, i++), &lines);
+            complete = add_model_point(json_array_get(points, i++), &lines) && complete;
+        }
+        if (!complete) {
+            AUTO_FREE char *what = mem_printf("the dataset of metric '%s'", key);
+            mlruns->config.report(
+                mlruns->config.ctx, mlruns->whose, what,
+                "MLflow's files need a name and a digest without spaces");
         }
         code = mlruns_open_metric(mlruns, key, &fd, err);
         if (code == ERR_OK && fd >= 0) {

@@ -327,6 +327,12 @@ read_body(const struct rest *rest, size_t at, struct strbuf *text, struct err *e
     return fsx_read_file(file, text, err);
 }
 
+bool rest_is_unsupported(const struct rest *rest, size_t at)
+{
+    unsigned status = rest->transfers[at].status;
+    return status == 404 || status == 405 || status == 501;
+}
+
 static enum err_code check_status(const struct rest *rest, size_t at, struct err *err)
 {
     unsigned status = rest->transfers[at].status;

@@ -3,6 +3,7 @@
 #ifndef MLFLOW_REST_H
 #define MLFLOW_REST_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -35,6 +36,9 @@ enum err_code rest_send(struct rest *rest,
                         size_t len,
                         uint64_t bytes_max,
                         struct err *err) MUST_USE;
+
+/* Whether response `at` means that the server lacks the endpoint or its feature. */
+bool rest_is_unsupported(const struct rest *rest, size_t at);
 
 /* Response `at` as JSON (a new reference), or its error with the server's message:
  * ERR_NOTFOUND, ERR_DENIED, ERR_INVALID. */

@@ -15,6 +15,7 @@
 #include "base/sys/fsx.h"
 #include "base/text.h"
 #include "base/vec.h"
+#include "mlflow/registry_words.h"
 
 /* Pages without an object, one after another. */
 #define EMPTY_PAGES_MAX 8
@@ -56,7 +57,7 @@ struct rest_request server_get(const char *path, const json_t *request)
     return (struct rest_request){ .path = strbuf_take(&out) };
 }
 
-static struct rest_request post(const char *path, const json_t *request)
+struct rest_request server_post(const char *path, const json_t *request)
 {
     return (struct rest_request){ .path = mem_strdup(path),
                                   .body = json_dump_line(request) };
@@ -78,7 +79,7 @@ static enum err_code ask_page(struct mlflow_server *self,
                               json_t **page_out,
                               struct err *err)
 {
-    struct rest_request question = listing->posts ? post(listing->path, request)
+    struct rest_request question = listing->posts ? server_post(listing->path, request)
                                                   : server_get(listing->path, request);
     enum err_code code = rest_send(self->rest, &question, 1, 0, err);
     if (code == ERR_OK) {
@@ -174,6 +175,12 @@ static enum err_code list(struct mlflow_source *source,
         json_put_str(request, "run_view_type", "ALL");
         json_put(request, "order_by", list_of("attributes.start_time ASC"));
     }
+    enum err_code code = list_pages(server_of(source), listing, request, &pager, err);
+    if (code != ERR_OK || (kind != MLFLOW_MODELS && kind != MLFLOW_VERSIONS)) {
+        return code;
+    }
+    json_object_del(request, "page_token");
+    json_put_str(request, "filter", MLFLOW_PROMPT_FILTER);
     return list_pages(server_of(source), listing, request, &pager, err);
 }
 
@@ -387,11 +394,14 @@ enum err_code mlflow_open_server(const struct mlflow_config *config,
                                  struct mlflow_source **out,
                                  struct err *err)
 {
-    static const struct mlflow_source_ops ops = {
-        .list = list, .points = server_points, .files = files, .close = close_server
-    };
+    static const struct mlflow_source_ops ops = { .survey = server_survey,
+                                                  .list = list,
+                                                  .points = server_points,
+                                                  .files = files,
+                                                  .close = close_server };
     struct mlflow_server *self = mem_alloc(sizeof *self);
     self->source.ops = &ops;
+    self->source.hides_deleted = true;
     enum err_code code = rest_open(config->place, &self->rest, err);
     if (code != ERR_OK) {
         close_server(&self->source);

@@ -17,6 +17,8 @@ struct mlflow_server {
 /* A question for the path, with the request's texts as its query; lists of texts are
  * repeated. Owned. */
 struct rest_request server_get(const char *path, const json_t *request);
+/* The same with the request as a JSON body. */
+struct rest_request server_post(const char *path, const json_t *request);
 /* "next_page_token" of an answer; NULL: it was the last page. */
 const char *server_next_token(const json_t *page);
 
@@ -27,6 +29,12 @@ enum err_code server_points(struct mlflow_source *source,
                             size_t len,
                             mlflow_points_fn fn,
                             void *ctx,
+                            struct err *err) MUST_USE;
+
+/* ---- server_survey.c: as `survey` of struct mlflow_source_ops ---- */
+
+enum err_code server_survey(struct mlflow_source *source,
+                            struct mlflow_survey *survey,
                             struct err *err) MUST_USE;
 
 #endif

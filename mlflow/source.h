@@ -32,8 +32,31 @@ enum mlflow_kind {
     MLFLOW_EXPERIMENTS,   /* also deleted ones */
     MLFLOW_RUNS,          /* of one experiment, also deleted ones */
     MLFLOW_LOGGED_MODELS, /* of one experiment */
+    /* Also prompts. "highest_version" includes deleted versions, where known. */
     MLFLOW_MODELS,
-    MLFLOW_VERSIONS /* of all models */
+    MLFLOW_VERSIONS /* of all models, without deleted ones */
+};
+
+/* Kinds of objects that `list` does not return. */
+enum mlflow_omission {
+    MLFLOW_OMIT_TRACES,
+    MLFLOW_OMIT_SPANS,
+    MLFLOW_OMIT_ASSESSMENTS,
+    MLFLOW_OMIT_EVALUATION_DATASETS,
+    MLFLOW_OMIT_SCORERS,
+    MLFLOW_OMIT_WEBHOOKS,
+    MLFLOW_OMIT_GATEWAY_ENDPOINTS,
+    MLFLOW_OMIT_GATEWAY_SECRETS,
+    MLFLOW_OMIT_WORKSPACES,
+    MLFLOW_OMIT_DELETED_LOGGED_MODELS,
+    MLFLOW_OMIT_NR
+};
+
+struct mlflow_survey {
+    const json_t *experiments; /* those to be imported, from `list`; borrowed */
+    bool partial;              /* only their contents are of interest */
+    uint64_t counts[MLFLOW_OMIT_NR];
+    bool at_least[MLFLOW_OMIT_NR]; /* counting stopped early */
 };
 
 /* Something was left out: "run 0a1b…", and why. */
@@ -80,9 +103,14 @@ struct mlflow_source {
     const struct mlflow_source_ops *ops;
     mlflow_report_fn report;
     void *report_ctx;
+    bool hides_deleted; /* deleted versions and logged models cannot be seen */
 };
 
 struct mlflow_source_ops {
+    /* Adds to the survey's counts, and reports contents of an unknown kind. */
+    enum err_code (*survey)(struct mlflow_source *source,
+                            struct mlflow_survey *survey,
+                            struct err *err);
     /* experiment_id: of runs and logged models, else NULL. */
     enum err_code (*list)(struct mlflow_source *source,
                           enum mlflow_kind kind,

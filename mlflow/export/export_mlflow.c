@@ -14,6 +14,7 @@
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "mlflow/mlruns.h"
+#include "mlflow/registry_words.h"
 
 /* Rows of a search read at once. */
 #define ROWS_PAGE 1000
@@ -23,8 +24,6 @@
 #define POINTS_BYTES_MAX ((size_t)4 * 1024 * 1024)
 /* Between lines of progress. */
 #define PROGRESS_MS 3000
-/* So many things that are left out are told one by one. */
-#define REPORTS_MAX 10
 
 struct job {
     struct look *look;
@@ -32,6 +31,8 @@ struct job {
     struct mlruns *mlruns;
     uint64_t counts[TARGET_CHANGED + 1]; /* of runs */
     uint64_t left_out;
+    uint64_t external; /* see count_external */
+    bool has_sweeps, has_models;
     struct mono say_next; /* progress */
 };
 
@@ -44,9 +45,22 @@ static bool is_whole(const struct job *job)
 static void report(void *ctx, const char *whose, const char *what, const char *why)
 {
     struct job *job = ctx;
-    if (job->left_out++ < REPORTS_MAX) {
-        job->config->warn("%s: skipped %s: %s", whose, what, why);
-    }
+    job->left_out++;
+    job->config->warn("%s: skipped %s: %s", whose, what, why);
+}
+
+static void report_modified(void *ctx, const char *kind, const char *name)
+{
+    const struct job *job = ctx;
+    job->config->warn("%s '%s' was not updated, because it was modified in '%s'", kind,
+                      name, job->config->dir);
+}
+
+/* Counts artifact directories that the export only refers to. */
+static void count_external(struct job *job, const json_t *object)
+{
+    const char *uri = json_text(json_object_get(object, "info"), "artifact_uri");
+    job->external += str_starts(str_from(uri), STR_LIT("mlflow-artifacts:")) ? 0 : 1;
 }
 
 /* ---- stamps ---- */
@@ -190,6 +204,10 @@ static enum err_code write_logged_model(struct job *job, json_t *model, struct e
     const json_t *const whole[] = { model, files };
     AUTO_FREE char *stamp = stamp_of(whole, ARRAY_LEN(whole));
     code = mlruns_begin_logged_model(job->mlruns, model, stamp, &found, err);
+    count_external(job, model);
+    if (found == TARGET_CHANGED) {
+        report_modified(job, "logged model", id);
+    }
     if (code != ERR_OK || found != TARGET_OPEN) {
         return code;
     }
@@ -251,6 +269,10 @@ static enum err_code write_run(struct job *job, const char *id, struct err *err)
     AUTO_FREE char *stamp = stamp_of(whole, ARRAY_LEN(whole));
     enum err_code code = mlruns_begin_run(job->mlruns, run, stamp, &found, err);
     job->counts[found]++;
+    count_external(job, run);
+    if (found == TARGET_CHANGED) {
+        report_modified(job, "run", id);
+    }
     if (code != ERR_OK || found != TARGET_OPEN) {
         return code;
     }
@@ -314,6 +336,7 @@ static json_t *search_args(const struct job *job, const char *of)
 static enum err_code write_found(struct job *job, json_t *run, struct err *err)
 {
     enum err_code code = write_run(job, json_text(run, "run_id"), err);
+    job->has_sweeps = job->has_sweeps || strcmp(json_text(run, "kind"), "run") != 0;
     tell_progress(job);
     return code;
 }
@@ -349,6 +372,47 @@ add_experiment(struct job *job, json_t *experiment, struct err *err)
 
 /* ---- the registry ---- */
 
+/* Searches the registry twice, because prompts need a filter of their own. `filter` may
+ * be NULL. */
+static enum err_code each_with_prompts(struct job *job,
+                                       const struct listing *listing,
+                                       const char *filter,
+                                       struct err *err)
+{
+    AUTO_FREE char *prompts =
+        mem_printf("%s%s" MLFLOW_PROMPT_FILTER, filter != NULL ? filter : "",
+                   filter != NULL ? " AND " : "");
+    const char *const filters[] = { filter, prompts };
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < ARRAY_LEN(filters) && code == ERR_OK; i++) {
+        struct listing filtered = *listing;
+        filtered.args = json_object();
+        json_put_optional(filtered.args, "filter", filters[i]);
+        code = each(job, &filtered, err);
+    }
+    return code;
+}
+
+static enum err_code
+report_stage_requests(struct job *job, const json_t *version, struct err *err)
+{
+    AUTO_JSON json_t *args = json_object_with("name", json_text(version, "name"));
+    AUTO_JSON json_t *response = NULL;
+    json_put_str(args, "version", json_text(version, "version"));
+    AUTO_FREE char *whose =
+        mem_printf("version %s of model '%s'", json_text(version, "version"),
+                   json_text(version, "name"));
+    enum err_code code = look_track(job->look, EP_REQUEST_LIST, args, &response, err);
+    const json_t *requests = json_object_get(response, "requests");
+    for (size_t i = 0; i < json_array_size(requests); i++) {
+        AUTO_FREE char *what =
+            mem_printf("the open request for stage %s",
+                       json_text(json_array_get(requests, i), "to_stage"));
+        report(job, whose, what, "MLflow has no stage requests; approve or reject it");
+    }
+    return code;
+}
+
 /* Where its files are: a source may be the address of another model. */
 static enum err_code put_place(struct job *job, json_t *version, struct err *err)
 {
@@ -368,22 +432,19 @@ find_versions(struct job *job, const json_t *model, json_t *versions, struct err
     AUTO_JSON json_t *found = json_array();
     const struct listing all = { .endpoint = EP_VERSION_SEARCH,
                                  .member = "model_versions",
-                                 .args = json_object(),
                                  .rows = found };
     const char *name = json_text(model, "name");
     /* A name with both quotes cannot be said: then all versions are looked at. */
     char quote = strchr(name, '\'') != NULL ? '"' : '\'';
     bool can_be_said = strchr(name, quote) == NULL;
     AUTO_FREE char *filter = mem_printf("name = %c%s%c", quote, name, quote);
-    if (can_be_said) {
-        json_put_str(all.args, "filter", filter);
-    }
-    enum err_code code = each(job, &all, err);
+    enum err_code code = each_with_prompts(job, &all, can_be_said ? filter : NULL, err);
     for (size_t i = 0; i < json_array_size(found) && code == ERR_OK; i++) {
         json_t *version = json_array_get(found, i);
         if (strcmp(json_text(version, "name"), name) == 0) {
             json_push(versions, json_incref(version));
             code = put_place(job, version, err);
+            code = code == ERR_OK ? report_stage_requests(job, version, err) : code;
         }
     }
     return code;
@@ -400,6 +461,10 @@ static enum err_code write_model(struct job *job, json_t *model, struct err *err
     const json_t *const whole[] = { model, versions };
     AUTO_FREE char *stamp = stamp_of(whole, ARRAY_LEN(whole));
     code = mlruns_begin_model(job->mlruns, model, versions, stamp, &found, err);
+    job->has_models = true;
+    if (found == TARGET_CHANGED) {
+        report_modified(job, "registered model", json_text(model, "name"));
+    }
     if (code == ERR_UNSUPPORTED) {
         report(job, "the registry", json_text(model, "name"), err->msg);
         return ERR_OK;
@@ -442,19 +507,38 @@ static enum err_code write_all(struct job *job, struct err *err)
                               .fn = write_model };
     if (each(job, &experiments, err) != ERR_OK
         || each_chosen(job, write_runs, err) != ERR_OK
-        || (is_whole(job) && each(job, &models, err) != ERR_OK)) {
+        || (is_whole(job) && each_with_prompts(job, &models, NULL, err) != ERR_OK)) {
         return err->code;
     }
     return mlruns_finish(job->mlruns, err);
 }
 
+/* These apply to most exports, so they do not make one incomplete. */
+static void warn_of_omissions(const struct job *job)
+{
+    warn_fn *warn = job->config->warn;
+    if (job->has_sweeps) {
+        warn("MLflow has no place for sweep files, trial logs and the history of "
+             "attempts: use `winnow backup` to keep them");
+    }
+    if (job->has_models) {
+        warn("MLflow has no place for the registry's audit log: see `winnow models "
+             "log`");
+    }
+    if (job->external > 0) {
+        warn("the artifacts of %" PRIu64 " runs and logged models are stored outside "
+             "this home: the export refers to them and has no copy",
+             job->external);
+    }
+    if (!is_whole(job)) {
+        warn("an export of selected runs excludes the model registry and prompts");
+    }
+}
+
 static void tell(const struct job *job, const char *dir)
 {
     uint64_t changed = job->counts[TARGET_CHANGED];
-    if (job->left_out > REPORTS_MAX) {
-        job->config->warn("skipped %" PRIu64 " more items",
-                          job->left_out - REPORTS_MAX);
-    }
+    warn_of_omissions(job);
     if (changed > 0) {
         job->config->warn(
             "%" PRIu64 " run%s modified in '%s' and keep%s those modifications",
@@ -473,7 +557,9 @@ enum err_code mlflow_export(struct look *look,
     struct job job = { .look = look,
                        .config = config,
                        .say_next = mono_add_ms(clock_mono(), PROGRESS_MS) };
-    struct mlruns_config target = { .dir = config->dir, .report = report, .ctx = &job };
+    struct mlruns_config target = {
+        .dir = config->dir, .report = report, .modified = report_modified, .ctx = &job
+    };
     AUTO_FREE char *origin = NULL;
     enum err_code code = look_home_id(look, &origin, err);
     target.origin = origin;

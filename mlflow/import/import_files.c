@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "base/num.h"
 #include "base/sys/fsx.h"
 #include "coordinator/files/artifact_files.h"
 
@@ -47,21 +48,37 @@ static enum err_code make_incoming(struct import *import, struct err *err)
 
 /* ---- what the source asks ---- */
 
-/* Its bytes are here. */
-static bool is_here(struct import *import, const char *holder, const char *path)
+/* The size of the file in this home; -1: its content is not here. */
+static int64_t size_here(struct import *import, const char *holder, const char *path)
 {
     struct blob_hash hash;
+    struct str hex;
+    int64_t size = -1;
     AUTO_FREE char *text = NULL;
-    return tracker_find_file(import->tracker, holder, path, &text) == ERR_OK
-           && blob_hash_parse(str_from(text), &hash)
-           && artifact_files_have(import->home, &hash);
+    if (tracker_find_file(import->tracker, holder, path, &text) != ERR_OK) {
+        return -1;
+    }
+    struct str rest = str_from(text);
+    bool here = str_split_next(&rest, ' ', &hex) && blob_hash_parse(hex, &hash)
+                && num_parse_i64(rest, &size) == ERR_OK
+                && artifact_files_have(import->home, &hash);
+    return here ? size : -1;
 }
 
 static bool want(void *ctx, size_t at, const char *path, int64_t size)
 {
     struct bringing *bringing = ctx;
     struct import *import = bringing->import;
-    if (is_here(import, bringing->holders[at].id, path)) {
+    const char *holder = bringing->holders[at].id;
+    int64_t existing = size_here(import, holder, path);
+    import->found_files = true;
+    if (existing >= 0 && size >= 0 && existing != size) { /* either may be the newer */
+        AUTO_FREE char *what = mem_printf("file '%s' of %s", path, holder);
+        import_left_out(import, what,
+                        "this home has a file of another size at that path; delete it "
+                        "to import the file again");
+    }
+    if (existing >= 0) {
         return false;
     }
     if (import->dry_run) {

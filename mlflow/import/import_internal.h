@@ -47,7 +47,8 @@ struct import_counts {
     uint64_t files_stay; /* runs and models whose files stay where they are … */
     uint64_t files_lost; /* … or should be within reach, but are not found */
     uint64_t models, versions, logged_models;
-    uint64_t left_out;
+    uint64_t prompts; /* among the models */
+    uint64_t skipped; /* reported one by one */
 };
 
 struct import {
@@ -57,11 +58,16 @@ struct import {
     const char *home;
     bool dry_run;
     struct import_counts counts;
+    struct mlflow_survey survey;
     struct map_str failed; /* ids of runs, names of entries: told of already */
-    struct map_str seen;   /* ids of runs that were read */
+    struct map_str seen;   /* ids of runs and logged models that were read */
     VEC(struct import_child) late;
-    json_t *models; /* of import_registry.c, until their aliases are set */
+    /* import_registry.c */
+    json_t *models;         /* until their aliases are set */
+    json_t *past_versions;  /* model name → number → creation time, in this home */
+    json_t *tagged_highest; /* model name → highest version in tags of logged models */
     /* import_files.c */
+    bool found_files;
     char *incoming; /* folder for files that are not in their place; NULL: none yet */
     uint64_t incoming_len;
     VEC(struct import_file) files; /* in the order of their entries … */
@@ -79,6 +85,13 @@ void import_progress(struct import *import);
 int64_t import_number(const json_t *object, const char *name);
 /* The {"key", "value"} of `theirs` that `ours` has not so; a new array. */
 json_t *import_pairs_new(const json_t *theirs, const json_t *ours);
+
+/* ---- import_summary.c ---- */
+
+/* A new object of counts. */
+json_t *import_summary(const struct import *import);
+/* Warns of what was not copied, except for the items of import_left_out. */
+void import_warn(const struct import *import);
 
 /* ---- import_runs.c ---- */
 

@@ -11,8 +11,6 @@
 #include "base/sys/fsx.h"
 #include "mlflow/import/import_internal.h"
 
-/* Lines about single things that are left out; the rest is counted. */
-#define LEFT_OUT_SAID 20
 /* Between lines of progress. */
 #define PROGRESS_MS 3000
 
@@ -51,9 +49,8 @@ json_t *import_pairs_new(const json_t *theirs, const json_t *ours)
 
 void import_left_out(struct import *import, const char *what, const char *why)
 {
-    if (++import->counts.left_out <= LEFT_OUT_SAID) {
-        import->config->warn("%s was skipped: %s", what, why);
-    }
+    import->counts.skipped++;
+    import->config->warn("%s was skipped: %s", what, why);
 }
 
 static void report(void *ctx, const char *what, const char *why)
@@ -132,7 +129,7 @@ static bool is_chosen(const struct mlflow_import_config *config, const char *nam
 }
 
 struct experiments {
-    const struct mlflow_import_config *config;
+    struct import *import;
     json_t *chosen;
 };
 
@@ -145,8 +142,11 @@ static enum err_code choose(void *ctx, json_t *page, struct err *err)
     json_array_foreach(page, i, experiment)
     {
         const char *name = json_str(experiment, "name");
-        if (name != NULL && json_str(experiment, "experiment_id") != NULL
-            && is_chosen(experiments->config, name)) {
+        const char *id = json_str(experiment, "experiment_id");
+        if (name == NULL || id == NULL) {
+            AUTO_FREE char *what = mem_printf("experiment %s", id != NULL ? id : "?");
+            import_left_out(experiments->import, what, "it has no name or no id");
+        } else if (is_chosen(experiments->import->config, name)) {
             json_push(experiments->chosen, json_incref(experiment));
         }
     }
@@ -230,15 +230,29 @@ import_one(struct import *import, const json_t *experiment, struct err *err)
 
 /* ---- all of it ---- */
 
+static enum err_code
+survey_source(struct import *import, const json_t *experiments, struct err *err)
+{
+    import->survey.partial = import->config->experiments_len > 0;
+    import->survey.experiments = experiments;
+    enum err_code code =
+        import->source->ops->survey(import->source, &import->survey, err);
+    import->survey.experiments = NULL;
+    return code;
+}
+
 static enum err_code import_all(struct import *import, struct err *err)
 {
     const struct mlflow_import_config *config = import->config;
     AUTO_JSON json_t *chosen = json_array();
-    struct experiments experiments = { .config = config, .chosen = chosen };
+    struct experiments experiments = { .import = import, .chosen = chosen };
     enum err_code code = import->source->ops->list(import->source, MLFLOW_EXPERIMENTS,
                                                    NULL, choose, &experiments, err);
     if (code == ERR_OK) {
         code = check_chosen(config, chosen, err);
+    }
+    if (code == ERR_OK) {
+        code = survey_source(import, chosen, err);
     }
     for (size_t i = 0; i < json_array_size(chosen) && code == ERR_OK; i++) {
         code = import_one(import, json_array_get(chosen, i), err);
@@ -260,47 +274,6 @@ static enum err_code import_all(struct import *import, struct err *err)
                : code;
 }
 
-static json_t *summary_of(const struct import_counts *counts)
-{
-    const struct {
-        const char *name;
-        uint64_t count;
-    } rows[] = {
-        { "experiments", counts->experiments },
-        { "runs_new", counts->runs_new },
-        { "runs_updated", counts->runs_more },
-        { "runs_unchanged", counts->runs_same },
-        { "points", counts->points },
-        { "files", counts->files },
-        { "size_bytes", counts->file_bytes },
-        { "files_elsewhere", counts->files_stay },
-        { "files_not_found", counts->files_lost },
-        { "logged_models", counts->logged_models },
-        { "models", counts->models },
-        { "model_versions", counts->versions },
-        { "left_out", counts->left_out },
-    };
-    json_t *summary = json_object();
-    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-        json_put_i64(summary, rows[i].name, (int64_t)rows[i].count);
-    }
-    return summary;
-}
-
-static void warn_of_omissions(const struct import *import)
-{
-    if (import->counts.left_out > LEFT_OUT_SAID) {
-        import->config->warn(
-            "%llu more items were skipped",
-            (unsigned long long)(import->counts.left_out - LEFT_OUT_SAID));
-    }
-    if (import->counts.files_lost > 0) {
-        import->config->warn("cannot find the artifacts of %llu runs: specify their "
-                             "root directory with --artifacts DIR",
-                             (unsigned long long)import->counts.files_lost);
-    }
-}
-
 static void import_fini(struct import *import)
 {
     import_files_end(import);
@@ -309,6 +282,7 @@ static void import_fini(struct import *import)
     map_str_fini(&import->failed);
     map_str_fini(&import->seen);
     vec_fini(&import->late);
+    json_decref(import->tagged_highest);
 }
 
 static enum err_code open_both(struct import *import, struct err *err)
@@ -338,6 +312,7 @@ enum err_code mlflow_import(const struct mlflow_import_config *config,
     struct import import = { .config = config,
                              .home = config->home,
                              .dry_run = config->dry_run,
+                             .tagged_highest = json_object(),
                              .say_next = mono_add_ms(clock_mono(), PROGRESS_MS) };
     map_str_init(&import.failed);
     map_str_init(&import.seen);
@@ -346,8 +321,8 @@ enum err_code mlflow_import(const struct mlflow_import_config *config,
         code = import_all(&import, err);
     }
     if (code == ERR_OK) {
-        warn_of_omissions(&import);
-        *summary_out = summary_of(&import.counts);
+        import_warn(&import);
+        *summary_out = import_summary(&import);
     } else if (import.counts.runs_new + import.counts.runs_more > 0) {
         err_set(err, code, "%s; repeat the command to resume", err->msg);
     }

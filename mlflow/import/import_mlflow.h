@@ -20,8 +20,9 @@ struct mlflow_import_config {
     warn_fn *warn; /* gets progress lines and skipped items */
 };
 
-/* *summary_out is a new object of counts; "left_out" counts the skipped items. A
- * repeated import adds only what is missing. `err` must not be NULL. */
+/* *summary_out is a new object of counts; "left_out" counts the items that remain
+ * only in the source. A repeated import adds only what is missing. `err` must not be
+ * NULL. */
 enum err_code mlflow_import(const struct mlflow_import_config *config,
                             json_t **summary_out,
                             struct err *err) MUST_USE;

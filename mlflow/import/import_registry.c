@@ -9,6 +9,7 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/str.h"
+#include "mlflow/registry_words.h"
 
 /* ---- asking ---- */
 
@@ -42,41 +43,84 @@ static enum err_code write_entry(struct import *import,
 
 /* ---- registered models ---- */
 
-static enum err_code take_models(void *ctx, json_t *models, struct err *err)
+/* The value of one of [{"key", "value"}, …] in object.tags; "" without it. */
+static const char *tag_value(const json_t *object, const char *key)
+{
+    const json_t *tags = json_object_get(object, "tags");
+    for (size_t i = 0; i < json_array_size(tags); i++) {
+        if (strcmp(json_text(json_array_get(tags, i), "key"), key) == 0) {
+            return json_text(json_array_get(tags, i), "value");
+        }
+    }
+    return "";
+}
+
+static bool is_prompt(const json_t *object)
+{
+    return strcmp(tag_value(object, MLFLOW_PROMPT_TAG), "true") == 0;
+}
+
+/* Including deleted versions, of a model of this home. */
+static int64_t highest_here(const json_t *model)
+{
+    int64_t highest = import_number(model, "highest_version");
+    const json_t *latest = json_object_get(model, "latest_versions");
+    for (size_t i = 0; i < json_array_size(latest); i++) {
+        int64_t number = import_number(json_array_get(latest, i), "version");
+        highest = number > highest ? number : highest;
+    }
+    return highest;
+}
+
+static void load_past_versions(struct import *import, const char *name)
+{
+    json_t *versions = find(import, EP_IMPORT_PAST_VERSIONS,
+                            json_object_with("name", name), "versions");
+    if (versions != NULL) {
+        json_put(import->past_versions, name, versions);
+    }
+}
+
+static enum err_code take_model(struct import *import, json_t *model, struct err *err)
 {
     static const char *const names[] = { "name", "description", "creation_timestamp",
                                          "last_updated_timestamp" };
-    struct import *import = ctx;
-    size_t i = 0;
-    json_t *model = NULL;
+    const char *name = json_str(model, "name");
+    if (name == NULL) {
+        import_left_out(import, "a registered model", "it has no name");
+        return ERR_OK;
+    }
+    AUTO_JSON json_t *here =
+        find(import, EP_MODEL_GET, json_object_with("name", name), "registered_model");
+    AUTO_JSON json_t *tags =
+        import_pairs_new(json_object_get(model, "tags"), json_object_get(here, "tags"));
+    int64_t listed = import_number(model, "highest_version");
+    int64_t tagged = json_int(import->tagged_highest, name);
+    int64_t highest = listed > tagged ? listed : tagged;
+    AUTO_FREE char *what = mem_printf("registered model '%s'", name);
+    json_push(import->models, json_incref(model));
+    if (here != NULL) {
+        load_past_versions(import, name);
+    }
+    if (here != NULL && json_array_size(tags) == 0 && highest <= highest_here(here)) {
+        return ERR_OK;
+    }
+    json_t *request = json_object();
+    for (size_t k = 0; k < ARRAY_LEN(names); k++) {
+        json_copy_member(model, names[k], request, names[k]);
+    }
+    json_put(request, "tags", mem_take(&tags));
+    json_put_i64(request, "highest_version", highest);
+    import->counts.models += here == NULL ? 1 : 0;
+    import->counts.prompts += here == NULL && is_prompt(model) ? 1 : 0;
+    return write_entry(import, what, EP_IMPORT_MODEL, request, err);
+}
+
+static enum err_code take_models(void *ctx, json_t *models, struct err *err)
+{
     enum err_code code = ERR_OK;
-    json_array_foreach(models, i, model)
-    {
-        const char *name = json_str(model, "name");
-        if (name == NULL) {
-            import_left_out(import, "a registered model", "it has no name");
-            continue;
-        }
-        AUTO_JSON json_t *here = find(
-            import, EP_MODEL_GET, json_object_with("name", name), "registered_model");
-        json_t *tags = import_pairs_new(json_object_get(model, "tags"),
-                                        json_object_get(here, "tags"));
-        json_push(import->models, json_incref(model));
-        if (here != NULL && json_array_size(tags) == 0) {
-            json_decref(tags);
-            continue;
-        }
-        AUTO_FREE char *what = mem_printf("registered model '%s'", name);
-        json_t *request = json_object();
-        for (size_t k = 0; k < ARRAY_LEN(names); k++) {
-            json_copy_member(model, names[k], request, names[k]);
-        }
-        json_put(request, "tags", tags);
-        import->counts.models += here == NULL ? 1 : 0;
-        code = write_entry(import, what, EP_IMPORT_MODEL, request, err);
-        if (code != ERR_OK) {
-            break;
-        }
+    for (size_t i = 0; i < json_array_size(models) && code == ERR_OK; i++) {
+        code = take_model(ctx, json_array_get(models, i), err);
     }
     return code;
 }
@@ -113,6 +157,37 @@ static char *uri_of_source(struct import *import, const char *source)
     return NULL;
 }
 
+/* Whether a source is …/ID/artifacts/… of a run or logged model that this import read.
+ */
+static bool names_imported_files(const struct import *import, const char *source)
+{
+    struct str rest = str_from(source);
+    struct str previous = { 0 };
+    struct str part;
+    while (str_split_next(&rest, '/', &part)) {
+        if (str_eq_c(part, "artifacts") && map_str_has(&import->seen, previous)) {
+            return true;
+        }
+        previous = part;
+    }
+    return false;
+}
+
+/* Files are copied with their run or logged model. A prompt's source is a placeholder.
+ */
+static void check_files(struct import *import, const json_t *version, const char *name)
+{
+    const char *source = json_text(version, "source");
+    if (is_prompt(version) || mlflow_is_elsewhere(source)
+        || names_imported_files(import, source)) {
+        return;
+    }
+    AUTO_FREE char *what = mem_printf("source '%s' of %s", source, name);
+    import_left_out(import, what,
+                    "it is not an artifact of an imported run or logged model, so its "
+                    "files were not copied");
+}
+
 static void put_source(struct import *import, const char *source, json_t *request)
 {
     bool moves = source != NULL && !mlflow_is_elsewhere(source);
@@ -136,48 +211,70 @@ static char *name_of_version(const char *model, const char *version)
     return mem_printf("version %s of model '%s'", version, model);
 }
 
-static enum err_code take_versions(void *ctx, json_t *versions, struct err *err)
+/* Whether this home has deleted a version with that number. The same version stays
+ * deleted, and a different one cannot take its number. */
+static bool
+is_number_retired(struct import *import, const json_t *version, const char *what)
+{
+    const json_t *past =
+        json_object_get(import->past_versions, json_text(version, "name"));
+    const json_t *created = json_object_get(past, json_text(version, "version"));
+    if (created == NULL) {
+        return false;
+    }
+    IGNORE_ERR(map_str_set(&import->failed, str_from(what), import) != NULL,
+               "its aliases are skipped");
+    if (json_integer_value(created) != import_number(version, "creation_timestamp")) {
+        import_left_out(import, what,
+                        "a different version with this number was deleted in this "
+                        "home, and numbers are never reused");
+    }
+    return true;
+}
+
+static enum err_code
+take_version(struct import *import, const json_t *version, struct err *err)
 {
     static const char *const names[] = {
         "name",     "version", "description",        "current_stage",         "run_id",
         "run_link", "user_id", "creation_timestamp", "last_updated_timestamp"
     };
-    struct import *import = ctx;
-    size_t i = 0;
-    json_t *version = NULL;
+    const char *name = json_str(version, "name");
+    const char *number = json_str(version, "version");
+    if (name == NULL || number == NULL) {
+        import_left_out(import, "a model version", "it has no name");
+        return ERR_OK;
+    }
+    AUTO_FREE char *what = name_of_version(name, number);
+    AUTO_JSON json_t *here = version_here(import, version);
+    if (here == NULL && is_number_retired(import, version, what)) {
+        return ERR_OK;
+    }
+    check_files(import, version, what);
+    AUTO_JSON json_t *tags = import_pairs_new(json_object_get(version, "tags"),
+                                              json_object_get(here, "tags"));
+    if (here != NULL && json_array_size(tags) == 0
+        && is_same_text(version, here, "current_stage")
+        && is_same_text(version, here, "description")
+        && import_number(version, "creation_timestamp")
+               == import_number(here, "creation_timestamp")) {
+        return ERR_OK;
+    }
+    json_t *request = json_object();
+    for (size_t k = 0; k < ARRAY_LEN(names); k++) {
+        json_copy_member(version, names[k], request, names[k]);
+    }
+    json_put(request, "tags", mem_take(&tags));
+    put_source(import, json_str(version, "source"), request);
+    import->counts.versions += here == NULL ? 1 : 0;
+    return write_entry(import, what, EP_IMPORT_VERSION, request, err);
+}
+
+static enum err_code take_versions(void *ctx, json_t *versions, struct err *err)
+{
     enum err_code code = ERR_OK;
-    json_array_foreach(versions, i, version)
-    {
-        const char *name = json_str(version, "name");
-        const char *number = json_str(version, "version");
-        if (name == NULL || number == NULL) {
-            import_left_out(import, "a model version", "it has no name");
-            continue;
-        }
-        AUTO_JSON json_t *here = version_here(import, version);
-        json_t *request = json_object();
-        json_t *tags = import_pairs_new(json_object_get(version, "tags"),
-                                        json_object_get(here, "tags"));
-        bool same = here != NULL && json_array_size(tags) == 0
-                    && is_same_text(version, here, "current_stage")
-                    && is_same_text(version, here, "description")
-                    && import_number(version, "creation_timestamp")
-                           == import_number(here, "creation_timestamp");
-        for (size_t k = 0; k < ARRAY_LEN(names); k++) {
-            json_copy_member(version, names[k], request, names[k]);
-        }
-        json_put(request, "tags", tags);
-        put_source(import, json_str(version, "source"), request);
-        AUTO_FREE char *what = name_of_version(name, number);
-        import->counts.versions += here == NULL ? 1 : 0;
-        if (same) {
-            json_decref(request);
-            continue;
-        }
-        code = write_entry(import, what, EP_IMPORT_VERSION, request, err);
-        if (code != ERR_OK) {
-            break;
-        }
+    for (size_t i = 0; i < json_array_size(versions) && code == ERR_OK; i++) {
+        code = take_version(ctx, json_array_get(versions, i), err);
     }
     return code;
 }
@@ -235,6 +332,7 @@ enum err_code import_registry(struct import *import, struct err *err)
 {
     const struct mlflow_source_ops *ops = import->source->ops;
     import->models = json_array();
+    import->past_versions = json_object();
     enum err_code code =
         ops->list(import->source, MLFLOW_MODELS, NULL, take_models, import, err);
     if (code == ERR_OK) {
@@ -251,6 +349,7 @@ enum err_code import_registry(struct import *import, struct err *err)
         code = set_aliases(import, json_array_get(import->models, i), err);
     }
     json_decref(import->models);
+    json_decref(import->past_versions);
     return code;
 }
 
@@ -307,6 +406,22 @@ write_logged(const struct logged *of, const json_t *model, struct err *err)
     return write_entry(import, what, EP_IMPORT_LOGGED_MODEL, request, err);
 }
 
+/* A logged model lists the versions that were registered from it, even after they are
+ * deleted. On a server that is the only trace of them. */
+static void note_tagged_versions(struct import *import, const json_t *info)
+{
+    const char *text = tag_value(info, "mlflow.modelVersions");
+    AUTO_JSON json_t *versions = NULL;
+    IGNORE_ERR(json_parse(text, strlen(text), &versions, NULL), "then it lists none");
+    for (size_t i = 0; i < json_array_size(versions); i++) {
+        const char *name = json_text(json_array_get(versions, i), "name");
+        int64_t number = import_number(json_array_get(versions, i), "version");
+        if (number > json_int(import->tagged_highest, name)) {
+            json_put_i64(import->tagged_highest, name, number);
+        }
+    }
+}
+
 static enum err_code take_logged(void *ctx, json_t *models, struct err *err)
 {
     const struct logged *of = ctx;
@@ -319,7 +434,13 @@ static enum err_code take_logged(void *ctx, json_t *models, struct err *err)
                                               json_str(info, "model_id"),
                                               json_str(info, "artifact_uri") };
         code = write_logged(of, model, err);
+        if (of->import->source->hides_deleted) {
+            note_tagged_versions(of->import, info);
+        }
         if (holder.id != NULL && holder.uri != NULL) {
+            IGNORE_ERR(map_str_set(&of->import->seen, str_from(holder.id), of->import)
+                           != NULL,
+                       "or once more");
             vec_push(&holders, holder);
         }
     }

@@ -149,14 +149,15 @@ enum err_code tracker_read(struct tracker *tracker,
 enum err_code tracker_find_file(struct tracker *tracker,
                                 const char *holder,
                                 const char *path,
-                                char **hash_out)
+                                char **text_out)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
     json_t *request = json_object_with("run_id", holder);
     json_put_str(request, "path", path);
+    json_put_bool(request, "with_size", true);
     enum err_code code = read_text(tracker, EP_ARTIFACT_FIND, request, &text, NULL);
     if (code == ERR_OK) {
-        *hash_out = strbuf_take(&text);
+        *text_out = strbuf_take(&text);
     }
     return code;
 }

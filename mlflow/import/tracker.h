@@ -47,11 +47,11 @@ enum err_code tracker_read(struct tracker *tracker,
                            json_t **out,
                            struct err *err) MUST_USE;
 
-/* The hash of a file of a run or logged model (owned); ERR_NOTFOUND. */
+/* "HASH SIZE" of a file of a run or logged model (owned); ERR_NOTFOUND. */
 enum err_code tracker_find_file(struct tracker *tracker,
                                 const char *holder,
                                 const char *path,
-                                char **hash_out) MUST_USE;
+                                char **text_out) MUST_USE;
 /* It holds the home itself: nobody else writes there. */
 bool tracker_is_alone(const struct tracker *tracker);
 /* False for sweeps and trials of this home, and for what is not here. */

@@ -254,9 +254,14 @@ void render_model(struct db *db, int64_t model, struct strbuf *out)
     render_member(out, "description", col_is_null(row, 1) ? "" : col_text(row, 1));
     render_number(out, "creation_timestamp", col_i64(row, 2));
     render_number(out, "last_updated_timestamp", col_i64(row, 3));
+    int64_t highest = col_i64(row, 4);
+    bool highest_is_deleted = highest > col_i64(row, 5);
     stmt_end(row);
     render_latest(db, model, out);
     render_pairs(out, "tags", registry_stmt(db, SQL_MODEL_TAGS, model, 0));
     render_aliases(db, model, out);
+    if (highest_is_deleted) { /* so that a copy of the registry does not reuse it */
+        render_number(out, "highest_version", highest);
+    }
     strbuf_addc(out, '}');
 }

@@ -5,6 +5,17 @@
  * endpoint. */
 #include "store/track/track.h"
 
+/* Later versions count on from an imported number, and clients read them as doubles. */
+#define VERSION_NUMBER_MAX INT64_C(999999999999999)
+
+static void check_number_fits(struct track *t, int64_t version)
+{
+    if (version > VERSION_NUMBER_MAX) {
+        db_fail(t->db, ERR_INVALID, "version number %lld is too large",
+                (long long)version);
+    }
+}
+
 static struct registry_model insert_model(struct track *t)
 {
     struct registry_model model = registry_insert(t);
@@ -18,10 +29,24 @@ static struct registry_model insert_model(struct track *t)
 /* One whose name is here is the same. */
 static void import_model(struct track *t)
 {
+    int64_t highest = track_i64(t, "highest_version");
+    check_number_fits(t, highest);
     struct registry_model model = registry_find(t->db, track_text(t, "name"));
     model = model.id != 0 ? model : insert_model(t);
     registry_put_tags(t, model.id, 0);
+    stmt_do(registry_stmt(t->db, SQL_VERSION_SEEN, model.id, highest));
     registry_note(t, 0);
+}
+
+static void list_past_versions(struct track *t)
+{
+    struct stmt *row = stmt_use(t->db, SQL_PAST_VERSIONS);
+    bind_text(row, track_text(t, "name"));
+    strbuf_adds(t->out, "{\"versions\": {");
+    while (stmt_next(row)) {
+        render_number(t->out, col_text(row, 0), col_i64(row, 1));
+    }
+    strbuf_adds(t->out, "}}");
 }
 
 /* No other version has the number. */
@@ -43,6 +68,7 @@ static void import_version(struct track *t)
     if (version < 1) {
         db_fail(t->db, ERR_INVALID, "a version number must be positive");
     }
+    check_number_fits(t, version);
     enum model_stage stage = said != NULL ? stage_parse(t, said) : STAGE_NONE;
     struct registry_model model = registry_model(t);
     check_is_same(t, model.id, version);
@@ -65,6 +91,7 @@ track_fn registry_import_fn(enum endpoint_id id)
 {
     static const track_fn fns[EP_NR] = {
         [EP_IMPORT_MODEL] = import_model,
+        [EP_IMPORT_PAST_VERSIONS] = list_past_versions,
         [EP_IMPORT_VERSION] = import_version,
     };
     return fns[id];
