@@ -11,7 +11,7 @@
 #include "mlflow/db_sql.h"
 
 /* A table name is quoted, which at most doubles it. */
-#define NAME_BYTES_MAX ((size_t)1024 * 1024)
+#define QUOTED_BYTES_MAX ((size_t)1024 * 1024)
 
 /* clang-format off */
 static const char *const covered[] = {
@@ -70,7 +70,7 @@ static const struct counted_table *find_counted(const char *table)
 
 static char *quoted_name(const char *name)
 {
-    AUTO_STRBUF struct strbuf out = STRBUF_INIT(NAME_BYTES_MAX);
+    AUTO_STRBUF struct strbuf out = STRBUF_INIT(QUOTED_BYTES_MAX);
     strbuf_addc(&out, '"');
     for (const char *at = name; *at != '\0'; at++) {
         if (*at == '"') {

@@ -15,6 +15,7 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/beneath.h"
+#include "base/sys/fsx.h"
 
 struct walk {
     struct mlflow_folder *folder;

@@ -16,6 +16,13 @@ def value_of(value, is_nan):
     return "NaN" if is_nan else value
 
 
+def by_kind(found, fields):
+    """A search of the registry returns prompts only if its filter asks for them."""
+    tag = {"key": "mlflow.prompt.is_prompt", "value": "true"}
+    wanted = tag["key"] in fields.get("filter", "")
+    return [one for one in found if (tag in one["tags"]) == wanted]
+
+
 class Store:
     """Each method answers the endpoint of its name, given its fields."""
 
@@ -103,7 +110,7 @@ class Store:
                                     one["name"])
             one["aliases"] = self.rows("SELECT alias, CAST(version AS TEXT) AS version FROM"
                                        " registered_model_aliases WHERE name = ?", one["name"])
-        return self.page("registered_models", found, fields)
+        return self.page("registered_models", by_kind(found, fields), fields)
 
     def model_versions_search(self, fields):
         found = self.rows("SELECT name, CAST(version AS TEXT) AS version, description, source,"
@@ -113,7 +120,7 @@ class Store:
         for one in found:
             one["tags"] = self.rows("SELECT key, value FROM model_version_tags WHERE name = ?"
                                     " AND version = ?", one["name"], one["version"])
-        return self.page("model_versions", found, fields)
+        return self.page("model_versions", by_kind(found, fields), fields)
 
     def logged_models_search(self, fields):
         found = self.rows("SELECT model_id, name, creation_timestamp_ms,"
@@ -151,9 +158,11 @@ class Store:
 class Server:
     """Serves the store on a free port. token: asked of clients. spoil: gets a path and its
     answer, gives another answer: an object, bytes, or an HTTP status. bulk: it tells the
-    histories of many runs at once, as old servers do not."""
+    histories of many runs at once, as old servers do not. responses: fixed responses or statuses
+    by path."""
 
-    def __init__(self, path, token=None, spoil=lambda path, answer: answer, bulk=False):
+    def __init__(self, path, token=None, spoil=lambda path, answer: answer, bulk=False,
+                 responses=()):
         store, self.asked = Store(path), []
 
         class Handler(http.server.BaseHTTPRequestHandler):
@@ -165,6 +174,8 @@ class Server:
                 self.asked.append(path)
                 if token and handler.headers.get("Authorization") != f"Bearer {token}":
                     return 401
+                if path in responses:
+                    return responses[path]
                 if path == "/get-artifact":
                     with open(os.path.join(store.folder(fields["run_uuid"]), fields["path"]),
                               "rb") as file:
