@@ -717,6 +717,8 @@ static const struct verb commands[] = {
     { .name = "manual", .fn = cmd_manual, .hidden = true, .args = "DIR", .args_min = 1,
       .args_max = 1,
       .summary = "Write the manual pages to a directory" },
+    { .name = "points-of", .fn = cmd_points_of, .hidden = true, .options = OPTS(TARGET),
+      .summary = "Print the metric histories of the runs on stdin, for the Python module" },
     { .name = "evaluate", .fn = cmd_evaluate, .hidden = true, .args = "FILE COLUMN", .args_min = 2,
       .args_max = 2,
       .summary = "Evaluate a model inside a trial of `winnow models check`" },

@@ -39,6 +39,7 @@ int cmd_report(const struct opts *opts);
 int cmd_runs(const struct opts *opts);
 int cmd_compare(const struct opts *opts);
 int cmd_export(const struct opts *opts);
+int cmd_points_of(const struct opts *opts);
 int cmd_models(const struct opts *opts);
 int cmd_serve(const struct opts *opts);
 /* `models check`. */

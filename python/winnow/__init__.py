@@ -16,12 +16,12 @@ The `winnow` executable suggests the parameters. Pass `home=` to store the resul
 from winnow._inside import params, report, should_stop
 from winnow._optimize import maximize, minimize
 from winnow._program import ProgramNotFound, WinnowError
-from winnow._results import best, sweeps, trials
+from winnow._results import best, curves, runs, sweeps, trials
 from winnow._space import integers, log, uniform
 from winnow._study import Study, StudyEnded, StudyWaiting, Trial, TrialPruned
 
 __all__ = [
     "ProgramNotFound", "Study", "StudyEnded", "StudyWaiting", "Trial", "TrialPruned",
-    "WinnowError", "best", "integers", "log", "maximize", "minimize", "params", "report",
-    "should_stop", "sweeps", "trials", "uniform",
+    "WinnowError", "best", "curves", "integers", "log", "maximize", "minimize", "params",
+    "report", "runs", "should_stop", "sweeps", "trials", "uniform",
 ]

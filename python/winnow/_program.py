@@ -8,6 +8,7 @@ import shutil
 import subprocess
 import sys
 import sysconfig
+from collections.abc import Sequence
 from typing import Any
 
 
@@ -49,10 +50,15 @@ def error_from(error: str) -> WinnowError:
     return WinnowError("\n".join(lines) or "winnow exited without an error message")
 
 
-def ask(*words: str) -> Any:
-    """Runs a winnow command and parses its JSON output."""
-    done = subprocess.run([program(), *words, "-o", "json"], stdout=subprocess.PIPE,
-                          stderr=subprocess.PIPE, text=True, check=False)
+def output_of(words: Sequence[str], stdin: str = "") -> str:
+    """Runs a winnow command and returns its output."""
+    done = subprocess.run([program(), *words], input=stdin, capture_output=True,
+                          encoding="utf-8", errors="replace", check=False)
     if done.returncode != 0:
         raise error_from(done.stderr)
-    return json.loads(done.stdout)
+    return done.stdout
+
+
+def ask(*words: str) -> Any:
+    """Runs a winnow command and parses its JSON output."""
+    return json.loads(output_of([*words, "-o", "json"]))

@@ -1,13 +1,30 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Results of sweeps that are stored in a home."""
+"""Results of the sweeps and runs that are stored in a home."""
 from __future__ import annotations
 
-import importlib
-import importlib.util
+import json
 import os
+import warnings
+from collections.abc import Iterable
 from typing import Any
 
-from winnow._program import ask, home_options
+from winnow._program import ask, home_options, output_of
+from winnow._table import (Row, pandas_for, parse_logged_params, restore_floats, run_frame,
+                           trial_frame)
+
+TRIAL_FIELDS = ("number", "state", "value", "step", "run_id", "start_time", "end_time")
+RUN_FIELDS = ("run_id", "parent_id", "name", "status", "kind", "number", "experiment_id",
+              "lifecycle_stage", "created_time", "start_time", "end_time")
+CURVE_TYPES = {"run": "object", "number": "Int64", "metric": "object", "step": "int64",
+               "value": "float64", "time": "int64"}
+
+
+def _listed(names: str | int | Iterable[str | int]) -> list[str]:
+    return [str(name) for name in ([names] if isinstance(names, (str, int)) else names)]
+
+
+def _option(name: str, value: object) -> list[str]:
+    return [] if value is None else [f"--{name}={value}"]
 
 
 def sweeps(home: str | os.PathLike[str] | None = None) -> list[dict[str, Any]]:
@@ -18,18 +35,92 @@ def sweeps(home: str | os.PathLike[str] | None = None) -> list[dict[str, Any]]:
 
 def trials(sweep: str = "last", home: str | os.PathLike[str] | None = None, *,
            filter: str | None = None, frame: bool | None = None) -> Any:
-    """Returns the trials of a sweep, optionally filtered with MLflow's search syntax.
+    """Returns the trials of a sweep or logged parent, optionally filtered with MLflow's syntax.
 
-    If pandas is installed, the result is a DataFrame with a column `params.NAME` per parameter.
-    Otherwise it is a list of dicts. Pass `frame` to choose explicitly.
+    If pandas is installed, the result is a DataFrame with a column `params.NAME` per parameter
+    and `metrics.NAME` per metric. Otherwise it is a list of dicts. Pass `frame` to choose
+    explicitly.
     """
-    words = ["trials", sweep, *home_options(home)]
-    rows: list[dict[str, Any]] = ask(*words, *([] if filter is None else ["--filter", filter]))
-    if frame is None:
-        frame = importlib.util.find_spec("pandas") is not None
-    if not frame:
-        return rows
-    return importlib.import_module("pandas").json_normalize(rows)
+    pandas = pandas_for(frame)
+    rows: list[Row] = ask("trials", sweep, *home_options(home), *_option("filter", filter),
+                          "--columns=metrics.*")
+    for row in rows:
+        restore_floats(row)
+    return rows if pandas is None else trial_frame(pandas, rows, TRIAL_FIELDS)
+
+
+def runs(parent: str | None = None, home: str | os.PathLike[str] | None = None, *,
+         descendants: bool = False, experiment: str | int | Iterable[str | int] | None = None,
+         filter: str | None = None, order_by: str | Iterable[str] | None = None,
+         limit: int | None = None, frame: bool | None = None) -> Any:
+    """Returns all matching runs, newest first, with their parameters, metrics and tags.
+
+    `parent` selects the children of a sweep or run, or with `descendants` all runs below it.
+    `experiment` is a name or id, or several. `filter` and `order_by` use MLflow's search syntax.
+    The result is a DataFrame or a list of dicts, as for trials().
+    """
+    pandas = pandas_for(frame)
+    words = ["runs", *home_options(home), *_option("parent", parent), *_option("filter", filter),
+             *_option("limit", limit), *(["--descendants"] if descendants else [])]
+    if experiment is not None:
+        names = _listed(experiment)
+        if not names:
+            raise ValueError("experiment is empty: pass None to search all experiments")
+        words += [f"--experiment={name}" for name in names]
+    if order_by is not None:
+        words += _option("order-by", ", ".join(_listed(order_by)) or None)
+    rows: list[Row] = ask(*words)
+    for row in rows:
+        restore_floats(row)
+    parse_logged_params(rows)
+    return rows if pandas is None else run_frame(pandas, rows, RUN_FIELDS)
+
+
+def curves(source: str | Iterable[str] = "last", home: str | os.PathLike[str] | None = None, *,
+           metrics: str | Iterable[str] | None = None, filter: str | None = None,
+           frame: bool | None = None) -> Any:
+    """Returns every metric point as a row of run, number, metric, step, value and time.
+
+    `source` is a sweep or logged parent, whose trials `filter` may select, or a list of runs.
+    `metrics` is a name or several; the default is all. The attempts of a resumed trial form one
+    curve. The result is a DataFrame or a list of dicts, as for trials().
+    """
+    pandas = pandas_for(frame)
+    numbers: dict[str, int] = {}
+    if isinstance(source, str):
+        members = ask("trials", source, *home_options(home), *_option("filter", filter))
+        numbers = {member["run_id"]: member["number"] for member in members}
+    elif filter is not None:
+        raise ValueError("filter needs a sweep or parent: use runs() to select other runs")
+    chosen = list(numbers if isinstance(source, str) else dict.fromkeys(source))
+    wanted = None if metrics is None else _listed(metrics)
+    text = output_of(["points-of", *home_options(home)],
+                     json.dumps({"runs": chosen, "metrics": wanted}))
+    columns = _curve_columns(text, numbers)
+    missing = sorted(set(wanted or ()) - set(columns["metric"]))
+    if chosen and missing:
+        warnings.warn(f"none of the runs has the metric {', '.join(map(repr, missing))}",
+                      stacklevel=2)
+    if pandas is None:
+        return [dict(zip(columns, values)) for values in zip(*columns.values())]
+    return pandas.DataFrame({name: pandas.Series(values, dtype=CURVE_TYPES[name])
+                             for name, values in columns.items()})
+
+
+def _curve_columns(text: str, numbers: dict[str, int]) -> dict[str, list[Any]]:
+    """Parses the output of `winnow points-of`."""
+    columns: dict[str, list[Any]] = {name: [] for name in CURVE_TYPES}
+    # Not splitlines(), which also splits at characters that a metric's name may contain.
+    for line in text.split("\n")[:-1]:
+        page = json.loads(line)
+        count = len(page["step"])
+        columns["run"] += [page["run_id"]] * count
+        columns["number"] += [numbers.get(page["run_id"], page.get("number"))] * count
+        columns["metric"] += [page["key"]] * count
+        columns["step"] += page["step"]
+        columns["value"] += map(float, page["value"])
+        columns["time"] += page["timestamp"]
+    return columns
 
 
 def best(sweep: str = "last", home: str | os.PathLike[str] | None = None) -> dict[str, Any]:

@@ -84,7 +84,9 @@ def folder(lab):
     for path in ("/ping", "/health"):
         equal(ask(port, "GET", path)[:2], (200, "\n"))
     equal(ask(port, "GET", "/version")[0], 200)
-    equal(ask(port, "GET", "/invocations")[0], 405)
+    for method, path, allowed in ("GET", "/invocations", "POST"), ("POST", "/ping", "GET, HEAD"):
+        status, _, answer = ask(port, method, path)
+        equal((status, answer.getheader("Allow")), (405, allowed))
     equal(ask(port, "GET", "/other")[0], 404)
     status, _, answer = ask(port, "POST", "/invocations/", EXAMPLE)
     equal((status, answer.getheader("Location")), (307, "/invocations"))
