@@ -4,7 +4,7 @@
 import os
 import sys
 
-from lab import equal, grid, main
+from lab import WINNOW, equal, grid, main
 from mlflow_http import Client
 
 METHODS = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "PROPFIND"]
@@ -48,8 +48,9 @@ def coordinator(lab):
 
 
 def agent(lab):
-    lab.env["PYTHONPATH"] = os.pathsep.join(sys.path)
-    script = f"'{sys.executable}' '{os.path.abspath(__file__)}' trial && echo value=1"
+    lab.env["PYTHONPATH"] = os.pathsep.join(map(os.path.abspath, sys.path))
+    script = (f"WINNOW_UNDER_TEST='{WINNOW}' '{sys.executable}' '{os.path.abspath(__file__)}'"
+              " trial && echo value=1")
     lab.winnow("run", lab.write("sweep.yaml", grid("allow", 1, 1, script)), "--quiet",
                "--http", "none")
     equal(lab.json("best")["value"], 1)

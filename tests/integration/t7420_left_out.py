@@ -83,7 +83,7 @@ def directories(lab):
     os.mkdir(f"{place}/0/empty")
     model, = os.listdir(f"{place}/{vision}/models")
     meta = f"{place}/{vision}/models/{model}/meta.yaml"
-    lab.write(meta, lab.read(meta).replace("lifecycle_stage: active", "lifecycle_stage: deleted"))
+    lab.write(meta, lab.read(meta) + "lifecycle_stage: deleted\n")
     summary, warnings = bring(lab, place, status=1)
     equal(summary["left_out_by_kind"],
           {"traces": 2, "assessments": 1, "deleted_logged_models": 1, "other": 4})
