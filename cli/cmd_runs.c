@@ -12,6 +12,7 @@
 #include "cli/io/internal_rows.h"
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
+#include "cli/io/run_scope.h"
 #include "cli/tables/list.h"
 #include "cli/tables/run_tree.h"
 
@@ -133,7 +134,9 @@ static json_t *tree_json(const struct node *nodes)
 static enum err_code
 read_tree(const struct opts *opts, struct run_tree *tree, struct err *err)
 {
-    static const enum opt_id others[] = { OPT_FILTER, OPT_ORDER_BY, OPT_PAGE };
+    static const enum opt_id others[] = {
+        OPT_FILTER, OPT_ORDER_BY, OPT_PAGE, OPT_EXPERIMENT, OPT_PARENT, OPT_DESCENDANTS
+    };
     uint32_t depth = opts->args_len > 0 ? 1 : 0; /* naming a run opens it */
     uint32_t limit = UINT32_MAX;
     for (size_t i = 0; i < ARRAY_LEN(others); i++) {
@@ -211,6 +214,9 @@ int cmd_runs(const struct opts *opts)
     }
     pages.look = look;
     tree.look = look;
+    if (!as_tree && run_scope_apply(&pages, opts, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
     if (format == OUTPUT_TABLE) {
         struct list list = {
             .next = as_tree ? run_tree_next : list_next_page,
@@ -220,7 +226,8 @@ int cmd_runs(const struct opts *opts)
             .look = look,
             .of = opts->args[0],
         };
-        pages.hides_internal = opts->args_len == 0 && !opt_given(opts, OPT_INTERNAL);
+        pages.hides_internal = opts->args_len == 0 && !opt_given(opts, OPT_PARENT)
+                               && !opt_given(opts, OPT_INTERNAL);
         tree.hides_internal = pages.hides_internal;
         int status = list_print(&list, opts);
         internal_rows_hint(pages.hidden + tree.hidden);

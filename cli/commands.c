@@ -439,8 +439,11 @@ static const struct verb commands[] = {
                  "  winnow plot slice last lr depth\n"
                  "  winnow plot curves digits --metric val_loss\n" },
     { .name = "runs", .fn = cmd_runs, .args = "[REF]", .args_max = 1,
-      .options = OPTS(QUERY, SEARCH, OPT_TREE, OPT_DEPTH, OPT_INTERNAL, LIST_OPTIONS),
-      .says = { { OPT_QUIET, LIST_QUIET } },
+      .options = OPTS(QUERY, SEARCH, OPT_EXPERIMENT, OPT_PARENT, OPT_DESCENDANTS,
+                      OPT_TREE, OPT_DEPTH, OPT_INTERNAL, LIST_OPTIONS),
+      .says = { { OPT_QUIET, LIST_QUIET },
+                { OPT_EXPERIMENT, "only runs of the experiment with this name or id (repeatable)" },
+                { OPT_DESCENDANTS, "with --parent: all runs below it, at any depth" } },
       .summary = "List or search all runs, including those of MLflow clients",
       .text = "Lists runs with their params and metrics, newest first. REF limits the list to\n"
               "that sweep or run and its nested runs. --tree shows top-level runs, each with\n"

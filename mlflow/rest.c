@@ -296,6 +296,8 @@ enum err_code rest_send(struct rest *rest,
         }
         retry = false;
         for (size_t i = 0; i < len; i++) {
+            rest->transfers[i].wanted =
+                rest->transfers[i].wanted && !requests[i].no_retry;
             retry = retry || (rest->transfers[i].wanted && attempt < RETRIES_MAX);
             responded = responded || rest->transfers[i].status != 0;
         }
@@ -327,10 +329,16 @@ read_body(const struct rest *rest, size_t at, struct strbuf *text, struct err *e
     return fsx_read_file(file, text, err);
 }
 
-bool rest_is_unsupported(const struct rest *rest, size_t at)
+unsigned rest_status(const struct rest *rest, size_t at)
 {
-    unsigned status = rest->transfers[at].status;
-    return status == 404 || status == 405 || status == 501;
+    return rest->transfers[at].status;
+}
+
+bool rest_error_contains(const struct rest *rest, size_t at, const char *text)
+{
+    AUTO_STRBUF struct strbuf body = STRBUF_INIT(JSON_BYTES_MAX);
+    return rest_status(rest, at) >= 400 && read_body(rest, at, &body, NULL) == ERR_OK
+           && strstr(strbuf_cstr(&body), text) != NULL;
 }
 
 static enum err_code check_status(const struct rest *rest, size_t at, struct err *err)

@@ -17,8 +17,9 @@
 struct rest;
 
 struct rest_request {
-    char *path; /* behind the server's URL, with its query; owned */
-    char *body; /* JSON to be posted; NULL: GET; owned */
+    char *path;    /* behind the server's URL, with its query; owned */
+    char *body;    /* JSON to be posted; NULL: GET; owned */
+    bool no_retry; /* an error response is expected */
 };
 void rest_request_fini(struct rest_request *request);
 
@@ -37,8 +38,10 @@ enum err_code rest_send(struct rest *rest,
                         uint64_t bytes_max,
                         struct err *err) MUST_USE;
 
-/* Whether response `at` means that the server lacks the endpoint or its feature. */
-bool rest_is_unsupported(const struct rest *rest, size_t at);
+/* The HTTP status of response `at`. */
+unsigned rest_status(const struct rest *rest, size_t at);
+/* Whether response `at` is an error whose body contains the text. */
+bool rest_error_contains(const struct rest *rest, size_t at, const char *text);
 
 /* Response `at` as JSON (a new reference), or its error with the server's message:
  * ERR_NOTFOUND, ERR_DENIED, ERR_INVALID. */

@@ -34,9 +34,9 @@ static const struct probe traces_v2 = { MLFLOW_OMIT_TRACES, SCOPE_EXPERIMENT_IDS
                                         MLFLOW_API "traces", "traces" };
 static const struct probe scorers = { MLFLOW_OMIT_SCORERS, SCOPE_EXPERIMENT_ID,
                                       API_V3 "scorers/list", "scorers" };
+static const struct probe datasets = { MLFLOW_OMIT_EVALUATION_DATASETS, SCOPE_SERVER,
+                                       API_V3 "datasets/search", "datasets" };
 static const struct probe server_probes[] = {
-    { MLFLOW_OMIT_EVALUATION_DATASETS, SCOPE_SERVER, API_V3 "datasets/search",
-      "datasets" },
     { MLFLOW_OMIT_WEBHOOKS, SCOPE_SERVER, MLFLOW_API "webhooks", "webhooks" },
     { MLFLOW_OMIT_GATEWAY_ENDPOINTS, SCOPE_SERVER, API_V3 "gateway/endpoints/list",
       "endpoints" },
@@ -84,6 +84,25 @@ count_page(struct mlflow_survey *survey, const struct probe *probe, const json_t
         more && probe->kind == MLFLOW_OMIT_TRACES;
 }
 
+static enum err_code send_probe(struct mlflow_server *self,
+                                const struct probe *probe,
+                                const char *experiment,
+                                struct err *err)
+{
+    struct rest_request request = request_of(probe, experiment);
+    request.no_retry = probe->kind != MLFLOW_OMIT_TRACES;
+    enum err_code code = rest_send(self->rest, &request, 1, 0, err);
+    rest_request_fini(&request);
+    return code;
+}
+
+static bool lacks_feature(const struct rest *rest)
+{
+    unsigned status = rest_status(rest, 0);
+    return status == 404 || status == 405 || status == 501
+           || (status == 503 && rest_error_contains(rest, 0, " disabled "));
+}
+
 /* ERR_UNSUPPORTED: the server lacks the feature. Any other error response is reported,
  * because objects may exist. */
 static enum err_code run_probe(struct mlflow_server *self,
@@ -94,13 +113,11 @@ static enum err_code run_probe(struct mlflow_server *self,
 {
     struct err why = { 0 };
     AUTO_JSON json_t *page = NULL;
-    struct rest_request request = request_of(probe, experiment);
-    enum err_code code = rest_send(self->rest, &request, 1, 0, err);
-    rest_request_fini(&request);
+    enum err_code code = send_probe(self, probe, experiment, err);
     if (code != ERR_OK) {
         return code;
     }
-    if (rest_is_unsupported(self->rest, 0)) {
+    if (lacks_feature(self->rest)) {
         return ERR_UNSUPPORTED;
     }
     if (rest_json(self->rest, 0, &page, &why) == ERR_OK) {
@@ -144,8 +161,15 @@ enum err_code server_survey(struct mlflow_source *source,
     if (code == ERR_UNSUPPORTED) {
         code = allow_unsupported(probe_experiments(self, survey, &traces_v2, err));
     }
-    if (code == ERR_OK) {
-        code = allow_unsupported(probe_experiments(self, survey, &scorers, err));
+    /* A file store has only traces. Its other lists fail with a plain internal error,
+     * and only this one gives the reason. */
+    code = code == ERR_OK ? send_probe(self, &datasets, NULL, err) : code;
+    if (code != ERR_OK || rest_error_contains(self->rest, 0, "with FileStore")) {
+        return code;
+    }
+    code = allow_unsupported(probe_experiments(self, survey, &scorers, err));
+    if (code == ERR_OK && !survey->partial) {
+        code = allow_unsupported(run_probe(self, survey, &datasets, NULL, err));
     }
     for (size_t i = 0;
          i < ARRAY_LEN(server_probes) && !survey->partial && code == ERR_OK; i++) {

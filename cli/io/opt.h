@@ -95,6 +95,7 @@
     X(ATTEMPT, "attempt", 0, "N", "show this attempt instead of the latest")           \
     X(TREE, "tree", 0, NULL, "show nested runs below their parents")                   \
     X(DEPTH, "depth", 0, "N", "with --tree: number of levels to expand")               \
+    X(PARENT, "parent", 0, "REF", "only the children of this sweep or run")            \
     X(DESCENDANTS, "descendants", 0, NULL, "include nested runs, such as folds")       \
     X(INTERNAL, "internal", 0, NULL, "also show the sweeps of serve, score and check") \
     X(COLUMNS, "columns", 0, "NAMES",                                                  \

@@ -121,9 +121,9 @@ void import_warn(const struct import *import)
         warn("--experiment excludes the other experiments, the model registry and "
              "prompts");
     } else if (import->source->hides_deleted) {
-        warn("a server does not list deleted model versions, so their numbers may be "
-             "used again, nor all other data: import its database or directory before "
-             "you delete it");
+        warn("a server does not list deleted model versions, whose numbers may "
+             "therefore be reused, and may have other hidden data: import its database "
+             "or directory before you delete it");
     }
     if (total_left_out(import) > 0) {
         warn("the import is incomplete: keep the MLflow store if you need the skipped "

@@ -158,8 +158,8 @@ class Store:
 class Server:
     """Serves the store on a free port. token: asked of clients. spoil: gets a path and its
     answer, gives another answer: an object, bytes, or an HTTP status. bulk: it tells the
-    histories of many runs at once, as old servers do not. responses: fixed responses or statuses
-    by path."""
+    histories of many runs at once, as old servers do not. responses: by path, a fixed response,
+    status, or (status, bytes)."""
 
     def __init__(self, path, token=None, spoil=lambda path, answer: answer, bulk=False,
                  responses=()):
@@ -191,6 +191,7 @@ class Server:
             def do_GET(handler, fields=()):
                 said = handler.answer(dict(fields))
                 status = said if isinstance(said, int) else 200
+                status, said = said if isinstance(said, tuple) else (status, said)
                 body = said if isinstance(said, bytes) else json.dumps(
                     {"message": "no"} if status != 200 else said).encode()
                 handler.send_response(status)

@@ -137,6 +137,10 @@ def servers(lab):
     summary, warnings = bring(lab, older.url, "--experiment", "vision", status=1)
     equal(summary["left_out_by_kind"], {"traces": 1})
     assert "winnow: 1 trace was skipped" in warnings, warnings
+    for responses in ({"/api/3.0/mlflow/workspaces": (503, b"Endpoint: x disabled because")},
+                      {"/api/3.0/mlflow/datasets/search": (500, b"not supported with FileStore"),
+                       "/api/2.0/mlflow/webhooks": 500}):
+        equal(bring(lab, Server(place, responses=responses).url)[0]["left_out"], 0)
 
 
 def prompts_and_numbers_travel(lab):
