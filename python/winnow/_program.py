@@ -50,15 +50,15 @@ def error_from(error: str) -> WinnowError:
     return WinnowError("\n".join(lines) or "winnow exited without an error message")
 
 
-def output_of(words: Sequence[str], stdin: str = "") -> str:
-    """Runs a winnow command and returns its output."""
+def run(words: Sequence[str], stdin: str = "") -> tuple[str, list[str]]:
+    """Runs a winnow command and returns its output and its messages."""
     done = subprocess.run([program(), *words], input=stdin, capture_output=True,
                           encoding="utf-8", errors="replace", check=False)
     if done.returncode != 0:
         raise error_from(done.stderr)
-    return done.stdout
+    return done.stdout, [line.removeprefix("winnow: ") for line in done.stderr.splitlines()]
 
 
 def ask(*words: str) -> Any:
     """Runs a winnow command and parses its JSON output."""
-    return json.loads(output_of([*words, "-o", "json"]))
+    return json.loads(run([*words, "-o", "json"])[0])

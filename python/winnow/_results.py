@@ -8,7 +8,7 @@ import warnings
 from collections.abc import Iterable
 from typing import Any
 
-from winnow._program import ask, home_options, output_of
+from winnow._program import WinnowError, ask, home_options, run
 from winnow._table import (Row, pandas_for, parse_logged_params, restore_floats, run_frame,
                            trial_frame)
 
@@ -27,6 +27,36 @@ def _option(name: str, value: object) -> list[str]:
     return [] if value is None else [f"--{name}={value}"]
 
 
+def _is_logged(trial: Row) -> bool:
+    """Only the runs of a logged parent or an experiment have names."""
+    return "name" in trial
+
+
+def _ask_trials(words: list[str]) -> Any:
+    """Like ask, but passes on winnow's notes on logged runs, such as a guessed objective."""
+    text, messages = run([*words, "-o", "json"])
+    found = json.loads(text)
+    rows = found if isinstance(found, list) else [found]
+    for row in rows:
+        restore_floats(row)
+    for message in messages if any(map(_is_logged, rows)) else ():
+        warnings.warn(message.replace("--metric", "metric=").replace("--goal", "goal="),
+                      stacklevel=3)
+    return found
+
+
+def _use_logged_params(rows: list[Row], source: str, home: list[str]) -> None:
+    """`winnow trials` types each value by itself, which loses the text of mixed columns."""
+    try:
+        logged = ask("runs", f"--parent={source}", *home)
+    except WinnowError:
+        logged = ask("runs", f"--experiment={source.removeprefix('experiment:')}", *home)
+    params = {one["run_id"]: one["params"] for one in logged}
+    for row in rows:
+        row["params"] = params.get(row["run_id"], row["params"])
+    parse_logged_params(rows)
+
+
 def sweeps(home: str | os.PathLike[str] | None = None) -> list[dict[str, Any]]:
     """Returns the sweeps of a home, newest first."""
     found: list[dict[str, Any]] = ask("ls", *home_options(home))
@@ -34,18 +64,20 @@ def sweeps(home: str | os.PathLike[str] | None = None) -> list[dict[str, Any]]:
 
 
 def trials(sweep: str = "last", home: str | os.PathLike[str] | None = None, *,
-           filter: str | None = None, frame: bool | None = None) -> Any:
+           filter: str | None = None, frame: bool | None = None, metric: str | None = None,
+           goal: str | None = None) -> Any:
     """Returns the trials of a sweep or logged parent, optionally filtered with MLflow's syntax.
 
     If pandas is installed, the result is a DataFrame with a column `params.NAME` per parameter
     and `metrics.NAME` per metric. Otherwise it is a list of dicts. Pass `frame` to choose
-    explicitly.
+    explicitly. `metric` and `goal` choose the objective, as for best().
     """
     pandas = pandas_for(frame)
-    rows: list[Row] = ask("trials", sweep, *home_options(home), *_option("filter", filter),
-                          "--columns=metrics.*")
-    for row in rows:
-        restore_floats(row)
+    rows: list[Row] = _ask_trials(
+        ["trials", sweep, *home_options(home), "--columns=metrics.*", *_option("filter", filter),
+         *_option("metric", metric), *_option("goal", goal)])
+    if any(map(_is_logged, rows)):
+        _use_logged_params(rows, sweep, home_options(home))
     return rows if pandas is None else trial_frame(pandas, rows, TRIAL_FIELDS)
 
 
@@ -94,8 +126,8 @@ def curves(source: str | Iterable[str] = "last", home: str | os.PathLike[str] | 
         raise ValueError("filter needs a sweep or parent: use runs() to select other runs")
     chosen = list(numbers if isinstance(source, str) else dict.fromkeys(source))
     wanted = None if metrics is None else _listed(metrics)
-    text = output_of(["points-of", *home_options(home)],
-                     json.dumps({"runs": chosen, "metrics": wanted}))
+    text, _ = run(["points-of", *home_options(home)],
+                  json.dumps({"runs": chosen, "metrics": wanted}))
     columns = _curve_columns(text, numbers)
     missing = sorted(set(wanted or ()) - set(columns["metric"]))
     if chosen and missing:
@@ -123,7 +155,13 @@ def _curve_columns(text: str, numbers: dict[str, int]) -> dict[str, list[Any]]:
     return columns
 
 
-def best(sweep: str = "last", home: str | os.PathLike[str] | None = None) -> dict[str, Any]:
-    """Returns the best trial of a sweep."""
-    found: dict[str, Any] = ask("best", sweep, *home_options(home))
+def best(sweep: str = "last", home: str | os.PathLike[str] | None = None, *,
+         metric: str | None = None, goal: str | None = None) -> dict[str, Any]:
+    """Returns the best trial of a sweep, logged parent or experiment.
+
+    `metric` and `goal` ("min" or "max") choose the objective. For logged runs the choice is
+    remembered, and a warning names an objective that was not passed.
+    """
+    found: Row = _ask_trials(["best", sweep, *home_options(home), *_option("metric", metric),
+                              *_option("goal", goal)])
     return found
