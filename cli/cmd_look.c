@@ -412,7 +412,7 @@ find_trials(const struct opts *opts, struct pages *pages, struct err *err)
     }
     AUTO_JSON json_t *subject = objective_args(opts, arg_or_last(opts));
     IGNORE_ERR(json_object_update(pages->args, subject), "both are objects");
-    if (opt_given(opts, OPT_COLUMNS)) {
+    if (opt_given(opts, OPT_COLUMNS) || opt_given(opts, OPT_ALL_METRICS)) {
         json_put_bool(pages->args, "metrics", true);
     }
     return ERR_OK;

@@ -363,7 +363,8 @@ static const struct verb commands[] = {
       .example = "  winnow show last/17\n"
                  "  winnow show last/17 --descendants\n" },
     { .name = "trials", .fn = cmd_trials, .args = "[SWEEP]", .args_max = 1,
-      .options = OPTS(QUERY, SEARCH, OPT_STATE, OPT_METRIC, OPT_GOAL, LIST_OPTIONS),
+      .options = OPTS(QUERY, SEARCH, OPT_STATE, OPT_METRIC, OPT_GOAL, OPT_ALL_METRICS,
+                      LIST_OPTIONS),
       .says = { { OPT_QUIET, LIST_QUIET }, GOAL_HELP },
       .summary = "List or search the trials of a sweep",
       .text = TABLE_TEXT FILTER_TEXT LOGGED_TEXT REF_TEXT,

@@ -100,6 +100,7 @@
     X(INTERNAL, "internal", 0, NULL, "also show the sweeps of serve, score and check") \
     X(COLUMNS, "columns", 0, "NAMES",                                                  \
       "columns to show, in order, such as lr,value,cause")                             \
+    X(ALL_METRICS, "all-metrics", 0, NULL, "include the latest value of every metric") \
     X(TOP, "top", 'k', "N", "show the N best trials, with their gap to the best")      \
     X(REPEATS, "repeats", 0, "N", "additional runs of each trial (default 5)")         \
     X(PREFER, "prefer", 0, "CONDITIONS",                                               \

@@ -74,7 +74,7 @@ def trials(sweep: str = "last", home: str | os.PathLike[str] | None = None, *,
     """
     pandas = pandas_for(frame)
     rows: list[Row] = _ask_trials(
-        ["trials", sweep, *home_options(home), "--columns=metrics.*", *_option("filter", filter),
+        ["trials", sweep, *home_options(home), "--all-metrics", *_option("filter", filter),
          *_option("metric", metric), *_option("goal", goal)])
     if any(map(_is_logged, rows)):
         _use_logged_params(rows, sweep, home_options(home))

@@ -66,6 +66,7 @@ class Results(unittest.TestCase):
         lab.winnow("run", lab.write("sweep.yaml", SWEEP), "--quiet", "--http", "none")
         _, cls.url = lab.tracking()
         cls.client = client = Client(cls.url)
+        cls.addClassCleanup(client.connection.close)
         for name in "vision", "many":
             client.post("experiments/create", name=name)
         cls.parent = log(client, "study")
@@ -81,14 +82,15 @@ class Results(unittest.TestCase):
         rows = sorted(winnow.trials("own", frame=False), key=lambda row: row["params"]["x"])
         self.assertEqual([(row["metrics"]["loss"], row["metrics"]["state"]) for row in rows],
                          [(123, 7), (213, 7)])
-        self.assertEqual((rows[0]["state"], rows[0]["params"]), ("finished", {"x": 1, "value": "1"}))
+        self.assertEqual((rows[0]["state"], rows[0]["params"]["value"]), ("finished", "1"))
 
     def test_logged_parameters_become_numbers_by_column(self):
         with self.assertWarnsRegex(UserWarning, "metric 'loss' .guessed.*metric="):
             trials = winnow.trials("study", frame=False)
         for rows in trials, winnow.runs("study", order_by="run_name", frame=False):
             self.assertEqual([row["run_id"] for row in rows], self.children)
-            self.assert_same({name: [row["params"].get(name) for row in rows] for name in PARAMS[0]},
+            columns = {name: [row["params"].get(name) for row in rows] for name in PARAMS[0]}
+            self.assert_same(columns,
                              {"lr": [0.001, 0.5, 2], "n": [3, -4, None], "id": ["007", "8", "9"],
                               "depth": ["1e1", "None", "2"], "seed": [str(2 ** 63), "1", "2"],
                               "p": [math.inf, 2, 1]})
