@@ -45,7 +45,8 @@ enable_testing()
 # Order follows the layers: a folder links only what stands before it. A shorter list
 # builds a part, with its tests: -DWINNOW_ONLY="base;core".
 set(WINNOW_FOLDERS
-  base core analysis samplers pruners store mlflow proto project http serving agent coordinator cli bench)
+  base core analysis figure samplers pruners store mlflow proto project http serving agent coordinator
+  cli bench)
 if(WINNOW_ONLY)
   set(WINNOW_FOLDERS ${WINNOW_ONLY})
 endif()

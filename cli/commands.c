@@ -423,8 +423,10 @@ static const struct verb commands[] = {
               LOGGED_TEXT REF_TEXT,
       .example = "  winnow failures last\n" },
     { .name = "plot", .fn = cmd_plot, .args = "KIND [SWEEP|PARAM…]", .args_min = 1,
-      .args_max = OPT_ARGS_MAX, .options = OPTS(QUERY, OPT_METRIC),
-      .summary = "Plot the results of a sweep in the terminal",
+      .args_max = OPT_ARGS_MAX, .options = OPTS(QUERY, OPT_METRIC, OPT_GOAL),
+      .says = { { OPT_OUTPUT, "output format: table (default), svg, json, csv or tsv" },
+                { OPT_GOAL, "min or max: whether low or high values are better" } },
+      .summary = "Plot the results of a sweep in the terminal or as SVG",
       .text = "KIND is one of:\n"
               "  history [SWEEP…]           results in order, with the best so far\n"
               "  slice [SWEEP] [PARAM…]     results against each parameter\n"
@@ -434,11 +436,14 @@ static const struct verb commands[] = {
               "  importance [SWEEP]         parameter importance\n"
               "  rungs [SWEEP]              steps at which trials were pruned\n"
               "  timeline [SWEEP]           trials on each agent over time\n\n"
-              "The default is the last sweep. Without a terminal, the plot is plain text, 80\n"
-              "columns wide. -o json, csv and tsv print the plotted data.\n",
+              "The default is the last sweep. SWEEP can also be a run with children or an\n"
+              "experiment, for which front takes two metrics: --metric A,B --goal max,min.\n\n"
+              "Without a terminal, the plot is plain text, 80 columns wide. -o svg prints a\n"
+              "figure for a paper, and -o json, csv and tsv print the plotted data.\n",
       .example = "  winnow plot history\n"
                  "  winnow plot slice last lr depth\n"
-                 "  winnow plot curves digits --metric val_loss\n" },
+                 "  winnow plot curves digits --metric val_loss\n"
+                 "  winnow plot contour study --metric auc --goal max -o svg > auc.svg\n" },
     { .name = "runs", .fn = cmd_runs, .args = "[REF]", .args_max = 1,
       .options = OPTS(QUERY, SEARCH, OPT_EXPERIMENT, OPT_PARENT, OPT_DESCENDANTS,
                       OPT_TREE, OPT_DEPTH, OPT_INTERNAL, LIST_OPTIONS),

@@ -61,6 +61,9 @@ static void suggest_all(const struct cursor *cursor, struct suggestions *to)
         return;
     case EXPECT_FORMAT:
         suggest_words(formats, to);
+        if (cursor->verb->fn == cmd_plot) {
+            suggestions_add(to, "svg", NULL);
+        }
         return;
     case EXPECT_EXPORT:
         suggest_words(exports, to);

@@ -11,6 +11,7 @@
 #include "base/owned.h"
 #include "base/printable.h"
 #include "base/str.h"
+#include "base/text.h"
 #include "base/vec.h"
 #include "cli/term/display.h"
 #include "cli/term/table.h"
@@ -439,24 +440,52 @@ void output_object(const json_t *object, enum output_format format, struct strbu
 
 /* ---- options -------------------------------------------------------------------- */
 
-enum err_code
-output_format_get(const struct opts *opts, enum output_format *out, struct err *err)
+/* The index of --output among the formats, which are followed by svg if `with_svg`. */
+static enum err_code
+find_format(const struct opts *opts, bool with_svg, size_t *index_out, struct err *err)
 {
-    static const char *const names[] = { "table", "json", "csv", "tsv" };
-    const char *text = opts->values[OPT_OUTPUT];
-    if (text == NULL) {
-        *out = OUTPUT_TABLE;
-        return ERR_OK;
-    }
-    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+    static const char *const names[] = { "table", "json", "csv", "tsv", "svg" };
+    size_t len = ARRAY_LEN(names) - (with_svg ? 0 : 1);
+    const char *text = text_or(opts->values[OPT_OUTPUT], names[OUTPUT_TABLE]);
+    for (size_t i = 0; i < len; i++) {
         if (strcmp(text, names[i]) == 0) {
-            *out = (enum output_format)i;
+            *index_out = i;
             return ERR_OK;
         }
     }
-    const char *nearest = str_nearest(str_from(text), names, ARRAY_LEN(names));
-    return err_set(err, ERR_USAGE,
-                   "--output is '%s', expected table, json, csv or tsv%s%s%s", text,
+    if (strcmp(text, "svg") == 0) {
+        return err_set(err, ERR_USAGE,
+                       "--output is 'svg', which only winnow plot supports; use table, "
+                       "json, csv or tsv");
+    }
+    const char *nearest = str_nearest(str_from(text), names, len);
+    return err_set(err, ERR_USAGE, "--output is '%s', expected table, json, %s%s%s%s",
+                   text, with_svg ? "csv, tsv or svg" : "csv or tsv",
                    nearest != NULL ? ", did you mean '" : "",
                    nearest != NULL ? nearest : "", nearest != NULL ? "'?" : "");
+}
+
+enum err_code
+output_format_get(const struct opts *opts, enum output_format *out, struct err *err)
+{
+    size_t index = 0;
+    enum err_code code = find_format(opts, false, &index, err);
+    if (code == ERR_OK) {
+        *out = (enum output_format)index;
+    }
+    return code;
+}
+
+enum err_code output_format_or_svg(const struct opts *opts,
+                                   enum output_format *format_out,
+                                   bool *svg_out,
+                                   struct err *err)
+{
+    size_t index = 0;
+    enum err_code code = find_format(opts, true, &index, err);
+    if (code == ERR_OK) {
+        *svg_out = index > OUTPUT_TSV;
+        *format_out = *svg_out ? OUTPUT_TABLE : (enum output_format)index;
+    }
+    return code;
 }

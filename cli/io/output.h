@@ -27,6 +27,12 @@ struct output_column {
 enum err_code output_format_get(const struct opts *opts,
                                 enum output_format *out,
                                 struct err *err) MUST_USE;
+/* The same for a command that also takes `svg`, for which the format is OUTPUT_TABLE.
+ */
+enum err_code output_format_or_svg(const struct opts *opts,
+                                   enum output_format *format_out,
+                                   bool *svg_out,
+                                   struct err *err) MUST_USE;
 
 /* Rows that are never all in memory: `next` gives those from a number on, and at the
  * end none. For a table it is asked twice for each. */

@@ -12,6 +12,7 @@
 #include "cli/plot/kinds.h"
 #include "cli/plot/plot.h"
 #include "cli/term/display.h"
+#include "figure/svg.h"
 
 /* Where there is no terminal. */
 #define WIDTH_DEFAULT 80
@@ -25,16 +26,15 @@ static const struct kind {
     const char *name;
     plot_fn fn;
     enum plot_takes takes;
-    bool has_metric;
 } kinds[] = {
-    { "history", plot_history, PLOT_SWEEPS, true },
-    { "importance", plot_importance, PLOT_SWEEP, true },
-    { "slice", plot_slice, PLOT_PARAMS, true },
-    { "contour", plot_contour, PLOT_PARAMS, true },
-    { "front", plot_front, PLOT_SWEEP, true },
-    { "curves", plot_curves, PLOT_SWEEP, true },
-    { "rungs", plot_rungs, PLOT_SWEEP, false },
-    { "timeline", plot_timeline, PLOT_SWEEP, false },
+    { "history", plot_history, PLOT_SWEEPS },
+    { "importance", plot_importance, PLOT_SWEEP },
+    { "slice", plot_slice, PLOT_PARAMS },
+    { "contour", plot_contour, PLOT_PARAMS },
+    { "front", plot_front, PLOT_SWEEP },
+    { "curves", plot_curves, PLOT_SWEEP },
+    { "rungs", plot_rungs, PLOT_SWEEP },
+    { "timeline", plot_timeline, PLOT_SWEEP },
 };
 
 const char *plot_kind(size_t i)
@@ -124,6 +124,27 @@ void plot_caption(const struct plot *plot, enum ink ink, const char *fmt, ...)
     strbuf_addc(plot->out, '\n');
 }
 
+void plot_print_panel(const struct plot *plot,
+                      const struct figure_panel *panel,
+                      struct chart_format format,
+                      struct strbuf *out)
+{
+    if (plot->drawn && !plot->svg) {
+        format.style = plot->style;
+        chart_print_panel(panel, &format, out);
+    }
+}
+
+void plot_print_wide(const struct plot *plot,
+                     const struct figure_panel *panel,
+                     const struct chart_glyph *glyphs)
+{
+    struct chart_format format = { .width = plot->width,
+                                   .height = plot->width < 60 ? 14 : 20,
+                                   .glyphs = glyphs };
+    plot_print_panel(plot, panel, format, plot->out);
+}
+
 /* Without blanks at the ends of lines. */
 static void trim_lines(const struct strbuf *text, struct strbuf *out)
 {
@@ -141,6 +162,10 @@ static void trim_lines(const struct strbuf *text, struct strbuf *out)
 static int print(const struct plot *plot, enum output_format format)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(PICTURE_BYTES_MAX);
+    if (plot->svg) {
+        svg_render(plot->figure, &out);
+        return output_flush(&out);
+    }
     if (format == OUTPUT_TABLE) {
         trim_lines(plot->out, &out);
         return output_flush_colours(&out);
@@ -149,42 +174,45 @@ static int print(const struct plot *plot, enum output_format format)
     return output_flush_as(&out, format);
 }
 
+static enum err_code
+check_usage(const struct opts *opts, const struct kind *kind, struct err *err)
+{
+    if (kind->takes == PLOT_SWEEP && opts->args_len > 2) {
+        return err_set(err, ERR_USAGE, "plot %s takes one sweep", kind->name);
+    }
+    return ERR_OK;
+}
+
 int cmd_plot(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf picture = STRBUF_INIT(PICTURE_BYTES_MAX);
+    AUTO_FIGURE struct figure figure = { .title = NULL };
     AUTO_JSON json_t *rows = json_array();
     AUTO_LOOK struct look *look = NULL;
     const struct kind *kind = NULL;
     enum output_format format = OUTPUT_TABLE;
+    bool svg = false;
     struct err err = { 0 };
     struct where where;
     where_resolve(opts, &where);
     if (find_kind(opts->args[0], &kind, &err) != ERR_OK
-        || output_format_get(opts, &format, &err) != ERR_OK) {
+        || output_format_or_svg(opts, &format, &svg, &err) != ERR_OK
+        || check_usage(opts, kind, &err) != ERR_OK
+        || look_open(&where, &look, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    if (kind->takes == PLOT_SWEEP && opts->args_len > 2) {
-        IGNORE_ERR(err_set(&err, ERR_USAGE, "plot %s takes one sweep", kind->name),
-                   "printed below");
-        return output_fail(&err);
-    }
-    if (!kind->has_metric && opt_given(opts, OPT_METRIC)) {
-        IGNORE_ERR(
-            err_set(&err, ERR_USAGE, "plot %s does not take --metric", kind->name),
-            "printed below");
-        return output_fail(&err);
-    }
-    if (look_open(&where, &look, &err) != ERR_OK) {
-        return output_fail(&err);
-    }
-    struct plot plot = { .look = look,
+    struct plot plot = { .opts = opts,
+                         .look = look,
                          .style = find_style(),
                          .width = find_width(),
                          .metric = opts->values[OPT_METRIC],
+                         .goal = opts->values[OPT_GOAL],
                          .args = opts->args + 1,
                          .args_len = opts->args_len - 1,
                          .rows = rows,
                          .drawn = format == OUTPUT_TABLE,
-                         .out = &picture };
+                         .svg = svg,
+                         .out = &picture,
+                         .figure = &figure };
     return kind->fn(&plot, &err) == ERR_OK ? print(&plot, format) : output_fail(&err);
 }

@@ -9,27 +9,27 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 
-#define LABEL_BYTES_MAX 4096
+#define LABEL_BYTES_MAX 65536
 
-static char *clean(const char *text)
+static const char *clean(struct figure *figure, const char *text)
 {
-    struct strbuf out = STRBUF_INIT(LABEL_BYTES_MAX);
+    AUTO_STRBUF struct strbuf out = STRBUF_INIT(LABEL_BYTES_MAX);
     output_clean(text, &out);
-    return strbuf_take(&out);
+    return figure_text(figure, "%s", strbuf_cstr(&out));
 }
 
-static void read_items(struct param_axis *axis)
+static void read_items(struct figure *figure, struct param_axis *axis)
 {
     size_t len = json_array_size(axis->items);
-    axis->labels = mem_alloc_array(len + 1, sizeof *axis->labels);
+    const char **labels = figure_items(figure, len);
     for (size_t i = 0; i < len; i++) {
         const json_t *item = json_array_get(axis->items, i);
         AUTO_FREE char *text = json_is_string(item)
                                    ? mem_strdup(json_string_value(item))
                                    : json_dump_line(item);
-        axis->labels[i] = clean(text);
+        labels[i] = clean(figure, text);
     }
-    axis->scale = scale_items((const char *const *)axis->labels, len);
+    axis->scale = scale_items(labels, len);
 }
 
 static void read_numbers(struct param_axis *axis, const json_t *about)
@@ -45,17 +45,18 @@ static void read_numbers(struct param_axis *axis, const json_t *about)
     axis->scale.integer = strcmp(json_text(about, "kind"), "int") == 0;
 }
 
-struct param_axis param_axis(const struct trials *trials, size_t param)
+struct param_axis
+param_axis(struct figure *figure, const struct trials *trials, size_t param)
 {
     const json_t *about = json_array_get(json_object_get(trials->json, "about"), param);
     const json_t *names = json_object_get(trials->json, "params");
     struct param_axis axis = {
-        .name = clean(json_string_value(json_array_get(names, param))),
+        .name = clean(figure, json_string_value(json_array_get(names, param))),
         .x = json_array_get(json_object_get(trials->json, "x"), param),
         .items = json_object_get(about, "items"),
     };
     if (axis.items != NULL) {
-        read_items(&axis);
+        read_items(figure, &axis);
     } else {
         read_numbers(&axis, about);
     }
@@ -63,16 +64,6 @@ struct param_axis param_axis(const struct trials *trials, size_t param)
         axis.active += isnan(param_axis_at(&axis, i)) ? 0 : 1;
     }
     return axis;
-}
-
-void param_axis_fini(struct param_axis *axis)
-{
-    for (size_t i = 0; axis->labels != NULL && axis->labels[i] != NULL; i++) {
-        mem_free(axis->labels[i]);
-    }
-    mem_free(axis->labels);
-    mem_free(axis->name);
-    *axis = (struct param_axis){ .name = NULL };
 }
 
 double param_axis_at(const struct param_axis *axis, size_t trial)
@@ -106,20 +97,37 @@ param_find(const struct trials *trials, const char *name, size_t *out, struct er
         nearest != NULL ? nearest : "", nearest != NULL ? "'?" : "");
 }
 
+static enum err_code
+fetch_points(const struct plot *plot, struct trials *trials, struct err *err)
+{
+    subject_announce(plot, &trials->subject, OBJECTIVE_RANKING);
+    return trials_fetch(plot, true, trials, err);
+}
+
 enum err_code params_fetch(const struct plot *plot,
                            struct trials *trials,
                            size_t *first_param_out,
                            struct err *err)
 {
-    *first_param_out = 0;
-    if (plot->args_len > 0) {
-        enum err_code code = trials_fetch(plot, plot->args[0], true, trials, err);
-        if (code != ERR_NOTFOUND) {
-            *first_param_out = 1;
-            return code;
-        }
+    enum err_code code = subject_find(plot, plot_sweep(plot, 0), &trials->subject, err);
+    *first_param_out = plot->args_len > 0 && code == ERR_OK ? 1 : 0;
+    if (code == ERR_OK) {
+        return fetch_points(plot, trials, err);
     }
-    return trials_fetch(plot, "last", true, trials, err);
+    struct err ignored;
+    if (plot->args_len == 0 || (code != ERR_NOTFOUND && code != ERR_INVALID)
+        || subject_find(plot, "last", &trials->subject, &ignored) != ERR_OK) {
+        return code;
+    }
+    if (fetch_points(plot, trials, err) != ERR_OK) {
+        return err->code;
+    }
+    /* The name is that of a run without children, but may be a parameter's too. */
+    size_t param = 0;
+    return code == ERR_INVALID
+                   && param_find(trials, plot->args[0], &param, NULL) != ERR_OK
+               ? code
+               : ERR_OK;
 }
 
 size_t params_important(const struct trials *trials, size_t *out)

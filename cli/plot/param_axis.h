@@ -9,17 +9,15 @@
 #include "cli/plot/plot.h"
 
 struct param_axis {
-    char *name;          /* without control characters; owned */
+    const char *name;    /* without control characters; owned by the figure */
     const json_t *x;     /* of each trial; borrowed */
     const json_t *items; /* borrowed; NULL: a number */
-    char **labels;       /* owned */
     struct scale scale;
     size_t active; /* trials that have it */
 };
 
-struct param_axis param_axis(const struct trials *trials, size_t param);
-void param_axis_fini(struct param_axis *axis);
-#define AUTO_PARAM_AXIS CLEANUP(param_axis_fini)
+struct param_axis
+param_axis(struct figure *figure, const struct trials *trials, size_t param);
 /* NaN where the parameter was not active. */
 double param_axis_at(const struct param_axis *axis, size_t trial);
 

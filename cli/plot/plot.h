@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* plot.h – types and helpers shared by the kinds of plots. Internal to cli/plot. */
+/* plot.h – types and helpers shared by the kinds of plots. Internal to cli/plot.
+ *
+ * Each kind describes its figure once (figure/figure.h). For SVG, the whole figure is
+ * rendered afterwards. For the terminal, the kind prints the panels between captions
+ * of its own, which are shorter than titles, legend and notes. */
 #ifndef CLI_PLOT_PLOT_H
 #define CLI_PLOT_PLOT_H
 
@@ -9,21 +13,27 @@
 #include "base/err.h"
 #include "base/json.h"
 #include "base/strbuf.h"
+#include "cli/io/objective.h"
 #include "cli/io/output.h"
-#include "cli/term/chart.h"
+#include "cli/term/chart_panel.h"
 #include "coordinator/client/where.h"
+#include "figure/figure.h"
 
 /* One command line while it is carried out. */
 struct plot {
+    const struct opts *opts;
     struct look *look;
     struct chart_style style;
     size_t width;       /* cells */
     const char *metric; /* --metric; NULL: the objective */
+    const char *goal;   /* --goal, or NULL */
     const char *const *args;
     size_t args_len;
     json_t *rows;       /* what is plotted, as flat objects */
     bool drawn;         /* a picture is wanted: rows of trials and points are not */
-    struct strbuf *out; /* the picture */
+    bool svg;           /* the picture is an SVG figure, not characters */
+    struct strbuf *out; /* the picture in characters */
+    struct figure *figure;
 };
 
 /* Each adds rows and the picture. */
@@ -43,19 +53,56 @@ enum err_code plot_timeline(struct plot *plot, struct err *err) MUST_USE;
 /* The argument that names a sweep, or `last`. */
 const char *plot_sweep(const struct plot *plot, size_t i);
 
+/* What is plotted: a sweep, the children of a logged run, or an experiment. */
+struct subject {
+    const char *ref;  /* as given */
+    const char *name; /* owned by the figure */
+    bool logged;      /* not a sweep of winnow's own */
+    const char *noun; /* "trial" or "run" */
+};
+enum err_code subject_find(const struct plot *plot,
+                           const char *ref,
+                           struct subject *out,
+                           struct err *err) MUST_USE;
+/* Prints on stderr what was guessed or left out, and remembers --metric and --goal. */
+void subject_announce(const struct plot *plot,
+                      const struct subject *subject,
+                      enum objective_use use);
+/* Prints on stderr which metric and goal a response has used, unless the user or the
+ * sweep file chose them. For plots whose --metric is not to be remembered. */
+void subject_report_choice(const json_t *response);
+/* For plots without a metric: ERR_USAGE if a sweep is given --metric or --goal. */
+enum err_code subject_refuse_metric(const struct plot *plot,
+                                    const struct subject *subject,
+                                    struct err *err) MUST_USE;
+/* Runs a query about the subject, with --metric and --goal added to `args`. */
+enum err_code subject_query(const struct plot *plot,
+                            const struct subject *subject,
+                            const char *query,
+                            json_t *args,
+                            json_t **out,
+                            struct err *err) MUST_USE;
+/* The name of a logged run, or "trial 7"; owned by the figure. */
+const char *subject_member(const struct plot *plot,
+                           const struct subject *subject,
+                           const char *name,
+                           int64_t number);
+
 /* Trials of a sweep, from the query `columns`. Arrays are borrowed from `json`. */
 struct trials {
-    size_t important; /* set before asking: so many parameters that matter most */
+    size_t important;       /* set before asking: so many parameters that matter most */
+    struct subject subject; /* set before asking */
+    bool complete;          /* set before asking: no sample of PLOT_TRIALS_MAX */
     json_t *json;
     size_t len;
-    const json_t *number, *state, *value; /* arrays */
-    const json_t *forecast, *missed;      /* arrays, or NULL */
+    const json_t *number, *state, *value;   /* arrays */
+    const json_t *forecast, *missed, *name; /* arrays, or NULL */
     bool maximize;
+    bool goal_unknown; /* no trial may be called the best */
     bool
         pruned_ranked; /* a result is a trial's best report, so pruned trials compete */
 };
 enum err_code trials_fetch(const struct plot *plot,
-                           const char *sweep,
                            bool points,
                            struct trials *out,
                            struct err *err) MUST_USE;
@@ -67,6 +114,14 @@ double trials_value(const struct trials *trials, size_t i);
 bool trials_is(const struct trials *trials, size_t i, const char *state);
 bool trials_has_forecast(const struct trials *trials, size_t i);
 bool trials_misses(const struct trials *trials, size_t i); /* a constraint */
+/* Whether the trial competes for the best value. */
+bool trials_is_ranked(const struct trials *trials, size_t i);
+/* Whether trial i is ranked, and better than `best` unless that is SIZE_MAX. */
+bool trials_improves(const struct trials *trials, size_t i, size_t best);
+/* As subject_member. */
+const char *trials_name(const struct plot *plot, const struct trials *trials, size_t i);
+/* Adds the name of a logged run to a row of output. */
+void trials_put_name(const struct trials *trials, size_t i, json_t *row);
 /* A number of an array, NaN for null and others. */
 double number_at(const json_t *array, size_t i);
 
@@ -78,28 +133,38 @@ struct value_range {
     bool maximize;
 };
 struct scale value_scale(const struct value_range *range);
-/* Whether so many trials would cover each other as marks. */
-bool is_dense(const struct chart *chart, size_t trials);
-/* Draws a trial, also one that failed or lies beyond the bad end. */
-void draw_trial(
-    struct chart *chart, const struct trials *trials, size_t i, double x, bool dense);
+
+enum marker trial_marker(const struct trials *trials, size_t i);
+/* Marks a trial's value at x. A failed trial is at the bad edge of the panel. */
+void add_trial(struct figure_panel *panel,
+               const struct trials *trials,
+               size_t i,
+               double x);
+/* Labels the markers of trials, and notes which trials the figure omits. `best` may be
+ * SIZE_MAX. */
+void describe_trials(const struct plot *plot, const struct trials *trials, size_t best);
+/* Notes if lines leave the y axis of the panel. */
+void note_clipped_lines(struct figure *figure, const struct figure_panel *panel);
+/* The characters for the marks of add_trial. */
+extern const struct chart_glyph trial_glyphs[MARKER_NR];
+
+/* Appends a panel in characters, unless another format is wanted. */
+void plot_print_panel(const struct plot *plot,
+                      const struct figure_panel *panel,
+                      struct chart_format format,
+                      struct strbuf *out);
+/* The same for a panel of the whole width and the usual height. */
+void plot_print_wide(const struct plot *plot,
+                     const struct figure_panel *panel,
+                     const struct chart_glyph *glyphs);
 
 /* A line of text above or below a picture, cleaned and cut to the width. */
 void plot_caption(const struct plot *plot, enum ink ink, const char *fmt, ...)
     PRINTF_LIKE(3, 4);
-/* What the marks of draw_trial mean, as far as they occur. */
+/* What the marks of add_trial mean, as far as they occur. */
 void plot_legend(const struct plot *plot,
                  const struct trials *trials,
                  const struct scale *y,
                  const char *more);
-
-/* A row of bars: name, bar of part/whole with the share `strong` full, text. */
-struct bar {
-    const char *name;
-    size_t name_cells;
-    double full, light; /* 0 to 1; light is drawn behind full */
-    const char *text;
-    size_t text_cells;
-};
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* plot_bars.c – bar charts: parameter importance, rungs and the timeline. */
+/* plot_bars.c – bar charts: parameter importance and rungs. */
 #include "cli/plot/plot.h"
 
 #include <math.h>
@@ -7,11 +7,76 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
-#include "base/num.h"
+#include "base/minmax.h"
+#include "base/text.h"
 #include "cli/term/display.h"
 
 #define NAME_CELLS_MAX 24
 #define TEXT_CELLS     14
+/* More rows would not fit on a page. */
+#define FIGURE_ROWS_MAX 20
+/* As a fraction of a row. */
+#define BAR_THICKNESS 0.66
+
+/* A row of a bar chart. Lengths are in units of the x axis. */
+struct bar {
+    const char *name;
+    const char *figure_name; /* NULL: the same */
+    size_t name_cells;
+    double full, light; /* light is drawn behind full */
+    double low, high;   /* an interval, if low < high */
+    bool absent;        /* the text explains why there is no bar */
+    const char *text;
+    size_t text_cells;
+};
+
+struct bar_chart {
+    struct figure_panel *panel;
+    const char **names;
+    size_t len;   /* of the rows added so far */
+    double whole; /* the length of a bar that fills the terminal */
+};
+
+static struct bar_chart
+bar_chart_new(struct figure *figure, size_t rows, struct figure_axis x, double whole)
+{
+    rows = (size_t)min_u64(rows, FIGURE_ROWS_MAX);
+    const char **names = figure_items(figure, rows);
+    struct figure_panel *panel = figure_add_panel(
+        figure, x, (struct figure_axis){ .scale = scale_items(names, rows) });
+    panel->lanes = 1;
+    return (struct bar_chart){ .panel = panel, .names = names, .whole = whole };
+}
+
+static void add_bar(struct figure_panel *panel, double y, double length, enum fill fill)
+{
+    struct figure_bar bar = { { 0, y - BAR_THICKNESS / 2 },
+                              { length, y + BAR_THICKNESS / 2 },
+                              fill };
+    vec_push(&panel->bars, bar);
+}
+
+static void
+add_row(struct figure *figure, struct bar_chart *chart, const struct bar *bar)
+{
+    struct figure_panel *panel = chart->panel;
+    double y = (double)chart->len;
+    chart->names[chart->len++] =
+        figure_text(figure, "%s", text_or(bar->figure_name, bar->name));
+    if (bar->light > bar->full) {
+        add_bar(panel, y, bar->light, FILL_LIGHT);
+    }
+    if (bar->full > 0) {
+        add_bar(panel, y, bar->full, FILL_STRONG);
+    }
+    if (bar->low < bar->high) {
+        vec_push(&panel->intervals,
+                 ((struct figure_interval){ y, bar->low, bar->high }));
+    }
+    struct figure_row_text text = { y, figure_text(figure, "%s", bar->text),
+                                    bar->absent };
+    vec_push(&panel->row_texts, text);
+}
 
 static size_t names_width(const json_t *rows, const char *member)
 {
@@ -24,13 +89,14 @@ static size_t names_width(const json_t *rows, const char *member)
     return width > NAME_CELLS_MAX ? NAME_CELLS_MAX : width;
 }
 
-static void plot_bar(const struct plot *plot, const struct bar *bar)
+static void
+plot_bar(const struct plot *plot, struct bar_chart *chart, const struct bar *bar)
 {
     AUTO_STRBUF struct strbuf name = STRBUF_INIT(4096);
     size_t taken = bar->name_cells + bar->text_cells + 4;
     size_t width = plot->width > taken + 8 ? plot->width - taken : 8;
-    size_t full = (size_t)lround(bar->full * (double)width);
-    size_t light = (size_t)lround(bar->light * (double)width);
+    size_t full = (size_t)lround(bar->full / chart->whole * (double)width);
+    size_t light = (size_t)lround(bar->light / chart->whole * (double)width);
     output_clean(bar->name, &name);
     display_pad(strbuf_str(&name), bar->name_cells, DISPLAY_ASCII, plot->out);
     strbuf_adds(plot->out, "  ");
@@ -39,38 +105,89 @@ static void plot_bar(const struct plot *plot, const struct bar *bar)
         strbuf_adds(plot->out, shade_text(plot->style, shade));
     }
     strbuf_addf(plot->out, "  %s\n", bar->text);
+    if (chart->len < chart->panel->y.scale.items_len) {
+        add_row(plot->figure, chart, bar);
+    }
 }
 
 /* ---- importance ---- */
 
-/* A share that may be chance gets a light bar and a question mark. */
-static void draw_share(const struct plot *plot, const json_t *row, size_t name_cells)
+static double percent_of(const json_t *row, const char *key)
 {
-    const json_t *estimate = json_object_get(row, "importance");
-    double share = fmin(fmax(json_number_value(estimate), 0), 1);
+    return 100 * clamp_f64(json_num(row, key), 0, 1);
+}
+
+/* A share that may be chance gets a light bar, and in text a question mark. */
+static void draw_share(const struct plot *plot,
+                       struct bar_chart *chart,
+                       const json_t *row,
+                       size_t name_cells)
+{
+    bool estimated = json_is_number(json_object_get(row, "importance"));
+    double share = percent_of(row, "importance");
     bool important = json_flag(row, "important");
-    AUTO_FREE char *text = json_is_number(estimate)
-                               ? mem_printf("%5.1f %%%s", 100 * share,
-                                            important || share < 0.01 ? "" : " ?")
-                               : mem_strdup(json_text(row, "reason"));
-    plot_bar(plot,
+    AUTO_FREE char *text =
+        estimated ? mem_printf("%5.1f %%%s", share,
+                               important || share < 1 || plot->svg ? "" : " ?")
+                  : mem_strdup(json_text(row, "reason"));
+    plot_bar(plot, chart,
              &(struct bar){ .name = json_text(row, "parameter"),
                             .name_cells = name_cells,
                             .full = important ? share : 0,
                             .light = share,
+                            .low = percent_of(row, "low"),
+                            .high = percent_of(row, "high"),
+                            .absent = !estimated,
                             .text = text,
-                            .text_cells =
-                                json_is_number(estimate) ? TEXT_CELLS : strlen(text) });
+                            .text_cells = estimated ? TEXT_CELLS : strlen(text) });
 }
 
 static void draw_shares(const struct plot *plot, const json_t *result)
 {
     const json_t *rows = json_object_get(result, "parameters");
+    const char *metric = json_text(result, "metric");
     size_t width = names_width(rows, "parameter");
-    plot_caption(plot, INK_STRONG, "importance of each parameter for %s",
-                 json_text(result, "metric"));
+    double most = 10;
     for (size_t i = 0; i < json_array_size(rows); i++) {
-        draw_share(plot, json_array_get(rows, i), width);
+        most = max_f64(most, percent_of(json_array_get(rows, i), "importance"));
+        most = max_f64(most, percent_of(json_array_get(rows, i), "high"));
+    }
+    struct figure_axis x = { scale_numbers(0, most, false),
+                             figure_text(plot->figure, "importance for %s (%%)",
+                                         metric) };
+    struct bar_chart chart = bar_chart_new(plot->figure, json_array_size(rows), x, 100);
+    plot_caption(plot, INK_STRONG, "importance of each parameter for %s", metric);
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        draw_share(plot, &chart, json_array_get(rows, i), width);
+    }
+}
+
+static void describe_shares(struct figure *figure,
+                            const struct subject *subject,
+                            const json_t *result)
+{
+    const json_t *rows = json_object_get(result, "parameters");
+    figure->title = figure_text(figure, "%s: parameter importance", subject->name);
+    figure->description =
+        "The share of the variation in the results that each parameter "
+        "explains, with its 90 % interval.";
+    figure->fill_labels[FILL_STRONG] = "clear effect";
+    figure->fill_labels[FILL_LIGHT] = "uncertain";
+    figure->interval_label = "90 % interval";
+    figure_note(figure, "Based on %lld of %lld %ss.",
+                (long long)json_int(result, "counted"),
+                (long long)json_int(result, "trials"), subject->noun);
+    if (json_array_size(rows) > FIGURE_ROWS_MAX) {
+        figure_note(figure, "Shown: the first %d of %zu parameters.", FIGURE_ROWS_MAX,
+                    json_array_size(rows));
+    }
+    for (size_t i = 0; i < json_array_size(rows) && i < FIGURE_ROWS_MAX; i++) {
+        const json_t *row = json_array_get(rows, i);
+        if (json_str(row, "when") != NULL && json_str(row, "reason") == NULL) {
+            figure_note(figure, "%s: among the %lld %ss with %s.",
+                        json_text(row, "parameter"), (long long)json_int(row, "trials"),
+                        subject->noun, json_text(row, "when"));
+        }
     }
 }
 
@@ -78,11 +195,13 @@ enum err_code plot_importance(struct plot *plot, struct err *err)
 {
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *response = NULL;
-    json_put_str(args, "sweep", plot_sweep(plot, 0));
-    json_put_optional(args, "metric", plot->metric);
-    enum err_code code = look_query(plot->look, "importance", args, &response, err);
-    if (code != ERR_OK) {
-        return code;
+    struct subject subject;
+    if (subject_find(plot, plot_sweep(plot, 0), &subject, err) != ERR_OK) {
+        return err->code;
+    }
+    subject_announce(plot, &subject, OBJECTIVE_PARAMETERS);
+    if (subject_query(plot, &subject, "importance", args, &response, err) != ERR_OK) {
+        return err->code;
     }
     const json_t *results = json_object_get(response, "objectives");
     if (results == NULL) {
@@ -92,6 +211,7 @@ enum err_code plot_importance(struct plot *plot, struct err *err)
         draw_shares(plot, json_array_get(results, i));
     }
     plot_caption(plot, INK_FAINT, "? uncertain: may have no effect");
+    describe_shares(plot->figure, &subject, response);
     const json_t *rows = json_object_get(response, "parameters");
     for (size_t i = 0; i < json_array_size(rows); i++) {
         json_push(plot->rows, json_deep_copy(json_array_get(rows, i)));
@@ -101,161 +221,90 @@ enum err_code plot_importance(struct plot *plot, struct err *err)
 
 /* ---- rungs ---- */
 
-static void draw_rung(const struct plot *plot, const json_t *rung, double most)
+static void draw_rung(const struct plot *plot,
+                      struct bar_chart *chart,
+                      const json_t *rung,
+                      bool brackets)
 {
     double reached = json_num(rung, "reached");
     double went_on = json_num(rung, "went_on");
     long long bracket = json_int(rung, "bracket");
+    long long step = json_int(rung, "step");
     AUTO_FREE char *name =
-        mem_printf("%sstep %lld", bracket > 0 ? "later bracket, " : "",
-                   (long long)json_int(rung, "step"));
+        mem_printf("%sstep %lld", bracket > 0 ? "later bracket, " : "", step);
+    AUTO_FREE char *numbered = mem_printf("bracket %lld, step %lld", bracket, step);
     AUTO_FREE char *text = mem_printf("%.0f of %.0f", went_on, reached);
-    plot_bar(plot, &(struct bar){ .name = name,
-                                  .name_cells = bracket > 0 ? 24 : 12,
-                                  .full = went_on / most,
-                                  .light = reached / most,
-                                  .text = text,
-                                  .text_cells = TEXT_CELLS });
+    plot_bar(plot, chart,
+             &(struct bar){ .name = name,
+                            .figure_name = brackets ? numbered : NULL,
+                            .name_cells = bracket > 0 ? 24 : 12,
+                            .full = went_on,
+                            .light = reached,
+                            .text = text,
+                            .text_cells = TEXT_CELLS });
+}
+
+static void describe_rungs(struct figure *figure, const char *name, size_t rungs)
+{
+    figure->title = figure_text(figure, "%s: early stopping", name);
+    figure->description = "The trials that were promoted at each rung, of those that "
+                          "reached it.";
+    figure->fill_labels[FILL_STRONG] = "promoted";
+    figure->fill_labels[FILL_LIGHT] = "pruned";
+    if (rungs == 0) {
+        figure_note(figure, "No trial was pruned at a rung.");
+    } else if (rungs > FIGURE_ROWS_MAX) {
+        figure_note(figure, "Shown: the first %d of %zu rungs.", FIGURE_ROWS_MAX,
+                    rungs);
+    }
+}
+
+static void draw_rungs(const struct plot *plot, const char *name, const json_t *rungs)
+{
+    size_t len = json_array_size(rungs);
+    double most = 1;
+    bool brackets = false;
+    for (size_t i = 0; i < len; i++) {
+        const json_t *rung = json_array_get(rungs, i);
+        most = max_f64(most, json_num(rung, "reached"));
+        brackets = brackets || json_int(rung, "bracket") > 0;
+        json_push(plot->rows, json_deep_copy(rung));
+    }
+    plot_caption(plot, INK_STRONG,
+                 len > 0
+                     ? "%s: trials promoted at each rung, of those that reached it"
+                     : "%s: no trial was pruned at a rung; winnow trials lists those "
+                       "pruned otherwise",
+                 name);
+    struct figure_axis x = { scale_numbers(0, most, false), "trials" };
+    x.scale.integer = true;
+    struct bar_chart chart = bar_chart_new(plot->figure, len, x, most);
+    chart.panel->y.title = "rung";
+    for (size_t i = 0; i < len; i++) {
+        draw_rung(plot, &chart, json_array_get(rungs, i), brackets);
+    }
+    describe_rungs(plot->figure, name, len);
 }
 
 enum err_code plot_rungs(struct plot *plot, struct err *err)
 {
     AUTO_JSON json_t *response = NULL;
-    enum err_code code =
-        look_ask(plot->look, "show", "ref", plot_sweep(plot, 0), &response, err);
-    if (code != ERR_OK) {
-        return code;
+    struct subject subject;
+    enum err_code code = subject_find(plot, plot_sweep(plot, 0), &subject, err);
+    if (code == ERR_OK && subject.logged) {
+        return err_set(err, ERR_USAGE,
+                       "'%s' has no rungs, because winnow did not prune its runs; plot "
+                       "curves shows where they stopped",
+                       subject.name);
     }
-    const json_t *rungs = json_object_get(response, "rungs");
-    double most = 1;
-    for (size_t i = 0; i < json_array_size(rungs); i++) {
-        const json_t *rung = json_array_get(rungs, i);
-        double reached = json_num(rung, "reached");
-        most = reached > most ? reached : most;
-        json_push(plot->rows, json_deep_copy(rung));
+    if (code == ERR_OK) {
+        code = subject_refuse_metric(plot, &subject, err);
     }
-    plot_caption(plot, INK_STRONG,
-                 json_array_size(rungs) > 0
-                     ? "%s: trials promoted at each rung, of those that reached it"
-                     : "%s: no trial was pruned at a rung; winnow trials lists those "
-                       "pruned otherwise",
-                 json_text(response, "name"));
-    for (size_t i = 0; i < json_array_size(rungs); i++) {
-        draw_rung(plot, json_array_get(rungs, i), most);
+    if (code == ERR_OK) {
+        code = look_ask(plot->look, "show", "ref", subject.ref, &response, err);
     }
-    return ERR_OK;
-}
-
-/* ---- timeline ---- */
-
-/* More are drawn agent by agent. */
-#define ATTEMPTS_DRAWN 30
-
-struct span {
-    int64_t from, to; /* ms */
-    size_t width, name_cells;
-};
-
-static void
-draw_attempt(const struct plot *plot, const json_t *attempt, struct span all)
-{
-    double ms = all.to > all.from ? (double)(all.to - all.from) : 1;
-    int64_t start = json_int(attempt, "start_time") - all.from;
-    int64_t end = json_int(attempt, "end_time") - all.from;
-    size_t from = (size_t)((double)start / ms * (double)(all.width - 1));
-    size_t to = (size_t)((double)end / ms * (double)(all.width - 1));
-    const char *how = json_text(attempt, "end");
-    bool well = strcmp(how, "exited") == 0 || how[0] == '\0';
-    bool stopped = strcmp(how, "pruned") == 0;
-    AUTO_FREE char *name = mem_printf("%lld %s", (long long)json_int(attempt, "trial"),
-                                      json_text(attempt, "agent"));
-    AUTO_STRBUF struct strbuf clean = STRBUF_INIT(4096);
-    output_clean(name, &clean);
-    display_pad(strbuf_str(&clean), all.name_cells, DISPLAY_ASCII, plot->out);
-    strbuf_adds(plot->out, "  ");
-    for (size_t i = 0; i <= to; i++) {
-        unsigned shade = i < from ? 0 : well ? CHART_SHADES : stopped ? 2 : 1;
-        strbuf_adds(plot->out, shade_text(plot->style, shade));
+    if (code == ERR_OK) {
+        draw_rungs(plot, subject.name, json_object_get(response, "rungs"));
     }
-    strbuf_addf(plot->out, "%s%s\n", well ? "" : " ", well ? "" : how);
-}
-
-/* Full where the agent was busiest; x where most attempts failed. */
-static void draw_agent(const struct plot *plot, const json_t *agent, struct span all)
-{
-    const json_t *busy = json_object_get(agent, "busy");
-    const json_t *failed = json_object_get(agent, "failed");
-    const json_t *ended = json_object_get(agent, "ended");
-    double most = 0;
-    for (size_t i = 0; i < json_array_size(busy); i++) {
-        most = number_at(busy, i) > most ? number_at(busy, i) : most;
-    }
-    AUTO_STRBUF struct strbuf clean = STRBUF_INIT(4096);
-    output_clean(json_text(agent, "agent"), &clean);
-    display_pad(strbuf_str(&clean), all.name_cells, DISPLAY_ASCII, plot->out);
-    strbuf_adds(plot->out, "  ");
-    for (size_t i = 0; i < json_array_size(busy); i++) {
-        double part = most > 0 ? number_at(busy, i) / most : 0;
-        if (2 * number_at(failed, i) > number_at(ended, i)) {
-            ink_put(plot->style, INK_BAD, "x", plot->out);
-        } else {
-            strbuf_adds(
-                plot->out,
-                shade_text(plot->style, (unsigned)ceil(part * CHART_SHADES - 0.05)));
-        }
-    }
-    strbuf_addc(plot->out, '\n');
-}
-
-static void
-draw_timeline(const struct plot *plot, const json_t *response, struct span all)
-{
-    char text[NUM_TEXT_SIZE];
-    const json_t *attempts = json_object_get(response, "attempts");
-    const json_t *agents = json_object_get(response, "agents");
-    size_t len = json_array_size(attempts);
-    int64_t ms = all.to - all.from;
-    num_format_duration_ms(ms > 3000 ? ms / 1000 * 1000 : ms, text);
-    plot_caption(plot, INK_STRONG, "%s: %s from first start to last finish",
-                 json_text(response, "sweep"), text);
-    for (size_t i = 0; len <= ATTEMPTS_DRAWN && i < len; i++) {
-        draw_attempt(plot, json_array_get(attempts, i), all);
-    }
-    bool by_agent = attempts == NULL || len > ATTEMPTS_DRAWN;
-    for (size_t i = 0; by_agent && i < json_array_size(agents); i++) {
-        draw_agent(plot, json_array_get(agents, i), all);
-    }
-    if (by_agent) {
-        plot_caption(plot, INK_FAINT,
-                     "denser: more concurrent attempts  x most failed");
-    }
-}
-
-enum err_code plot_timeline(struct plot *plot, struct err *err)
-{
-    AUTO_JSON json_t *response = NULL;
-    AUTO_JSON json_t *args = json_object();
-    struct span all = { .name_cells = plot->width < 60 ? 10 : 18 };
-    all.width = plot->width - all.name_cells - 2 - (plot->width < 60 ? 8 : 10);
-    json_put_str(args, "sweep", plot_sweep(plot, 0));
-    json_put_i64(args, "buckets", (int64_t)all.width);
-    enum err_code code = look_query(plot->look, "timeline", args, &response, err);
-    if (code != ERR_OK) {
-        return code;
-    }
-    all.from = json_int(response, "from_time");
-    all.to = json_int(response, "to_time");
-    const json_t *agents = json_object_get(response, "agents");
-    const json_t *attempts = json_object_get(response, "attempts");
-    const json_t *rows = attempts != NULL ? attempts : agents;
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        json_push(plot->rows, json_deep_copy(json_array_get(rows, i)));
-    }
-    if (json_array_size(agents) == 0) {
-        plot_caption(plot, INK_PLAIN, "%s: no agent has run a trial yet",
-                     json_text(response, "sweep"));
-    } else {
-        draw_timeline(plot, response, all);
-    }
-    return ERR_OK;
+    return code;
 }

@@ -9,15 +9,6 @@
 #include "base/mem.h"
 
 #define NUMBERED 3
-/* Of more curves all but those are dotted, so that they can still be seen. */
-#define LINES_MAX 12
-
-static enum err_code ask(const struct plot *plot, json_t **out, struct err *err)
-{
-    AUTO_JSON json_t *args = json_object_with("sweep", plot_sweep(plot, 0));
-    json_put_optional(args, "metric", plot->metric);
-    return look_query(plot->look, "curves", args, out, err);
-}
 
 /* 1 to NUMBERED for the best, else 0. */
 static int64_t place_of(const json_t *curve)
@@ -26,7 +17,7 @@ static int64_t place_of(const json_t *curve)
     return rank <= NUMBERED ? rank : 0;
 }
 
-static struct chart chart_of(const struct plot *plot, const json_t *response)
+static struct figure_panel *add_panel(const struct plot *plot, const json_t *response)
 {
     const json_t *curves = json_object_get(response, "curves");
     struct value_range range = { .maximize =
@@ -52,34 +43,49 @@ static struct chart chart_of(const struct plot *plot, const json_t *response)
     struct scale x = scale_numbers(low, high, false);
     x.integer = true;
     mem_free(range.values);
-    return chart_new(plot->style, x, y, plot->width, plot->width < 60 ? 14 : 20);
+    const char *metric = figure_text(plot->figure, "%s", json_text(response, "metric"));
+    return figure_add_panel(plot->figure, (struct figure_axis){ x, "step" },
+                            (struct figure_axis){ y, metric });
 }
 
-static void draw_curve(struct chart *chart, const json_t *curve, bool dotted)
+static const char *
+name_of(const struct plot *plot, const struct subject *subject, const json_t *curve)
 {
-    int64_t rank = place_of(curve);
+    return subject_member(plot, subject, json_str(curve, "name"),
+                          json_int(curve, "number"));
+}
+
+static struct figure_line *add_line(const struct plot *plot,
+                                    const struct subject *subject,
+                                    struct figure_panel *panel,
+                                    const json_t *curve)
+{
+    static const char *const places[NUMBERED] = { "best", "2nd", "3rd" };
+    const char *state = json_text(curve, "state");
+    int64_t place = place_of(curve);
+    if (place > 0) {
+        const char *label = figure_text(plot->figure, "%s: %s", places[place - 1],
+                                        name_of(plot, subject, curve));
+        struct figure_line *line = panel_add_line(panel, LINE_SERIES, label);
+        line->series = (size_t)place - 1;
+        return line;
+    }
+    return strcmp(state, "finished") == 0
+               ? panel_add_line(panel, LINE_PLAIN, "finished")
+               : panel_add_line(panel, LINE_FAINT, "stopped or running");
+}
+
+/* Returns the number of values that are not finite. */
+static size_t add_points(struct figure_line *line, const json_t *curve)
+{
     const json_t *steps = json_object_get(curve, "step");
     const json_t *values = json_object_get(curve, "value");
-    char mark = ".123"[rank];
-    enum ink ink = rank > 0 ? (enum ink)(INK_FIRST + rank - 1) : INK_FAINT;
-    size_t last = json_array_size(steps);
+    size_t gaps = 0;
     for (size_t i = 0; i < json_array_size(steps); i++) {
-        if (isnan(number_at(values, i))) {
-            continue;
-        }
-        size_t from = last < json_array_size(steps) ? last : i;
-        chart_line(chart, &(struct chart_line){ .x0 = number_at(steps, from),
-                                                .y0 = number_at(values, from),
-                                                .x1 = number_at(steps, i),
-                                                .y1 = number_at(values, i),
-                                                .mark = mark,
-                                                .ink = ink,
-                                                .dotted = dotted && rank == 0 });
-        last = i;
+        line_add_point(line, number_at(steps, i), number_at(values, i));
+        gaps += isnan(number_at(values, i)) ? 1 : 0;
     }
-    if (rank > 0 && last < json_array_size(steps)) {
-        chart_mark(chart, number_at(steps, last), number_at(values, last), mark, ink);
-    }
+    return gaps;
 }
 
 static void add_rows(const struct plot *plot, const json_t *curve)
@@ -93,45 +99,83 @@ static void add_rows(const struct plot *plot, const json_t *curve)
         json_put(row, "step", json_incref(json_array_get(steps, i)));
         json_put(row, "value",
                  json_incref(json_array_get(json_object_get(curve, "value"), i)));
+        json_put_optional(row, "name", json_str(curve, "name"));
     }
 }
 
-static void say_curve(const struct plot *plot, const json_t *curve)
+static void
+say_curve(const struct plot *plot, const struct subject *subject, const json_t *curve)
 {
     const json_t *values = json_object_get(curve, "value");
     int64_t rank = place_of(curve);
-    plot_caption(plot, (enum ink)(INK_FIRST + rank - 1),
-                 "%lld trial %lld, ends at %.6g", (long long)rank,
-                 (long long)json_int(curve, "number"),
+    plot_caption(plot, chart_series_glyph((size_t)rank - 1).ink,
+                 "%lld %s, ends at %.6g", (long long)rank,
+                 name_of(plot, subject, curve),
                  number_at(values, json_array_size(values) - 1));
+}
+
+static struct figure_panel *
+describe(const struct plot *plot, const struct subject *subject, const json_t *response)
+{
+    struct figure *figure = plot->figure;
+    struct figure_panel *panel = add_panel(plot, response);
+    const json_t *curves = json_object_get(response, "curves");
+    size_t len = json_array_size(curves);
+    long long trials = json_int(response, "trials");
+    size_t gaps = 0;
+    for (size_t i = len; i > 0; i--) { /* the best last, above the others */
+        const json_t *curve = json_array_get(curves, i - 1);
+        gaps += add_points(add_line(plot, subject, panel, curve), curve);
+    }
+    figure->title = figure_text(figure, "%s: learning curves", subject->name);
+    figure->description = figure_text(figure, "%s by step, with one line per %s.",
+                                      panel->y.title, subject->noun);
+    if ((long long)len < trials) {
+        figure_note(figure, "Shown: %zu of %lld %ss.", len, trials, subject->noun);
+    }
+    if (gaps > 0) {
+        figure_note(figure, "Not shown: values that are NaN or infinite.");
+    }
+    note_clipped_lines(figure, panel);
+    return panel;
 }
 
 enum err_code plot_curves(struct plot *plot, struct err *err)
 {
+    AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *response = NULL;
-    enum err_code code = ask(plot, &response, err);
-    if (code != ERR_OK) {
-        return code;
+    struct subject subject;
+    if (subject_find(plot, plot_sweep(plot, 0), &subject, err) != ERR_OK) {
+        return err->code;
     }
+    /* A look at another metric's curves does not make it the objective. */
+    bool other_metric = plot->metric != NULL && plot->goal == NULL;
+    if (!other_metric) {
+        subject_announce(plot, &subject, OBJECTIVE_RANKING);
+    }
+    if (subject_query(plot, &subject, "curves", args, &response, err) != ERR_OK) {
+        return err->code;
+    }
+    if (other_metric) {
+        subject_report_choice(response);
+    }
+    const struct figure_panel *panel = describe(plot, &subject, response);
     const json_t *curves = json_object_get(response, "curves");
     size_t len = json_array_size(curves);
-    const char *metric = json_text(response, "metric");
-    long long trials = json_int(response, "trials");
     if (len == 0) {
-        plot_caption(plot, INK_PLAIN, "%s: no trial has reported '%s' yet",
-                     json_text(response, "sweep"), metric);
+        plot_caption(plot, INK_PLAIN, "%s: no %s has reported '%s' yet", subject.name,
+                     subject.noun, panel->y.title);
         return ERR_OK;
     }
-    AUTO_CHART struct chart chart = chart_of(plot, response);
-    plot_caption(plot, INK_STRONG, "%s: %s by step, %zu of %lld trials",
-                 json_text(response, "sweep"), metric, len, trials);
-    for (size_t i = len; i > 0; i--) { /* the best last, above the others */
-        draw_curve(&chart, json_array_get(curves, i - 1), len > LINES_MAX);
-        add_rows(plot, json_array_get(curves, len - i));
+    plot_caption(plot, INK_STRONG, "%s: %s by step, %zu of %lld %ss", subject.name,
+                 panel->y.title, len, (long long)json_int(response, "trials"),
+                 subject.noun);
+    plot_print_wide(plot, panel, trial_glyphs);
+    for (size_t i = 0; i < len; i++) {
+        add_rows(plot, json_array_get(curves, i));
     }
-    chart_print(&chart, plot->out);
     for (size_t i = 0; i < len && place_of(json_array_get(curves, i)) > 0; i++) {
-        say_curve(plot, json_array_get(curves, i));
+        say_curve(plot, &subject, json_array_get(curves, i));
     }
     return ERR_OK;
 }

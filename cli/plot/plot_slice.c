@@ -34,50 +34,72 @@ static void add_rows(const struct plot *plot,
         if (trials_has_forecast(trials, i)) {
             json_put_f64(row, "forecast", trials_value(trials, i));
         }
+        trials_put_name(trials, i, row);
     }
 }
 
 /* Whole numbers of a range up to this are spread as choices are. */
 #define WHOLE_MAX 20
 
+static bool has_few_integers(const struct param_axis *axis)
+{
+    return axis->scale.integer && !axis->scale.log
+           && axis->scale.high - axis->scale.low < WHOLE_MAX;
+}
+
 /* Where a trial is drawn: those of one choice beside each other instead of in one
  * column, evenly by the golden ratio. */
 static double spread(const struct param_axis *axis, size_t trial)
 {
     double place = fmod((double)trial * 0.618034, 1) - 0.5;
-    bool few = axis->scale.integer && !axis->scale.log
-               && axis->scale.high - axis->scale.low < WHOLE_MAX;
+    bool few = has_few_integers(axis);
     double x = param_axis_at(axis, trial);
     double moved = x + place * 0.7;
     bool inside = moved >= axis->scale.low && moved <= axis->scale.high;
     return axis->items != NULL || (few && inside) ? moved : x;
 }
 
+/* What the panels share. */
+struct slices {
+    const struct trials *trials;
+    struct figure_axis y;
+    size_t best;  /* SIZE_MAX: none */
+    size_t width; /* in cells */
+    bool spread;  /* some panel has moved its marks */
+};
+
 static void draw_panel(const struct plot *plot,
-                       const struct trials *trials,
-                       struct scale y,
+                       struct slices *slices,
                        size_t param,
-                       size_t width,
                        struct strbuf *out)
 {
-    AUTO_PARAM_AXIS struct param_axis axis = param_axis(trials, param);
-    AUTO_CHART struct chart chart =
-        chart_new(plot->style, axis.scale, y, width, PANEL_ROWS);
-    AUTO_FREE char *title =
+    const struct trials *trials = slices->trials;
+    struct param_axis axis = param_axis(plot->figure, trials, param);
+    const char *count =
         axis.active < trials->len
-            ? mem_printf("%s%s (%zu of %zu trials)", axis.name,
-                         axis.scale.log ? ", log" : "", axis.active, trials->len)
-            : mem_printf("%s%s", axis.name, axis.scale.log ? ", log" : "");
-    bool dense = is_dense(&chart, axis.active);
+            ? figure_text(plot->figure, " (%zu of %zu %ss)", axis.active, trials->len,
+                          trials->subject.noun)
+            : "";
+    struct figure_axis x = { axis.scale,
+                             figure_text(plot->figure, "%s%s", axis.name, count) };
+    struct figure_panel *panel = figure_add_panel(plot->figure, x, slices->y);
     for (size_t i = 0; i < trials->len; i++) {
-        double x = param_axis_at(&axis, i);
-        if (!isnan(x)) {
-            draw_trial(&chart, trials, i, spread(&axis, i), dense);
-        }
+        add_trial(panel, trials, i, spread(&axis, i));
     }
-    display_pad(str_from(title), width, DISPLAY_ASCII, out);
+    if (slices->best != SIZE_MAX) {
+        panel_add_mark(panel, spread(&axis, slices->best),
+                       trials_value(trials, slices->best), MARKER_BEST);
+    }
+    slices->spread = slices->spread || axis.items != NULL || has_few_integers(&axis);
+    AUTO_FREE char *title =
+        mem_printf("%s%s%s", axis.name, axis.scale.log ? ", log" : "", count);
+    display_pad(str_from(title), slices->width, DISPLAY_ASCII, out);
     strbuf_addc(out, '\n');
-    chart_print(&chart, out);
+    plot_print_panel(plot, panel,
+                     (struct chart_format){ .width = slices->width,
+                                            .height = PANEL_ROWS,
+                                            .glyphs = trial_glyphs },
+                     out);
     add_rows(plot, trials, &axis);
 }
 
@@ -98,30 +120,52 @@ print_pair(const struct strbuf *left, const struct strbuf *right, struct strbuf 
     }
 }
 
+static void describe(const struct plot *plot, const struct slices *slices)
+{
+    struct figure *figure = plot->figure;
+    const struct subject *subject = &slices->trials->subject;
+    figure->title =
+        figure_text(figure, "%s: %s by parameter", subject->name, slices->y.title);
+    figure->description =
+        figure_text(figure, "The value of %s in each %s, with one panel per parameter.",
+                    slices->y.title, subject->noun);
+    describe_trials(plot, slices->trials, slices->best);
+    if (slices->spread) {
+        figure_note(figure, "Points of discrete parameters are jittered horizontally.");
+    }
+    if (figure->panels.len == 0) {
+        figure_note(figure, "There are no parameters to plot.");
+    }
+}
+
 static void draw(const struct plot *plot,
                  const struct trials *trials,
                  const size_t *params,
                  size_t len)
 {
+    struct slices slices = { .trials = trials, .best = SIZE_MAX };
     struct value_range range = { .len = trials->len, .maximize = trials->maximize };
     range.values = mem_alloc_array(trials->len + 1, sizeof *range.values);
     for (size_t i = 0; i < trials->len; i++) {
         range.values[i] = trials_value(trials, i);
+        slices.best = trials_improves(trials, i, slices.best) ? i : slices.best;
     }
-    struct scale y = value_scale(&range);
+    slices.y.scale = value_scale(&range);
+    slices.y.title = figure_text(plot->figure, "%s", json_text(trials->json, "metric"));
     mem_free(range.values);
     bool pairs = len > 1 && plot->width >= 2 * PANEL_CELLS_MIN + PANEL_GAP;
-    size_t width = pairs ? (plot->width - PANEL_GAP) / 2 : plot->width;
+    slices.width = pairs ? (plot->width - PANEL_GAP) / 2 : plot->width;
     for (size_t i = 0; i < len; i += pairs ? 2 : 1) {
         AUTO_STRBUF struct strbuf left = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
         AUTO_STRBUF struct strbuf right = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
-        draw_panel(plot, trials, y, params[i], width, &left);
+        draw_panel(plot, &slices, params[i], &left);
         if (pairs && i + 1 < len) {
-            draw_panel(plot, trials, y, params[i + 1], width, &right);
+            draw_panel(plot, &slices, params[i + 1], &right);
         }
         print_pair(&left, &right, plot->out);
     }
-    plot_legend(plot, trials, &y, "");
+    plot_legend(plot, trials, &slices.y.scale, "");
+    describe(plot, &slices);
 }
 
 enum err_code plot_slice(struct plot *plot, struct err *err)
@@ -148,6 +192,7 @@ enum err_code plot_slice(struct plot *plot, struct err *err)
     if (named == 0 && len < all) {
         plot_caption(plot, INK_FAINT, "%zu more parameters: name them to plot them",
                      all - len);
+        figure_note(plot->figure, "Shown: %zu of %zu parameters.", len, all);
     }
     return ERR_OK;
 }

@@ -10,28 +10,13 @@
 #include "base/mem.h"
 #include "base/sort.h"
 
-/* The response has values of the first objective only. */
-static enum err_code
-check_metric(const struct plot *plot, const json_t *response, struct err *err)
+enum err_code
+trials_fetch(const struct plot *plot, bool points, struct trials *out, struct err *err)
 {
-    const char *objective = json_text(response, "metric");
-    if (plot->metric == NULL || strcmp(plot->metric, objective) == 0) {
-        return ERR_OK;
+    AUTO_JSON json_t *args = json_object();
+    if (!out->complete) {
+        json_put_i64(args, "limit", PLOT_TRIALS_MAX);
     }
-    return err_set(err, ERR_USAGE,
-                   "this plot draws only '%s', the first objective of '%s', not '%s': "
-                   "omit --metric, or use plot curves, front or importance",
-                   objective, json_text(response, "sweep"), plot->metric);
-}
-
-enum err_code trials_fetch(const struct plot *plot,
-                           const char *sweep,
-                           bool points,
-                           struct trials *out,
-                           struct err *err)
-{
-    AUTO_JSON json_t *args = json_object_with("sweep", sweep);
-    json_put_i64(args, "limit", PLOT_TRIALS_MAX);
     json_put_i64(args, "points", points ? 1 : 0);
     bool named = plot->args_len > 1; /* all but the first name parameters, … */
     bool important = points && !named && out->important > 0;
@@ -48,10 +33,11 @@ enum err_code trials_fetch(const struct plot *plot,
     if (points) {
         json_put_i64(args, "forecast", 1);
     }
-    enum err_code code = look_query(plot->look, "columns", args, &out->json, err);
+    enum err_code code =
+        subject_query(plot, &out->subject, "columns", args, &out->json, err);
     if (code == ERR_USAGE && points) { /* an older coordinator has no forecasts */
         IGNORE_ERR(json_object_del(args, "forecast"), "it is there");
-        code = look_query(plot->look, "columns", args, &out->json, err);
+        code = subject_query(plot, &out->subject, "columns", args, &out->json, err);
     }
     if (code == ERR_OK) {
         out->number = json_object_get(out->json, "number");
@@ -59,11 +45,13 @@ enum err_code trials_fetch(const struct plot *plot,
         out->value = json_object_get(out->json, "value");
         out->forecast = json_object_get(out->json, "forecast");
         out->missed = json_object_get(out->json, "missed");
+        out->name = json_object_get(out->json, "name");
+        out->goal_unknown = strcmp(json_text(out->json, "goal_source"), "unknown") == 0;
         out->pruned_ranked = json_flag(out->json, "pruned_ranked");
         out->len = json_array_size(out->number);
         out->maximize = strcmp(json_text(out->json, "goal"), "max") == 0;
     }
-    return code == ERR_OK ? check_metric(plot, out->json, err) : code;
+    return code;
 }
 
 void trials_fini(struct trials *trials)
@@ -100,6 +88,36 @@ bool trials_is(const struct trials *trials, size_t i, const char *state)
     return is != NULL && strcmp(is, state) == 0;
 }
 
+bool trials_is_ranked(const struct trials *trials, size_t i)
+{
+    bool ended = trials_is(trials, i, "finished")
+                 || (trials->pruned_ranked && trials_is(trials, i, "pruned"));
+    return ended && !trials->goal_unknown && !trials_misses(trials, i)
+           && isfinite(number_at(trials->value, i));
+}
+
+bool trials_improves(const struct trials *trials, size_t i, size_t best)
+{
+    if (!trials_is_ranked(trials, i)) {
+        return false;
+    }
+    double value = number_at(trials->value, i);
+    double other = number_at(trials->value, best);
+    return best == SIZE_MAX || (trials->maximize ? value > other : value < other);
+}
+
+const char *trials_name(const struct plot *plot, const struct trials *trials, size_t i)
+{
+    return subject_member(plot, &trials->subject,
+                          json_string_value(json_array_get(trials->name, i)),
+                          json_integer_value(json_array_get(trials->number, i)));
+}
+
+void trials_put_name(const struct trials *trials, size_t i, json_t *row)
+{
+    json_put_optional(row, "name", json_string_value(json_array_get(trials->name, i)));
+}
+
 /* What is worse than the worst of nine tenths by more than this many times their range
  * is left out. */
 #define OUTLIER_RANGES 2
@@ -134,30 +152,107 @@ struct scale value_scale(const struct value_range *range)
                     : scale_numbers(-worst, -best, log);
 }
 
-bool is_dense(const struct chart *chart, size_t trials)
+const struct chart_glyph trial_glyphs[MARKER_NR] = {
+    [MARKER_FINISHED] = { 'o', INK_PLAIN },   [MARKER_STOPPED] = { '.', INK_FAINT },
+    [MARKER_INFEASIBLE] = { '!', INK_FAINT }, [MARKER_FAILED] = { 'x', INK_BAD },
+    [MARKER_ABOVE] = { '^', INK_FAINT },      [MARKER_BELOW] = { 'v', INK_FAINT },
+};
+
+enum marker trial_marker(const struct trials *trials, size_t i)
 {
-    return 2 * trials > chart->width * chart->height;
+    if (trials_is(trials, i, "failed")) {
+        return MARKER_FAILED;
+    }
+    if (!trials_is(trials, i, "finished")) {
+        return MARKER_STOPPED;
+    }
+    return trials_misses(trials, i) ? MARKER_INFEASIBLE : MARKER_FINISHED;
 }
 
-void draw_trial(
-    struct chart *chart, const struct trials *trials, size_t i, double x, bool dense)
+void add_trial(struct figure_panel *panel,
+               const struct trials *trials,
+               size_t i,
+               double x)
 {
-    double value = trials_value(trials, i);
-    double edge = trials->maximize ? chart->y.low : chart->y.high;
-    if (trials_is(trials, i, "failed")) {
-        chart_mark(chart, x, edge, 'x', INK_BAD);
-    } else if (isnan(value)) {
-        return;
-    } else if (trials->maximize ? value < edge : value > edge) {
-        chart_mark(chart, x, edge, trials->maximize ? 'v' : '^', INK_FAINT);
-    } else if (!trials_is(trials, i, "finished")) {
-        chart_mark(chart, x, value, '.', INK_FAINT);
-    } else if (trials_misses(trials, i)) {
-        chart_mark(chart, x, value, '!', INK_FAINT);
-    } else if (dense) {
-        chart_dense_dot(chart, x, value, INK_PLAIN);
-    } else {
-        chart_mark(chart, x, value, 'o', INK_PLAIN);
+    enum marker marker = trial_marker(trials, i);
+    double edge = trials->maximize ? -(double)INFINITY : (double)INFINITY;
+    panel_add_mark(panel, x, marker == MARKER_FAILED ? edge : trials_value(trials, i),
+                   marker);
+}
+
+/* Names the states of the trials that have the marker MARKER_STOPPED. */
+static const char *stopped_label(const struct plot *plot, const struct trials *trials)
+{
+    static const char *const states[] = { "pruned", "cancelled", "running", "queued" };
+    AUTO_STRBUF struct strbuf label = STRBUF_INIT(256);
+    for (size_t s = 0; s < ARRAY_LEN(states); s++) {
+        bool occurs = false;
+        bool forecasts = false;
+        for (size_t i = 0; i < trials->len; i++) {
+            bool is = trials_is(trials, i, states[s]);
+            occurs = occurs || (is && !isnan(trials_value(trials, i)));
+            forecasts = forecasts || (is && trials_has_forecast(trials, i));
+        }
+        if (occurs) {
+            strbuf_addf(&label, "%s%s%s", label.len > 0 ? " or " : "", states[s],
+                        forecasts ? " (forecast)" : "");
+        }
+    }
+    return figure_text(plot->figure, "%s", strbuf_cstr(&label));
+}
+
+static void note_omissions(const struct plot *plot, const struct trials *trials)
+{
+    const char *noun = trials->subject.noun;
+    int64_t all = json_int(trials->json, "trials");
+    size_t without_value = 0;
+    for (size_t i = 0; i < trials->len; i++) {
+        bool shown = !isnan(trials_value(trials, i)) || trials_is(trials, i, "failed");
+        without_value += shown ? 0 : 1;
+    }
+    if (all > (int64_t)trials->len) {
+        figure_note(plot->figure,
+                    "A sample of %zu of the %lld %ss, which favours extreme values.",
+                    trials->len, (long long)all, noun);
+    }
+    if (without_value > 0) {
+        figure_note(plot->figure, "Not shown: %zu %s%s without a finite value.",
+                    without_value, noun, without_value == 1 ? "" : "s");
+    }
+}
+
+void describe_trials(const struct plot *plot, const struct trials *trials, size_t best)
+{
+    const char **labels = plot->figure->marker_labels;
+    labels[MARKER_FINISHED] = "finished";
+    labels[MARKER_STOPPED] = stopped_label(plot, trials);
+    labels[MARKER_INFEASIBLE] = "infeasible";
+    labels[MARKER_FAILED] = "failed";
+    labels[MARKER_ABOVE] = "above the axis";
+    labels[MARKER_BELOW] = "below the axis";
+    if (best != SIZE_MAX) {
+        labels[MARKER_BEST] = figure_text(plot->figure, "best: %s (%.4g)",
+                                          trials_name(plot, trials, best),
+                                          number_at(trials->value, best));
+    }
+    note_omissions(plot, trials);
+}
+
+void note_clipped_lines(struct figure *figure, const struct figure_panel *panel)
+{
+    size_t clipped = 0;
+    for (size_t i = 0; i < panel->lines.len; i++) {
+        const struct figure_line *line = panel->lines.ptr[i];
+        bool beyond = false;
+        for (size_t k = 0; k < line->points.len; k++) {
+            double y = line->points.ptr[k].y;
+            beyond = beyond || y < panel->y.scale.low || y > panel->y.scale.high;
+        }
+        clipped += beyond ? 1 : 0;
+    }
+    if (clipped > 0) {
+        figure_note(figure, "The axis omits extreme values of %zu line%s.", clipped,
+                    clipped == 1 ? "" : "s");
     }
 }
 

@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "base/strbuf.h"
-#include "cli/term/scale.h"
+#include "figure/scale.h"
 
 /* What the terminal can show. */
 struct chart_style {

@@ -75,8 +75,10 @@ budget: {trials: 16}
            for row in lab.json("importance", "two")], [("a", "error", 0), ("b", "error", 1)])
     equal(lab.json("importance", "two", "--metric", "latency")[0]["parameter"], "b")
     lab.fails("importance", "two", "--metric", "size", says=["use 'error' or 'latency'"])
+    latencies = {trial["number"]: trial["values"]["latency"] for trial in lab.json("trials", "two")}
     for kind in ("history", "slice", "contour"):
-        lab.fails("plot", kind, "two", "--metric", "latency", says="draws only 'error'")
+        rows = lab.json("plot", kind, "two", "--metric", "latency")
+        equal({row["trial"]: row["value"] for row in rows}, latencies, kind)
     equal(lab.json("plot", "history", "two", "--metric", "error"),
           lab.json("plot", "history", "two"))
     lab.fails("plot", "timeline", "two", "--metric", "latency", says="does not take --metric")

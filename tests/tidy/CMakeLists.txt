@@ -17,7 +17,7 @@ add_test(NAME tidy_format COMMAND
 set_tests_properties(tidy_format PROPERTIES SKIP_RETURN_CODE 77)
 
 set(pure_libraries $<TARGET_FILE:base>)
-foreach(library core analysis findings samplers pruners pool engine agent_core serving_engine
+foreach(library core analysis figure findings samplers pruners pool engine agent_core serving_engine
         serving_measure serving_model)
   if(TARGET ${library})
     list(APPEND pure_libraries $<TARGET_FILE:${library}>)
@@ -28,7 +28,7 @@ add_test(NAME tidy_pure_symbols COMMAND
 
 set(our_libraries "")
 foreach(library
-    base base_sys core analysis samplers pruners pool engine store proto packages
+    base base_sys core analysis figure samplers pruners pool engine store proto packages
     serving_model
     serving_measure
     serving_engine

@@ -12,7 +12,7 @@ import re
 import sys
 import tempfile
 
-FOLDERS = ("base", "core", "analysis", "samplers", "pruners", "store", "mlflow", "proto",
+FOLDERS = ("base", "core", "analysis", "figure", "samplers", "pruners", "store", "mlflow", "proto",
            "project", "http", "serving", "agent", "coordinator", "cli", "tests", "bench")
 FILE_LINES_MAX = 800
 FUNCTION_LINES_MAX = 70

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* scale.h – maps values to positions on an axis, and chooses round tick values. */
-#ifndef CLI_TERM_SCALE_H
-#define CLI_TERM_SCALE_H
+#ifndef FIGURE_SCALE_H
+#define FIGURE_SCALE_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* scale.c – linear, logarithmic and categorical axes. */
-#include "cli/term/scale.h"
+#include "figure/scale.h"
 
 #include <math.h>
 

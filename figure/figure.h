@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* figure.h – describes a plot independently of the output format.
+ *
+ * A figure has panels with two axes each. Marks, lines and bars are given in data
+ * coordinates and by their meaning; a renderer chooses shapes and colours, and derives
+ * the legend from what occurs. Strings may contain any bytes. They are borrowed and
+ * must outlive the figure, as those of figure_text do. */
+#ifndef FIGURE_FIGURE_H
+#define FIGURE_FIGURE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/compiler.h"
+#include "base/vec.h"
+#include "figure/scale.h"
+
+struct figure_point {
+    double x, y;
+};
+
+/* In drawing order: later markers cover earlier ones. */
+enum marker {
+    MARKER_DOMINATED,
+    MARKER_STOPPED,
+    MARKER_INFEASIBLE,
+    MARKER_FINISHED,
+    MARKER_FAILED,
+    MARKER_ABOVE, /* this and the next three stand for points beyond the axes */
+    MARKER_BELOW,
+    MARKER_LEFT,
+    MARKER_RIGHT,
+    MARKER_FRONT,
+    MARKER_BEST,
+    MARKER_NR
+};
+
+struct figure_mark {
+    struct figure_point at; /* an infinite coordinate is the edge of the panel */
+    enum marker marker;
+};
+
+enum line_style {
+    LINE_FAINT,
+    LINE_PLAIN,
+    LINE_GUIDE, /* connects marks, which are meaningful without it */
+    LINE_BEST,
+    LINE_SERIES /* one of several lines that the legend tells apart */
+};
+
+struct figure_line {
+    enum line_style style;
+    size_t series;     /* of LINE_SERIES, from 0 */
+    bool steps;        /* each y holds until the next x */
+    const char *label; /* for the legend; may be NULL or shared by several lines */
+    VEC(struct figure_point) points; /* a y of NaN is a gap */
+};
+
+enum fill {
+    FILL_STRONG,
+    FILL_LIGHT,
+    FILL_OPEN,
+    FILL_BAD,
+    FILL_NR
+};
+
+/* A rectangle between two corners. */
+struct figure_bar {
+    struct figure_point from, to;
+    enum fill fill;
+};
+
+/* A horizontal error bar. */
+struct figure_interval {
+    double y, low, high;
+};
+
+/* Text in a row of a bar chart. */
+struct figure_row_text {
+    double y;
+    const char *text;
+    bool inside; /* in place of the bar, rather than right of the panel */
+};
+
+/* An observation of a function of both axes. */
+struct figure_sample {
+    struct figure_point at;
+    double value; /* NaN: unknown, but considered bad */
+};
+
+/* A function of both axes, drawn as shades or filled contours. */
+struct figure_surface {
+    const char *title; /* NULL: the panel has no surface */
+    bool maximize;
+    VEC(struct figure_sample) samples;
+};
+
+struct figure_axis {
+    struct scale scale;
+    const char *title; /* may be NULL */
+};
+
+struct figure_panel {
+    const char *title; /* may be NULL */
+    struct figure_axis x, y;
+    /* Positive in a bar chart: the items of y run from top to bottom, each with space
+     * for this many bars, and x starts exactly at its lower bound. */
+    size_t lanes;
+    struct figure_surface surface;
+    VEC(struct figure_bar) bars;
+    VEC(struct figure_interval) intervals;
+    VEC(struct figure_row_text) row_texts;
+    VEC(struct figure_line *) lines;
+    VEC(struct figure_mark) marks;
+};
+
+/* Zeroed memory is an empty figure. */
+struct figure {
+    const char *title;
+    const char *description; /* for readers who cannot see the figure; may be NULL */
+    /* Legend entries, shown if they are not NULL and a panel has such an element. */
+    const char *marker_labels[MARKER_NR];
+    const char *fill_labels[FILL_NR];
+    const char *interval_label;
+    VEC(struct figure_panel *) panels;
+    VEC(const char *) notes; /* sentences below the legend */
+    VEC(void *) owned;
+};
+
+void figure_fini(struct figure *figure);
+#define AUTO_FIGURE CLEANUP(figure_fini)
+
+/* A formatted string that the figure owns. */
+const char *figure_text(struct figure *figure, const char *fmt, ...) PRINTF_LIKE(2, 3);
+/* An array of `len` null pointers that the figure owns, for scale_items. */
+const char **figure_items(struct figure *figure, size_t len);
+void figure_note(struct figure *figure, const char *fmt, ...) PRINTF_LIKE(2, 3);
+
+/* The results belong to the figure and stay valid until figure_fini. */
+struct figure_panel *
+figure_add_panel(struct figure *figure, struct figure_axis x, struct figure_axis y);
+struct figure_line *
+panel_add_line(struct figure_panel *panel, enum line_style style, const char *label);
+
+void line_add_point(struct figure_line *line, double x, double y);
+
+/* A point with a finite coordinate beyond an axis gets the marker for that edge.
+ * Returns false and adds nothing if a coordinate is NaN. */
+bool panel_add_mark(struct figure_panel *panel, double x, double y, enum marker marker);
+
+/* Whether any panel has this marker. */
+bool figure_has_marker(const struct figure *figure, enum marker marker);
+
+#endif

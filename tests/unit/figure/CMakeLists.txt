@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: Apache-2.0
+add_unit_test(figure test_figure.c LIBS figure)
