@@ -91,6 +91,13 @@ static enum err_code read_best(const struct compare *compare,
         != ERR_OK) {
         return err->code;
     }
+    if (json_object_get(trial, "missed") != NULL) {
+        output_say("no trial of '%s' meets all constraints; using the closest one",
+                   text);
+    } else if (json_flag(trial, "front")) {
+        output_say("'%s' has several objectives; using its best trial in '%s'", text,
+                   json_text(subject, "metric"));
+    }
     json_copy_member(*out, "name", *out, "best run");
     json_copy_member(subject, "name", *out, "name");
     json_copy_member(subject, "id", *out, "run_id");

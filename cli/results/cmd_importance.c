@@ -132,6 +132,8 @@ static void print_counts(const json_t *response, struct strbuf *out)
 {
     int counted = (int)json_num(response, "counted");
     int diverged = (int)json_num(response, "diverged");
+    int missing = (int)json_num(response, "missing");
+    int unfinished = (int)json_num(response, "unfinished") - missing;
     int sample = (int)json_num(response, "sample");
     strbuf_addf(out,
                 "\n"
@@ -144,8 +146,11 @@ static void print_counts(const json_t *response, struct strbuf *out)
         strbuf_addf(out, "; %d were pruned and use a forecast",
                     (int)json_num(response, "stopped"));
     }
-    if (json_num(response, "unfinished") > 0) {
-        strbuf_addf(out, "; %d did not finish", (int)json_num(response, "unfinished"));
+    if (unfinished > 0) {
+        strbuf_addf(out, "; %d did not finish", unfinished);
+    }
+    if (missing > 0) {
+        strbuf_addf(out, "; %d have no value", missing);
     }
     if (diverged > 0) {
         strbuf_addf(out, "; %d diverged (winnow failures)", diverged);

@@ -77,5 +77,8 @@ int cmd_resume(const struct opts *opts)
     if (code == ERR_CLOSED && where.connect == NULL) {
         return resume_sweep(opts, &where, opts->args[0], NULL);
     }
+    if (code == ERR_NOTFOUND) {
+        code = where_explain_not_found(&where, opts->args[0], &err);
+    }
     return code == ERR_OK ? print_answer(opts, answer) : output_fail(&err);
 }

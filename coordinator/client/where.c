@@ -559,9 +559,8 @@ static enum err_code steer_offline(const struct where *where,
     return json_parse(view.ptr, view.len, out, err);
 }
 
-/* The engine has no logged runs, so it reports them as unknown names. */
-static enum err_code
-explain_not_found(const struct where *where, const char *ref, struct err *err)
+enum err_code
+where_explain_not_found(const struct where *where, const char *ref, struct err *err)
 {
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *found = NULL;
@@ -604,7 +603,8 @@ enum err_code where_steer(const struct where *where,
     if (held_out != NULL) {
         *held_out = held;
     }
-    return code == ERR_NOTFOUND ? explain_not_found(where, steer->sweep, err) : code;
+    return code == ERR_NOTFOUND ? where_explain_not_found(where, steer->sweep, err)
+                                : code;
 }
 
 enum err_code where_explain(const struct where *where,

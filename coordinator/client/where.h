@@ -98,6 +98,12 @@ enum err_code where_steer(const struct where *where,
                           json_t **out,
                           struct err *err) MUST_USE;
 
+/* The engine reports logged runs and experiments as unknown sweeps. Replaces the
+ * message of such an error if `ref` names one, and returns ERR_NOTFOUND. */
+enum err_code where_explain_not_found(const struct where *where,
+                                      const char *ref,
+                                      struct err *err) MUST_USE;
+
 /* Who runs this program; owned. */
 char *where_user(void) MUST_USE;
 

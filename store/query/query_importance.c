@@ -124,6 +124,18 @@ static void put_stopped(json_t *result,
     json_put_i64(result, "stopped", stopped);
 }
 
+/* `missing`: those of `unfinished` that did finish, but without a value of the metric.
+ */
+static void put_missing(json_t *result, const struct columns *columns)
+{
+    int64_t missing = 0;
+    for (size_t i = 0; i < columns->rows; i++) {
+        missing +=
+            columns->states[i] == TRIAL_FINISHED && isnan(columns->values[i]) ? 1 : 0;
+    }
+    json_put_i64(result, "missing", missing);
+}
+
 static json_t *
 importance_json(const struct outcome_source *source, size_t objective, bool fast)
 {
@@ -156,6 +168,9 @@ importance_json(const struct outcome_source *source, size_t objective, bool fast
             json_put_str(row, "metric", outcomes.metric);
         }
         json_push(rows, row);
+    }
+    if (source->subject->members != NULL) {
+        put_missing(result, source->columns);
     }
     importance_fini(&found);
     return result;

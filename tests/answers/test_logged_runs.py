@@ -114,7 +114,8 @@ def study_in_the_terminal(lab, server, done):
     equal(lab.json("importance", name)[0]["parameter"], "noise", "flux is remembered")
     most = max(done, key=lambda c: c["noise"])["number"]
     equal(lab.json("best", name, "--goal", "max")["number"], most)
-    lab.fails("pause", name, says="not a sweep")
+    for command in ("pause", "resume"):
+        lab.fails(command, name, says="not a sweep")
     server.process.end()
     equal(lab.json("best", name)["number"], most)
     equal(lab.json("best", name, "--metric", "val_loss")["number"], done[0]["number"],
@@ -184,8 +185,24 @@ def folds_and_experiments(lab, server):
     table = lab.winnow("compare", "first", "second").out
     assert re.search(r"best run +first-0 +second-0\n", table) and "0.7*" in table, table
     assert "0.9*" in lab.winnow("compare", "first/1/0", "second/0/0").out, "equal names"
+    lab.fails("rm", "fold", says="several runs are named")
     equal(lab.json("best", "experiment:mixed", "--goal", "min")["name"], "second-1")
     equal(server.get("mixed", "summary")["goal_source"], "remembered")
+
+
+def frameworks(server):
+    """The names and tags that scikit-learn's autologging and Optuna's MLflowCallback use."""
+    search = server.log("GridSearchCV")
+    for n, score in enumerate((-3, -1, -2)):
+        server.log(f"candidate-{n}", search, {"C": 10 ** n},
+                   {"mean_fit_time": n, "rank_test_mse": -score, "std_test_mse": n,
+                    "mean_test_mse": score, "mean_train_mse": -n})
+    equal(server.get(search, "best")["name"], "candidate-1", "scorers are maximized")
+    server.use("callback")
+    for n, (state, value) in enumerate((("COMPLETE", 1), ("COMPLETE", 2), ("PRUNED", 3))):
+        server.log(str(n), params={"x": n}, metrics={"value": value},
+                   tags={"direction": "MAXIMIZE", "state": state})
+    equal(server.get("callback", "best")["value"], 2)
 
 
 def bad_input(server):
@@ -233,6 +250,7 @@ def shapes(lab):
     server.use("shapes")
     unusual_children(server)
     folds_and_experiments(lab, server)
+    frameworks(server)
     bad_input(server)
     same_as_a_sweep(lab, server)
 

@@ -116,7 +116,7 @@ def compare(lab):
     equal(marked, [max(rows["value"], key=lambda v: float(v.rstrip("*")))])
     lines = lab.winnow("compare", "last/0", "last/0", status=2).err
     assert "twice" in lines, lines
-    lab.fails("compare", "last", "last/0", says="sweep")
+    assert "cells/19" in lab.winnow("compare", "last", "last/0").out, "a sweep's best trial"
 
 
 def export(lab):
