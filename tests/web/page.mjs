@@ -6,7 +6,7 @@ import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer, request as ask } from "node:http";
 import { join } from "node:path";
 import { before, test } from "node:test";
-import { assertAccessible, browser, directory, HOSTILE, logRun, open, page, saved, settled, setUp, start,
+import { assertAccessible, browser, directory, HOSTILE, logRun, open, page, saved, setUp, start,
   startAgent, track, url, winnow } from "./harness.mjs";
 
 const TRAIN = `import math, os, sys, time
@@ -452,24 +452,17 @@ test("a running sweep is followed and steered", async () => {
   await page.getByRole("cell", { name: /of 2/ }).first().waitFor();
 });
 
-test("hostile text stays text, and nothing is asked elsewhere", async () => {
-  const asked = [];
-  page.on("request", (request) => asked.push(request.url()));
+test("each view is accessible, keeps hostile text as text, and contacts no other host", async () => {
+  const requested = [];
+  page.on("request", (request) => requested.push(request.url()));
   await page.reload();
-  for (const path of ["sweeps", "sweeps/digits", "sweeps/digits/0", "compare/digits/0,1", "models"]) {
-    await open(path);
-    await settled();
-    assert.equal(await page.evaluate(() => window.broken), undefined, path);
-  }
-  assert.deepEqual(asked.filter((to) => !to.startsWith(url) && !/^(about|data|blob):/.test(to)), []);
-});
-
-test("no serious finding of axe", async () => {
   for (const path of ["sweeps", "sweeps/digits", "sweeps/digits/0", "compare/digits/0,1", "agents",
     "models"]) {
     await open(path);
     await assertAccessible();
+    assert.equal(await page.evaluate(() => window.broken), undefined, path);
   }
+  assert.deepEqual(requested.filter((to) => !to.startsWith(url) && !/^(about|data|blob):/.test(to)), []);
 });
 
 test("a report opens without a server", async () => {
