@@ -4,7 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { Answer } from "./answer";
 import { token } from "./api";
 
-/** Calls `load` whenever one of `inputs` changes. The previous data stays until the new is there. */
+/** Calls `load` whenever one of `inputs` changes. The previous data stays while it loads. */
 export function useLoad<T>(load: (signal: AbortSignal) => Promise<T>,
                            inputs: unknown[]): Answer<T> {
   const [result, setResult] = useState<Answer<T>>({});

@@ -115,7 +115,8 @@ function Requests({ version, state, onChange }: Props): JSX.Element {
   return (
     <>
       {(found?.requests ?? []).map(({ to_stage: stage, comment }) => (
-        <div key={stage} class="request">{stage}{comment === undefined || comment === "" ? "" : `: ${comment}`}{" "}
+        <div key={stage} class="request">
+          {stage}{comment === undefined || comment === "" ? "" : `: ${comment}`}{" "}
           <button onClick={() => void decide("approve", stage)}>Approve</button>{" "}
           <button onClick={() => void decide("reject", stage)}>Reject</button></div>
       ))}
@@ -149,7 +150,8 @@ export function VersionRow(props: Props): JSX.Element {
       <td class="words"><Check version={version} /></td>
       <td class="words"><Requests {...props} /></td>
       <td>{version.run_id === undefined || version.run_id === "" ? null
-        : <a class="id" href={linkTo(["runs", version.run_id])}>{version.run_id.slice(0, 8)}</a>}</td>
+        : <a class="id" href={linkTo(["runs", version.run_id])}>
+            {version.run_id.slice(0, 8)}</a>}</td>
       <td class="quiet">{time(version.creation_timestamp)}</td>
       <td class="words">{version.description}</td>
     </tr>

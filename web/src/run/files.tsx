@@ -65,8 +65,8 @@ function Entry({ run, file }: FileProps): JSX.Element {
         <button class="plain" aria-expanded={open} onClick={() => {
           setOpen(!open);
         }}>{file.path.split("/").pop()}{file.is_dir ? "/" : ""}</button>
-        {file.is_dir ? null
-          : <><span class="quiet number">{bytes(file.file_size)}</span><Save {...{ run, file }} /></>}
+        {file.is_dir ? null : <>
+          <span class="quiet number">{bytes(file.file_size)}</span><Save {...{ run, file }} /></>}
       </div>
       {!open ? null : file.is_dir ? <Directory {...{ run, file }} />
         : IMAGE.test(file.path) ? <ArtifactImage run={run} path={file.path} />

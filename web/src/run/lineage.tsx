@@ -95,7 +95,8 @@ export function RunModels({ run }: { run: TrackedRun }): JSX.Element | null {
   }
   const { models = [], total = 0 } = data ?? {};
   return total === 0 ? null : (
-    <Card flush title="Models" note={total > models.length ? `${models.length} of ${total}` : total}>
+    <Card flush title="Models"
+      note={total > models.length ? `${models.length} of ${total}` : total}>
       <Scroll low label="models"><table class="rows">
         <thead><tr><th>Model</th><th>Role</th><th>URI</th></tr></thead>
         <tbody>{models.map(({ name, role, uri, href }, i) => (

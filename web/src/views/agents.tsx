@@ -18,7 +18,8 @@ function share(used: number, all: number): string {
 function Usage({ used, all }: { used: number; all: number }): JSX.Element {
   return all === 0 ? <td class="quiet">–</td> : (
     <td><span class="bar" aria-hidden="true">
-      <span style={{ width: `${Math.min(100, 100 * used / all)}%` }} /></span>{share(used, all)}</td>
+      <span style={{ width: `${Math.min(100, 100 * used / all)}%` }} /></span>
+    {share(used, all)}</td>
   );
 }
 
@@ -76,8 +77,9 @@ export function Agents(): JSX.Element {
       {data === undefined ? (error === undefined ? <Loading /> : null) : (
         <Card flush>{data.length > 0 ? <Table agents={data} onDrain={drain} /> : (
           <Empty title="No agent has connected yet" command="winnow agent">
-            Agents run the trials. Start one in the coordinator's directory. For other machines,{" "}
-            <code>winnow coordinator --invite</code> prints the command to run there.</Empty>
+            Agents run the trials. Start one in the coordinator's directory. For other
+            machines, <code>winnow coordinator --invite</code> prints the command to run there.
+          </Empty>
         )}</Card>
       )}
     </>

@@ -49,7 +49,8 @@ function Versions({ name, state, onChange }: Part & { onChange: () => void }): J
   }
   const versions = data.model_versions ?? [];
   return versions.length === 0
-    ? <p class="quiet">No versions yet. Add one with <code>winnow models add NAME RUN</code>.</p> : (
+    ? <p class="quiet">No versions yet. Add one with <code>winnow models add NAME RUN</code>.</p>
+    : (
       <>
         <Scroll label={`versions of ${name}`}><table class="rows versions">
           <thead><tr><th>Version</th><th>Stage</th><th>Aliases</th><th>Check</th><th>Requests</th>
