@@ -122,9 +122,11 @@ def curves(source: str | Iterable[str] = "last", home: str | os.PathLike[str] | 
     if isinstance(source, str):
         members = ask("trials", source, *home_options(home), *_option("filter", filter))
         numbers = {member["run_id"]: member["number"] for member in members}
-    elif filter is not None:
+        chosen = list(numbers)
+    elif filter is None:
+        chosen = list(dict.fromkeys(source))
+    else:
         raise ValueError("filter needs a sweep or parent: use runs() to select other runs")
-    chosen = list(numbers if isinstance(source, str) else dict.fromkeys(source))
     wanted = None if metrics is None else _listed(metrics)
     text, _ = run(["points-of", *home_options(home)],
                   json.dumps({"runs": chosen, "metrics": wanted}))
