@@ -44,6 +44,7 @@ static const struct table_column tree_columns[] = {
     { "run_id", "run", OUTPUT_ID, TABLE_KEY },
     { "children", "children", OUTPUT_TEXT, TABLE_KEY },
     { "best", "best", OUTPUT_TEXT, TABLE_KEY },
+    { "best_child.metric", "of", OUTPUT_TEXT, TABLE_KEY },
     { "status", "status", OUTPUT_TEXT, TABLE_PLAIN },
     { "params.*", "", OUTPUT_TEXT, TABLE_PLAIN },
     { "metrics.*", "", OUTPUT_TEXT, TABLE_PLAIN },

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* query_runs.c – the `runs` query: sweeps, trials and client runs, all as MLflow runs.
  */
-#include "store/query/reader.h"
+#include "store/query/subject.h"
 
 #include <string.h>
 
@@ -54,14 +54,54 @@ void push_runs(struct store_reader *reader, struct stmt *row, json_t *array)
     }
 }
 
-void put_children(struct store_reader *reader, json_t *run, uint64_t key)
+static void put_best_of_subject(struct subject *subject, json_t *run)
 {
-    int64_t children = stmt_i64(stmt_of(&reader->db, SQL_CHILDREN_COUNT, key), 0);
+    const struct columns *columns = subject_runs(subject);
+    row_list rows = { 0 };
+    for (uint32_t i = 0; i < columns->rows; i++) {
+        vec_push(&rows, i);
+    }
+    if (members_sort_best(subject, &rows) > 0) {
+        json_t *child = json_object();
+        json_put_f64(run, "best", columns->values[rows.ptr[0]]);
+        json_put(run, "best_child", child);
+        put_run_identity(&subject->reader->db, columns->runs[rows.ptr[0]], child);
+        json_put_str(child, "metric", subject->objective.metric);
+        json_put_str(child, "goal", goal_name(subject->objective.goal));
+        json_put_bool(child, "guessed",
+                      subject->choice.metric_source == CHOICE_GUESSED
+                          || subject->choice.goal_source == CHOICE_GUESSED);
+    }
+    vec_fini(&rows);
+}
+
+/* The child that `winnow best` would print, if it would print one. */
+static void put_best_child(struct store_reader *reader, json_t *run)
+{
+    const struct subject_args args = { .text = json_text(run, "run_id") };
+    AUTO_SUBJECT struct subject subject;
+    subject_open(reader, &args, &subject);
+    if (reader->db.failure.code == ERR_NOTFOUND) {
+        IGNORE_ERR(db_end(&reader->db, NULL),
+                   "the run is deleted, or no child has the remembered metric");
+    } else if (db_ok(&reader->db) && subject.choice.goal_source != CHOICE_UNKNOWN) {
+        put_best_of_subject(&subject, run);
+    }
+}
+
+void put_children(struct store_reader *reader,
+                  json_t *run,
+                  uint64_t key,
+                  enum sql_id count)
+{
+    int64_t children = stmt_i64(stmt_of(&reader->db, count, key), 0);
     if (children == 0) {
         return;
     }
     json_put_i64(run, "children", children);
-    if (strcmp(json_text(run, "kind"), "sweep") == 0) {
+    if (strcmp(json_text(run, "kind"), "run") == 0) {
+        put_best_child(reader, run);
+    } else if (strcmp(json_text(run, "kind"), "sweep") == 0) {
         AUTO_JSON json_t *best = best_trials(reader, key, 1);
         json_t *value = json_object_get(json_array_get(best, 0), "value");
         if (value != NULL) {
@@ -88,7 +128,7 @@ static json_t *folded(struct store_reader *reader, struct stmt *row)
     while (stmt_next(row)) {
         push_run(reader, row, runs);
         put_children(reader, json_array_get(runs, json_array_size(runs) - 1),
-                     col_u64(row, COL_RUN));
+                     col_u64(row, COL_RUN), SQL_CHILDREN_COUNT);
     }
     return runs;
 }

@@ -359,7 +359,7 @@ json_t *query_progress(struct store_reader *reader, struct json_reader *args)
 static json_t *with_children(struct store_reader *reader, json_t *shown, uint64_t run)
 {
     if (shown != NULL) {
-        put_children(reader, shown, run);
+        put_children(reader, shown, run, SQL_CHILDREN_ACTIVE);
     }
     return shown;
 }

@@ -201,8 +201,12 @@ void push_trials(struct store_reader *reader, struct stmt *row, json_t *array);
 void push_trials_measured(struct store_reader *reader, struct stmt *row, json_t *array);
 void push_runs(struct store_reader *reader, struct stmt *row, json_t *array);
 /* Summarizes the children of a run that is shown without them, if it has any: their
- * number in `children`, and the `best` value of a sweep. */
-void put_children(struct store_reader *reader, json_t *run, uint64_t key);
+ * number by the statement `count` in `children`, and the `best` value of a sweep or
+ * logged run. */
+void put_children(struct store_reader *reader,
+                  json_t *run,
+                  uint64_t key,
+                  enum sql_id count);
 /* Goal and reading of the sweep's objective, without its name. */
 struct objective sweep_objective(struct store_reader *reader, uint64_t run);
 

@@ -6,6 +6,7 @@ import csv
 import glob
 import io
 import json
+import re
 
 from lab import equal, main
 from mlflow_http import Client
@@ -77,6 +78,16 @@ def descendants_of_a_logged_run(lab):
     for i in range(205):
         chain.append(log(f"=c{i}", chain[-1]))
     last = log("last-child", study)
+    for run, loss in ((chain[1], 2), (last, 1)):
+        client.post("runs/log-metric", run_id=run, key="loss", value=loss, timestamp=1)
+        client.post("runs/update", run_id=run, status="FINISHED")
+    shown = lab.json("show", "study")
+    equal((shown["children"], shown["best"], shown["best_child"]),
+          (2, 1, {"run_id": last, "name": "last-child", "metric": "loss", "goal": "min",
+                  "guessed": True}))
+    assert re.search(r"study .* 1  loss", lab.winnow("runs", "--tree").out)
+    client.post("runs/set-tag", run_id=study, key="winnow.objective.metric", value="gone")
+    equal(lab.json("show", "study")["children"], 2)
     lab.fails("runs", "--tree", study, "-o", "json", status=1, says="too deep")
     client.post("runs/set-tag", run_id=study, key="mlflow.parentRunId", value=chain[3])
     rows = read_csv(lab, "export", study, "--descendants")
@@ -96,7 +107,9 @@ def trials_by_number(lab):
                           (["runs", "--tree", "-o", "json"], []), (["export"], []),
                           (["export", "--points"], []), (["export", "--descendants"], []),
                           (["metrics"], ["loss"]), (["logs"], []), (["artifacts"], []),
-                          (["compare", "s/0"], []), (["explain", "-o", "json"], [])]:
+                          (["compare", "s/0"], []), (["runs", "--parent"], []),
+                          (["runs", "--descendants", "--parent"], []),
+                          (["explain", "-o", "json"], [])]:
         out = lab.winnow(*before, "s/1", *after).out
         assert out, before
         if before[0] != "explain":  # its output depends on the time
