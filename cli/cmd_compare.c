@@ -56,11 +56,18 @@ static void compare_fini(struct compare *compare)
 
 /* ---- the runs ---- */
 
-/* A parent without metrics in its children has no best run, and represents itself. */
+/* A trial has a result of its own, whatever it logs below itself, and a parent without
+ * metrics in its children has no best run. Both represent themselves. */
 static bool is_search(const struct compare *compare, const char *text)
 {
+    AUTO_JSON json_t *found = NULL;
     AUTO_JSON json_t *subject = NULL;
-    return look_ask(compare->look, "subject", "sweep", text, &subject, NULL) == ERR_OK
+    bool is_trial =
+        look_ask(compare->look, "resolve", "ref", text, &found, NULL) == ERR_OK
+        && json_object_get(found, "number") != NULL;
+    return !is_trial
+           && look_ask(compare->look, "subject", "sweep", text, &subject, NULL)
+                  == ERR_OK
            && json_flag(subject, "search")
            && (json_str(subject, "metric") != NULL
                || opt_given(compare->opts, OPT_METRIC)

@@ -107,13 +107,14 @@ def trials_by_number(lab):
                           (["runs", "--tree", "-o", "json"], []), (["export"], []),
                           (["export", "--points"], []), (["export", "--descendants"], []),
                           (["metrics"], ["loss"]), (["logs"], []), (["artifacts"], []),
-                          (["compare", "s/0"], []), (["runs", "--parent"], []),
-                          (["runs", "--descendants", "--parent"], []),
-                          (["explain", "-o", "json"], [])]:
+                          (["compare", "s/0"], []), (["explain", "-o", "json"], []),
+                          (["runs", "--parent"], []), (["runs", "--descendants", "--parent"], [])]:
         out = lab.winnow(*before, "s/1", *after).out
         assert out, before
         if before[0] != "explain":  # its output depends on the time
             equal(out, lab.winnow(*before, run, *after).out, before)
+    compared = {row["name"]: row["s/1"] for row in lab.json("compare", "s/0", "s/1")}
+    equal((compared["x"], compared["loss"]), (2, 2), "the trials, not their best folds")
     tree = lab.json("runs", "--tree", "last/1")
     equal([(r["name"], [c["name"] for c in r["children"]]) for r in tree],
           [("s/1", ["fold0", "fold1"])])
