@@ -303,6 +303,7 @@ select_nth(const struct candidates *candidates, size_t *positions, size_t len, s
     size_t end = len;
     /* Scattered pivots, because the runs are often sorted already. */
     for (uint64_t round = 1;; round++) {
+        ASSERT(begin < end);
         uint64_t scattered = round * UINT64_C(0x9e3779b97f4a7c15) >> 32;
         size_t pivot = positions[begin + scattered % (end - begin)];
         size_t equal = begin;

@@ -335,7 +335,8 @@ def sweeps(lab, api):
     lab.winnow("submit", lab.write("grid.yaml", grid("grid", 2, 2, more="tags: {team: red}")))
     wait_for("the sweep", lambda: api.v1("sweeps/grid/summary")["state"] == "finished")
     internal = grid("serve-m", 1, 1).replace("[sh, -c,", "[winnow, worker,")
-    lab.winnow("submit", lab.write("internal.yaml", internal.replace("grace: 1s", "resources: {gpus: 64}")))
+    internal = internal.replace("grace: 1s", "resources: {gpus: 64}")  # so that it never starts
+    lab.winnow("submit", lab.write("internal.yaml", internal))
     row, = api.v1("tree", filter="kind = 'sweep'")["rows"]
     equal((row["state"], row["children"], row["best"]["name"], row["best"]["value"]),
           ("finished", 4, "grid/3", 22))

@@ -160,7 +160,8 @@ static struct group_order read_group_order(struct json_reader *args,
         return order;
     }
     search_read_order(args, search);
-    if (search->order.keys.len == 0 || args->code != ERR_OK) {
+    if (search->order.keys.len == 0 || args->code != ERR_OK
+        || group_key->name == NULL) {
         return order;
     }
     const struct filter_key *key = &search->order.keys.ptr[0].key;
