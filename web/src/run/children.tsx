@@ -93,7 +93,7 @@ export function Children({ runs, partial }: Family): JSX.Element | null {
           </tr>
         ))}</tbody>
         {runs.length < 2 || columns[0]?.of !== "metrics" ? null : (
-          <tfoot><tr><th scope="row" colSpan={2}>Mean ± standard deviation</th>
+          <tfoot><tr><th scope="row" colSpan={2}>Mean ± deviation</th>
             {columns.map(({ of, name }) => <td key={of + name} class="number">
               {of === "metrics" ? summaryOf(runs.map((child) => child.metrics[name])) : ""}</td>)}
           </tr></tfoot>
