@@ -180,7 +180,7 @@ static void imported(struct sampler_rig *rig)
     }
     assert_int_equal(rig->request.trial, 0);
     rig->request.tried = &rig->tried;
-    for (uint32_t k = 0; k < ASKED; k++) {
+    for (uint32_t k = 0; k < ASKED_AFTER; k++) {
         sampler_next_checked(rig);
         assert_false(tried_has(&rig->tried, rig->x, rig->request.trial));
         tried_add(&rig->tried, rig->x, rig->request.trial - 1);
