@@ -74,6 +74,7 @@ figure_add_panel(struct figure *figure, struct figure_axis x, struct figure_axis
     struct figure_panel *panel = mem_alloc(sizeof *panel);
     panel->x = x;
     panel->y = y;
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression) */
     vec_push(&figure->panels, panel);
     return panel;
 }
@@ -84,6 +85,7 @@ panel_add_line(struct figure_panel *panel, enum line_style style, const char *la
     struct figure_line *line = mem_alloc(sizeof *line);
     line->style = style;
     line->label = label;
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression) */
     vec_push(&panel->lines, line);
     return line;
 }
@@ -117,6 +119,17 @@ bool panel_add_mark(struct figure_panel *panel, double x, double y, enum marker 
     }
     vec_push(&panel->marks, mark);
     return true;
+}
+
+bool panel_is_empty(const struct figure_panel *panel)
+{
+    size_t points = 0;
+    for (size_t i = 0; i < panel->lines.len; i++) {
+        for (size_t k = 0; k < panel->lines.ptr[i]->points.len; k++) {
+            points += isnan(panel->lines.ptr[i]->points.ptr[k].y) ? 0 : 1;
+        }
+    }
+    return points + panel->marks.len + panel->bars.len + panel->row_texts.len == 0;
 }
 
 bool figure_has_marker(const struct figure *figure, enum marker marker)

@@ -148,6 +148,7 @@ void line_add_point(struct figure_line *line, double x, double y);
  * Returns false and adds nothing if a coordinate is NaN. */
 bool panel_add_mark(struct figure_panel *panel, double x, double y, enum marker marker);
 
+bool panel_is_empty(const struct figure_panel *panel);
 /* Whether any panel has this marker. */
 bool figure_has_marker(const struct figure *figure, enum marker marker);
 

@@ -98,20 +98,9 @@ static double cell_width(const struct page *page, size_t column)
     return page->before[column] + page->frame_width + page->after[column];
 }
 
-static bool is_empty(const struct figure_panel *panel)
-{
-    size_t points = 0;
-    for (size_t i = 0; i < panel->lines.len; i++) {
-        for (size_t k = 0; k < panel->lines.ptr[i]->points.len; k++) {
-            points += isnan(panel->lines.ptr[i]->points.ptr[k].y) ? 0 : 1;
-        }
-    }
-    return points + panel->marks.len + panel->bars.len + panel->row_texts.len == 0;
-}
-
 static void draw_contents(const struct frame *frame, struct strbuf *out)
 {
-    if (is_empty(frame->panel)) {
+    if (panel_is_empty(frame->panel)) {
         AUTO_LABEL struct label label =
             label_wrap("no data", SVG_FONT_SIZE, frame->width, 1);
         struct figure_point centre = { frame->left + frame->width / 2,

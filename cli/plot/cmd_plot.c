@@ -159,10 +159,24 @@ static void trim_lines(const struct strbuf *text, struct strbuf *out)
     }
 }
 
+/* The output goes to a file as a rule, where nobody would notice. */
+static void warn_if_empty(const struct figure *figure)
+{
+    for (size_t i = 0; i < figure->panels.len; i++) {
+        if (!panel_is_empty(figure->panels.ptr[i])) {
+            return;
+        }
+    }
+    output_say(
+        "the figure '%s' has no data; run the command without -o svg for details",
+        figure->title);
+}
+
 static int print(const struct plot *plot, enum output_format format)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(PICTURE_BYTES_MAX);
     if (plot->svg) {
+        warn_if_empty(plot->figure);
         svg_render(plot->figure, &out);
         return output_flush(&out);
     }

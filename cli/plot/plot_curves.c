@@ -72,7 +72,7 @@ static struct figure_line *add_line(const struct plot *plot,
     }
     return strcmp(state, "finished") == 0
                ? panel_add_line(panel, LINE_PLAIN, "finished")
-               : panel_add_line(panel, LINE_FAINT, "stopped or running");
+               : panel_add_line(panel, LINE_FAINT, "not finished");
 }
 
 /* Returns the number of values that are not finite. */

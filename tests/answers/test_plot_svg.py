@@ -217,6 +217,7 @@ def little_to_draw(lab):
               {"none": 0, "one": 1, "flat": 3}[sweep])
         equal("no data" in texts(drawn["contour"].root), sweep == "none")
     assert "without a finite value" in drawn["history"].notes, drawn["history"].notes
+    assert "has no data" in lab.winnow("plot", "curves", "one", "--metric", "x", "-o", "svg").err
     several = figure(lab, "history", "bowl", "none", "flat")
     equal(several.legend, ["bowl", "flat"])
     assert "Not shown: none" in several.notes, several.notes
