@@ -119,7 +119,7 @@ test("slice and contour open on the most important parameter and follow the filt
   await page.getByRole("searchbox").fill("state = 'failed'");
   await page.getByRole("searchbox").press("Enter");
   await page.getByText("2 of 16 trials selected").waitFor();
-  assert.deepEqual(await legend(slice), ["estimated mean of all trials", "failed", "not selected"]);
+  assert.deepEqual(await legend(slice), ["estimated mean", "failed", "not selected"]);
   await page.getByLabel("parameter", { exact: true }).selectOption("opt");
   await figure("loss by opt and n").waitFor();
   assert.equal(fields().get("x"), "opt");
@@ -242,7 +242,7 @@ test("runs without metrics, and a report of logged runs", async () => {
   await tab("Learning curves");
   assert.match(await tooltip(figure("val_loss of all runs by step"), on(1, 0, 1), on(26, 1, 30)), /^try-9/);
   await tab("Parameters");
-  await page.getByText("estimated mean of all runs").first().waitFor();
+  await page.getByText("estimated mean", { exact: true }).waitFor();
   await page.getByLabel("best run").getByRole("link", { name: "try-4" }).click();
   await page.getByRole("heading", { name: "try-4" }).waitFor();
 });

@@ -16,6 +16,8 @@ interface Props {
   height: number;
   label: string;
   legend: LegendItem[];
+  /** After the legend. */
+  note: string | undefined;
   /** Laid over the plot. */
   children: ComponentChildren;
   /** Before the buttons that save. */
@@ -47,7 +49,7 @@ function useVisibleWidth(place: { current: HTMLElement | null }): number {
   return visible ? width : 0;
 }
 
-export function Chart({ option, height, label, legend, children, tools }: Props): JSX.Element {
+export function Chart({ option, height, label, legend, note, children, tools }: Props): JSX.Element {
   const place = useRef<HTMLDivElement>(null);
   const width = useVisibleWidth(place);
   const [chart, setChart] = useState<EChartsType>();
@@ -86,6 +88,7 @@ export function Chart({ option, height, label, legend, children, tools }: Props)
       </div>
       <figcaption>
         <Legend items={legend} />
+        {note === undefined ? null : <span class="plot-note">{note}</span>}
         <span class="actions">
           {tools}<Save choices={[["SVG", save("svg")], ["PNG", save("png")]]} />
         </span>

@@ -56,8 +56,9 @@ function widthOf(labels: string[]): number {
 
 /** Around the area between the axes. They do not depend on the size of the plot. */
 export function marginsOf({ x, y, colorBar }: Figure): Margins {
+  const labels = ticksOf(y, Y_TICKS).map(({ label }) => label);
   return {
-    left: y.title === "" ? 0 : TITLE_PX + 6 + widthOf(ticksOf(y, Y_TICKS).map(({ label }) => label)),
+    left: y.title === "" ? 0 : TITLE_PX + 6 + widthOf(labels),
     right: colorBar === undefined ? 16 : TITLE_PX + 2 * BAR_PX + widthOf(colorBar.labels),
     top: 8,
     bottom: x.title === "" ? 22 : 42,

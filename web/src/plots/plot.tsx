@@ -17,6 +17,7 @@ export interface PlotProps {
   label: string;
   figure: Figure;
   height?: number;
+  note?: string | undefined;
   /** The selection, where it consists of ranges of the axes. */
   brushes?: Region[];
   /** Adjusts the region of a drag that selects; `x` is where it began. */
@@ -168,7 +169,7 @@ function Overlay(props: OverlayProps): JSX.Element {
 }
 
 export function Plot(props: PlotProps): JSX.Element {
-  const { name, label, height = PLOT_HEIGHT } = props;
+  const { name, label, note, height = PLOT_HEIGHT } = props;
   const zoomField = ZOOM_PREFIX + name;
   const zoom = field(zoomField);
   const [zooming, setZooming] = useState(false);
@@ -190,7 +191,7 @@ export function Plot(props: PlotProps): JSX.Element {
     </>
   );
   return (
-    <Chart {...{ option, height, label, tools }} legend={legendOf(figure)}>
+    <Chart {...{ option, height, label, note, tools }} legend={legendOf(figure)}>
       <Overlay {...{ ...props, figure, zooming, onZoom }} />
     </Chart>
   );

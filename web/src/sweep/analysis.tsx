@@ -5,6 +5,7 @@ import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { address, field } from "../address";
 import { useSteps } from "../answer";
 import { Failure } from "../failure";
+import { loadPlots } from "../plots/load";
 import { BEST_FIRST, useOrder } from "../table/order";
 import type { Order } from "../table/order";
 import { useRows } from "../table/rows";
@@ -64,16 +65,21 @@ function useBest(subject: Subject): Trial[] | undefined {
   const exists = subject.ranked && subject.best !== undefined;
   const { data, error } = useQuery<Trial | Trial[]>(subject, exists ? "best" : undefined, {},
     subject.front === undefined ? subject.best : subject.trials.finished);
-  const none = !exists || error !== undefined;
-  return useMemo(() => (exists && data !== undefined ? [data].flat() : none ? [] : undefined),
-    [data, exists, none]);
+  const known = useRef(false); // the page does not go back to loading when the first result arrives
+  known.current ||= !exists || error !== undefined;
+  return useMemo(() => (exists && data !== undefined ? [data].flat()
+    : known.current ? [] : undefined), [data, exists, known.current]);
 }
 
-/** Becomes true once the table has its first rows. Slow requests wait for that. */
+/** Becomes true once the table has its first rows. Slow requests and the plotting library
+ * wait for that. */
 function useReady(order: Order): boolean {
   const [ready, setReady] = useState(false);
   useEffect(() => {
     setReady(ready || !order.busy);
+    if (!order.busy) {
+      loadPlots().catch(() => undefined); // each plot reports the failure
+    }
   }, [order.busy]);
   return ready;
 }
@@ -103,8 +109,8 @@ export function Analysis({ subject }: { subject: Subject }): JSX.Element {
     useSteps(trials.finished + trials.pruned, 0.1, !live));
   const important = useMemo(() => byImportance(params, importance.data), [params, importance.data]);
   const weighed = (importance.data ?? importance.error) !== undefined;
-  const data = useMemo(() => columns && { subject, columns, params, ranges, selected, step,
-    best: new Set(best?.map(({ number }) => number)) }, [columns, ranges, selected, bestNumbers]);
+  const data = useMemo(() => columns && best && { subject, columns, params, ranges, selected, step,
+    best: new Set(best.map(({ number }) => number)) }, [columns, ranges, selected, bestNumbers]);
   return (
     <>
       <div class="sweep-summary">

@@ -35,7 +35,7 @@ export function Failures({ subject, ready }: { subject: Subject; ready: boolean 
         {causes.slice(0, SHOWN).map(({ cause, words, count: times, rule }) => (
           <div key={cause + (words ?? "")}>
             <span class="badge bad">{times} ×</span>
-            <span>{words ?? cause}
+            <span>{words ?? (cause === "FAILED" ? "No cause was logged" : cause)}
               {rule === undefined ? null : <span class="quiet footnote">
                 {rule.failed} of {count(rule.trials, noun)} with {shortened(rule.text)}</span>}
             </span>

@@ -86,10 +86,11 @@ function Shares({ result, noun }: { result: ImportanceResult; noun: string }): J
 export function Importance({ subject, response: { data, error } }: { subject: Subject;
   response: Answer<ImportanceResult>; }): JSX.Element {
   const { noun } = subject;
-  const pruned = data !== undefined && data.stopped > 0 ? `, ${data.stopped} pruned` : "";
+  const pruned = data && data.stopped > 0 ? `${data.stopped} of them were pruned` : undefined;
   return (
     <Card title="Parameter importance" label="parameter importance"
-      note={data && data.counted > 0 ? `from ${count(data.counted, noun)}${pruned}` : undefined}>
+      note={data && data.counted > 0 ? <span title={pruned}>
+        from {count(data.counted, noun)}</span> : undefined}>
       {data === undefined
         ? (error === undefined ? <Loading /> : <p class="quiet">{error.message}</p>)
         : data.objectives?.map((result, i) => (

@@ -119,6 +119,7 @@ function TrialRow({ subject, params, best, trial }: Props & { trial: Trial }): J
     <tr>
       <NameCells run={trial} name={name} depth={0}>
         <a href={trialLink(subject, trial)}>{subject.logged ? name : trial.number}</a>
+        {subject.logged ? <span data-number={trial.number} /> : null}
       </NameCells>
       <td title={trial.cause}><StateBadge state={trial.state} />
         {mark === false ? null : <> <span class="badge highlight">{mark}</span></>}

@@ -126,10 +126,9 @@ JSX.Element {
     <div aria-busy={busy}>
       <TrialPlot name={`contour.${across.name}.${up.name}`} data={data} figure={figure}
         label={`${subject.metric} by ${across.name} and ${up.name}`} height={TALL}
-        brushes={[brush]} onSelect={({ x, y }) => {
+        note={reason && `no contours: ${reason}`} brushes={[brush]} onSelect={({ x, y }) => {
           choose({ ...paramField(across, x), ...paramField(up, y) });
         }} />
-      {reason === undefined ? null : <p class="quiet">No contours: {reason}.</p>}
     </div>
   );
 }

@@ -58,21 +58,17 @@ function CurvePlot({ data, metric }: { data: PlotData; metric: string }): JSX.El
   const started = columns.trials - columns.state.filter((state) => state === "queued").length;
   const sample = sampleNote(data, requested, started);
   const hidden = log && (extent(curves.map(({ value }) => value))?.[0] ?? 1) <= 0;
+  const preferring = selected === undefined ? "" : " that prefers the selected ones";
+  const note = count(curves.length, "curve") +
+    (sample === undefined ? "" : `, from a ${sample}${preferring}`) +
+    (hidden ? "; the log scale leaves out values of 0 or less" : "");
   return (
-    <>
-      <TrialPlot name={`curves.${metric}`} label={`${metric} of all ${subject.noun}s by step`}
-        data={data} figure={figure} height={TALL}
-        detail={({ mark, index }) => `step ${digits(mark.x[index])}: ${digits(mark.y[index])}`}
-        onSelect={(_, box) => {
-          choose(trialsField(trialsIn(figure, box)));
-        }} />
-      <p class="quiet footnote">
-        {count(curves.length, "curve")}
-        {sample === undefined ? "" : `, from a ${sample}`}
-        {sample === undefined || selected === undefined ? "" : " that prefers the selected ones"}.
-        {hidden ? " The log scale leaves out values of 0 or less." : ""}
-      </p>
-    </>
+    <TrialPlot name={`curves.${metric}`} label={`${metric} of all ${subject.noun}s by step`}
+      data={data} figure={figure} height={TALL} note={note}
+      detail={({ mark, index }) => `step ${digits(mark.x[index])}: ${digits(mark.y[index])}`}
+      onSelect={(_, box) => {
+        choose(trialsField(trialsIn(figure, box)));
+      }} />
   );
 }
 

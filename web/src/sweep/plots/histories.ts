@@ -31,7 +31,7 @@ function sampleOf(data: PlotData): number[] {
     (best.has(trial) ? 0 : isSelected(data, trial) ? 1 : 2) + scatterOf(trial);
   return [...new Set([...started, ...selected ?? [], ...best])]
     .map((trial) => ({ trial, at: priority(trial) })).sort((a, b) => a.at - b.at)
-    .slice(0, CURVES_MAX).map(({ trial }) => trial);
+    .slice(0, CURVES_MAX).map(({ trial }) => trial).sort((a, b) => a - b);
 }
 
 async function fetchCurves(data: PlotData, key: string, numbers: number[], points: number,
@@ -101,7 +101,7 @@ export function useHistories(data: PlotData, metric: string): Histories {
       end.abort();
       clearTimeout(timer);
     };
-  }, [sample]);
+  }, [sample.join(), columns]);
   const curves = useMemo(() => cache && [...cache.values()].filter(({ step }) => step.length > 0),
     [cache]);
   return { curves, requested: sample.length, error };

@@ -27,7 +27,7 @@ Figure {
   const layers = valueLayers(data, y,
     (row) => positionOf(param, row, data.columns.number[row] ?? 0));
   return { x: paramScale(param), y, layers: layers.toSpliced(-1, 0, {
-    shape: "line", label: `estimated mean of all ${data.subject.noun}s`, size: 2, opacity: 0.8,
+    shape: "line", label: "estimated mean", size: 2, opacity: 0.8,
     color: colors().text, marks: effects === undefined ? [] : meanOf(param, effects) }) };
 }
 

@@ -44,6 +44,9 @@ const ABANDONED_MS = 24 * 3_600_000;
 /** Half the height of a bar, and the space between two agents, in rows. */
 const HALF_BAR = 0.42;
 const AGENT_GAP = 0.6;
+/** Few rows make a low plot instead of thick bars. */
+const ROW_PX = 30;
+const AXIS_PX = 70;
 
 /** The other ends are failures: failed, lost, timeout and oom. */
 const END_STATES = new Map<string, TrialState>([["", "running"], ["exited", "finished"],
@@ -138,16 +141,18 @@ interface PlotProps {
   figure: Figure;
   /** The figure has all trials, so a drag can list them. Otherwise it selects by start time. */
   complete: boolean;
+  note?: string;
 }
 
-function TimelinePlot({ data, name, figure, complete }: PlotProps): JSX.Element {
+function TimelinePlot({ data, name, figure, complete, note }: PlotProps): JSX.Element {
   const { noun } = data.subject;
   if (figure.layers.every(({ marks }) => marks.length === 0)) {
     return <Empty title={`No ${noun} has started`}>The timeline fills as {noun}s run.</Empty>;
   }
   return (
     <TrialPlot name={name} label={`timeline of the ${noun}s`} data={data} figure={figure}
-      height={TALL} brushes={[{ x: endsOf(data.ranges.get(START), INTEGER) }]}
+      height={Math.round(Math.min(TALL, AXIS_PX + ROW_PX * (figure.y.high - figure.y.low)))}
+      note={note} brushes={[{ x: endsOf(data.ranges.get(START), INTEGER) }]}
       snap={(region) => (complete ? region : { x: region.x })} onSelect={({ x }, box) => {
         choose(complete ? trialsField(trialsIn(figure, box)) : rangeField(START, INTEGER, x));
       }} />
@@ -171,15 +176,9 @@ function ByAgent({ data, live }: { data: PlotData; live: boolean }): JSX.Element
   }
   const attempts = response.agents.reduce((sum, agent) => sum + agent.attempts, 0);
   const complete = response.attempts !== undefined;
-  return (
-    <>
-      <TimelinePlot name="agents" {...{ data, figure, complete }} />
-      <p class="quiet footnote">
-        {count(attempts, "attempt")} on {count(response.agents.length, "agent")}.
-        {complete ? "" : " These are too many to draw each; “By trial” shows the selection."}
-      </p>
-    </>
-  );
+  const note = `${count(attempts, "attempt")} on ${count(response.agents.length, "agent")}` +
+    (complete ? "" : ", too many to draw each; “By trial” shows the selection");
+  return <TimelinePlot name="agents" {...{ data, figure, complete, note }} />;
 }
 
 export function Timeline({ data, live }: { data: PlotData; live: boolean }): JSX.Element {

@@ -125,7 +125,7 @@ export function dotSize(dots: number): number {
 export function dotLayers(data: PlotData, marks: [Role, Mark][]): Layer[] {
   const size = dotSize(marks.length);
   return layersByRole(data, marks, [
-    ["unselected", { shape: "dot", size: size - 1, opacity: 0.25 }],
+    ["unselected", { shape: "dot", size: size - 1, opacity: 0.35 }],
     ["cancelled", { shape: "cross", size }],
     ["infeasible", { shape: "cross", size }],
     ["pruned", { shape: "dot", size: size - 1, opacity: 0.85 }],
