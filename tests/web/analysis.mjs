@@ -7,7 +7,7 @@ import { before, test } from "node:test";
 import { assertAccessible, directory, HOSTILE, logRun, open, page, saved, settled, setUp, track,
   winnow } from "./harness.mjs";
 
-// Trial 2k has n = k + 1 and opt = a, and trial 2k + 1 has opt = b. Those with n = 8 fail.
+// The final loss is 10 n, plus 1 if opt is b. Trials with n = 8 fail.
 const SWEEP = `sweep: 1
 name: grid
 command: [sh, -c, 'echo step=0 loss=100 size={n}; test {n} = 8 && exit 3;
@@ -18,7 +18,8 @@ search: {sampler: grid}
 run: {parallel: 2, resources: {cpus: 0}}
 budget: {failures: {first: 0, max: 100%}}
 `;
-const RATES = [1e-5, 3e-5, 1e-4, 3e-4, 1e-3, 3e-3, 0.01, 0.03, 0.1, 0.3];
+const ODD_NAME = "data/set.1: a AND b";
+const RATES = Array.from({ length: 18 }, (_, i) => 10 ** (i / 4 - 5));
 
 let trials;
 let experiment;
@@ -35,7 +36,7 @@ before(async () => {
   study = await logRun({ experiment, name: "study" });
   for (const [i, lr] of RATES.entries()) {
     runs.push(await logRun({ experiment, parent: study, name: `try-${i}`,
-      params: { lr, value: i % 3, [HOSTILE]: i % 2 === 0 ? HOSTILE : "it's" },
+      params: { lr, value: i % 3, [ODD_NAME]: i % 2 === 0 ? HOSTILE : "it's" },
       metrics: { val_loss: [30, (i - 4) ** 2 + 1], quux: i } }));
   }
   const fold = await logRun({ experiment, parent: runs[4], name: "fold", metrics: { f1: 0.25 } });
@@ -49,6 +50,7 @@ const fields = () => new URLSearchParams(page.url().split("?")[1]);
 const names = () => page.locator(".window td.name").allInnerTexts();
 const listed = async () => (await names()).map(Number).sort((a, b) => a - b);
 const numbersOf = (fits) => trials.filter(({ params }) => fits(params)).map(({ number }) => number);
+const triesOf = (fits) => [...RATES.keys()].filter(fits).map((i) => `try-${i}`).sort();
 
 /** Where a value is on an axis over the given values, which has a margin of 3 % at each end. */
 const on = (value, low, high) => (0.03 + (value - low) / (high - low)) / 1.06;
@@ -108,7 +110,8 @@ test("slice and contour open on the most important parameter and follow the filt
   await open("sweeps/grid?plot=parameters");
   const slice = figure("loss by n");
   const contour = figure("loss by n and opt");
-  assert.match(await tooltip(contour, on(5, 1, 8), 0.75), /loss 51 n 5 opt b/);
+  const aboveFailures = (0.06 + on(52, 10, 71)) / 1.06;
+  assert.match(await tooltip(slice, on(5, 1, 8), aboveFailures), /loss 51 n 5 opt b/);
   const texts = textsOf(await svg(contour));
   assert.deepEqual(["n", "opt", "a", "b", "loss", "10", "best"].filter((text) => !texts.includes(text)), []);
   await drag(slice, [on(1.5, 1, 8), 0.5], [on(3.5, 1, 8), 0.5]);
@@ -168,22 +171,22 @@ test("a logged parent shows its best child and most important parameter", async 
     new RegExp(`^#/compare\\?runs=${runs[4]},\\w{32}$`));
   await assertAccessible();
   await page.getByLabel("parameter importance").getByRole("link").first().click();
-  assert.match(await tooltip(figure("val_loss by lr"), on(-1, -5, Math.log10(0.3)), on(17, 1, 26)), /^try-8/);
+  assert.match(await tooltip(figure("val_loss by lr"), on(12, 0, 17), on(65, 1, 170)), /^try-12/);
 });
 
 test("hostile names stay text in plots, selections and saved pictures", async () => {
-  await open(`sweeps/${study}?plot=parameters&x=${encodeURIComponent(HOSTILE)}&y=value`);
-  const slice = figure(`val_loss by ${HOSTILE}`);
+  await open(`sweeps/${study}?plot=parameters&x=${encodeURIComponent(ODD_NAME)}&y=value`);
+  const slice = figure(`val_loss by ${ODD_NAME}`);
   const picture = await svg(slice);
   assert.ok(picture.includes("&lt;img") && !picture.includes("<img"));
   await drag(slice, [0.55, 0.5], [0.95, 0.5]);
-  const [choice] = JSON.parse(fields().get(`range.${HOSTILE}`));
+  const [choice] = JSON.parse(fields().get(`range.${ODD_NAME}`));
   const parity = choice === HOSTILE ? 0 : 1;
-  assert.deepEqual((await names()).sort(), [0, 2, 4, 6, 8].map((i) => `try-${i + parity}`));
+  assert.deepEqual((await names()).sort(), triesOf((i) => i % 2 === parity));
   await button("Clear").click();
   // This parameter has the name of the objective's own key.
-  await drag(figure(`val_loss by ${HOSTILE} and value`), [0.5, 0.75], [0.5, 0.999]);
-  assert.deepEqual((await names()).sort(), ["try-2", "try-5", "try-8"]);
+  await drag(figure(`val_loss by ${ODD_NAME} and value`), [0.5, 0.75], [0.5, 0.999]);
+  assert.deepEqual((await names()).sort(), triesOf((i) => i % 3 === 2));
   await assertAccessible();
   assert.equal(await page.evaluate(() => window.broken), undefined);
 });
@@ -203,9 +206,9 @@ test("an unknown goal is requested, and the choice is remembered if tags can be 
   await button("Maximize").click();
   await settled();
   await open(subject);
-  await page.getByLabel("best run").getByRole("link", { name: "try-9" }).waitFor();
+  await page.getByLabel("best run").getByRole("link", { name: "try-17" }).waitFor();
   assert.equal(await page.getByText("guessed").count(), 0);
-  assert.equal(JSON.parse(winnow("best", `experiment:${experiment}`, "-o", "json")).name, "try-9");
+  assert.equal(JSON.parse(winnow("best", `experiment:${experiment}`, "-o", "json")).name, "try-17");
 });
 
 test("metrics are searched if there are many; new runs keep selection and zoom", async () => {
@@ -232,15 +235,16 @@ test("metrics are searched if there are many; new runs keep selection and zoom",
 
 test("runs without metrics, and a report of logged runs", async () => {
   const parent = await logRun({ name: "bare" });
-  await logRun({ parent, name: "only", params: { x: 1 } });
+  await logRun({ parent, name: HOSTILE, params: { x: 1 } });
   await open(`sweeps/${parent}?plot=timeline`);
   await page.getByText("No metrics").waitFor();
-  await figure("timeline of the runs").waitFor();
-  assert.deepEqual(await names(), ["only"]);
+  await page.getByLabel(`compare ${HOSTILE}`).waitFor();
+  assert.ok((await tooltip(figure("timeline of the runs"), 0.5, 0.5)).startsWith(HOSTILE));
+  assert.equal(await page.evaluate(() => window.broken), undefined);
   winnow("report", study, "-o", "study.html");
   await page.goto(`file://${directory}/study.html`);
   await tab("Learning curves");
-  assert.match(await tooltip(figure("val_loss of all runs by step"), on(1, 0, 1), on(26, 1, 30)), /^try-9/);
+  assert.match(await tooltip(figure("val_loss of all runs by step"), on(1, 0, 1), on(170, 1, 170)), /^try-17/);
   await tab("Parameters");
   await page.getByText("estimated mean", { exact: true }).waitFor();
   await page.getByLabel("best run").getByRole("link", { name: "try-4" }).click();

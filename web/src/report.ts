@@ -65,7 +65,9 @@ function compare(a: unknown, b: unknown): number {
 }
 
 function order(trials: Trial[], filter: string, by: string | undefined): number[] {
-  const conditions = filter === "" ? [] : filter.split(/\s+AND\s+/i).map(conditionOf);
+  // An AND within quotes separates nothing.
+  const conditions = [...filter.matchAll(/((?:'[^']*'|`[^`]*`|.)+?)(?:\s+AND\s+|$)/gis)]
+    .map(([, text = ""]) => conditionOf(text));
   const found = trials.filter((trial) => conditions.every((fits) => fits(trial)));
   if (by === undefined) {
     return found.map((trial) => trial.number);
