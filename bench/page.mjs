@@ -458,7 +458,7 @@ async function logged(browser, total) {
     }
     await page.context().close();
   }
-  const { page, time } = await visit(browser, `${server.url}/#/sweeps/curves`, curvesPainted);
+  const { page, time } = await visit(browser, `${server.url}/#/sweeps/curves?plot=curves`, curvesPainted);
   results["1,000 curves"] = { "first paint": time,
     transferred: `${Math.round(await page.evaluate(transferred) / 1000)} kB` };
   await page.context().close();

@@ -90,7 +90,7 @@ test("learning curves name their trials, and a drag selects them everywhere", as
   const [best] = numbersOf(({ n, opt }) => n === 1 && opt === "a");
   assert.match(await tooltip(curves, on(1, 0, 1), on(9.5, 10, 100)),
     new RegExp(`^trial ${best} finished step 1: 10 loss 10 n 1 opt a`));
-  assert.deepEqual(await legend(curves), ["best", "finished", "failed"]);
+  assert.deepEqual(await legend(curves), ["best", "failed", "finished"]);
   await drag(curves, [0.96, on(26, 10, 100)], [0.995, on(46, 10, 100)]);
   assert.deepEqual(await listed(), numbersOf(({ n }) => n === 3 || n === 4));
   await page.reload();

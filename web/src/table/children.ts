@@ -34,8 +34,8 @@ Promise<Children> {
   metrics.delete("");
   const columns = [...[...metrics].map((name) => "metrics." + name),
     ...params.map((name) => "params." + name)];
-  return get<Children>("tree", { ...scope, order_by: "start_time", limit: CHILDREN_MAX,
-    columns: JSON.stringify(columns) });
+  return get<Children>("tree", { ...scope, order_by: "start_time, run_name",
+    limit: CHILDREN_MAX, columns: JSON.stringify(columns) });
 }
 
 /** The children of the expanded runs, by the id of their parent. */

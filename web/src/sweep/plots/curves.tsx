@@ -18,17 +18,26 @@ import { layersByRole, roleOf, sampleNote, TALL, Toggle, TrialPlot } from "./tri
 import type { PlotData, Role } from "./trials";
 
 const LOG_FIELD = "curve.log";
+const STOPPED: Role[] = ["cancelled", "pruned", "failed"];
+
+function opacityOf(lines: number): number {
+  return Math.min(0.75, Math.max(0.14, 3.5 / Math.sqrt(lines)));
+}
 
 function figureOf(data: PlotData, metric: string, curves: Curve[], log: boolean): Figure {
   const marks = curves.map(({ number, state, step, value }): [Role, Mark] =>
     [roleOf(data, number, state), { x: step, y: value, trial: number }]);
   const shown = marks.filter(([role]) => role !== "unselected").length;
-  const opacity = Math.min(0.75, Math.max(0.14, 3 / Math.sqrt(shown)));
+  const opacity = opacityOf(shown);
+  // Where trials stopped, which their faint lines alone hardly show.
+  const ends = layersByRole(data, marks.map(([role, { x, y }]) =>
+    [role, { x: x.slice(-1), y: y.slice(-1) }]), STOPPED.map((role) =>
+    [role, { shape: "dot", size: 3.5, opacity: 0.7 }]));
   return {
     x: scaleOver("step", "integer", curves.map(({ step }) => step)),
     y: scaleOver(metric, log ? "log" : "linear", curves.map(({ value }) => value)),
     layers: layersByRole(data, marks, [
-      ["unselected", { shape: "line", opacity: curves.length > 100 ? 0.06 : 0.18 }],
+      ["unselected", { shape: "line", opacity: 0.4 * opacityOf(marks.length - shown) }],
       ["cancelled", { shape: "line", opacity: 0.7 * opacity }],
       ["pruned", { shape: "line", opacity: 0.7 * opacity }],
       ["infeasible", { shape: "line", opacity: 0.7 * opacity }],
@@ -36,7 +45,7 @@ function figureOf(data: PlotData, metric: string, curves: Curve[], log: boolean)
       ["finished", { shape: "line", opacity }],
       ["running", { shape: "line", size: 1.5, opacity: 0.9 }],
       ["best", { shape: "line", size: data.best.size > 1 ? 1.5 : 2.5 }],
-    ]),
+    ]).toSpliced(-2, 0, ...ends),
   };
 }
 

@@ -11,6 +11,8 @@ export interface Effects {
   axes: { parameter: string; values: unknown[] }[];
   /** For each cell; those of the last axis are adjacent. Empty if there is no estimate. */
   mean: number[];
+  /** Of the trials in each cell. */
+  count: number[];
   /** Why there is no estimate, or why it should not be trusted. */
   reason?: string;
 }

@@ -13,22 +13,27 @@ import { FLOAT, JITTER, paramScale, positionOf, TALL, TrialPlot, valueLayers, va
   wantsLog } from "./trials";
 import type { PlotData } from "./trials";
 
-/** A curve, or a level for each choice. */
-function meanOf(param: Column, { axes, mean }: Effects): Mark[] {
+/** A curve, or a level for each choice. It does not extend to where no trial has a result. */
+function meanOf(param: Column, { axes, mean, count }: Effects): Mark[] {
   const x = cellPositions(param, axes[0]?.values);
-  const reach = JITTER + 0.08;
-  return param.axis.kind !== "choice" ? [{ x, y: mean }]
-    : mean.map((y, i) => ({ x: [-reach, reach].map((end) => (x[i] ?? NaN) + end), y: [y, y] }));
+  if (param.axis.kind !== "choice") {
+    const [from, to] = [count.findIndex(Boolean), count.findLastIndex(Boolean) + 1];
+    return [{ x: x.slice(from, to), y: mean.slice(from, to) }];
+  }
+  const ends = [-JITTER - 0.08, JITTER + 0.08];
+  return mean.map((y, i) => ({ x: ends.map((end) => (x[i] ?? NaN) + end), y: [y, y] }))
+    .filter((_, i) => count[i] !== 0);
 }
 
 function figureOf(data: PlotData, param: Column, effects: Effects | undefined, log: boolean):
 Figure {
-  const y = valueScale(data, log, effects?.mean);
+  const marks = effects === undefined ? [] : meanOf(param, effects);
+  const y = valueScale(data, log, marks.flatMap((mark) => mark.y));
   const layers = valueLayers(data, y,
     (row) => positionOf(param, row, data.columns.number[row] ?? 0));
   return { x: paramScale(param), y, layers: layers.toSpliced(-1, 0, {
     shape: "line", label: "estimated mean", size: 2, opacity: 0.8,
-    color: colors().text, marks: effects === undefined ? [] : meanOf(param, effects) }) };
+    color: colors().text, marks }) };
 }
 
 export function Slice({ data, param }: { data: PlotData; param: Column }): JSX.Element {
