@@ -49,7 +49,8 @@ function useVisibleWidth(place: { current: HTMLElement | null }): number {
   return visible ? width : 0;
 }
 
-export function Chart({ option, height, label, legend, note, children, tools }: Props): JSX.Element {
+export function Chart({ option, height, label, legend, note, children, tools }: Props):
+JSX.Element {
   const place = useRef<HTMLDivElement>(null);
   const width = useVisibleWidth(place);
   const [chart, setChart] = useState<EChartsType>();
