@@ -244,11 +244,9 @@ find_experiment(struct store_reader *reader, const char *text, bool by_id)
     return stmt_i64(row, -1);
 }
 
-static const char *after_experiment_prefix(const char *text)
+static bool has_experiment_prefix(const char *text)
 {
-    return str_starts(str_from(text), STR_LIT(REF_EXPERIMENT_PREFIX))
-               ? text + strlen(REF_EXPERIMENT_PREFIX)
-               : NULL;
+    return str_starts(str_from(text), STR_LIT(REF_EXPERIMENT_PREFIX));
 }
 
 static struct subject_ref ref_of_run(struct store_reader *reader, uint64_t run)
@@ -262,9 +260,10 @@ static struct subject_ref ref_of_run(struct store_reader *reader, uint64_t run)
 static bool
 find_plain(struct store_reader *reader, const char *text, struct subject_ref *out)
 {
-    const char *explicit = after_experiment_prefix(text);
     int64_t experiment =
-        explicit != NULL ? find_experiment(reader, explicit, true) : -1;
+        has_experiment_prefix(text)
+            ? find_experiment(reader, text + strlen(REF_EXPERIMENT_PREFIX), true)
+            : -1;
     bool shared = false;
     uint64_t run = experiment < 0 ? find_sweep_name(reader, text) : 0;
     run = run != 0 ? run : find_prefix(reader, text);
@@ -285,8 +284,8 @@ find_plain(struct store_reader *reader, const char *text, struct subject_ref *ou
 
 static void fail_not_found(struct store_reader *reader, const char *text)
 {
-    const char *experiment = after_experiment_prefix(text);
-    if (experiment != NULL) {
+    if (has_experiment_prefix(text)) {
+        const char *experiment = text + strlen(REF_EXPERIMENT_PREFIX);
         AUTO_FREE char *near = nearest_name(
             stmt_use(&reader->db, SQL_SUBJECT_EXPERIMENT_NAMES), experiment, "");
         db_fail(&reader->db, ERR_NOTFOUND, "no experiment '%s'%s", experiment, near);
