@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # Tests of more than about 15 seconds start first, so that a run does not end waiting for one.
 # CTest does this by itself only after an earlier run in the same build directory.
-set_tests_properties(web_prepare web_page web_check answer_bucket sim PROPERTIES COST 1000)
+set_tests_properties(
+  answer_bucket sim web_analysis web_check web_experiments web_page web_prepare
+  PROPERTIES COST 1000)
 set_tests_properties(
   answer_backup answer_jobs answer_join answer_page coordinator_job detach pool_programs
   serving_serve stopped_trials stranded t3000_chaos t3700_away t3800_full_disk t4115_tables
