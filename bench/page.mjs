@@ -193,7 +193,7 @@ const sorts = (i) => {
 const filters = (i) => {
   const texts = ["params.lr > 0.01", "value > 0.9", "params.opt = 'adam' AND value < 0.5", "",
     "params.depth >= 11", "metrics.m3 > 3.5"];
-  const field = document.querySelector("input[type=search]");
+  const field = document.querySelector(".completing input");
   const begin = performance.now();
   field.value = texts[i % texts.length];
   field.dispatchEvent(new Event("input", { bubbles: true }));
@@ -208,11 +208,13 @@ const scrolls = (i) => {
   return window.settled().then((end) => end - begin);
 };
 
+const historyPlot = (page) => page.getByRole("img", { name: "acc of each trial" }).locator("canvas");
+
 /** From the release of the button until plots and table follow. */
 async function drag(page, times) {
   const took = [];
   for (let i = 0; i < times; i++) {
-    const box = await page.locator(".plots canvas").last().boundingBox();
+    const box = await historyPlot(page).boundingBox();
     const from = 0.2 + 0.05 * (i % 5);
     await page.mouse.move(box.x + box.width * from, box.y + 120);
     await page.mouse.down();
@@ -244,7 +246,7 @@ async function size(browser, trials) {
     await page.goto(`${server.url}/#/sweeps/last`);
     paints.push(await page.evaluate(() => window.settled()));
   }
-  await page.locator(".plots canvas").last().waitFor();
+  await historyPlot(page).waitFor();
   await page.waitForTimeout(2000);
   const row = { trials, "first paint": ms(paints.sort((a, b) => a - b)[1]) };
   row.sort = ms(await timed(page, 20, sorts));

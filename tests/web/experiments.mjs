@@ -296,6 +296,10 @@ test("MLflow's links lead to the matching views", async () => {
   const run = runs[`study-a/trial-${BEST}`];
   const { model } = await track("POST", "logged-models", { experiment_id: vision, name: "net", source_run_id: run });
   await track("POST", "registered-models/create", { name: "my net" });
+  for (let i = 1; i <= 7; i++) {
+    await track("POST", "model-versions/create", { name: "my net", description: `number ${i}`,
+      source: `mlflow-artifacts:/${vision}/${run}/artifacts/plots`, run_id: run });
+  }
   const pair = JSON.stringify([run, runs["study-b/trial-1"]]);
   for (const [path, expected] of [
     [`experiments/${vision}/runs/${run}`, heading(`trial-${BEST}`)],
@@ -309,9 +313,10 @@ test("MLflow's links lead to the matching views", async () => {
     [`experiments/${vision}?searchFilter=basel`, page.getByText("1 matching run")],
     [`experiments/${vision}/models/${model.info.model_id}`, page.getByText(`models:/${model.info.model_id}`)],
     [`experiments/${vision}/models`, link("net")],
-    ["models/my%20net/versions/1", page.locator("h1", { hasText: "my net" })],
+    ["models/my%20net/versions/1", page.getByText("number 1", { exact: true })],
     [`experiments/${vision}/evaluation-runs?selectedRunUuid=${run}`, heading(`trial-${BEST}`)],
     [`experiments/${vision}/traces?selectedEvaluationId=tr-1`, page.getByText("does not store traces")],
+    ["compare/study-a/0,7", link(`trial-${BEST}`)],
     ["experiments/999", heading("Experiment not found")],
     ["no/such%/view%E0%A4", heading("Page not found")],
     [`experiments/${vision}?columns=[%&open=%,,&group=x&sort=%60`, page.getByRole("alert")],

@@ -38,16 +38,23 @@ interface Part {
   state: number;
 }
 
-function Versions({ name, state, onChange }: Part & { onChange: () => void }): JSX.Element {
+/** `only`: the number of the one version to list. */
+function Versions({ name, state, only, onChange }: Part &
+{ only: string | undefined; onChange: () => void }): JSX.Element {
+  const filter = `name='${name.replaceAll("'", "''")}'` +
+    (only === undefined ? "" : ` AND version_number = ${only}`);
   const [limit, setLimit] = useState(VERSIONS);
   const { data, error } = useLoad((signal) => getTracking<{ model_versions?: Version[] }>(
-    "model-versions/search", [["filter", `name='${name.replaceAll("'", "''")}'`],
+    "model-versions/search", [["filter", filter],
       ["order_by", "version_number DESC"], ["max_results", String(limit + 1)]], signal),
-  [name, state, limit]);
+  [filter, state, limit]);
   if (data === undefined) {
     return error === undefined ? <Loading /> : <Failure error={error} />;
   }
   const versions = data.model_versions ?? [];
+  if (versions.length === 0 && only !== undefined) {
+    return <p class="quiet">This model has no version {only}.</p>;
+  }
   return versions.length === 0
     ? <p class="quiet">No versions yet. Add one with <code>winnow models add NAME RUN</code>.</p>
     : (
@@ -89,13 +96,13 @@ function Log({ name, state }: Part): JSX.Element {
   );
 }
 
-function ModelPart({ model }: { model: Model }): JSX.Element {
+function ModelPart({ model, version }: { model: Model; version: string | undefined }): JSX.Element {
   const [state, setState] = useState(0);
   const [open, setOpen] = useState(false);
   const { name, description } = model;
   return (
     <Card flush title={<a href={linkTo(["models", name])}>{name}</a>} note={description}>
-      <Versions name={name} state={state} onChange={() => {
+      <Versions name={name} state={state} only={version} onChange={() => {
         setState(state + 1);
       }} />
       <details class="audit" onToggle={(event) => {
@@ -121,14 +128,16 @@ async function allModels(signal: AbortSignal): Promise<Model[]> {
   return models;
 }
 
-/** `path` is empty, or begins with the name of the only model to show. */
-export function Models({ path: [only] }: { path: string[] }): JSX.Element {
+/** `path` is empty, the name of the only model to show, or NAME/versions/NUMBER. */
+export function Models({ path: [only, part, number = ""] }: { path: string[] }): JSX.Element {
+  const version = part === "versions" && /^\d+$/.test(number) ? number : undefined;
   const { data, error } = useLoad(allModels, []);
   const models = (data ?? []).filter(({ name }) => only === undefined || name === only);
   const { shown, search, footer } = useListing(models, ({ name }) => name, "models", MODELS);
   return (
     <>
-      <PageHeader title={only ?? "Models"} actions={search}
+      <PageHeader title={only ?? "Models"} actions={version === undefined ? search
+        : <a class="button" href={linkTo(["models", only ?? ""])}>All versions</a>}
         crumbs={only === undefined ? [] : [{ label: "Models", href: linkTo(["models"]) }]} />
       {only === undefined ? <Served /> : null}
       {data !== undefined ? null : error === undefined ? <Loading /> : <Failure error={error} />}
@@ -138,7 +147,7 @@ export function Models({ path: [only] }: { path: string[] }): JSX.Element {
           Register the model of a run with this command, or with{" "}
           <code>mlflow.register_model()</code>.</Empty></Card>
       )}
-      {shown.map((model) => <ModelPart key={model.name} model={model} />)}
+      {shown.map((model) => <ModelPart key={model.name} {...{ model, version }} />)}
       {footer}
     </>
   );
