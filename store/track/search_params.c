@@ -7,6 +7,9 @@
  *     range: the values up to, but without, the last one of the chunk
  *     ties:  the runs with that last value, highest key first, again in chunks
  *
+ * The last number of a chunk is read as a section of its own, because it may have
+ * several spellings, such as 0.1 and 0.10.
+ *
  * Ties come newest first, but the index does not have the start time. Keys mostly
  * ascend with it, so the first chunks of ties fill the page with good candidates. The
  * other ties can only matter if they started later than the last of these, which the
@@ -50,35 +53,36 @@ static void add_key(const struct searcher *s, struct sql *sql)
     sql_add_i64(sql, s->walk.name);
 }
 
+/* Bounds are on one column at a time, because SQLite scans all entries that equal an
+ * exclusive bound on two columns. */
 static void add_bound(const struct searcher *s,
                       struct sql *sql,
-                      const char *comparison,
+                      bool is_lower,
                       const struct search_value *value)
 {
     bool numbers = s->walk.section == PARAM_NUMBERS;
-    sql_add(sql, numbers ? " AND (x.as_number, x.value) " : " AND x.value ");
-    sql_add(sql, comparison);
-    sql_add(sql, " (");
+    sql_add(sql, numbers ? " AND x.as_number" : " AND x.value");
+    sql_add(sql, is_lower ? " > " : " < ");
     if (numbers) {
         sql_add_f64(sql, value->number);
-        sql_add(sql, ", ");
+    } else {
+        sql_add_text(sql, value->text);
     }
-    sql_add_text(sql, value->text);
-    sql_add(sql, ")");
 }
 
-/* The entries after the current value and before `end`, if that has a text. */
+/* The section's entries after the current value and before `end`, if that has a text.
+ */
 static void
 add_range(const struct searcher *s, const struct search_value *end, struct sql *sql)
 {
     bool descending = first_key(s)->descending;
-    bool has_lower_bound = (descending ? end : &s->walk.value)->text != NULL;
+    bool has_lower_bound = descending ? end->text != NULL : s->walk.started;
     add_key(s, sql);
-    if (s->walk.value.text != NULL) {
-        add_bound(s, sql, descending ? "<" : ">", &s->walk.value);
+    if (s->walk.started) {
+        add_bound(s, sql, !descending, &s->walk.value);
     }
     if (end->text != NULL) {
-        add_bound(s, sql, descending ? ">" : "<", end);
+        add_bound(s, sql, descending, end);
     }
     for (size_t i = 0; i < s->search->filter.clauses.len; i++) {
         const struct filter_clause *clause = &s->search->filter.clauses.ptr[i];
@@ -87,10 +91,14 @@ add_range(const struct searcher *s, const struct search_value *end, struct sql *
             has_lower_bound |= clause->op == FILTER_GT || clause->op == FILTER_GE;
         }
     }
-    /* Given two lower bounds, SQLite might seek to the weaker one. */
-    sql_add(sql, s->walk.section == PARAM_TEXTS ? " AND x.as_number IS NULL"
-                 : has_lower_bound              ? ""
-                                                : " AND x.as_number IS NOT NULL");
+    if (s->walk.section == PARAM_SPELLINGS) {
+        sql_add(sql, " AND x.as_number = ");
+        sql_add_f64(sql, s->walk.value.number);
+    } else if (s->walk.section == PARAM_TEXTS) {
+        sql_add(sql, " AND x.as_number IS NULL");
+    } else if (!has_lower_bound) { /* given two, SQLite might seek to the weaker one */
+        sql_add(sql, " AND x.as_number IS NOT NULL");
+    }
 }
 
 /* The entries with the current value that have not been read. */
@@ -165,6 +173,27 @@ static void begin_index_phase(struct phase *phase)
     phase->first = "x.value";
 }
 
+/* Takes `end`, where the range that was just read ends. */
+static void advance_walk(struct param_walk *walk, struct search_value end)
+{
+    bool section_ended = end.text == NULL;
+    if (!section_ended) {
+        mem_free(walk->value.text);
+        walk->value = end;
+    }
+    if (walk->section == PARAM_NUMBERS) {
+        walk->section = section_ended ? PARAM_TEXTS : PARAM_SPELLINGS;
+        walk->started = false;
+    } else if (section_ended) {
+        walk->section =
+            walk->section == PARAM_SPELLINGS ? PARAM_NUMBERS : PARAM_MISSING;
+        walk->started = true;
+    } else {
+        walk->below_run = INT64_MAX;
+        walk->started = true;
+    }
+}
+
 static void range_phase(struct searcher *s, struct phase *phase)
 {
     struct search_value end = find_range_end(s);
@@ -172,14 +201,7 @@ static void range_phase(struct searcher *s, struct phase *phase)
     add_range(s, &end, &phase->where);
     phase->order = range_order(s);
     phase->ordered = 1;
-    mem_free(s->walk.value.text);
-    s->walk.value = end;
-    if (end.text != NULL) {
-        s->walk.below_run = INT64_MAX;
-    } else {
-        s->walk.section =
-            s->walk.section == PARAM_NUMBERS ? PARAM_TEXTS : PARAM_MISSING;
-    }
+    advance_walk(&s->walk, end);
 }
 
 static void ties_phase(struct searcher *s, struct phase *phase)
@@ -217,24 +239,43 @@ static void newer_ties_phase(struct searcher *s, struct phase *phase)
     s->walk.below_run = 0;
 }
 
+/* The only value that the filter admits; NULL: it has no such condition. */
+static const char *required_value(const struct searcher *s)
+{
+    for (size_t i = 0; i < s->search->filter.clauses.len; i++) {
+        const struct filter_clause *clause = &s->search->filter.clauses.ptr[i];
+        if (is_about_param(s, clause) && clause->op == FILTER_EQ
+            && clause->text != NULL) {
+            return clause->text;
+        }
+    }
+    return NULL;
+}
+
 static void begin_walk(struct searcher *s)
 {
+    struct param_walk *walk = &s->walk;
     const struct search_value *after = s->after.values;
+    const char *required = required_value(s);
     bool numbers = s->search->of == FILTER_WINNOW;
-    mem_free(s->walk.value.text);
-    s->walk = (struct param_walk){ .name = search_name(s->db, first_key(s)->key.name),
-                                   .chunk = (int64_t)s->rows.want };
+    mem_free(walk->value.text);
+    *walk = (struct param_walk){ .name = search_name(s->db, first_key(s)->key.name),
+                                 .section = numbers ? PARAM_NUMBERS : PARAM_TEXTS,
+                                 .chunk = (int64_t)s->rows.want };
     if (!filter_admits(s, false) || (after != NULL && after->text == NULL)) {
-        s->walk.section = PARAM_MISSING;
-        return;
+        walk->section = PARAM_MISSING;
+    } else if (required != NULL) {
+        walk->section = PARAM_DONE;
+        walk->value.text = mem_strdup(required);
+        walk->below_run = INT64_MAX;
+    } else if (after != NULL) {
+        walk->section =
+            numbers && after->rank == SEARCH_VALUE ? PARAM_SPELLINGS : PARAM_TEXTS;
+        walk->value.number = after->number;
+        walk->value.text = mem_strdup(after->text);
+        walk->started = true;
+        walk->below_run = INT64_MAX;
     }
-    if (after != NULL) {
-        numbers = numbers && after->rank == SEARCH_VALUE;
-        s->walk.value.number = after->number;
-        s->walk.value.text = mem_strdup(after->text);
-        s->walk.below_run = INT64_MAX;
-    }
-    s->walk.section = numbers ? PARAM_NUMBERS : PARAM_TEXTS;
 }
 
 bool search_param_phase(struct searcher *s, int at, struct phase *phase)

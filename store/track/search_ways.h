@@ -34,11 +34,13 @@ struct param_walk {
     int64_t name; /* key of the parameter */
     enum {
         PARAM_NUMBERS,
+        PARAM_SPELLINGS, /* of the number in `value` */
         PARAM_TEXTS,
         PARAM_MISSING,
         PARAM_DONE
     } section;
-    struct search_value value; /* the last one reached; without a text: none yet */
+    struct search_value value; /* the last one reached */
+    bool started;              /* the section continues after `value` */
     int64_t below_run;         /* its runs with lower keys are unread; 0: none */
     int64_t chunk;             /* index entries in the next chunk */
 };
