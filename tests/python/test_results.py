@@ -163,7 +163,7 @@ class Results(unittest.TestCase):
             with self.assertRaisesRegex(winnow.WinnowError, message):
                 call()
 
-    @unittest.skipUnless(installed("pandas"), "needs pandas")
+    @unittest.skipUnless(installed("pandas") or os.environ.get("CI") == "true", "needs pandas")
     def test_frames(self):
         import pandas
         trials = winnow.trials("own")
