@@ -5,8 +5,8 @@
  * for each metric; people are told of metrics, too, only where they differ. Owns the
  * table. Knows the JSON of `show`.
  *
- * A search (a sweep, an experiment, or a parent whose children vary parameters) is
- * represented by its best run. */
+ * A sweep or an experiment is represented by its best run. With --metric or --goal, so
+ * is a parent whose children vary parameters. */
 #include "cli/io/cmd.h"
 
 #include <limits.h>
@@ -56,8 +56,8 @@ static void compare_fini(struct compare *compare)
 
 /* ---- the runs ---- */
 
-/* A trial has a result of its own, whatever it logs below itself, and a parent without
- * metrics in its children has no best run. Both represent themselves. */
+/* A trial has a result of its own, whatever it logs below itself. A logged parent has
+ * parameters and metrics too, so it is a search only if an option asks for that. */
 static bool is_search(const struct compare *compare, const char *text)
 {
     AUTO_JSON json_t *found = NULL;
@@ -65,13 +65,20 @@ static bool is_search(const struct compare *compare, const char *text)
     bool is_trial =
         look_ask(compare->look, "resolve", "ref", text, &found, NULL) == ERR_OK
         && json_object_get(found, "number") != NULL;
-    return !is_trial
-           && look_ask(compare->look, "subject", "sweep", text, &subject, NULL)
-                  == ERR_OK
-           && json_flag(subject, "search")
-           && (json_str(subject, "metric") != NULL
-               || opt_given(compare->opts, OPT_METRIC)
-               || strcmp(json_text(subject, "kind"), "run") != 0);
+    if (is_trial
+        || look_ask(compare->look, "subject", "sweep", text, &subject, NULL) != ERR_OK
+        || !json_flag(subject, "search")) {
+        return false;
+    }
+    if (strcmp(json_text(subject, "kind"), "run") != 0
+        || opt_given(compare->opts, OPT_METRIC) || opt_given(compare->opts, OPT_GOAL)) {
+        return true;
+    }
+    if (json_str(subject, "metric") != NULL) {
+        output_say("showing the run '%s' itself; for its best child, add --metric '%s'",
+                   text, json_text(subject, "metric"));
+    }
+    return false;
 }
 
 /* The best run of a search under the name and id of the search, with the `objective`

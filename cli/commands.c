@@ -465,8 +465,9 @@ static const struct verb commands[] = {
       .args_max = COMPARE_RUNS_MAX, .options = OPTS(QUERY, OPT_METRIC, OPT_GOAL, LIST_OPTIONS),
       .says = { { OPT_QUIET, LIST_QUIET }, GOAL_HELP },
       .summary = "Compare the parameters and metrics of runs side by side",
-      .text = "The best value of the objective is marked with *. A sweep, an experiment or a\n"
-              "parent whose children vary parameters is represented by its best run.\n\n"
+      .text = "The best value of the objective is marked with *. A sweep or an experiment is\n"
+              "represented by its best run. With --metric or --goal, so is a parent whose\n"
+              "children vary parameters.\n\n"
               REF_TEXT,
       .example = "  winnow compare last/3 last/17\n"
                  "  winnow compare study-a study-b --metric auc --goal max\n" },

@@ -182,7 +182,7 @@ def folds_and_experiments(lab, server):
     has_note(summary, "mean of the child runs")
     equal(server.get(summary["id"], "trials/2")["name"], "second-0")
     equal(server.get("first", "curves", numbers=1)["curves"][0]["value"], [0.5])
-    table = lab.winnow("compare", "first", "second").out
+    table = lab.winnow("compare", "first", "second", "--goal", "max").out
     assert re.search(r"best run +first-0 +second-0\n", table) and "0.7*" in table, table
     assert "0.9*" in lab.winnow("compare", "first/1/0", "second/0/0").out, "equal names"
     lab.fails("rm", "fold", says="several runs are named")
