@@ -34,11 +34,6 @@ struct import_file {
     struct blob_hash hash;
 };
 
-/* A run that was read before its parent, which could not be its parent then. Owned. */
-struct import_child {
-    char *run, *parent, *experiment;
-};
-
 struct import_counts {
     uint64_t experiments;
     uint64_t runs_new, runs_more, runs_same;
@@ -61,7 +56,6 @@ struct import {
     struct mlflow_survey survey;
     struct map_str failed; /* ids of runs, names of entries: told of already */
     struct map_str seen;   /* ids of runs and logged models that were read */
-    VEC(struct import_child) late;
     /* import_registry.c */
     json_t *models;         /* until their aliases are set */
     json_t *past_versions;  /* model name → number → creation time, in this home */
@@ -100,9 +94,6 @@ enum err_code import_runs(struct import *import,
                           const char *experiment_id,
                           const char *here_id,
                           struct err *err) MUST_USE;
-
-/* After all runs: children that came before their parents become their children. */
-enum err_code import_late_children(struct import *import, struct err *err) MUST_USE;
 
 /* ---- import_files.c ---- */
 

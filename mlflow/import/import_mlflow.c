@@ -257,9 +257,6 @@ static enum err_code import_all(struct import *import, struct err *err)
     for (size_t i = 0; i < json_array_size(chosen) && code == ERR_OK; i++) {
         code = import_one(import, json_array_get(chosen, i), err);
     }
-    if (code == ERR_OK) {
-        code = import_late_children(import, err);
-    }
     if (code == ERR_OK) { /* the registry asks where files of runs are */
         code = tracker_flush(import->tracker, err);
     }
@@ -281,7 +278,6 @@ static void import_fini(struct import *import)
     mlflow_source_close(import->source);
     map_str_fini(&import->failed);
     map_str_fini(&import->seen);
-    vec_fini(&import->late);
     json_decref(import->tagged_highest);
 }
 

@@ -15,8 +15,6 @@
 #include "base/mem.h"
 #include "core/ids.h"
 
-#define PARENT_TAG "mlflow.parentRunId"
-
 /* A run of the page at hand. Borrowed from it, but for `here`. */
 struct arrival {
     const char *id;
@@ -249,62 +247,6 @@ write_end(struct page *page, const struct arrival *run, struct err *err)
     return tracker_write(page->import->tracker, &note, EP_IMPORT_RUN_END, request, err);
 }
 
-/* ---- parents ---- */
-
-static const char *parent_of(const json_t *run)
-{
-    size_t i = 0;
-    json_t *tag = NULL;
-    json_array_foreach(part(run, "data", "tags"), i, tag)
-    {
-        const char *key = json_str(tag, "key");
-        if (key != NULL && strcmp(key, PARENT_TAG) == 0) {
-            return json_str(tag, "value");
-        }
-    }
-    return NULL;
-}
-
-static void note_order(struct page *page, const struct arrival *run)
-{
-    struct import *import = page->import;
-    const char *parent = parent_of(run->there);
-    IGNORE_ERR(map_str_set(&import->seen, str_from(run->id), import) != NULL,
-               "or once more");
-    if (parent != NULL && !run->skipped
-        && !map_str_has(&import->seen, str_from(parent))) {
-        const struct import_child child = { mem_strdup(run->id), mem_strdup(parent),
-                                            mem_strdup(page->here_id) };
-        vec_push(&import->late, child);
-    }
-}
-
-enum err_code import_late_children(struct import *import, struct err *err)
-{
-    enum err_code code = ERR_OK;
-    for (size_t i = 0; i < import->late.len; i++) {
-        struct import_child *child = &import->late.ptr[i];
-        if (code == ERR_OK && map_str_has(&import->seen, str_from(child->parent))) {
-            const struct tracker_note note = { .kind = IMPORT_PIECE,
-                                               .name = child->run };
-            json_t *request = json_object();
-            json_t *tags = json_array();
-            json_t *tag = json_object_with("key", PARENT_TAG);
-            json_put_str(tag, "value", child->parent);
-            json_push(tags, tag);
-            json_put_str(request, "run_id", child->run);
-            json_put_str(request, "experiment_id", child->experiment);
-            json_put(request, "tags", tags);
-            code = tracker_write(import->tracker, &note, EP_IMPORT_RUN, request, err);
-        }
-        mem_free(child->run);
-        mem_free(child->parent);
-        mem_free(child->experiment);
-    }
-    vec_fini(&import->late);
-    return code;
-}
-
 /* ---- files ---- */
 
 static enum err_code bring_files(struct page *page, struct err *err)
@@ -347,7 +289,8 @@ static void meet(struct page *page, const json_t *runs)
             run.here != NULL
             && (is_deleted(run.here) || !tracker_is_clients(import->tracker, run.id));
         run.changed = !run.skipped && (!run.whole || is_deleted(there));
-        note_order(page, &run);
+        IGNORE_ERR(map_str_set(&import->seen, str_from(run.id), import) != NULL,
+                   "it may be listed twice");
         vec_push(&page->runs, run);
     }
 }
