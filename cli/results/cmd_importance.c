@@ -67,7 +67,10 @@ static void put_note(json_t *row, const json_t *from)
     } else if (some != NULL) {
         json_put_str(row, "note", some);
     } else if (uncertain) {
-        json_put_str(row, "note", "uncertain: may have no effect");
+        json_put_str(row, "note",
+                     json_num(from, "low") >= UNCERTAIN_SHARE_MIN
+                         ? "uncertain: based on few trials"
+                         : "uncertain: may have no effect");
     }
 }
 
@@ -150,7 +153,7 @@ static void print_counts(const json_t *response, struct strbuf *out)
         strbuf_addf(out, "; %d did not finish", unfinished);
     }
     if (missing > 0) {
-        strbuf_addf(out, "; %d have no value", missing);
+        strbuf_addf(out, "; %d without a value", missing);
     }
     if (diverged > 0) {
         strbuf_addf(out, "; %d diverged (winnow failures)", diverged);
@@ -159,6 +162,26 @@ static void print_counts(const json_t *response, struct strbuf *out)
     if (strcmp(json_text(response, "method"), "fast") == 0) {
         strbuf_adds(out, "--fast shows what the best tenth of the trials have in "
                          "common; omit it to measure effects on the objective.\n");
+    }
+}
+
+static void print_grid(const json_t *response, struct strbuf *out)
+{
+    AUTO_JSON json_t *rows = json_array();
+    const char *name = NULL;
+    json_t *share = NULL;
+    json_object_foreach(json_object_get(response, "grid"), name, share)
+    {
+        json_t *row = json_object_with("parameter", name);
+        put_share(row, json_number_value(share));
+        json_push(rows, row);
+    }
+    if (json_array_size(rows) > 0) {
+        strbuf_adds(out,
+                    "\nThe trials form a complete grid. These are the shares of the "
+                    "variance in its results,\nwhich are too few to rule out noise:\n");
+        output_rows(rows, share_columns, ARRAY_LEN(share_columns), OUTPUT_TABLE,
+                    output_width(), out);
     }
 }
 
@@ -175,6 +198,7 @@ static void print_shares(const json_t *response, bool named, struct strbuf *out)
     output_rows(rows, share_columns, ARRAY_LEN(share_columns), OUTPUT_TABLE,
                 output_width(), out);
     print_counts(response, out);
+    print_grid(response, out);
 }
 
 static int

@@ -17,6 +17,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "analysis/grid_shares.h"
 #include "analysis/importance.h"
 #include "analysis/influence.h"
 #include "base/assert.h"
@@ -136,6 +137,30 @@ static void put_missing(json_t *result, const struct columns *columns)
     json_put_i64(result, "missing", missing);
 }
 
+/* `grid`: the exact shares of a complete grid, if the model finds nothing to report. */
+static void
+put_grid(json_t *result, const struct trials *trials, const struct importance *found)
+{
+    const struct space *space = trials->space;
+    AUTO_FREE double *shares = mem_alloc_array(space->len + 1, sizeof *shares);
+    for (size_t i = 0; i < found->len; i++) {
+        if (found->weights[i].verdict == VERDICT_SEEN) {
+            return;
+        }
+    }
+    if (found->counted.len < found->counted.all
+        || !grid_shares(trials, &found->counted, shares)) {
+        return;
+    }
+    json_t *grid = json_object();
+    json_put(result, "grid", grid);
+    for (size_t i = 0; i < space->len; i++) {
+        if (shares[i] > 0) {
+            json_put(grid, space->params[i].name, share_json(shares[i]));
+        }
+    }
+}
+
 static json_t *
 importance_json(const struct outcome_source *source, size_t objective, bool fast)
 {
@@ -169,6 +194,7 @@ importance_json(const struct outcome_source *source, size_t objective, bool fast
         }
         json_push(rows, row);
     }
+    put_grid(result, trials, &found);
     if (source->subject->members != NULL) {
         put_missing(result, source->columns);
     }

@@ -26,17 +26,23 @@ export interface ImportanceResult {
   counted: number;
   stopped: number;
   parameters: Share[];
+  /** Of a complete grid in which no effect is significant: the exact shares of its variance. */
+  grid?: Record<string, number>;
   /** Only of several objectives: the result for each. */
   objectives?: ImportanceResult[];
 }
 
 const LISTED = 5;
+/** As in the terminal: a smaller share that is not significant is not worth a mention. */
+const UNCERTAIN_SHARE_MIN = 0.1;
 
 /** The significant parameters first, then the others by their share. */
-function ranking({ parameters }: ImportanceResult): Share[] {
+function ranking({ parameters, grid }: ImportanceResult): Share[] {
   const rank = ({ headline }: Share): number => headline ?? parameters.length + 1;
-  return parameters.toSorted((a, b) =>
-    rank(a) - rank(b) || (b.importance ?? 0) - (a.importance ?? 0));
+  const exact = new Map(Object.entries(grid ?? {}));
+  return parameters
+    .map((share) => ({ ...share, importance: exact.get(share.parameter) ?? share.importance }))
+    .sort((a, b) => rank(a) - rank(b) || (b.importance ?? 0) - (a.importance ?? 0));
 }
 
 export function byImportance(params: Column[], result: ImportanceResult | undefined): Column[] {
@@ -51,7 +57,9 @@ function percent(share: number | null | undefined): number {
 
 function Shares({ result, noun }: { result: ImportanceResult; noun: string }): JSX.Element {
   const all = ranking(result);
-  const shares = all.filter(({ headline }) => headline !== undefined).slice(0, LISTED);
+  const significant = all.some(({ headline }) => headline !== undefined);
+  const shares = all.filter(({ headline, importance }) => (significant ? headline !== undefined
+    : (importance ?? 0) >= UNCERTAIN_SHARE_MIN)).slice(0, LISTED);
   if (shares.length === 0) {
     const only = (reason: string): boolean => all.every((share) => share.reason === reason);
     return (
@@ -65,6 +73,9 @@ function Shares({ result, noun }: { result: ImportanceResult; noun: string }): J
   const others = all.slice(shares.length).filter(({ reason }) => reason !== "one value only");
   return (
     <>
+      {significant ? null : <p class="quiet"><strong>Uncertain.</strong> {result.grid === undefined
+        ? `More finished ${noun}s may change this order, or show that there is no effect.`
+        : "These shares are exact for this grid, but it is too small to rule out noise."}</p>}
       <div class="importances">
         {shares.map(({ parameter, importance, low, high, when }) => (
           <div key={parameter}
