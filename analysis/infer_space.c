@@ -60,21 +60,6 @@ static void numbers_fini(struct numbers *numbers)
 
 /* ---- names ---- */
 
-/* Whether the name is one of the words, or ends in one after a separator. */
-static bool ends_in_word(const char *name, const char *const *words, size_t len)
-{
-    struct str whole = str_from(name);
-    for (size_t i = 0; i < len; i++) {
-        size_t word_len = strlen(words[i]);
-        size_t at = whole.len >= word_len ? whole.len - word_len : 0;
-        if (str_eq_nocase_c(str_sub(whole, at, word_len), words[i])
-            && (at == 0 || !ascii_is_alnum(name[at - 1]))) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool names_index(const char *name)
 {
     static const char *const names[] = { "trial", "number",    "run",
@@ -82,7 +67,7 @@ static bool names_index(const char *name)
     static const char *const endings[] = { "index",        "idx",        "id",
                                            "trial_number", "run_number", "timestamp" };
     return text_is_one_of(name, names, ARRAY_LEN(names))
-           || ends_in_word(name, endings, ARRAY_LEN(endings));
+           || logged_name_ends_in(name, endings, ARRAY_LEN(endings));
 }
 
 static bool names_identifier(const char *name)
@@ -90,17 +75,26 @@ static bool names_identifier(const char *name)
     static const char *const endings[] = { "id",        "uuid",    "path", "dir",
                                            "logdir",    "date",    "time", "uri",
                                            "timestamp", "run_name" };
-    return ends_in_word(name, endings, ARRAY_LEN(endings));
+    return logged_name_ends_in(name, endings, ARRAY_LEN(endings));
+}
+
+bool param_names_fold(const char *name)
+{
+    static const char *const endings[] = { "fold",        "kfold",     "fold_idx",
+                                           "fold_index",  "fold_id",   "fold_num",
+                                           "fold_number", "foldidx",   "foldindex",
+                                           "foldid",      "foldnum",   "cv_split",
+                                           "split_num",   "split_idx", "split_index" };
+    return logged_name_ends_in(name, endings, ARRAY_LEN(endings));
 }
 
 bool param_names_repetition(const char *name)
 {
-    static const char *const names[] = { "split", "cv_split", "rep", "cv" };
-    static const char *const endings[] = { "fold",      "seed",       "random_state",
-                                           "repeat",    "repetition", "replicate",
-                                           "split_num", "kfold" };
-    return text_is_one_of(name, names, ARRAY_LEN(names))
-           || ends_in_word(name, endings, ARRAY_LEN(endings))
+    static const char *const names[] = { "split", "rep", "cv" };
+    static const char *const endings[] = { "seed", "random_state", "repeat",
+                                           "repetition", "replicate" };
+    return text_is_one_of(name, names, ARRAY_LEN(names)) || param_names_fold(name)
+           || logged_name_ends_in(name, endings, ARRAY_LEN(endings))
            || str_starts(str_from(name), STR_LIT("fold_")) || names_index(name)
            || names_identifier(name);
 }
@@ -220,9 +214,9 @@ static bool is_list(const struct logged_column *column, const struct numbers *nu
                || (!consecutive && numbers->cells >= 2 * numbers->len));
 }
 
-static struct value item_of_label(const char *label)
+static struct value item_of_label(const char *name, const char *label)
 {
-    struct value value = logged_value(label);
+    struct value value = logged_value_of(name, label);
     if (value.kind == VALUE_STR) {
         value.as.str = mem_strdup(label);
     }
@@ -246,7 +240,8 @@ static void make_choice(struct param *param,
                 : (struct value){ .kind = VALUE_FLOAT, .as.real = value };
     }
     for (size_t i = 0; i < column->labels.len; i++) {
-        param->items[param->items_len++] = item_of_label(column->labels.ptr[i]);
+        param->items[param->items_len++] =
+            item_of_label(column->name, column->labels.ptr[i]);
     }
     param->high = (double)(param->items_len - 1);
 }

@@ -3,6 +3,7 @@
 #include "analysis/logged_column.h"
 
 #include <math.h>
+#include <string.h>
 
 #include "base/ascii.h"
 #include "base/num.h"
@@ -51,6 +52,30 @@ struct value logged_value(const char *text)
         return (struct value){ .kind = VALUE_NULL };
     }
     return (struct value){ .kind = VALUE_STR, .as.str = text };
+}
+
+bool logged_name_ends_in(const char *name, const char *const *words, size_t len)
+{
+    struct str whole = str_from(name);
+    for (size_t i = 0; i < len; i++) {
+        size_t word_len = strlen(words[i]);
+        size_t at = whole.len >= word_len ? whole.len - word_len : 0;
+        if (str_eq_nocase_c(str_sub(whole, at, word_len), words[i])
+            && (at == 0 || !ascii_is_alnum(name[at - 1]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct value logged_value_of(const char *name, const char *text)
+{
+    static const char *const versions[] = { "version", "ver" };
+    struct value value = logged_value(text);
+    return value.kind == VALUE_FLOAT
+                   && logged_name_ends_in(name, versions, ARRAY_LEN(versions))
+               ? (struct value){ .kind = VALUE_STR, .as.str = text }
+               : value;
 }
 
 static uint32_t find_or_add_label(struct logged_column *column, struct value value)

@@ -14,6 +14,11 @@
 /* The typed value of a logged string, which it borrows. Numbers that are not finite,
  * have leading zeros or do not fit a double stay strings. */
 struct value logged_value(const char *text);
+/* The same for a value with that name. Versions stay strings, since 3.10 is not 3.1. */
+struct value logged_value_of(const char *name, const char *text);
+
+/* Whether the name is one of the words, or ends in one after a separator. */
+bool logged_name_ends_in(const char *name, const char *const *words, size_t len);
 
 struct logged_cell {
     uint32_t row;

@@ -13,8 +13,8 @@ static const char *const low_endings[] = {
     "loss", "error", "mse", "mae", "mape", NULL
 };
 static const char *const low_words[] = {
-    "err",   "nll", "ppl",  "perplexity", "wer", "cer",   "deviance", "cost", "fid",
-    "brier", "ece", "crps", "aic",        "bic", "rmsle", "msle",     NULL
+    "err",   "nll", "ppl",  "perplexity", "wer", "cer",   "deviance", "cost",    "fid",
+    "brier", "ece", "crps", "aic",        "bic", "rmsle", "msle",     "bouldin", NULL
 };
 static const char *const high_words[] = {
     "acc",      "accuracy",  "auc",    "auroc", "auprc", "f1",
@@ -27,6 +27,11 @@ static const char *const high_words[] = {
 static const char *const derived_words[] = { "std",    "stdev",  "stddev",
                                              "stderr", "rank",   "time",
                                              "scale",  "config", NULL };
+/* These may reverse the goal, as in "accuracy_drop". */
+static const char *const reversing_words[] = { "negative",    "minus",    "drop",
+                                               "reduction",   "decrease", "gap",
+                                               "delta",       "diff",     "change",
+                                               "improvement", NULL };
 static const char *const counter_words[] = {
     "epoch",     "epochs",  "step",   "steps",   "iter",     "iteration", "iterations",
     "timestamp", "runtime", "second", "seconds", "duration", "lr",        "learning",
@@ -66,7 +71,9 @@ bool metric_is_max(struct str name, bool *known_out)
 {
     bool low = has_any(name, low_endings, false) || has_any(name, low_words, true);
     bool high = has_any(name, high_words, true);
-    *known_out = (low || high) && !has_any(name, derived_words, true);
+    *known_out = (low || high) && !has_any(name, derived_words, true)
+                 && !has_any(name, reversing_words, true)
+                 && !str_starts(name, STR_LIT("1-"));
     /* The scorers of scikit-learn negate losses, but a negative log-likelihood is one.
      */
     return low ? has_part(name, "neg", true) && !has_part(name, "likelihood", false)

@@ -165,7 +165,10 @@ json_t *objective_announce(const struct opts *opts,
     if (logged || use == OBJECTIVE_RANKING) {
         print_notes(subject);
     }
-    if (logged && chosen && json_str(subject, "metric") != NULL) {
+    /* A choice for which the command is about to fail must not replace a good one. */
+    bool usable =
+        use != OBJECTIVE_RANKING || !has_text(subject, "goal_source", "unknown");
+    if (logged && chosen && usable && json_str(subject, "metric") != NULL) {
         remember(opts, look, subject);
     }
     return subject;

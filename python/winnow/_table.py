@@ -15,6 +15,8 @@ Row = dict[str, Any]
 INTEGER = re.compile(r"[-+]?(0|[1-9][0-9]*)")
 DECIMAL = re.compile(r"[-+]?((0|[1-9][0-9]*)(\.[0-9]*)?|\.[0-9]+)([eE][-+]?[0-9]+)?")
 NOT_FINITE = re.compile(r"nan|[-+]?inf(inity)?", re.IGNORECASE | re.ASCII)
+# Versions stay strings, since 3.10 is not 3.1.
+VERSION = re.compile(r"(^|[^a-z0-9])ver(sion)?$", re.IGNORECASE)
 # A column with a missing value has floats, which would round larger integers.
 EXACT_MAX = 2 ** 53
 
@@ -56,7 +58,8 @@ def parse_logged_params(rows: Sequence[Row]) -> None:
             holders.setdefault(name, []).append(row["params"])
     for name, group in holders.items():
         numbers = [_number(params[name]) for params in group]
-        if None not in numbers:
+        version = VERSION.search(name) and any(type(number) is float for number in numbers)
+        if None not in numbers and not version:
             for params, number in zip(group, numbers):
                 params[name] = number
 

@@ -180,7 +180,12 @@ size_t columns_row(const struct columns *columns, uint32_t number)
     return low < columns->rows && columns->numbers[low] == number ? low : columns->rows;
 }
 
-/* Keys ascend as numbers do, and are often consecutive. */
+static size_t row_by_run(const struct columns *columns, size_t place)
+{
+    return columns->by_run != NULL ? columns->by_run[place] : place;
+}
+
+/* Keys are often consecutive. */
 size_t columns_row_of_run(const struct columns *columns, uint64_t run)
 {
     size_t low = 0;
@@ -191,13 +196,14 @@ size_t columns_row_of_run(const struct columns *columns, uint64_t run)
     }
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        if (columns->runs[middle] < run) {
+        if (columns->runs[row_by_run(columns, middle)] < run) {
             low = middle + 1;
         } else {
             high = middle;
         }
     }
-    return low < columns->rows && columns->runs[low] == run ? low : columns->rows;
+    bool found = low < columns->rows && columns->runs[row_by_run(columns, low)] == run;
+    return found ? row_by_run(columns, low) : columns->rows;
 }
 
 /* Multiples of the golden ratio do not fall in step with the period of a grid. */
@@ -502,6 +508,7 @@ void columns_fini(struct columns *columns)
     mem_free(columns->starts);
     mem_free(columns->ends);
     mem_free(columns->runs);
+    mem_free(columns->by_run);
     mem_free(columns->agents);
     mem_free(columns->attempts);
     mem_free(columns->x);

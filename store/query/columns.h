@@ -24,6 +24,7 @@ struct columns {
     uint64_t *runs;   /* keys */
     uint64_t *agents; /* keys, of the newest attempt; 0: none */
     uint32_t *attempts;
+    uint32_t *by_run; /* the rows in the order of their keys; NULL: they are in it */
     /* Internal values (core/spec/space.h), a row of space->len for each trial: NaN
      * where the parameter was not active, or had a value that the newest space does not
      * know. */

@@ -27,6 +27,7 @@ struct candidate {
 
 struct sample {
     struct db *db;
+    uint64_t parent; /* 0: the runs are of an experiment */
     VEC(uint64_t) runs;
     VEC(struct candidate) candidates;
 };
@@ -56,6 +57,7 @@ static void sample_runs(struct sample *sample, const struct choice_scope *scope)
 {
     static const enum sql_id ends[] = { SQL_MEASURED_CHILDREN_LAST,
                                         SQL_MEASURED_CHILDREN_FIRST };
+    sample->parent = scope->parent;
     for (size_t i = 0; i < scope->runs_len; i++) {
         vec_push(&sample->runs, scope->runs[i]);
     }
@@ -131,10 +133,19 @@ static char *sweep_objective_of(const struct sample *sample, enum goal *goal_out
     return metric;
 }
 
-static void rank_candidates(struct sample *sample)
+/* The metric by which the search itself ranked the runs; NULL: unknown. */
+static char *declared_objective(const struct sample *sample)
 {
     enum goal goal = GOAL_MIN;
-    AUTO_FREE char *objective = sweep_objective_of(sample, &goal);
+    struct stmt *row = stmt_of(sample->db, SQL_REFIT_METRIC, sample->parent);
+    char *refit = stmt_next(row) ? mem_strdup(col_text(row, 0)) : NULL;
+    stmt_end(row);
+    return refit != NULL ? refit : sweep_objective_of(sample, &goal);
+}
+
+static void rank_candidates(struct sample *sample)
+{
+    AUTO_FREE char *objective = declared_objective(sample);
     struct candidate *all = sample->candidates.ptr;
     size_t most = 0;
     for (size_t i = 0; i < sample->candidates.len; i++) {

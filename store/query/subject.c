@@ -178,6 +178,21 @@ static void fail_unknown_metric(const struct subject *subject)
             subject->objective.metric, strbuf_cstr(&remedy));
 }
 
+/* A trial's result may be the best value of its curve, or the mean of its repeats. */
+static void use_results_of_trials(struct subject *subject)
+{
+    struct columns *columns = &subject->columns;
+    struct stmt *row = stmt_of(&subject->reader->db, SQL_RESULTS_IN_EXPERIMENT,
+                               (uint64_t)subject->experiment);
+    bind_text(row, subject->objective.metric);
+    while (stmt_next(row)) {
+        size_t at = columns_row_of_run(columns, col_u64(row, 0));
+        if (at < columns->rows && !isnan(columns->values[at])) {
+            columns->values[at] = col_f64(row, 1);
+        }
+    }
+}
+
 /* As in a sweep, only finished and pruned trials have a value. Returns whether any
  * member has the metric. */
 static bool read_last_values(struct subject *subject)
@@ -192,6 +207,9 @@ static bool read_last_values(struct subject *subject)
             columns->states[i] == TRIAL_FINISHED || columns->states[i] == TRIAL_PRUNED;
         columns->values[i] = ended ? cell->number : (double)NAN;
         any = any || cell->label != 0 || !isnan(cell->number);
+    }
+    if (subject->kind == SUBJECT_EXPERIMENT) {
+        use_results_of_trials(subject);
     }
     return any;
 }

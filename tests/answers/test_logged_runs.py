@@ -6,6 +6,7 @@ import json
 import math
 import random
 import re
+import statistics
 import urllib.parse
 
 from lab import equal, grid, main, wait_for
@@ -21,10 +22,11 @@ class Server:
     def use(self, name):
         self.experiment = self.client.post("experiments/create", name=name)["experiment_id"]
 
-    def log(self, name, parent=None, params=None, metrics=None, tags=None, status="FINISHED"):
+    def log(self, name, parent=None, params=None, metrics=None, tags=None, status="FINISHED",
+            start=1000):
         """A metric may be a list, which is its curve."""
         tags = {**(tags or {}), **({"mlflow.parentRunId": parent} if parent else {})}
-        run = self.client.new_run(experiment_id=self.experiment, run_name=name, start_time=1000,
+        run = self.client.new_run(experiment_id=self.experiment, run_name=name, start_time=start,
                                   tags=pairs(tags))
         points = [{"key": key, "value": value, "timestamp": 1500, "step": step}
                   for key, curve in (metrics or {}).items()
@@ -111,6 +113,7 @@ def study_in_the_terminal(lab, server, done):
     assert "'val_loss' (guessed), goal min (guessed)" in result.err, result
     equal(lab.json("importance", name)[0]["parameter"], "lr")
     assert "--goal" in lab.winnow("best", name, "--metric", "flux", status=2).err
+    lab.winnow("importance", name, "--metric", "flux")
     equal(lab.json("importance", name)[0]["parameter"], "noise", "flux is remembered")
     most = max(done, key=lambda c: c["noise"])["number"]
     equal(lab.json("best", name, "--goal", "max")["number"], most)
@@ -245,6 +248,82 @@ def same_as_a_sweep(lab, server):
     equal(server.get("experiment:0", "best")["value"], 44, "the goal is that of the sweep")
 
 
+def best_name(server, subject, **fields):
+    return server.get(subject, "best", **fields)["name"]
+
+
+def out_of_order(server):
+    """An import stores runs in any order."""
+    parent = server.log("imported")
+    for n in (2, 0, 3, 1):
+        server.log(f"t{n}", parent, {"python_version": ("3.1", "3.10")[n % 2]},
+                   {"val_auc": 1.7976931348623157e308 if n == 0 else n % 2}, start=1000 + n)
+    rows = server.get(parent, "trials")
+    equal([(row["name"], row["params"]["python_version"]) for row in rows],
+          [("t0", "3.1"), ("t1", "3.10"), ("t2", "3.1"), ("t3", "3.10")])
+    equal(best_name(server, parent), "t1", "the first of equals, and no infinity")
+    equal(server.order(parent, filter="params.python_version = '3.10'"), [1, 3])
+
+
+def misleading_folds(lab, server):
+    server.use("folds")
+    for name, scores in ("lucky", [0.99, 0.5, 0.5]), ("good", [0.8] * 3), ("broken", [0.9, 0, 0]):
+        model = server.log(name, params={"model": name})
+        for k, score in enumerate(scores):
+            server.log("f", model, {"foldIdx": k, "n_train": 100 + k // 2},
+                       {"val_acc": score, "flux": 1}, status="FINISHED" if score else "FAILED")
+    equal(best_name(server, "experiment:folds"), "good")
+    lab.winnow("best", "experiment:folds", "--metric", "flux", status=2)
+    equal(server.get("experiment:folds", "summary")["metric"], "val_acc", "after a failed command")
+
+
+def small_grid(lab, server):
+    scores = [[.32, .52, .93, .9], [.52, .94, .97, .96], [.94, .97, .97, .97], [.97, .99, .97, .97]]
+    parent = server.log("small-grid", params={"refit": "recall"})
+    for i, row in enumerate(scores):
+        for gamma, score in zip((0.001, 0.01, 0.1, "scale"), row):
+            server.log("cell", parent, {"C": 10.0 ** (i - 1), "gamma": gamma},
+                       {"mean_test_recall": score, "mean_test_accuracy": -score})
+    total = statistics.pvariance(sum(scores, []))
+    shares = [statistics.pvariance(map(statistics.mean, rows)) / total
+              for rows in (scores, zip(*scores))]
+    importance = server.get(parent, "importance")
+    equal(importance["metric"], "mean_test_recall")
+    equal(importance["grid"], {"C": round(shares[0], 4), "gamma": round(shares[1], 4)})
+    assert re.search(rf"\nC +{100 * shares[0]:.0f} %", lab.winnow("importance", parent).out)
+
+
+RETRIED = """import os, sys
+from mlflow_http import Client
+client = Client(os.environ["MLFLOW_TRACKING_URI"])
+x = int(sys.argv[1])
+for fold in 1, 9:
+    run = client.new_run(experiment_id=os.environ["MLFLOW_EXPERIMENT_ID"], tags=[
+        {"key": "mlflow.parentRunId", "value": os.environ["MLFLOW_RUN_ID"]}])
+    client.post("runs/log-metric", run_id=run, key="fold_acc", value=fold, timestamp=1)
+    client.post("runs/update", run_id=run, status="FINISHED")
+    if os.environ["WINNOW_ATTEMPT"] == "1" and x == 1:
+        sys.exit(1)
+print(f"loss={x}\\nloss={10 - x}")
+"""
+
+
+def own_trials(lab):
+    lab.write("train.py", RETRIED)
+    lab.winnow("run", "-q", "--http", "none", lab.write("s.yaml", """sweep: 1
+name: s
+experiment: own
+command: python3 train.py {x}
+objective: {metric: loss, goal: min, read: best}
+space: {x: {int: [1, 2]}}
+search: {sampler: grid}
+run: {retry: {failed: 1, backoff: 0s}}
+"""))
+    equal([row["value"] for row in lab.json("trials", "s", "--metric", "fold_acc")], [5, 5])
+    best = lab.json("best", "experiment:own")
+    equal((best["params"]["x"], best["value"]), (1, 1))
+
+
 def shapes(lab):
     server = Server(lab)
     server.use("shapes")
@@ -253,6 +332,9 @@ def shapes(lab):
     frameworks(server)
     bad_input(server)
     same_as_a_sweep(lab, server)
+    out_of_order(server)
+    small_grid(lab, server)
+    misleading_folds(lab, server)
 
 
-main(study, shapes)
+main(study, shapes, own_trials)

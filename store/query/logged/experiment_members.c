@@ -46,6 +46,31 @@ static bool has_other_value(struct db *db, uint64_t run, struct map_u64 *seen)
     return false;
 }
 
+/* Records the run's fold index; false: it has none, or one that was seen before. */
+static bool has_new_fold(struct db *db, uint64_t run, struct map_str *seen)
+{
+    struct stmt *row = stmt_of(db, SQL_PARAMS_OF, run);
+    while (stmt_next(row)) {
+        if (param_names_fold(col_text(row, 0))) {
+            bool is_new = map_str_set(seen, str_from(col_text(row, 2)), db) == NULL;
+            stmt_end(row);
+            return is_new;
+        }
+    }
+    return false;
+}
+
+/* Folds may differ in further parameters, such as their number of samples. */
+static bool runs_are_folds(struct db *db, const uint64_t *runs, size_t len)
+{
+    struct map_str CLEANUP(map_str_fini) seen = { 0 };
+    size_t i = 0;
+    while (i < len && has_new_fold(db, runs[i], &seen)) {
+        i++;
+    }
+    return i == len;
+}
+
 bool runs_are_search(struct db *db, const uint64_t *runs, size_t len)
 {
     struct map_u64 seen = { 0 };
@@ -55,7 +80,7 @@ bool runs_are_search(struct db *db, const uint64_t *runs, size_t len)
         differ = has_other_value(db, runs[i * (len - 1) / (count - 1)], &seen);
     }
     map_u64_destroy_all(&seen, mem_free);
-    return differ;
+    return differ && !runs_are_folds(db, runs, len);
 }
 
 /* ---- the tree ---- */

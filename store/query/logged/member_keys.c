@@ -2,6 +2,7 @@
 /* member_keys.c – reads one metric, parameter, tag or attribute of all members. */
 #include "store/query/logged/members.h"
 
+#include <float.h>
 #include <math.h>
 #include <string.h>
 
@@ -60,6 +61,26 @@ read_mean_of_folds(struct db *db, uint64_t run, int64_t key, double *out)
     return folds;
 }
 
+/* The mean of the folds that happened to succeed would flatter a run. One that has as
+ * many as any other has repeated its failed folds. */
+static void drop_incomplete_means(struct db *db,
+                                  const struct columns *columns,
+                                  uint32_t *folds,
+                                  double *values)
+{
+    uint32_t most = 0;
+    for (size_t i = 0; i < columns->rows; i++) {
+        most = folds[i] > most ? folds[i] : most;
+    }
+    for (size_t i = 0; i < columns->rows; i++) {
+        if (folds[i] > 0 && folds[i] < most
+            && stmt_u64(stmt_of(db, SQL_FAILED_FOLD_ANY, columns->runs[i])) != 0) {
+            folds[i] = 0;
+            values[i] = (double)NAN;
+        }
+    }
+}
+
 static void
 read_metric(struct db *db, const struct columns *columns, struct member_key *out)
 {
@@ -72,7 +93,14 @@ read_metric(struct db *db, const struct columns *columns, struct member_key *out
         if (!found[i] && key != 0) {
             out->folds[i] = read_mean_of_folds(db, columns->runs[i], key, &values[i]);
         }
-        struct value value = { .kind = VALUE_FLOAT, .as.real = values[i] };
+    }
+    drop_incomplete_means(db, columns, out->folds, values);
+    for (size_t i = 0; i < columns->rows; i++) {
+        /* MLflow's databases store an infinity as the largest number. */
+        bool infinite = fabs(values[i]) == DBL_MAX;
+        struct value value = { .kind = VALUE_FLOAT,
+                               .as.real = infinite ? copysign(HUGE_VAL, values[i])
+                                                   : values[i] };
         if (isnan(values[i])) {
             bool logged = found[i] || out->folds[i] > 0;
             value = (struct value){ logged ? VALUE_STR : VALUE_NONE, .as.str = "NaN" };
@@ -88,7 +116,7 @@ static struct value value_of_row(struct stmt *row, const struct filter_key *key)
     }
     return key->entity == FILTER_ATTRIBUTE && col_is_text(row, 0)
                ? (struct value){ .kind = VALUE_STR, .as.str = col_text(row, 0) }
-               : logged_value(col_text(row, 0));
+               : logged_value_of(text_or(key->name, ""), col_text(row, 0));
 }
 
 static void read_by_search(struct db *db,

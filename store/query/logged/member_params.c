@@ -46,8 +46,9 @@ add_run(struct db *db, uint64_t run, struct map_u64 *by_key, struct param_table 
             place = table->columns.len;
             map_u64_set(by_key, key, map_number(place));
         }
-        logged_column_add(&table->columns.ptr[place - 1], table->rows.len,
-                          logged_value(col_text(row, 2)));
+        struct logged_column *column = &table->columns.ptr[place - 1];
+        logged_column_add(column, table->rows.len,
+                          logged_value_of(column->name, col_text(row, 2)));
     }
 }
 

@@ -59,7 +59,7 @@ static void put_logged_params(struct db *db, uint64_t run, json_t *trial)
     while (stmt_next(row)) {
         if (col_i64(row, 1) != VALUE_NONE && str_is_utf8(str_from(col_text(row, 0)))) {
             json_put(params, col_text(row, 0),
-                     value_json(logged_value(col_text(row, 2))));
+                     value_json(logged_value_of(col_text(row, 0), col_text(row, 2))));
         }
     }
 }

@@ -72,11 +72,12 @@ static struct listed_values list_values(const struct filter_clause *clause,
 {
     struct listed_values listed = { .labels = mem_alloc_array(column->labels.len + 1,
                                                               sizeof *listed.labels) };
+    const char *name = column->name;
     if (clause->text != NULL) {
-        logged_column_add(&listed.given, 0, logged_value(clause->text));
+        logged_column_add(&listed.given, 0, logged_value_of(name, clause->text));
     }
     for (size_t i = 0; i < clause->list.len; i++) {
-        logged_column_add(&listed.given, 0, logged_value(clause->list.ptr[i]));
+        logged_column_add(&listed.given, 0, logged_value_of(name, clause->list.ptr[i]));
     }
     for (size_t i = 0; i < listed.given.labels.len; i++) {
         struct str label = str_from(listed.given.labels.ptr[i]);

@@ -2,6 +2,8 @@
 /* members.c – reads the members of a subject and their states, and caches them. */
 #include "store/query/logged/members.h"
 
+#include <stdlib.h>
+
 #include "core/states.h"
 
 /* Columns of SQL_MEMBER_COLUMNS. */
@@ -17,6 +19,7 @@ enum {
     COL_AGENT,
     COL_ATTEMPTS,
     COL_PARENT,
+    COL_ORDER,
 };
 
 /* Tags by which programs report a state that MLflow's status cannot express. Optuna's
@@ -45,6 +48,7 @@ static struct member member_of(struct stmt *row)
                              .parent = col_u64(row, COL_PARENT),
                              .start_ms = col_i64(row, COL_START),
                              .end_ms = col_i64(row, COL_END),
+                             .order_ms = col_i64(row, COL_ORDER),
                              .kind = (uint8_t)col_u32(row, COL_KIND),
                              .deleted = col_i64(row, COL_LIFECYCLE) != 0 };
     if (member.kind == RUN_CLIENT) {
@@ -78,6 +82,52 @@ static void fill_columns(struct members *members, const member_list *list)
         out->ends[row] = member->end_ms;
         out->agents[row] = member->agent;
         out->attempts[row] = member->attempts;
+    }
+}
+
+static int compare_by_time(const void *left, const void *right)
+{
+    const struct member *a = left;
+    const struct member *b = right;
+    return a->order_ms != b->order_ms ? (a->order_ms > b->order_ms) * 2 - 1
+                                      : (a->run > b->run) - (a->run < b->run);
+}
+
+/* Keys follow the order of an import, which is arbitrary. Returns whether any moved. */
+static bool sort_by_time(member_list *list)
+{
+    size_t i = 1;
+    while (i < list->len && list->ptr[i - 1].order_ms <= list->ptr[i].order_ms) {
+        i++;
+    }
+    if (i < list->len) {
+        qsort(list->ptr, list->len, sizeof *list->ptr, compare_by_time);
+    }
+    return i < list->len;
+}
+
+struct keyed_row {
+    uint64_t run;
+    uint32_t row;
+};
+
+static int compare_by_run(const void *left, const void *right)
+{
+    const struct keyed_row *a = left;
+    const struct keyed_row *b = right;
+    return (a->run > b->run) - (a->run < b->run);
+}
+
+static void index_by_run(struct columns *columns)
+{
+    AUTO_FREE struct keyed_row *rows = mem_alloc_array(columns->rows + 1, sizeof *rows);
+    for (size_t i = 0; i < columns->rows; i++) {
+        rows[i] = (struct keyed_row){ columns->runs[i], (uint32_t)i };
+    }
+    qsort(rows, columns->rows, sizeof *rows, compare_by_run);
+    columns->by_run = mem_alloc_array(columns->rows + 1, sizeof *columns->by_run);
+    for (size_t i = 0; i < columns->rows; i++) {
+        columns->by_run[i] = rows[i].row;
     }
 }
 
@@ -124,7 +174,11 @@ static void read_members(struct db *db, struct members *members)
     if (members->kind == SUBJECT_EXPERIMENT) {
         experiment_select_members(db, &list, members);
     }
+    bool moved = members->kind != SUBJECT_SWEEP && sort_by_time(&list);
     fill_columns(members, &list);
+    if (moved) {
+        index_by_run(&members->columns);
+    }
     if (members->kind != SUBJECT_SWEEP) {
         apply_state_tags(db, &members->columns);
     }

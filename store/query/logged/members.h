@@ -33,7 +33,7 @@ struct member_key {
 struct members {
     enum subject_kind kind;
     uint64_t key;           /* of the run, or the experiment's id */
-    struct columns columns; /* the active runs, by key; without space, values and x */
+    struct columns columns; /* the active runs; without space, values and x */
     size_t deleted;
     size_t searches; /* in an experiment: runs that were replaced by their children */
     size_t internal; /* in an experiment: internal sweeps, which are left out */
@@ -64,6 +64,7 @@ uint64_t members_run(const struct members *members, uint64_t number);
 struct member {
     uint64_t run, parent, agent;
     int64_t start_ms, end_ms;
+    int64_t order_ms; /* members are numbered by it */
     uint32_t number, attempts;
     uint8_t kind, state;
     bool deleted;
@@ -76,7 +77,8 @@ void experiment_select_members(struct db *db,
                                member_list *runs,
                                struct members *members);
 
-/* Whether these sibling runs differ in a parameter other than a fold index or seed. */
+/* Whether these sibling runs differ in a parameter other than a seed, and are not the
+ * folds of one cross-validation. */
 bool runs_are_search(struct db *db, const uint64_t *runs, size_t len);
 
 /* ---- member_keys.c ---- */

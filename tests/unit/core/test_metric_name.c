@@ -18,6 +18,10 @@ static void goals_need_a_conclusive_name(void **state)
     expect_goal("mean_test_neg_log_loss", "max");
     expect_goal("validation-mlogloss", "min");
     expect_goal("val_loss_epoch", "min");
+    expect_goal("davies_bouldin_score", "min");
+    expect_goal("accuracy_drop", "unknown");
+    expect_goal("val_negative_mse", "unknown");
+    expect_goal("1-auc", "unknown");
     expect_goal("power", "unknown");
     expect_goal("accumulated", "unknown");
     expect_goal("rank_test_score", "unknown");
