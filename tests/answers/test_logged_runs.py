@@ -295,7 +295,7 @@ def small_grid(lab, server):
 
 RETRIED = """import os, sys
 from mlflow_http import Client
-client = Client(os.environ["MLFLOW_TRACKING_URI"])
+client = Client(os.environ["MLFLOW_TRACKING_URI"], os.environ["MLFLOW_TRACKING_TOKEN"])
 x = int(sys.argv[1])
 for fold in 1, 9:
     run = client.new_run(experiment_id=os.environ["MLFLOW_EXPERIMENT_ID"], tags=[
