@@ -71,7 +71,7 @@ static const struct {
     { "tree", SELECTION_FIELDS " flat parents group_by group order_by offset limit columns" },
     { "groups", SELECTION_FIELDS " group_by order_by offset limit columns" },
     { "keys", SELECTION_FIELDS " q limit" },
-    { "bulk", "action run_ids key value" },
+    { "bulk", "action run_ids key value dry_run" },
 };
 /* clang-format on */
 

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* bulk.c – turns a bulk request into one request of MLflow's API for each run, so that
- * the same rules apply, and summarizes their outcomes. */
+ * the same rules apply, and summarizes their outcomes. Deleting and restoring also
+ * change nested runs, so the store's `bulk_plan` query chooses their requests. */
 #include "coordinator/requests/bulk.h"
 
 #include <string.h>
 
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "coordinator/coordinator_internal.h"
+#include "coordinator/peers/replies.h"
 #include "coordinator/requests/track_many.h"
 #include "core/tracking/endpoint.h"
 
@@ -27,7 +30,18 @@ static const struct action {
 struct bulk {
     const struct action *action;
     const char *key, *value;
+    bool dry_run;
 };
+
+static const struct action *find_action(const char *name)
+{
+    for (size_t i = 0; i < ARRAY_LEN(actions); i++) {
+        if (strcmp(actions[i].name, name) == 0) {
+            return &actions[i];
+        }
+    }
+    return NULL;
+}
 
 static struct bulk read_bulk(struct json_reader *args)
 {
@@ -35,9 +49,8 @@ static struct bulk read_bulk(struct json_reader *args)
     const char *name = json_read_str(args, "action");
     json_read_opt_str(args, "key", &bulk.key);
     json_read_opt_str(args, "value", &bulk.value);
-    for (size_t i = 0; i < ARRAY_LEN(actions); i++) {
-        bulk.action = strcmp(actions[i].name, name) == 0 ? &actions[i] : bulk.action;
-    }
+    json_read_opt_bool(args, "dry_run", &bulk.dry_run);
+    bulk.action = find_action(name);
     if (bulk.action == NULL) {
         json_reader_fail(args, ERR_INVALID,
                          "action: expected tag, untag, delete or restore, got '%.40s'",
@@ -47,6 +60,8 @@ static struct bulk read_bulk(struct json_reader *args)
                          bulk.key == NULL ? "required" : "not valid", name);
     } else if (!bulk.action->has_value && bulk.value != NULL) {
         json_reader_fail(args, ERR_INVALID, "value: not valid for '%s'", name);
+    } else if (bulk.action->has_key && bulk.dry_run) {
+        json_reader_fail(args, ERR_INVALID, "dry_run: not valid for '%s'", name);
     }
     return bulk;
 }
@@ -71,7 +86,9 @@ static json_t *read_run_ids(struct json_reader *args)
     return ids;
 }
 
-static json_t *single_request(const struct bulk *bulk, const char *run_id)
+/* `changed`: the number of runs that it changes if it succeeds. */
+static json_t *
+single_request(const struct bulk *bulk, const char *run_id, int64_t changed)
 {
     json_t *request = json_object_with("run_id", run_id);
     json_put_optional(request, "key", bulk->key);
@@ -79,12 +96,14 @@ static json_t *single_request(const struct bulk *bulk, const char *run_id)
     json_t *single =
         json_object_with("endpoint", endpoint_get(bulk->action->endpoint)->name);
     json_put(single, "request", request);
+    json_put_i64(single, "changed", changed);
     return single;
 }
 
 static json_t *summarize_outcomes(const json_t *requests, const json_t *outcomes)
 {
     json_t *failed = json_array();
+    int64_t changed = 0;
     for (size_t i = 0; i < json_array_size(outcomes); i++) {
         const json_t *outcome = json_array_get(outcomes, i);
         if (json_integer_value(json_array_get(outcome, 0)) != ERR_OK) {
@@ -93,13 +112,99 @@ static json_t *summarize_outcomes(const json_t *requests, const json_t *outcomes
             json_t *failure = json_object_with("run_id", json_text(request, "run_id"));
             json_put(failure, "message", json_incref(json_array_get(outcome, 1)));
             json_push(failed, failure);
+        } else {
+            changed += json_int(json_array_get(requests, i), "changed");
         }
     }
     json_t *summary = json_object();
-    json_put_i64(summary, "changed",
-                 (int64_t)(json_array_size(outcomes) - json_array_size(failed)));
+    json_put_i64(summary, "changed", changed);
     json_put(summary, "failed", failed);
     return summary;
+}
+
+/* ---- deleting and restoring ---- */
+
+static void reply_preview(struct session *session, uint64_t id, const json_t *steps)
+{
+    AUTO_JSON json_t *preview = json_object();
+    json_t *parents = json_array();
+    int64_t changed = 0;
+    for (size_t i = 0; i < json_array_size(steps); i++) {
+        json_t *step = json_array_get(steps, i);
+        changed += json_int(step, "changed");
+        if (json_int(step, "unselected") > 0) {
+            json_push(parents, json_incref(step));
+        }
+    }
+    json_put_i64(preview, "changed", changed);
+    json_put(preview, "parents", parents);
+    AUTO_FREE char *text = json_dump_line(preview);
+    replies_add_text(session, id, ERR_OK, text);
+}
+
+static enum err_code run_plan(struct coordinator *c,
+                              struct session *session,
+                              uint64_t id,
+                              const json_t *plan,
+                              struct err *err)
+{
+    const struct bulk bulk = { .action = find_action(json_text(plan, "action")) };
+    const json_t *steps = json_object_get(plan, "steps");
+    if (json_is_true(json_object_get(plan, "dry_run"))) {
+        reply_preview(session, id, steps);
+        return ERR_OK;
+    }
+    if (c->phase != PHASE_RUN || bulk.action == NULL) {
+        return err_set(err, ERR_AGAIN,
+                       "the coordinator is stopping; no run was changed");
+    }
+    AUTO_JSON json_t *requests = json_array();
+    for (size_t i = 0; i < json_array_size(steps); i++) {
+        const json_t *step = json_array_get(steps, i);
+        json_push(requests, single_request(&bulk, json_text(step, "run_id"),
+                                           json_int(step, "changed")));
+    }
+    return track_many_start(c, session, id, requests, summarize_outcomes, err);
+}
+
+static void on_plan(
+    void *ctx, uint64_t peer, uint64_t id, enum err_code code, char *text, size_t len)
+{
+    struct coordinator *c = ctx;
+    struct session *session = sessions_find(&c->sessions, peer);
+    AUTO_JSON json_t *plan = NULL;
+    struct err err = { 0 };
+    if (session != NULL) {
+        session->requests_open--;
+        code = code != ERR_OK ? err_set(&err, code, "%s", text)
+                              : json_parse(text, len, &plan, &err);
+        code = code == ERR_OK ? run_plan(c, session, id, plan, &err) : code;
+        if (code != ERR_OK) {
+            replies_add_text(session, id, code, err.msg);
+        }
+    }
+    mem_free(text);
+    coordinator_wake(c);
+}
+
+static enum err_code request_plan(struct coordinator *c,
+                                  struct session *session,
+                                  uint64_t id,
+                                  const json_t *args,
+                                  struct err *err)
+{
+    AUTO_FREE char *text = json_dump_line(args);
+    if (session->agent_id != NULL) {
+        return err_set(err, ERR_DENIED,
+                       "agents are not authorized to send this request");
+    }
+    if (queries_add_then(&c->queries, session->peer, id, "bulk_plan", text, on_plan)
+        != ERR_OK) {
+        return err_set(err, ERR_AGAIN, "more than %d requests are waiting",
+                       REQUESTS_QUERIES_MAX);
+    }
+    session->requests_open++;
+    return ERR_OK;
 }
 
 enum err_code bulk_start(struct coordinator *c,
@@ -114,10 +219,13 @@ enum err_code bulk_start(struct coordinator *c,
     if (json_reader_end(&reader) != ERR_OK) {
         return reader.code;
     }
+    if (!bulk.action->has_key) {
+        return request_plan(c, session, id, args, err);
+    }
     AUTO_JSON json_t *requests = json_array();
     for (void *at = json_object_iter(ids); at != NULL;
          at = json_object_iter_next(ids, at)) {
-        json_push(requests, single_request(&bulk, json_object_iter_key(at)));
+        json_push(requests, single_request(&bulk, json_object_iter_key(at), 1));
     }
     return track_many_start(c, session, id, requests, summarize_outcomes, err);
 }

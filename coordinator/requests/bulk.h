@@ -12,8 +12,8 @@
 struct coordinator;
 struct session;
 
-/* Starts {"action", "run_ids", "key", "value"}. Request `id` of the session gets its
- * response when all changes are on disk. On an error, nothing was started. */
+/* Starts {"action", "run_ids", "key", "value", "dry_run"}. Request `id` of the session
+ * gets its response when all changes are on disk. On an error, nothing was started. */
 enum err_code bulk_start(struct coordinator *c,
                          struct session *session,
                          uint64_t id,

@@ -31,6 +31,7 @@ struct query {
     struct list_node node;
     uv_work_t work;
     struct queries *owner;
+    queries_done_fn done;
     struct store_reader *reader; /* NULL until opened */
     uint64_t peer, id;
     struct track_op *op; /* NULL: a verb */
@@ -212,8 +213,8 @@ static void query_done(uv_work_t *work, int status)
         queries->done_file(queries->ctx, query->id, query->fd, query->file_len);
         query->fd = -1;
     } else {
-        queries->done(queries->ctx, query->peer, query->id, query->code,
-                      strbuf_take(&query->text), len);
+        query->done(queries->ctx, query->peer, query->id, query->code,
+                    strbuf_take(&query->text), len);
     }
     query_destroy(query);
     queries_start(queries);
@@ -241,6 +242,7 @@ static struct query *query_create(struct queries *queries, uint64_t peer, uint64
 {
     struct query *query = mem_alloc(sizeof *query);
     query->owner = queries;
+    query->done = queries->done;
     query->peer = peer;
     query->id = id;
     query->fd = -1;
@@ -254,6 +256,11 @@ static void query_wait(struct query *query)
     queries_start(query->owner);
 }
 
+static bool is_full(const struct queries *queries)
+{
+    return queries->waiting.len >= REQUESTS_QUERIES_MAX;
+}
+
 enum err_code queries_add(struct queries *queries,
                           uint64_t peer,
                           uint64_t id,
@@ -261,7 +268,7 @@ enum err_code queries_add(struct queries *queries,
                           const char *args,
                           struct str data)
 {
-    if (queries->waiting.len >= REQUESTS_QUERIES_MAX) {
+    if (is_full(queries)) {
         return ERR_AGAIN;
     }
     struct query *query = query_create(queries, peer, id);
@@ -269,6 +276,24 @@ enum err_code queries_add(struct queries *queries,
     query->args = mem_strdup(args);
     query->data = mem_dup(data.ptr, data.len);
     query->data_len = data.len;
+    query_wait(query);
+    return ERR_OK;
+}
+
+enum err_code queries_add_then(struct queries *queries,
+                               uint64_t peer,
+                               uint64_t id,
+                               const char *verb,
+                               const char *args,
+                               queries_done_fn done)
+{
+    if (is_full(queries)) {
+        return ERR_AGAIN;
+    }
+    struct query *query = query_create(queries, peer, id);
+    query->verb = mem_strdup(verb);
+    query->args = mem_strdup(args);
+    query->done = done;
     query_wait(query);
     return ERR_OK;
 }

@@ -61,6 +61,14 @@ enum err_code queries_add(struct queries *queries,
                           const char *args,
                           struct str data) MUST_USE;
 
+/* As queries_add, but the response goes to `done`, with the context of all queries. */
+enum err_code queries_add_then(struct queries *queries,
+                               uint64_t peer,
+                               uint64_t id,
+                               const char *verb,
+                               const char *args,
+                               queries_done_fn done) MUST_USE;
+
 /* A request of the tracking interface that only reads. Takes op. However many wait:
  * whoever asks bounds them. */
 void queries_add_op(struct queries *queries, uint64_t id, struct track_op *op);

@@ -5,6 +5,7 @@
 
 #include <math.h>
 
+#include "base/mem.h"
 #include "core/states.h"
 
 #define METRICS_LISTED 200
@@ -100,6 +101,27 @@ static void put_state(const struct subject *subject, bool any_running, json_t *r
                                                             : SWEEP_RUNNING));
 }
 
+static uint64_t hash_more(uint64_t hash, const void *items, size_t size)
+{
+    return hash * 31 + str_hash64(str_from_n(items, size));
+}
+
+/* Tells the page that its rows and plots are outdated although no count has changed. */
+static void put_version(const struct columns *columns, json_t *result)
+{
+    size_t rows = columns->rows;
+    uint64_t hash = 0;
+    if (rows > 0) {
+        hash = hash_more(hash, columns->runs, rows * sizeof *columns->runs);
+        hash = hash_more(hash, columns->numbers, rows * sizeof *columns->numbers);
+        hash = hash_more(hash, columns->states, rows * sizeof *columns->states);
+        hash = hash_more(hash, columns->values, rows * sizeof *columns->values);
+        hash = hash_more(hash, columns->ends, rows * sizeof *columns->ends);
+    }
+    AUTO_FREE char *text = mem_printf("%016llx", (unsigned long long)hash);
+    json_put_str(result, "version", text);
+}
+
 /* These describe the sweep's objective, not the chosen metric. */
 static void drop_objective(json_t *summary)
 {
@@ -124,6 +146,7 @@ json_t *query_summary(struct store_reader *reader, struct json_reader *args)
     if (subject.members != NULL) {
         drop_objective(result);
         put_best(&subject, result);
+        put_version(subject_runs(&subject), result);
     }
     return result;
 }

@@ -40,6 +40,7 @@ static const struct verb {
     { "tree", query_tree },
     { "groups", query_groups },
     { "keys", query_keys },
+    { "bulk_plan", query_bulk_plan },
     { "columns", query_columns },
     { "curves", query_curves },
     { "timeline", query_timeline },

@@ -155,13 +155,18 @@ class Selection:
         return sum(run.parent is parent for run in self.scope)
 
 
+def group_of(key, value):
+    return "0.1" if key.startswith("params") and value == "0.10" else value
+
+
 def check_tree(api, rng, selection):
     fields, runs = dict(selection.fields), list(selection.runs)
     mode = rng.choice(("level", "level", "flat", "group"))
     if mode == "group":
         value = rng.choice((None, *VALUES))
         fields.update({"group_by": "params.lr"}, **({} if value is None else {"group": value}))
-        runs = [run for run in runs if run.values.get("params.lr") == value]
+        runs = [run for run in runs if group_of("params.lr", run.values.get("params.lr")) ==
+                group_of("params.lr", value)]
     elif mode == "flat":
         fields["flat"] = 1
     elif not fields["filter"] and not selection.parent:
@@ -194,7 +199,8 @@ def check_groups(api, rng, selection):
     key = rng.choice(("params.my key", "tags.team"))
     groups = {}
     for run in selection.runs:
-        groups.setdefault(run.values.get(key), []).append(run.values.get("metrics.loss", math.nan))
+        groups.setdefault(group_of(key, run.values.get(key)), []).append(
+            run.values.get("metrics.loss", math.nan))
     values = list(groups)
     descending, by_size = rng.random() < 0.5, rng.random() < 0.5
     sort_by(values, key, lambda value: value, descending and not by_size)
@@ -205,6 +211,8 @@ def check_groups(api, rng, selection):
                  order_by=("runs" if by_size else quoted(key)) + " desc" * descending,
                  **selection.fields)
     equal(got["total"], len(values))
+    for group in got["groups"]:
+        group["value"] = group_of(key, group["value"])
     equal([(group["value"], group["runs"]) for group in got["groups"]],
           [(value, len(groups[value])) for value in values[offset:offset + 8]], selection.fields)
     for group in got["groups"]:
@@ -280,12 +288,39 @@ def bulk(api, runs):
     assert done["changed"] == 1 and "not found" in done["failed"][0]["message"], done
     equal((api.names(), api.names(view="deleted")), (["b", "c"], ["a"]))
     assert "'active' state" in change("tag", key="k")["failed"][0]["message"]
-    equal(change("restore")["changed"], 3)
+    equal(change("restore")["changed"], 1)
     equal(change("delete", []), {"changed": 0, "failed": []})
     for wrong in (dict(action="tag"), dict(action="burn"), dict(action="delete", key="k"),
                   dict(action="delete", run_ids=[1]), dict(action="delete", run_ids=["x"] * 10001)):
         change(status=400, **wrong)
     equal(api.names(), ["a", "b", "c"])
+
+
+def bulk_of_nested_runs(api):
+    experiment = api.post("experiments/create", name="nested")["experiment_id"]
+    study = api.child("study", None, experiment)
+    one, two, old = (api.child(name, study, experiment) for name in ("one", "two", "old"))
+    folds = [api.child("fold", one, experiment, loss=loss) for loss in (1, 2)]
+    api.post("runs/log-metric", run_id=two, key="fit_time", value=1, timestamp=1)
+    api.post("runs/log-metric", run_id=two, key="gain", value=1, timestamp=1)
+    equal(api.v1("keys", experiments=experiment)["metrics"][-1], {"name": "fit_time"})
+    equal(api.v1("tree", parent=study, parents=1)["rows"][0]["best"]["mean"], 1.5)
+
+    def change(action, *run_ids, **fields):
+        return api.v1("runs/bulk", {"action": action, "run_ids": run_ids, **fields})
+
+    def active():
+        return api.names(experiments=experiment, flat=1)
+    change("delete", old)
+    equal(change("delete", folds[0], one, study, dry_run=True), {"changed": 5, "parents": [
+        {"run_id": study, "name": "study", "changed": 5, "unselected": 2}]})
+    equal((change("delete", folds[0], one, study)["changed"], active()), (5, []))
+    equal((change("restore", study)["changed"], active()),
+          (5, ["fold", "fold", "one", "study", "two"]))
+    change("delete", study)
+    equal((change("restore", one)["changed"], active()), (3, ["fold", "fold", "one"]))
+    equal(change("restore", old, two, study)["changed"], 3)
+    equal(change("delete", study)["changed"], 6)
 
 
 def bad_requests(api):
@@ -356,6 +391,7 @@ def examples(lab):
     bad_requests(api)
     best_children(api)
     sweeps(lab, api)
+    bulk_of_nested_runs(api)
 
 
 main(random_trees, examples)

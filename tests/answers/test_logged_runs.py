@@ -208,6 +208,21 @@ def frameworks(server):
     equal(server.get("callback", "best")["value"], 2)
 
 
+def ties(server):
+    parent = server.log("tied", params={"best_depth": 3, "best_bn": None})
+    runs = [server.log(f"d{depth}", parent, {"depth": depth, "bn": None}, {"loss": loss})
+            for depth, loss in ((1, 2), (2, 1), (3, 1), (4, 1))]
+    summary, best = server.get(parent, "summary"), server.get(parent, "best")
+    has_note(summary, "3 runs share the best value")
+    equal((best["name"], best["param_texts"]), ("d3", {"bn": "None"}))
+    equal(server.order(parent, best=1), [2, 1, 3, 0])
+    tree = server.client.raw("GET", "/api/winnow/v1/tree?filter=run_name%3D%27tied%27")[1]
+    equal(json.loads(tree)["rows"][0]["best"]["name"], "d3")
+    equal(server.get(parent, "summary")["version"], summary["version"])
+    server.client.post("runs/log-metric", run_id=runs[0], key="loss", value=5, timestamp=1, step=1)
+    assert server.get(parent, "summary")["version"] != summary["version"]
+
+
 def bad_input(server):
     server.use("cycle")
     one = server.log("one", metrics={"acc": 1})
@@ -330,6 +345,7 @@ def shapes(lab):
     unusual_children(server)
     folds_and_experiments(lab, server)
     frameworks(server)
+    ties(server)
     bad_input(server)
     same_as_a_sweep(lab, server)
     out_of_order(server)

@@ -233,6 +233,26 @@ test("metrics are searched if there are many; new runs keep selection and zoom",
   await page.getByLabel("best run").getByText("299", { exact: true }).waitFor();
 });
 
+test("ties are shown, parameters keep their spelling, and a late metric updates everything", async () => {
+  const parent = await logRun({ name: "late", params: { best_x: 2 } });
+  const ids = [];
+  for (const [x, loss] of [3, 1, 1].entries()) {
+    ids.push(await logRun({ parent, name: `late-${x}`, metrics: { loss },
+      params: { x, bn: x === 2 ? "None" : "True", constant: 7 } }));
+  }
+  await open(`sweeps/${parent}`);
+  const card = page.getByLabel("best run");
+  await card.getByText("2 runs share this value.").waitFor();
+  assert.deepEqual(await names(), ["late-2", "late-1", "late-0"]);
+  await card.getByText("None", { exact: true }).waitFor();
+  assert.equal(await card.getByText("constant", { exact: true }).count(), 0);
+  assert.match((await saved(button("CSV"))).toString(), /,None,/);
+  await track("POST", "runs/log-metric", { run_id: ids[0], key: "loss", value: 0.5, step: 1, timestamp: 1 });
+  await page.getByRole("row", { name: /late-0.*best.*0\.5/ }).waitFor({ timeout: 20_000 });
+  await card.getByText("share this value").waitFor({ state: "detached" });
+  assert.equal((await names())[0], "late-0");
+});
+
 test("runs without metrics, and a report of logged runs", async () => {
   const parent = await logRun({ name: "bare" });
   await logRun({ parent, name: HOSTILE, params: { x: 1 } });

@@ -250,6 +250,19 @@ test("selected runs are tagged, deleted and restored, and failures are reported"
   await button("Restore").click();
   await page.getByText("Restored 9 runs.").waitFor();
   await page.getByText("No deleted runs").waitFor();
+  const experiment = await createExperiment("nested");
+  const parent = await logRun({ experiment, name: "outer" });
+  const trial = await logRun({ experiment, parent, name: "inner" });
+  for (const loss of [1, 2, "NaN"]) {
+    await logRun({ experiment, parent: trial, name: "fold", metrics: { loss: loss === 2 ? 2 : 1, auc: loss } });
+  }
+  await go(`runs/${trial}`);
+  await page.getByText("1.5 ± 0.71 (n = 2)").waitFor();
+  await go(`experiments/${experiment}`);
+  await box("outer").click();
+  const [dialog] = await Promise.all([page.waitForEvent("dialog"), button("Delete").click()]);
+  assert.match(dialog.message(), /^Delete 5 runs\?[^]*4 runs below outer/);
+  await page.getByText("Deleted 5 runs.").waitFor();
 });
 
 test("runs of different parents are compared with their curves and images", async () => {

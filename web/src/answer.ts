@@ -59,6 +59,17 @@ export function useSteps(count: number | undefined, share: number, done: boolean
   return seen.current.step;
 }
 
+/** Counts the changes of `version`, at most one in `pauseMs`. A change that comes earlier is
+ * counted in a later render. */
+export function useChanges(version: string | undefined, pauseMs: number): number {
+  const seen = useRef({ version, at: 0, changes: 0 });
+  const now = Date.now();
+  if (version !== seen.current.version && now - seen.current.at >= pauseMs) {
+    seen.current = { version, at: now, changes: seen.current.changes + 1 };
+  }
+  return seen.current.changes;
+}
+
 /** The same of MLflow's part of the interface; undefined until it is there. Another `version`
  * asks again. */
 export function useTracking<T>(path: string, fields: Record<string, string>,

@@ -38,6 +38,8 @@ export interface Summary extends Omit<Sweep, "metric" | "goal"> {
   /** Candidates for `metric`, the most useful first. */
   metrics?: string[];
   notes?: string[];
+  /** Changes with the runs, their states and their values, unless a sweep file ranks them. */
+  version?: string;
 }
 
 export interface Trial {
@@ -46,6 +48,8 @@ export interface Trial {
   name?: string;
   state: TrialState;
   params: Record<string, unknown>;
+  /** How the booleans and nulls among the parameters were logged. */
+  param_texts?: Record<string, string>;
   value?: number;
   /** Results besides it. */
   values?: Record<string, number>;

@@ -2,8 +2,10 @@
 /* arguments.c – flags, pages and keys in the requests of the browsing queries. */
 #include "store/query/browse/arguments.h"
 
+#include <math.h>
 #include <string.h>
 
+#include "analysis/logged_column.h"
 #include "base/mem.h"
 #include "base/owned.h"
 
@@ -130,4 +132,15 @@ struct browse_columns browse_read_columns(struct json_reader *args)
 void browse_columns_fini(struct browse_columns *columns)
 {
     vec_free_members(&columns->keys, name);
+}
+
+double browse_group_number(const struct filter_key *key, const char *text)
+{
+    if (key->entity != FILTER_PARAM || text == NULL) {
+        return (double)NAN;
+    }
+    struct value value = logged_value_of(key->name, text);
+    return value.kind == VALUE_INT     ? (double)value.as.integer
+           : value.kind == VALUE_FLOAT ? value.as.real + 0.0 /* -0 becomes 0 */
+                                       : (double)NAN;
 }

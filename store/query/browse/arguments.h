@@ -16,6 +16,10 @@ struct page browse_read_page(struct json_reader *args);
 /* `group_by`; its name is owned, and NULL without the argument. */
 struct filter_key browse_read_group_key(struct json_reader *args);
 
+/* The number by which a value of that key is grouped, so that 0.001 and 1e-3 are one
+ * group; NaN if it is grouped by its text, or is NULL. */
+double browse_group_number(const struct filter_key *key, const char *text);
+
 struct browse_columns {
     bool given;
     VEC(struct filter_key) keys;

@@ -6,6 +6,7 @@
 
 #include "store/query/reader.h"
 
+json_t *query_bulk_plan(struct store_reader *reader, struct json_reader *args);
 json_t *query_experiments(struct store_reader *reader, struct json_reader *args);
 json_t *query_groups(struct store_reader *reader, struct json_reader *args);
 json_t *query_keys(struct store_reader *reader, struct json_reader *args);

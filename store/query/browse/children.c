@@ -9,11 +9,14 @@
 #include "base/mem.h"
 #include "core/spec/results.h"
 #include "core/states.h"
+#include "store/query/logged/best_params.h"
 #include "store/query/subject.h"
+#include "store/track/search.h"
 
 /* A logged parent whose best child is still to be found, if `choice` has a metric. */
 struct family {
     struct objective_choice choice;
+    uint64_t parent;
     VEC(struct child) children;
 };
 
@@ -67,7 +70,7 @@ static struct family read_family(struct store_reader *reader,
                                  const struct selection *selection,
                                  const struct tree_row *parent)
 {
-    struct family family = { .choice.metric = NULL };
+    struct family family = { .parent = parent->run };
     bool ranked = parent->kind != RUN_SWEEP && !parent->deleted;
     struct child child;
     int64_t count = 0;
@@ -112,6 +115,43 @@ static size_t find_best_child(const struct family *family,
     return best;
 }
 
+/* The child that is reported among those with the state and value at `best`. */
+static uint64_t decide_tie(struct db *db,
+                           const struct family *family,
+                           const struct candidates *candidates,
+                           size_t best)
+{
+    AUTO_VEC VEC(uint64_t) tied = { 0 };
+    for (size_t i = 0; i < family->children.len; i++) {
+        size_t at = run_set_find(&candidates->runs, family->children.ptr[i].run);
+        if (candidates->states[at] == candidates->states[best]
+            && candidates->values[at].number == candidates->values[best].number) {
+            vec_push(&tied, family->children.ptr[i].run);
+        }
+    }
+    size_t winner = best_params_find(db, family->parent, tied.ptr, tied.len);
+    return winner > 0 ? tied.ptr[winner] : candidates->runs.runs.ptr[best];
+}
+
+/* The best of a trial's folds is luck; the analysis ranks the trial by their mean. */
+static void put_mean_of_folds(struct db *db, const struct family *family, json_t *best)
+{
+    AUTO_VEC VEC(uint64_t) runs = { 0 };
+    for (size_t i = 0; i < family->children.len; i++) {
+        vec_push(&runs, family->children.ptr[i].run);
+    }
+    if (runs.len < 2 || runs_are_search(db, runs.ptr, runs.len)) {
+        return;
+    }
+    int64_t key = search_name(db, family->choice.metric);
+    struct stmt *row = stmt_of(db, SQL_METRIC_OF_FOLDS, family->parent);
+    bind_i64(row, key);
+    if (stmt_next(row) && col_i64(row, 0) > 0) {
+        put_col_f64(best, "mean", row, 1);
+    }
+    stmt_end(row);
+}
+
 /* Pruned children count only while none has finished. */
 static void put_best_child(struct db *db,
                            const struct family *family,
@@ -122,8 +162,11 @@ static void put_best_child(struct db *db,
     best = best != RUN_SET_ABSENT ? best
                                   : find_best_child(family, candidates, TRIAL_PRUNED);
     if (best != RUN_SET_ABSENT) {
-        put_best(db, parent, &family->choice, candidates->runs.runs.ptr[best],
+        put_best(db, parent, &family->choice, decide_tie(db, family, candidates, best),
                  candidates->values[best].number);
+    }
+    if (best != RUN_SET_ABSENT && json_object_get(parent, "parent_id") != NULL) {
+        put_mean_of_folds(db, family, json_object_get(parent, "best"));
     }
 }
 

@@ -2,7 +2,7 @@
 /* query_groups.c – the `groups` query: the values of a parameter or tag, each with its
  * number of runs and statistics of their metrics.
  *
- * A group is one string as it was logged, so 0.1 and 0.10 are two groups. Statistics
+ * Parameters that are equal numbers form one group, named by its first run. Statistics
  * are computed only for the groups on the page, and for a metric that decides the
  * order. */
 #include "store/query/browse/browse.h"
@@ -40,35 +40,61 @@ static void grouping_fini(struct grouping *grouping)
     vec_fini(&grouping->groups);
 }
 
+/* The index + 1 of each group that was found so far. */
+struct known_groups {
+    struct map_str texts;
+    struct map_u64 numbers; /* by their bits */
+    size_t missing;         /* of the runs without the key */
+};
+
+/* The index + 1 of a value's group, which is `next` if the group is new. */
+static size_t find_group(struct known_groups *known,
+                         const struct filter_key *key,
+                         const char *text,
+                         size_t next)
+{
+    if (text == NULL) {
+        known->missing = known->missing != 0 ? known->missing : next;
+        return known->missing;
+    }
+    size_t found = (uintptr_t)map_str_get(&known->texts, str_from(text));
+    if (found != 0) {
+        return found;
+    }
+    found = next;
+    double number = browse_group_number(key, text);
+    if (!isnan(number)) {
+        uint64_t bits = 0;
+        memcpy(&bits, &number, sizeof bits);
+        size_t equal = (uintptr_t)map_u64_get(&known->numbers, bits);
+        found = equal != 0 ? equal : next;
+        map_u64_set(&known->numbers, bits, map_number(found));
+    }
+    map_str_set(&known->texts, str_from(text), map_number(found));
+    return found;
+}
+
 static void find_groups(struct grouping *grouping, const struct filter_key *key)
 {
     const struct selection *selection = grouping->selection;
-    struct map_str CLEANUP(map_str_fini) known; /* index + 1 */
-    size_t missing = 0;                         /* the same for runs without the key */
-    map_str_init(&known);
+    struct known_groups known = { .missing = 0 };
     grouping->runs = selection_runs(selection);
     grouping->values =
         search_set_column(selection->db, &selection->search, &grouping->runs, key);
     grouping->group_of = mem_alloc_array(grouping->values.len, sizeof(size_t));
     for (size_t i = 0; i < grouping->values.len; i++) {
         const struct search_value *value = &grouping->values.values[i];
-        size_t found = value->text != NULL
-                           ? (uintptr_t)map_str_get(&known, str_from(value->text))
-                           : missing;
-        if (found == 0) {
+        size_t found = find_group(&known, key, value->text, grouping->groups.len + 1);
+        if (found > grouping->groups.len) {
             const struct group group = { .value = value,
                                          .index = grouping->groups.len };
             vec_push(&grouping->groups, group);
-            found = grouping->groups.len;
-            if (value->text != NULL) {
-                map_str_set(&known, str_from(value->text), map_number(found));
-            } else {
-                missing = found;
-            }
         }
         grouping->group_of[i] = found - 1;
         grouping->groups.ptr[found - 1].runs++;
     }
+    map_str_fini(&known.texts);
+    map_u64_fini(&known.numbers);
 }
 
 /* ---- statistics ---- */

@@ -13,6 +13,7 @@
 
 #include "base/mem.h"
 #include "base/owned.h"
+#include "core/metric_name.h"
 #include "store/query/browse/arguments.h"
 #include "store/query/browse/selection.h"
 #include "store/query/objective_choice.h"
@@ -175,7 +176,9 @@ static int priority_of(const struct key_finder *finder, const struct key *key)
     if (finder->objective != NULL && str_eq_c(name, finder->objective)) {
         return -1;
     }
-    return str_starts(name, STR_LIT("system/"));
+    return str_starts(name, STR_LIT("system/"))
+               ? 2
+               : metric_role_of(name) == METRIC_ROLE_AUXILIARY;
 }
 
 /* Then the more common first, then in the order of first use. */

@@ -26,19 +26,39 @@ enum {
     COL_KIND
 };
 
-/* A group is one more condition of the filter. */
-static void read_group(struct json_reader *args, struct filter *filter)
+/* A group is one more condition of the filter. If it is a number, which has many
+ * spellings, that is returned for keep_group; otherwise NaN. */
+static double read_group(struct json_reader *args, struct filter *filter)
 {
     const char *value = NULL;
     struct filter_clause clause = { .key = browse_read_group_key(args) };
     json_read_opt_str(args, "group", &value);
+    double number = (double)NAN;
     if (clause.key.name != NULL) {
-        clause.op = value != NULL ? FILTER_EQ : FILTER_IS_NULL;
-        clause.text = mem_strdup(value);
+        number = browse_group_number(&clause.key, value);
+        clause.op = value == NULL   ? FILTER_IS_NULL
+                    : isnan(number) ? FILTER_EQ
+                                    : FILTER_IS_NOT_NULL;
+        clause.text = clause.op == FILTER_EQ ? mem_strdup(value) : NULL;
         vec_push(&filter->clauses, clause);
     } else if (value != NULL) {
         json_reader_fail(args, ERR_INVALID, "group: needs group_by");
     }
+    return number;
+}
+
+static void
+keep_group(const struct selection *selection, double number, struct run_set *runs)
+{
+    const struct filter *filter = &selection->search.filter;
+    const struct filter_key *key = &filter->clauses.ptr[filter->clauses.len - 1].key;
+    AUTO_SEARCH_COLUMN struct search_column column =
+        search_set_column(selection->db, &selection->search, runs, key);
+    AUTO_FREE bool *keep = mem_alloc_array(runs->runs.len, sizeof *keep);
+    for (size_t i = 0; i < column.len; i++) {
+        keep[i] = browse_group_number(key, column.values[i].text) == number;
+    }
+    run_set_keep(runs, keep, true);
 }
 
 static struct tree_row read_row(struct db *db, uint64_t run, json_t *json)
@@ -138,7 +158,7 @@ json_t *query_tree(struct store_reader *reader, struct json_reader *args)
 {
     AUTO_SELECTION struct selection selection = selection_read(reader, args);
     struct search *search = &selection.search;
-    read_group(args, &search->filter);
+    double group = read_group(args, &search->filter);
     search_read_order(args, search);
     bool flat = browse_read_flag(args, "flat");
     selection.top_level = !flat && search->filter.clauses.len == 0;
@@ -149,6 +169,9 @@ json_t *query_tree(struct store_reader *reader, struct json_reader *args)
 
     json_t *result = json_object();
     AUTO_RUN_SET struct run_set runs = selection_runs(&selection);
+    if (!isnan(group)) {
+        keep_group(&selection, group, &runs);
+    }
     AUTO_SEARCH_PAGE struct search_page page = { .token = NULL };
     json_put_i64(result, "total", (int64_t)runs.runs.len);
     search_set_page(&reader->db, search, &runs, (size_t)range.offset, &page);

@@ -54,13 +54,20 @@ void put_run_identity(struct db *db, uint64_t run, json_t *object)
 static void put_logged_params(struct db *db, uint64_t run, json_t *trial)
 {
     json_t *params = json_object();
+    AUTO_JSON json_t *texts = json_object();
     json_put(trial, "params", params);
     struct stmt *row = stmt_of(db, SQL_PARAMS_OF, run);
     while (stmt_next(row)) {
         if (col_i64(row, 1) != VALUE_NONE && str_is_utf8(str_from(col_text(row, 0)))) {
-            json_put(params, col_text(row, 0),
-                     value_json(logged_value_of(col_text(row, 0), col_text(row, 2))));
+            struct value value = logged_value_of(col_text(row, 0), col_text(row, 2));
+            json_put(params, col_text(row, 0), value_json(value));
+            if (value.kind == VALUE_BOOL || value.kind == VALUE_NULL) {
+                json_put_str(texts, col_text(row, 0), col_text(row, 2));
+            }
         }
+    }
+    if (json_object_size(texts) > 0) {
+        json_put(trial, "param_texts", json_incref(texts));
     }
 }
 

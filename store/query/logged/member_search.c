@@ -14,6 +14,7 @@
 #include "base/text.h"
 #include "core/states.h"
 #include "store/query/cache.h"
+#include "store/query/logged/best_params.h"
 #include "store/track/search.h"
 
 /* ---- values ---- */
@@ -290,6 +291,25 @@ members_search_page(struct subject *subject, const struct search *search, bool m
     return result;
 }
 
+/* Among the first `len` rows, which are sorted, the search's own winner leads the ties.
+ */
+static void decide_tie(struct subject *subject, uint32_t *rows, size_t len)
+{
+    const struct columns *columns = subject_runs(subject);
+    AUTO_VEC VEC(uint64_t) tied = { 0 };
+    for (size_t i = 0; i < len && columns->values[rows[i]] == columns->values[rows[0]];
+         i++) {
+        vec_push(&tied, columns->runs[rows[i]]);
+    }
+    size_t at =
+        best_params_find(&subject->reader->db, subject->run, tied.ptr, tied.len);
+    if (at > 0) {
+        uint32_t winner = rows[at];
+        memmove(rows + 1, rows, at * sizeof *rows);
+        rows[0] = winner;
+    }
+}
+
 size_t members_sort_best(struct subject *subject, row_list *rows)
 {
     const struct objective *objective = &subject->objective;
@@ -307,5 +327,9 @@ size_t members_sort_best(struct subject *subject, row_list *rows)
         sizes[places[i].group]++;
     }
     sort_places(places, rows);
-    return sizes[0] > 0 ? sizes[0] : sizes[1];
+    size_t ranked = sizes[0] > 0 ? sizes[0] : sizes[1];
+    if (subject->kind == SUBJECT_RUN) {
+        decide_tie(subject, rows->ptr, ranked);
+    }
+    return ranked;
 }

@@ -154,6 +154,29 @@ static void note_values(struct subject *subject, json_t *notes)
     note_running(subject, &tally, notes);
 }
 
+static void note_ties(struct subject *subject, json_t *notes)
+{
+    const struct columns *columns = subject_runs(subject);
+    double best = (double)NAN;
+    size_t tied = 0;
+    for (size_t i = 0; i < columns->rows; i++) {
+        double value = columns->values[i];
+        if (columns->states[i] != TRIAL_FINISHED
+            || objective_diverged(&subject->objective, value)) {
+            continue;
+        }
+        if (objective_better(&subject->objective, value, best)) {
+            best = value;
+            tied = 0;
+        }
+        tied += value == best ? 1 : 0;
+    }
+    if (tied > 1 && subject->choice.goal_source != CHOICE_UNKNOWN) {
+        add_note(notes, mem_printf("%zu runs share the best value of '%s'", tied,
+                                   subject->objective.metric));
+    }
+}
+
 /* scikit-learn's autologging keeps only the best candidates of a search as children. */
 static void note_autologging(const struct subject *subject, json_t *notes)
 {
@@ -176,6 +199,7 @@ json_t *subject_notes(struct subject *subject, bool params)
     note_members(subject->members, notes);
     if (subject->choice.metric != NULL) {
         note_values(subject, notes);
+        note_ties(subject, notes);
     }
     if (!subject_is_logged(subject)) {
         add_note(notes,

@@ -11,6 +11,7 @@ import { Popover } from "./popover";
 import type { Selection } from "./selection";
 
 const FAILURES_LISTED = 50;
+const PARENTS_LISTED = 8;
 const DONE = { tag: "Tagged", untag: "Removed the tag from", delete: "Deleted",
   restore: "Restored" };
 
@@ -20,6 +21,12 @@ type Apply = (action: Action, fields?: Record<string, string>) => void;
 interface Response {
   changed: number;
   failed: { run_id: string; message: string }[];
+}
+
+/** The response to a dry run. */
+interface Preview {
+  changed: number;
+  parents: { run_id: string; name?: string; unselected: number }[];
 }
 
 interface Outcome {
@@ -66,13 +73,34 @@ function Failures({ failed }: Pick<Outcome, "failed">): JSX.Element {
   );
 }
 
+/** Tells the user how many runs would be deleted, and which of them are not selected. */
+async function confirmDelete(ids: string[]): Promise<boolean> {
+  const { changed, parents } = await post<Preview>("runs/bulk",
+    { action: "delete", run_ids: ids, dry_run: true });
+  const nested = parents.reduce((sum, { unselected }) => sum + unselected, 0);
+  const lines = parents.slice(0, PARENTS_LISTED).map((parent) =>
+    `${count(parent.unselected, "run")} below ${nameOf(parent)}`);
+  if (parents.length > PARENTS_LISTED) {
+    lines.push(`and runs below ${count(parents.length - PARENTS_LISTED, "other parent")}`);
+  }
+  const details = nested === 0 ? []
+    : [`This includes ${count(nested, "nested run")} that you did not select:\n${lines.join("\n")}`];
+  return confirm([`Delete ${count(changed, "run")}?`, ...details, "Deleted runs can be restored."]
+    .join("\n\n"));
+}
+
 function useBulk(selection: Selection, onChange: () => void):
 { apply: Apply; busy: boolean; outcome: Outcome | undefined } {
   const [outcome, setOutcome] = useState<Outcome>();
   const [busy, setBusy] = useState(false);
-  const send = async (action: Action, fields: Record<string, string>): Promise<Outcome> => {
+  const send = async (action: Action, fields: Record<string, string>):
+  Promise<Outcome | undefined> => {
+    const ids = [...selection.rows.keys()];
+    if (action === "delete" && !await confirmDelete(ids)) {
+      return undefined;
+    }
     const { changed, failed } = await post<Response>("runs/bulk",
-      { action, run_ids: [...selection.rows.keys()], ...fields });
+      { action, run_ids: ids, ...fields });
     if (failed.length > 0 || action === "delete" || action === "restore") {
       selection.retain(failed.map(({ run_id }) => run_id));
     }
@@ -109,10 +137,7 @@ export function BulkBar({ selection, deleted, onChange }: Props): JSX.Element {
   const disabled = size === 0 || busy;
   const parents = [...selection.rows.values()].some(({ children }) => children > 0);
   const remove = (): void => {
-    if (confirm(`Delete ${count(size, "run")}${parents ? " and all nested runs" : ""}? ` +
-      "Deleted runs can be restored.")) {
-      apply("delete");
-    }
+    apply("delete");
   };
   const message = selection.note !== "" ? selection.note : busy ? "Working…" : outcome?.text;
   return (

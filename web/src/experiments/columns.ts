@@ -38,10 +38,18 @@ export function nameOf(run: { run_id: string; name?: string | undefined }): stri
   return run.name === undefined || run.name === "" ? run.run_id.slice(0, 8) : run.name;
 }
 
-/** The best value among a run's children; a guessed objective gets an asterisk. */
+const METRIC_NAME_MAX = 32;
+
+/** The best value among a run's children, or the mean of its folds; a guessed objective gets an
+ * asterisk. A long name is shortened so that the value stays in sight. */
 export function bestContent(best: BestChild): Content {
-  const { metric, goal, value, guessed } = best;
-  return { text: `${metric} ${digits(value)}${guessed ? "*" : ""}`,
+  const { metric, goal, value, guessed, mean } = best;
+  const name = metric.length > METRIC_NAME_MAX ? metric.slice(0, METRIC_NAME_MAX) + "…" : metric;
+  if (mean !== undefined) {
+    return { text: `mean ${name} ${digits(mean)}`,
+      detail: `The children repeat one configuration. Their mean ${metric} is ${exact(mean)}` };
+  }
+  return { text: `${name} ${digits(value)}${guessed ? "*" : ""}`,
     href: linkTo(["runs", best.run_id]),
     detail: `${nameOf(best)} has the ${goal === "min" ? "lowest" : "highest"} ${metric}: ` +
       exact(value) + (guessed ? ". The objective is a guess; choose it in the analysis." : "") };
@@ -178,7 +186,7 @@ export function useWidths(columns: Column[], slots: Slot[], layout: string): Siz
     widths.set(id, content);
     const header = Math.max(textWidth(column.label + " ▲"), textWidth(column.noun ?? ""));
     const width = id === "name" ? Math.min(NAME_WIDTH_MAX, Math.max(190, content + PADDING))
-      : Math.min(WIDTH_MAX, Math.max(header, content) + PADDING);
+      : Math.min(id === "best" ? NAME_WIDTH_MAX : WIDTH_MAX, Math.max(header, content) + PADDING);
     return column.optional === true && content === 0 ? []
       : [{ ...column, width: Math.ceil(width) }];
   });

@@ -19,6 +19,8 @@ export interface BestChild {
   run_id: string;
   name?: string;
   guessed: boolean;
+  /** Only if the children repeat one configuration, as folds do. */
+  mean?: Metric;
 }
 
 export interface Run {

@@ -40,9 +40,9 @@ export function useChildren(run: string, live: boolean): Family | undefined {
   }), [data, error]);
 }
 
-/** The mean and the sample standard deviation. A NaN among the values shows in the result. */
+/** The mean and the sample standard deviation. NaN is skipped, as in groups of runs. */
 function summaryOf(logged: unknown[]): string {
-  const values = logged.filter((value) => value !== undefined).map(Number);
+  const values = logged.map(Number).filter((value) => !Number.isNaN(value));
   const mean = values.reduce((sum, value) => sum + value, 0) / values.length;
   const squares = values.reduce((sum, value) => sum + (value - mean) ** 2, 0);
   const text = spread(mean, values.length < 2 || !Number.isFinite(mean) ? undefined

@@ -3,7 +3,6 @@
 import type { JSX } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { address, field } from "../address";
-import { useSteps } from "../answer";
 import { Failure } from "../failure";
 import { loadPlots } from "../plots/load";
 import { BEST_FIRST, useOrder } from "../table/order";
@@ -23,7 +22,7 @@ import { Plots, PlotTabs } from "./plots/tabs";
 import { filterOf, listedTrials, RANGE_PREFIX, rangesOf } from "./selection";
 import type { Ranges } from "./selection";
 import { SelectionBar } from "./selection_bar";
-import { activity, useQuery } from "./subject";
+import { useQuery, useVersions } from "./subject";
 import type { Subject } from "./subject";
 
 /** More points make plots slower, not clearer; the extremes are among them. */
@@ -41,6 +40,12 @@ function defaultSort(subject: Subject): string {
   return !subject.ranked ? "number"
     : subject.objectives !== undefined || subject.constraints !== undefined ? BEST_FIRST
       : subject.goal === "min" ? "value" : "value desc";
+}
+
+/** Sorting by value alone could put an equal, failed or running trial before the best one. */
+function withFirst(numbers: number[], first: number | undefined): number[] {
+  return first === undefined || numbers.indexOf(first) <= 0 ? numbers
+    : [first, ...numbers.filter((number) => number !== first)];
 }
 
 /** The table's trials as a set, so that plots and table cannot disagree. It is the same object
@@ -61,10 +66,11 @@ function useSelected(order: Order, active: boolean): Set<number> | undefined {
 }
 
 /** The best trial, or the Pareto front; undefined until it has arrived. */
-function useBest(subject: Subject): Trial[] | undefined {
+function useBest(subject: Subject, version: number): Trial[] | undefined {
   const exists = subject.ranked && subject.best !== undefined;
   const { data, error } = useQuery<Trial | Trial[]>(subject, exists ? "best" : undefined, {},
-    subject.front === undefined ? subject.best : subject.trials.finished);
+    subject.version !== undefined ? version
+      : subject.front === undefined ? subject.best : subject.trials.finished);
   const known = useRef(false); // the page does not go back to loading when the first result arrives
   known.current ||= !exists || error !== undefined;
   return useMemo(() => (exists && data !== undefined ? [data].flat()
@@ -86,8 +92,7 @@ function useReady(order: Order): boolean {
 
 export function Analysis({ subject }: { subject: Subject }): JSX.Element {
   const { live, trials, metric } = subject;
-  const version = activity(subject);
-  const step = useSteps(version, 0.02, !live);
+  const { version, step, modelStep } = useVersions(subject);
   const { data: response, error } = useQuery<ColumnsAnswer>(subject, "columns",
     { limit: PLOT_ROWS }, step);
   const columns = useMemo(() => response && columnsOf(response), [response]);
@@ -98,15 +103,16 @@ export function Analysis({ subject }: { subject: Subject }): JSX.Element {
   const list = field("trials");
   const rows = useRows(subject, version);
   const found = useOrder(subject, { filter, sort, version, step }, rows.keep);
-  const numbers = useMemo(() => listedTrials(found.numbers, list), [found.numbers, list]);
+  const best = useBest(subject, version);
+  const first = field("sort") === "" && sort !== BEST_FIRST ? best?.[0]?.number : undefined;
+  const numbers = useMemo(() => withFirst(listedTrials(found.numbers, list), first),
+    [found.numbers, list, first]);
   const order = { ...found, numbers };
   const selected = useSelected(order, filter !== "" || list !== "");
   const ready = useReady(order);
-  const best = useBest(subject);
   const bestNumbers = best?.map(({ number }) => number).join();
   const importance = useQuery<ImportanceResult>(subject,
-    ready && metric !== "" ? "importance" : undefined, {},
-    useSteps(trials.finished + trials.pruned, 0.1, !live));
+    ready && metric !== "" ? "importance" : undefined, {}, modelStep);
   const important = useMemo(() => byImportance(params, importance.data), [params, importance.data]);
   const weighed = (importance.data ?? importance.error) !== undefined;
   const data = useMemo(() => columns && best && { subject, columns, params, ranges, selected, step,
@@ -114,8 +120,8 @@ export function Analysis({ subject }: { subject: Subject }): JSX.Element {
   return (
     <>
       <div class="sweep-summary">
-        <Best subject={subject} best={best} varying={important}>
-          {ready && subject.ranked ? <Findings subject={subject} /> : null}
+        <Best subject={subject} best={best} varying={important} columns={columns}>
+          {ready && subject.ranked ? <Findings subject={subject} step={step} /> : null}
         </Best>
         {metric === "" ? null : <Importance subject={subject} response={importance} />}
         {trials.failed === 0 ? null : <Failures subject={subject} ready={ready} />}

@@ -5,9 +5,9 @@ import { useAct } from "../act";
 import { count, digits } from "../format";
 import type { Trial } from "../types";
 import { Card, Empty, Loading, Value } from "../ui";
-import type { Column } from "./columns";
+import type { Column, Columns } from "./columns";
 import { GoalButtons } from "./objective";
-import { compareLink, query, trialLink, trialName } from "./subject";
+import { compareLink, paramsOf, query, trialLink, trialName } from "./subject";
 import type { Subject } from "./subject";
 
 const COMPARED = 3;
@@ -40,11 +40,21 @@ function FrontList({ subject, trials }: { subject: Subject; trials: Trial[] }): 
   );
 }
 
-/** Of many parameters, those that vary are listed. */
-function BestTrial({ subject, trial, varying }: { subject: Subject; trial: Trial;
-  varying: Column[]; }): JSX.Element {
-  const all = Object.keys(trial.params);
-  const names = all.length <= PARAMS_LISTED || varying.length === 0 ? all
+function Ties({ subject, trial, columns }: { subject: Subject; trial: Trial; columns: Columns }):
+JSX.Element | null {
+  const tied = columns.value.filter((value, row) =>
+    value === trial.value && columns.ranked(row) && columns.state[row] === trial.state).length;
+  return tied < 2 ? null : <p class="footnote">
+    {columns.rows < columns.trials ? "At least " : ""}{count(tied, subject.noun)} share this value.
+  </p>;
+}
+
+/** Of logged parameters, and of many, those that vary are listed. */
+function BestTrial({ subject, trial, varying, columns }:
+Pick<Props, "subject" | "varying" | "columns"> & { trial: Trial }): JSX.Element {
+  const params = paramsOf(trial);
+  const all = Object.keys(params);
+  const names = (!subject.logged && all.length <= PARAMS_LISTED) || varying.length === 0 ? all
     : varying.map(({ name }) => name).filter((name) => all.includes(name));
   const listed = names.slice(0, PARAMS_LISTED);
   return (
@@ -54,8 +64,9 @@ function BestTrial({ subject, trial, varying }: { subject: Subject; trial: Trial
         <a href={trialLink(subject, trial)}>{trialName(subject, trial.number, trial.name)}</a>
         {subject.logged ? null : <a href={trialLink(subject, trial, { at: "output" })}>output</a>}
       </div>
+      {columns === undefined ? null : <Ties {...{ subject, trial, columns }} />}
       <dl class="best-params">{listed.map((name) => (
-        <div key={name}><dt>{name}</dt><dd><Value value={trial.params[name]} /></dd></div>
+        <div key={name}><dt>{name}</dt><dd><Value value={params[name]} /></dd></div>
       ))}</dl>
       {listed.length === all.length ? null : <a class="footnote" href={trialLink(subject, trial)}>
         {count(all.length - listed.length, "more parameter")}</a>}
@@ -94,10 +105,11 @@ interface Props {
   best: Trial[] | undefined;
   /** The parameters that vary, the most important first. */
   varying: Column[];
+  columns: Columns | undefined;
   children: ComponentChildren;
 }
 
-export function Best({ subject, best, varying, children }: Props): JSX.Element {
+export function Best({ subject, best, varying, columns, children }: Props): JSX.Element {
   const { act, said } = useAct();
   const several = subject.objectives !== undefined;
   const title = several ? "Pareto front" : `Best ${subject.noun}`;
@@ -110,7 +122,7 @@ export function Best({ subject, best, varying, children }: Props): JSX.Element {
       class={first === undefined ? "best-card" : "best-card found"}>
       {best === undefined ? <Loading /> : first === undefined ? <NoBest subject={subject} />
         : several ? <FrontList subject={subject} trials={best} />
-          : <BestTrial subject={subject} trial={first} varying={varying} />}
+          : <BestTrial {...{ subject, varying, columns }} trial={first} />}
       {said}
       {children}
     </Card>

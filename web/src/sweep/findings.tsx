@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Notes on the best trial (gain over the guess, noise, bounds), and the forecast.
 import type { JSX } from "preact";
-import { useSteps } from "../answer";
 import { digits, shortened } from "../format";
 import type { Sweep } from "../types";
 import { useQuery } from "./subject";
@@ -12,9 +11,8 @@ interface Response {
   forecast?: NonNullable<Sweep["forecast"]> & { noise?: number };
 }
 
-export function Findings({ subject }: { subject: Subject }): JSX.Element | null {
-  const { finished, pruned } = subject.trials;
-  const step = useSteps(finished + pruned, 0.02, !subject.live);
+export function Findings({ subject, step }: { subject: Subject; step: number }):
+JSX.Element | null {
   const { data } = useQuery<Response>(subject, "findings", {}, `${step} ${subject.state}`);
   if (data === undefined || (data.notes.length === 0 && data.forecast === undefined)) {
     return null;

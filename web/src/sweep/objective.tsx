@@ -15,18 +15,15 @@ const GOAL_TAG = "winnow.objective.goal";
 /** Tags are written in the order of the choices. */
 let writing: Promise<unknown> = Promise.resolve();
 
-/** An empty value deletes the tag. */
 function writeTag({ kind, id, experiment_id = "" }: Subject, key: string, value: string):
 Promise<unknown> {
-  const verb = value === "" ? "delete" : "set";
-  const tag = value === "" ? { key } : { key, value };
-  return kind === "run" ? change(`runs/${verb}-tag`, { run_id: id, ...tag })
-    : change(`experiments/${verb}-experiment-tag`, { experiment_id, ...tag });
+  return kind === "run" ? change("runs/set-tag", { run_id: id, key, value })
+    : change("experiments/set-experiment-tag", { experiment_id, key, value });
 }
 
-/** The old goal is deleted first, so that it is never applied to the new metric. */
+/** The old goal is cleared first, so that it is never applied to the new metric. */
 async function remember(subject: Subject, metric: string, goal: string): Promise<void> {
-  await writeTag(subject, GOAL_TAG, "").catch(() => undefined); // usually there is none
+  await writeTag(subject, GOAL_TAG, "");
   await writeTag(subject, METRIC_TAG, metric);
   if (goal !== "") {
     await writeTag(subject, GOAL_TAG, goal);

@@ -2,7 +2,7 @@
 // The subject of the sweep page: a sweep, a logged run with children, or an experiment. The members
 // of all three are called trials in the code, and logged ones are called runs on the page.
 import { address, linkTo } from "../address";
-import { useAnswer } from "../answer";
+import { useAnswer, useChanges, useSteps } from "../answer";
 import type { Answer } from "../answer";
 import { get } from "../api";
 import type { Summary, Sweep, Trial } from "../types";
@@ -47,9 +47,37 @@ export function trialCount({ trials }: Subject): number {
 }
 
 /** Grows whenever a trial starts or ends. */
-export function activity(subject: Subject): number {
+function activity(subject: Subject): number {
   const { queued, running } = subject.trials;
   return 2 * (trialCount(subject) - queued) - running;
+}
+
+/** While runs change, the pause between two analyses of all of them grows with their number. */
+const PAUSE_MS_PER_RUN = 0.5;
+
+/** Each grows when something has to be requested again. */
+interface Versions {
+  /** The rows on the screen. */
+  version: number;
+  /** Plots, findings and the order of the whole table. */
+  step: number;
+  /** The importance of the parameters, which costs most. */
+  modelStep: number;
+}
+
+/** A sweep's results change only with its counts, but logged runs can change at any time. */
+export function useVersions(subject: Subject): Versions {
+  const { live, trials } = subject;
+  const counted = { version: activity(subject), step: useSteps(activity(subject), 0.02, !live),
+    modelStep: useSteps(trials.finished + trials.pruned, 0.1, !live) };
+  const version = useChanges(subject.version, 0);
+  const step = useChanges(subject.version, live ? PAUSE_MS_PER_RUN * trialCount(subject) : 0);
+  return subject.version === undefined ? counted : { version, step, modelStep: step };
+}
+
+/** The parameters for display: `True` and `None` as they were logged. */
+export function paramsOf(trial: Trial): Record<string, unknown> {
+  return { ...trial.params, ...trial.param_texts };
 }
 
 type Fields = Record<string, string | number>;

@@ -50,7 +50,7 @@ Map<string, Children> {
           setLoaded((before) => new Map(before).set(parent, children));
         });
     }
-  }, [expanded.join(), params.length]);
+  }, [expanded.join(), params.length, subject.version]);
   return new Map([...loaded].filter(([parent]) => expanded.includes(parent)));
 }
 

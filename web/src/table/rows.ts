@@ -15,9 +15,9 @@ interface Kept {
   at: number;
 }
 
-function isFresh(kept: Kept | undefined, version: number): boolean {
-  return kept !== undefined && (kept.version >= version ||
-    (kept.trial.end_time !== undefined && Date.now() - kept.at < ENDED_MS));
+function isFresh(subject: Subject, kept: Kept | undefined, version: number): boolean {
+  return kept !== undefined && (kept.version >= version || (subject.version === undefined &&
+    kept.trial.end_time !== undefined && Date.now() - kept.at < ENDED_MS));
 }
 
 export interface Rows {
@@ -39,7 +39,7 @@ export function useRows(subject: Subject, version: number): Rows {
   }, []);
   const show = useCallback((numbers: number[]): void => {
     const missing = numbers.filter((number) => !asked.current.has(number) &&
-      !isFresh(kept.current.get(number), version)).slice(0, AT_ONCE);
+      !isFresh(subject, kept.current.get(number), version)).slice(0, AT_ONCE);
     if (missing.length === 0) {
       return;
     }

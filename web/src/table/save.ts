@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Saves the filtered, sorted table as a file.
 import { csv, download } from "../save";
-import { query } from "../sweep/subject";
+import { paramsOf, query } from "../sweep/subject";
 import type { Subject } from "../sweep/subject";
 import type { Trial } from "../types";
 
@@ -26,7 +26,10 @@ export async function saveCsv(sweep: Subject, numbers: number[]): Promise<void> 
   const params = [...new Set(trials.flatMap((trial) => Object.keys(trial.params)))];
   const columns = sweep.logged ? [...COLUMNS, "name" as const] : COLUMNS;
   const head = ["number", "state", ...params.map((name) => "params." + name), ...columns];
-  const lines = trials.map((trial): unknown[] => [trial.number, trial.state,
-    ...params.map((name) => trial.params[name]), ...columns.map((name) => trial[name])]);
+  const lines = trials.map((trial): unknown[] => {
+    const values = paramsOf(trial);
+    return [trial.number, trial.state, ...params.map((name) => values[name]),
+      ...columns.map((name) => trial[name])];
+  });
   download(`${sweep.name}.csv`, csv([head, ...lines]));
 }

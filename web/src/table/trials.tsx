@@ -7,7 +7,7 @@ import { count, digits, span } from "../format";
 import { Save } from "../save";
 import { searchKey } from "../sweep/selection";
 import { clearSelection } from "../sweep/selection_bar";
-import { compareLink, trialLink, trialName } from "../sweep/subject";
+import { compareLink, paramsOf, trialLink, trialName } from "../sweep/subject";
 import type { Subject } from "../sweep/subject";
 import type { Trial } from "../types";
 import { Card, Empty, StateBadge, Value } from "../ui";
@@ -111,6 +111,7 @@ function LineCell({ text }: { text: string | undefined }): JSX.Element {
 
 function TrialRow({ subject, params, best, trial }: Props & { trial: Trial }): JSX.Element {
   const name = trialName(subject, trial.number, trial.name);
+  const values = paramsOf(trial);
   const missed = trial.missed?.join(", ");
   const line = trial.state === "failed" ? trial.last_line ?? trial.cause : trial.last_line;
   const mark = subject.objectives !== undefined ? trial.front === true && "front"
@@ -125,7 +126,7 @@ function TrialRow({ subject, params, best, trial }: Props & { trial: Trial }): J
         {mark === false ? null : <> <span class="badge highlight">{mark}</span></>}
         {missed === undefined ? null : <span class="quiet"> misses {missed}</span>}</td>
       <ValueCells values={[trial.value, ...furtherOf(subject).map((key) => trial.values?.[key]),
-        ...params.map((key) => trial.params[key])]} />
+        ...params.map((key) => values[key])]} />
       <td class="number">{duration(trial, trial.state === "running")}</td>
       <LineCell text={line} />
     </tr>

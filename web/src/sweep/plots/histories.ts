@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Chooses the trials whose learning curves are drawn, and fetches those that are new or growing.
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { TrialState } from "../../types";
 import { query } from "../subject";
 import { isSelected, scatterOf } from "./trials";
@@ -46,6 +46,11 @@ async function fetchCurves(data: PlotData, key: string, numbers: number[], point
     .map((curve) => ({ ...curve, value: curve.value.map((value) => value ?? NaN) }));
 }
 
+/** A new value shows that a run has logged more after it ended. */
+function valueOf(columns: PlotData["columns"], trial: number): number | undefined {
+  return columns.value[columns.rowOf.get(trial) ?? -1];
+}
+
 interface Histories {
   /** Absent until the first response. */
   curves: Curve[] | undefined;
@@ -61,6 +66,7 @@ export function useHistories(data: PlotData, metric: string): Histories {
   // A trial without the metric has an entry without points.
   const [cache, setCache] = useState<Map<number, Curve>>();
   const [error, setError] = useState<Error>();
+  const fetchedFor = useRef(columns);
   useEffect(() => {
     const end = new AbortController();
     let timer = 0;
@@ -69,7 +75,8 @@ export function useHistories(data: PlotData, metric: string): Histories {
     const refresh = async (known = new Map<number, Curve>()): Promise<void> => {
       const stale = sample.filter((trial) => {
         const state = known.get(trial)?.state;
-        return state === undefined || state === "running" || state !== (stateOf(trial) ?? state);
+        return state === undefined || state === "running" || state !== (stateOf(trial) ?? state) ||
+          !Object.is(valueOf(columns, trial), valueOf(fetchedFor.current, trial));
       });
       const points = Math.min(POINTS_MAX, Math.floor(
         POINTS_PER_REQUEST / Math.min(CURVES_PER_REQUEST, Math.ceil(sample.length / 2) + 1)));
@@ -80,6 +87,7 @@ export function useHistories(data: PlotData, metric: string): Histories {
       if (end.signal.aborted) {
         return;
       }
+      fetchedFor.current = columns;
       setCache((before) => (stale.length === 0 && before?.size === next.size ? before : next));
       setError(undefined);
       if (window.winnowReport === undefined &&
