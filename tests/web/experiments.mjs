@@ -261,7 +261,7 @@ test("selected runs are tagged, deleted and restored, and failures are reported"
   await go(`experiments/${experiment}`);
   await box("outer").click();
   const [dialog] = await Promise.all([page.waitForEvent("dialog"), button("Delete").click()]);
-  assert.match(dialog.message(), /^Delete 5 runs\?[^]*4 runs below outer/);
+  assert.match(dialog.message(), /^Delete 5 runs\?[^]*: outer\n[^]*4 runs below outer/);
   await page.getByText("Deleted 5 runs.").waitFor();
 });
 

@@ -11,6 +11,7 @@ import { Popover } from "./popover";
 import type { Selection } from "./selection";
 
 const FAILURES_LISTED = 50;
+const NAMES_LISTED = 12;
 const PARENTS_LISTED = 8;
 const DONE = { tag: "Tagged", untag: "Removed the tag from", delete: "Deleted",
   restore: "Restored" };
@@ -73,10 +74,15 @@ function Failures({ failed }: Pick<Outcome, "failed">): JSX.Element {
   );
 }
 
-/** Tells the user how many runs would be deleted, and which of them are not selected. */
-async function confirmDelete(ids: string[]): Promise<boolean> {
+/** Tells the user how many runs would be deleted, and which of them are not selected. The selected
+ * ones are named too, because a filter or a collapsed row can hide them. */
+async function confirmDelete({ rows }: Selection): Promise<boolean> {
   const { changed, parents } = await post<Preview>("runs/bulk",
-    { action: "delete", run_ids: ids, dry_run: true });
+    { action: "delete", run_ids: [...rows.keys()], dry_run: true });
+  const names = [...rows].slice(0, NAMES_LISTED)
+    .map(([id, { run }]) => nameOf(run ?? { run_id: id }));
+  const selected = `Selected, also if the table now hides them: ${names.join(", ")}` +
+    (rows.size > NAMES_LISTED ? ` and ${count(rows.size - NAMES_LISTED, "other")}` : "");
   const nested = parents.reduce((sum, { unselected }) => sum + unselected, 0);
   const lines = parents.slice(0, PARENTS_LISTED).map((parent) =>
     `${count(parent.unselected, "run")} below ${nameOf(parent)}`);
@@ -84,9 +90,10 @@ async function confirmDelete(ids: string[]): Promise<boolean> {
     lines.push(`and runs below ${count(parents.length - PARENTS_LISTED, "other parent")}`);
   }
   const details = nested === 0 ? []
-    : [`This includes ${count(nested, "nested run")} that you did not select:\n${lines.join("\n")}`];
-  return confirm([`Delete ${count(changed, "run")}?`, ...details, "Deleted runs can be restored."]
-    .join("\n\n"));
+    : [`This includes ${count(nested, "nested run")} that you did not select:\n` +
+      lines.join("\n")];
+  return confirm([`Delete ${count(changed, "run")}?`, selected, ...details,
+    "Deleted runs can be restored."].join("\n\n"));
 }
 
 function useBulk(selection: Selection, onChange: () => void):
@@ -96,7 +103,7 @@ function useBulk(selection: Selection, onChange: () => void):
   const send = async (action: Action, fields: Record<string, string>):
   Promise<Outcome | undefined> => {
     const ids = [...selection.rows.keys()];
-    if (action === "delete" && !await confirmDelete(ids)) {
+    if (action === "delete" && !await confirmDelete(selection)) {
       return undefined;
     }
     const { changed, failed } = await post<Response>("runs/bulk",
