@@ -130,7 +130,7 @@ static uint64_t decide_tie(struct db *db,
         }
     }
     size_t winner = best_params_find(db, family->parent, tied.ptr, tied.len);
-    return winner > 0 ? tied.ptr[winner] : candidates->runs.runs.ptr[best];
+    return winner < tied.len ? tied.ptr[winner] : 0;
 }
 
 /* The best of a trial's folds is luck; the analysis ranks the trial by their mean. */
