@@ -84,14 +84,14 @@ static void find_groups(struct grouping *grouping, const struct filter_key *key)
     grouping->group_of = mem_alloc_array(grouping->values.len, sizeof(size_t));
     for (size_t i = 0; i < grouping->values.len; i++) {
         const struct search_value *value = &grouping->values.values[i];
-        size_t found = find_group(&known, key, value->text, grouping->groups.len + 1);
-        if (found > grouping->groups.len) {
+        size_t at = find_group(&known, key, value->text, grouping->groups.len + 1) - 1;
+        if (at >= grouping->groups.len) {
             const struct group group = { .value = value,
                                          .index = grouping->groups.len };
             vec_push(&grouping->groups, group);
         }
-        grouping->group_of[i] = found - 1;
-        grouping->groups.ptr[found - 1].runs++;
+        grouping->group_of[i] = at;
+        grouping->groups.ptr[at].runs++;
     }
     map_str_fini(&known.texts);
     map_u64_fini(&known.numbers);
