@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "store/query/browse/browse.h"
+#include "store/query/browse/browse_cache.h"
 #include "store/query/cache.h"
 #include "store/query/logged/members.h"
 #include "store/store.h"
@@ -137,6 +138,7 @@ void store_reader_close(struct store_reader *reader)
     if (reader != NULL) {
         cache_destroy(reader->cache);
         members_destroy(reader->members);
+        browse_cache_destroy(reader->browse);
         db_close(&reader->db);
         mem_free(reader->home);
         mem_free(reader->logs_dir);

@@ -22,8 +22,9 @@ struct store_reader {
     const struct store_text
         *to;      /* receives long responses row by row; NULL: no text is wanted */
     bool spilled; /* some rows are there already */
-    struct cache *cache;     /* NULL: the reader serves a single query */
-    struct members *members; /* of the last subject that had any; NULL: none */
+    struct cache *cache;         /* NULL: the reader serves a single query */
+    struct members *members;     /* of the last subject that had any; NULL: none */
+    struct browse_cache *browse; /* NULL: none yet */
 };
 
 /* Between these two the reader sees one state of the store. The end gives the first

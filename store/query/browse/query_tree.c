@@ -7,7 +7,7 @@
 
 #include "base/mem.h"
 #include "store/query/browse/arguments.h"
-#include "store/query/browse/children.h"
+#include "store/query/browse/browse_cache.h"
 
 /* Columns of SQL_BROWSE_ROW. */
 enum {
@@ -168,7 +168,7 @@ json_t *query_tree(struct store_reader *reader, struct json_reader *args)
     search->max = (size_t)range.limit;
 
     json_t *result = json_object();
-    AUTO_RUN_SET struct run_set runs = selection_runs(&selection);
+    AUTO_RUN_SET struct run_set runs = browse_cache_runs(reader, &selection);
     if (!isnan(group)) {
         keep_group(&selection, group, &runs);
     }
@@ -185,6 +185,6 @@ json_t *query_tree(struct store_reader *reader, struct json_reader *args)
         rows[i] = read_row(&reader->db, page.runs.ptr[i], json_array_get(array, i));
     }
     put_cells(reader, &selection, &columns, &runs, rows);
-    children_summarize(reader, &selection, rows, page.runs.len);
+    browse_cache_summarize(reader, &selection, rows, page.runs.len);
     return result;
 }

@@ -204,10 +204,15 @@ static struct run_set find_in_experiments(const struct selection *selection)
     return scope;
 }
 
+struct run_set selection_level(const struct selection *selection)
+{
+    return selection->search.parent != 0 ? find_children(selection)
+                                         : find_in_experiments(selection);
+}
+
 struct run_set selection_runs(const struct selection *selection)
 {
-    struct run_set set = selection->search.parent != 0 ? find_children(selection)
-                                                       : find_in_experiments(selection);
+    struct run_set set = selection_level(selection);
     search_set_filter(selection->db, &selection->search, &set);
     return set;
 }

@@ -29,6 +29,8 @@ void selection_fini(struct selection *selection);
 
 /* The runs that are listed. */
 struct run_set selection_runs(const struct selection *selection);
+/* The same without the filter. */
+struct run_set selection_level(const struct selection *selection);
 
 /* A statement of sql_read.def about one key and the selection's view. */
 struct stmt *

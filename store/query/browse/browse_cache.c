@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* browse_cache.c – one cache for each reader, for the scope that it served last. */
+#include "store/query/browse/browse_cache.h"
+
+#include <string.h>
+
+#include "base/mem.h"
+#include "base/owned.h"
+
+/* The top level, the flat list, and two expanded rows. */
+#define LEVELS_MAX 4
+/* Smaller families are summarized quickly, and leaving them out bounds the cache. */
+#define CHILDREN_MIN 100
+
+struct level {
+    bool used, top_level, only_parents;
+    uint64_t parent;
+    VEC(uint64_t) runs; /* before the filter */
+};
+
+struct browse_cache {
+    char *scope; /* with the version of the store */
+    struct level levels[LEVELS_MAX];
+    size_t levels_read;
+    struct map_u64 summaries; /* json_t by run */
+};
+
+void browse_cache_destroy(struct browse_cache *cache)
+{
+    if (cache != NULL) {
+        for (size_t i = 0; i < LEVELS_MAX; i++) {
+            vec_fini(&cache->levels[i].runs);
+        }
+        map_u64_destroy_all(&cache->summaries, json_decref);
+        mem_free(cache->scope);
+        mem_free(cache);
+    }
+}
+
+static struct browse_cache *cache_for(struct store_reader *reader,
+                                      const struct selection *selection)
+{
+    const struct search *search = &selection->search;
+    AUTO_STRBUF struct strbuf scope = STRBUF_INIT(SIZE_MAX / 2);
+    strbuf_addf(&scope, "%lld %d %zu",
+                (long long)stmt_i64(stmt_use(&reader->db, SQL_DATA_VERSION), -1),
+                (int)search->view, selection->hidden.runs.len);
+    for (size_t i = 0; i < search->experiments.len; i++) {
+        strbuf_addf(&scope, " %lld", (long long)search->experiments.ptr[i]);
+    }
+    if (reader->browse == NULL
+        || strcmp(reader->browse->scope, strbuf_cstr(&scope)) != 0) {
+        browse_cache_destroy(reader->browse);
+        reader->browse = mem_alloc(sizeof *reader->browse);
+        reader->browse->scope = strbuf_take(&scope);
+    }
+    return reader->browse;
+}
+
+static const struct level *find_or_read_level(struct browse_cache *cache,
+                                              const struct selection *selection)
+{
+    uint64_t parent = selection->search.parent;
+    for (size_t i = 0; i < LEVELS_MAX; i++) {
+        const struct level *level = &cache->levels[i];
+        if (level->used && level->parent == parent
+            && level->top_level == selection->top_level
+            && level->only_parents == selection->only_parents) {
+            return level;
+        }
+    }
+    AUTO_RUN_SET struct run_set set = selection_level(selection);
+    struct level *level = &cache->levels[cache->levels_read++ % LEVELS_MAX];
+    vec_fini(&level->runs);
+    *level = (struct level){ .used = db_ok(selection->db),
+                             .top_level = selection->top_level,
+                             .only_parents = selection->only_parents,
+                             .parent = parent };
+    for (size_t i = 0; i < set.runs.len; i++) {
+        vec_push(&level->runs, set.runs.ptr[i]);
+    }
+    return level;
+}
+
+struct run_set browse_cache_runs(struct store_reader *reader,
+                                 const struct selection *selection)
+{
+    const struct level *level =
+        find_or_read_level(cache_for(reader, selection), selection);
+    struct run_set set = { .span = 0 };
+    for (size_t i = 0; i < level->runs.len; i++) {
+        vec_push(&set.runs, level->runs.ptr[i]);
+    }
+    run_set_seal(&set);
+    search_set_filter(selection->db, &selection->search, &set);
+    return set;
+}
+
+static void copy_summary(const json_t *from, json_t *to)
+{
+    json_copy_member(from, "children", to, "children");
+    json_copy_member(from, "best", to, "best");
+}
+
+void browse_cache_summarize(struct store_reader *reader,
+                            const struct selection *selection,
+                            const struct tree_row *rows,
+                            size_t len)
+{
+    struct browse_cache *cache = cache_for(reader, selection);
+    AUTO_VEC VEC(struct tree_row) missing = { 0 };
+    for (size_t i = 0; i < len; i++) {
+        const json_t *summary = map_u64_get(&cache->summaries, rows[i].run);
+        if (summary != NULL) {
+            copy_summary(summary, rows[i].json);
+        } else {
+            vec_push(&missing, rows[i]);
+        }
+    }
+    children_summarize(reader, selection, missing.ptr, missing.len);
+    for (size_t i = 0; i < missing.len && db_ok(&reader->db); i++) {
+        if (json_int(missing.ptr[i].json, "children") >= CHILDREN_MIN) {
+            json_t *summary = json_object();
+            copy_summary(missing.ptr[i].json, summary);
+            map_u64_set(&cache->summaries, missing.ptr[i].run, summary);
+        }
+    }
+}
