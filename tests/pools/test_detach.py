@@ -71,12 +71,13 @@ def errors_reach_the_terminal(lab):
     lab.fails("run", "s.yaml", "--detach", "--pool", "slurm", status=1, says="winnow move-home")
 
 
-def start_with_pool(lab, *words):
+def start_with_pool(lab):
+    """The only job is busy, so that further sweeps cannot start before the test lets them."""
     site = lab.write("site", SITE)
     os.chmod(site, 0o755)
     lab.write("s.yaml", grid("s", 1, 1, WAITS))
     run = lab.start("run", "s.yaml", "--http", "none", "--listen", "tcp://127.0.0.1:*",
-                    "--pool", site, *words)
+                    "--pool", site, "--max-jobs", "1")
     wait_for("the trial", lambda: lab.executing())
     return run, int(lab.read([name for name in os.listdir(lab.folder) if ".pid" in name][0]))
 
@@ -116,7 +117,7 @@ def each_sweep_remembers_its_pool(lab):
 
 
 def a_backup_remembers_the_pool(lab):
-    run, _ = start_with_pool(lab, "--max-jobs", "1")  # so that t cannot start before its pause
+    run, _ = start_with_pool(lab)
     lab.winnow("submit", lab.write("t.yaml", grid("t", 1, 1)))
     lab.winnow("pause", "t")
     lab.write("go", "")
