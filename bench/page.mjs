@@ -464,8 +464,22 @@ async function logged(browser, total) {
   results["1,000 curves"] = { "first paint": time,
     transferred: `${Math.round(await page.evaluate(transferred) / 1000)} kB` };
   await page.context().close();
+  results["1,000 curves"].expand = await openCurves(browser, `${server.url}/#/sweeps/curves`);
   console.table(results);
   await stop(server.child);
+}
+
+/** From the click on the tab of the curves, on a page that shows its overview. */
+async function openCurves(browser, address) {
+  const { page } = await visit(browser, address, () => window.settled(true));
+  await page.locator("canvas").first().waitFor();
+  const start = await page.getByText("Learning curves").first().evaluate((tab) => {
+    tab.click();
+    return performance.now();
+  });
+  const time = await page.evaluate(curvesPainted) - start;
+  await page.context().close();
+  return ms(time);
 }
 
 // ---- what people come for ----

@@ -87,13 +87,15 @@ void search_add_index(struct sql *sql,
 }
 
 /* Appends " FROM … WHERE …" for the runs `r` of a set that is not empty, and possibly
- * for as many others. */
-static void add_runs(struct sql *sql, const struct run_set *set)
+ * for others in between. Passing those is cheap if the key is a column of `r`. */
+static void
+add_runs(struct sql *sql, const struct run_set *set, const struct filter_key *key)
 {
+    size_t passed_per_run = key->name == NULL ? 5 : 2;
     size_t len = set->runs.len;
     uint64_t first = set->runs.ptr[0];
     uint64_t last = set->runs.ptr[len - 1];
-    if (last - first < 2 * len) {
+    if (last - first < passed_per_run * len) {
         sql_add(sql, " FROM runs r NOT INDEXED WHERE r.id BETWEEN ");
         sql_add_i64(sql, (int64_t)first);
         sql_add(sql, " AND ");
@@ -171,7 +173,7 @@ static void read_by_lookup(const struct scan *scan, const struct filter_key *key
     sql_init(&sql);
     sql_add(&sql, "SELECT r.id, ");
     search_add_value(scan->db, &sql, key);
-    add_runs(&sql, scan->set);
+    add_runs(&sql, scan->set, key);
     scan_rows(scan, &sql);
 }
 
@@ -241,7 +243,7 @@ static void match_by_lookup(const struct scan *scan, const struct filter_clause 
     AUTO_SQL struct sql sql;
     sql_init(&sql);
     sql_add(&sql, "SELECT r.id");
-    add_runs(&sql, scan->set);
+    add_runs(&sql, scan->set, &clause->key);
     sql_add(&sql, " AND (");
     search_add_clause(scan->db, &sql, clause);
     sql_add(&sql, ")");

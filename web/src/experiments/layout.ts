@@ -3,7 +3,7 @@
 // loaded and expanded rows, not on the number of runs.
 import type { Row } from "./source";
 
-export const PAGE_ROWS = 100;
+export const PAGE_ROWS = 50;
 
 export interface Page {
   rows: Row[];

@@ -12,7 +12,7 @@ const HEADER_HEIGHT = 44;
 /** Browsers limit the height of an element. Longer tables scroll faster than the scrollbar. */
 const HEIGHT_MAX = 8_000_000;
 /** Lines that are rendered beyond each edge. */
-const OVERSCAN = 5;
+const OVERSCAN = 3;
 
 export interface Viewport {
   ref: RefObject<HTMLDivElement>;
