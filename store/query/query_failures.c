@@ -243,6 +243,17 @@ static void thin_through(struct ends *ends)
     ends->through.len = THROUGH_MAX;
 }
 
+/* A run that finished without the chosen metric has not failed, unlike one with NaN. */
+static bool lacks_metric(const struct subject *subject, size_t row)
+{
+    return subject->members != NULL
+           && members_metric(&subject->reader->db, subject->members,
+                             subject->objective.metric)
+                      ->column.cells.ptr[row]
+                      .label
+                  == 0;
+}
+
 static void find_ends(const struct columns *columns, struct ends *ends)
 {
     const struct trials trials = { .space = columns->space,
@@ -256,13 +267,13 @@ static void find_ends(const struct columns *columns, struct ends *ends)
     for (uint32_t i = 0; i < trials.len; i++) {
         bool counts = next < counted.len && counted.rows[next] == i;
         next += counts ? 1 : 0;
-        if (counts) {
+        bool finished = trials.states[i] == TRIAL_FINISHED;
+        if (counts
+            || (finished && isnan(trials.values[i])
+                && lacks_metric(ends->subject, i))) {
             vec_push(&ends->through, i);
-        } else if (trials.states[i] == TRIAL_FINISHED && !isnan(trials.values[i])) {
+        } else if (finished && !isnan(trials.values[i])) {
             vec_push(&ends->diverged, i);
-        } else if (trials.states[i] == TRIAL_FINISHED
-                   && ends->subject->choice.metric == NULL) {
-            vec_push(&ends->through, i);
         }
     }
     counted_fini(&counted);

@@ -288,6 +288,7 @@ def misleading_folds(lab, server):
             server.log("f", model, {"foldIdx": k, "n_train": 100 + k // 2},
                        {"val_acc": score, "flux": 1}, status="FINISHED" if score else "FAILED")
     equal(best_name(server, "experiment:folds"), "good")
+    equal(server.get("experiment:folds", "failures")["through"], 3, "also the one without a value")
     lab.winnow("best", "experiment:folds", "--metric", "flux", status=2)
     equal(server.get("experiment:folds", "summary")["metric"], "val_acc", "after a failed command")
 
