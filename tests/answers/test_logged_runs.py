@@ -96,11 +96,14 @@ def study_over_http(server, parent, children):
     shown = server.get(parent, "trials/7")
     equal((shown["run_id"], shown["name"], shown["number"]), (columns["run_id"][7], "child-7", 7))
     curve = server.get(parent, "curves", limit=1000)["curves"][0]
-    equal((curve["number"], curve["value"]), (done[0]["number"], [done[0]["loss"] + d for d in (3, 1, 0)]))
-    equal(len(server.get(parent, "curves", key="flux", numbers=f"{done[3]['number']},999")["curves"]), 1)
+    equal((curve["number"], curve["value"]),
+          (done[0]["number"], [done[0]["loss"] + d for d in (3, 1, 0)]))
+    flux = server.get(parent, "curves", key="flux", numbers=f"{done[3]['number']},999")
+    equal(len(flux["curves"]), 1)
     equal(len(server.get(parent, "timeline")["attempts"]), 60)
     cause, = server.get(parent, "failures")["causes"]
-    assert cause["cause"].startswith("MemoryError") and cause["rule"]["text"].startswith("noise >="), cause
+    assert cause["cause"].startswith("MemoryError"), cause
+    assert cause["rule"]["text"].startswith("noise >="), cause
     assert "did you mean 'val_loss'" in server.get(parent, "best", 404, metric="val_los")
     assert "best" not in server.get(parent, "summary", metric="flux")
     return done
@@ -157,7 +160,8 @@ def unusual_children(server):
     assert runs[0][:8] in server.get("a", "summary", 400)
     server.client.post("runs/delete", run_id=runs[0])
     equal(server.order(parent), [1, 2, 3, 4, 5, 6], "deleting renumbers nothing")
-    server.client.post("runs/log-metric", run_id=runs[1], key="auc", value=0.75, timestamp=1, step=1)
+    server.client.post("runs/log-metric", run_id=runs[1], key="auc", value=0.75, timestamp=1,
+                       step=1)
     equal(server.get(parent, "summary")["best"], 0.75, "the cache follows writes")
     server.use("elsewhere")
     late = server.log("late", metrics={"auc": 0.77})
@@ -178,7 +182,8 @@ def folds_and_experiments(lab, server):
     server.log("alone", params={"c": 5}, metrics={"val_f1": 0.65})
     rows = server.get("experiment:mixed", "trials")
     equal([(row["name"], round(row["value"], 9)) for row in rows],
-          [("first-0", 0.6), ("first-1", 0.5), ("second-0", 0.7), ("second-1", 0.15), ("alone", 0.65)])
+          [("first-0", 0.6), ("first-1", 0.5), ("second-0", 0.7), ("second-1", 0.15),
+           ("alone", 0.65)])
     summary = server.get("mixed", "summary")
     equal(summary["id"], f"experiment:{server.experiment}")
     has_note(summary, "2 searches replaced")
