@@ -191,7 +191,7 @@ const sorts = (i) => {
 };
 
 const filters = (i) => {
-  const texts = ["params.lr > 0.01", "value > 0.9", "params.opt = 'adam' AND value < 0.5", "",
+  const texts = ["params.lr > 0.01", "value > 0.9", "params.opt = 'adam' AND value < 3", "",
     "params.depth >= 11", "metrics.m3 > 3.5"];
   const field = document.querySelector(".completing input");
   const begin = performance.now();
