@@ -70,7 +70,8 @@ def lost_point(lab):
 
 def invented_point(lab):
     """It came to the store by another way than the output."""
-    sees(lab, "echo value=1; winnow log metric other 5; winnow log metric value 3 --step 2",
+    # The recorder may delay the line, so an implicit step would depend on who is first.
+    sees(lab, "echo value=1 step=0; winnow log metric other 5; winnow log metric value 3 --step 2",
          "trial 0 attempt 1: value step 2 = 3 is stored once too often")
 
 
