@@ -92,7 +92,8 @@ def tree(pid):
 def attempt_body(lab):
     """Prints points, each written down before, until its attempt may end."""
     written, go = lab.path("written."), lab.path("go.")
-    return ("i=0; while [ ! -e " + go + "$WINNOW_ATTEMPT ]; do "
+    return ("echo $$ >" + lab.path("pid.") + "$WINNOW_ATTEMPT; "
+            "i=0; while [ ! -e " + go + "$WINNOW_ATTEMPT ]; do "
             "echo $i >>" + written + "$WINNOW_ATTEMPT; "
             "echo value=$WINNOW_ATTEMPT$i step=$i; i=$((i+1)); sleep 0.05; done")
 
@@ -120,6 +121,7 @@ def frozen(lab, whole_tree, thaw_while_it_runs):
     wait_for("its points", lambda: len(stored(lab, 1)) >= 3)
     pids = tree(old.pid)
     assert len(pids) >= 4, pids  # agent, helper, its watcher, the shell
+    shell = int(lab.read("pid.1"))
     hurt = pids if whole_tree else [old.pid]
     tell(hurt, signal.SIGSTOP)
     new = lab.agent(endpoint, "new", "--slots", "1")
@@ -130,7 +132,8 @@ def frozen(lab, whole_tree, thaw_while_it_runs):
         record = second_attempt(lab), stored(lab, 2), lab.json("trials", "last")
     tell(reversed(hurt), signal.SIGCONT)
     # It hears that it was superseded, ends its trial and says all it has to say.
-    wait_for("its trial to end", lambda: not any(process_alive(p) for p in pids[-2:]))
+    wait_for("its trial to end", lambda: not process_alive(shell))
+    old.wait_err(r"(?s)connected to.*connected to")
     if thaw_while_it_runs:
         more = len(stored(lab, 2)) + 3
         wait_for("the second one to go on", lambda: len(stored(lab, 2)) >= more)
