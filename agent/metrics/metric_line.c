@@ -71,6 +71,7 @@ static void scan_part(const struct metric_rules *rules,
         case METRIC_FILE:
         case METRIC_CSV:
         case METRIC_TENSORBOARD:
+        case METRIC_WANDB:
             break; /* not on lines: agent/follow/follow.c */
         case METRIC_SOURCE_NR:
             UNREACHABLE();

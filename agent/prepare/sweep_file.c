@@ -35,9 +35,10 @@ static enum err_code sweep_file_load(struct sweep_file *file,
                                       .mlproject_source = "MLproject",
                                       .samplers = samplers,
                                       .pruners = pruners };
+    const uint32_t first_rules = 0;
     enum err_code code = sweep_spec_parse(&input, &file->spec, err);
     if (code != ERR_OK) { /* what it lists in `enqueue` was allowed when it began */
-        input.old_rules = true;
+        input.rules = &first_rules;
         code = sweep_spec_parse(&input, &file->spec, err);
     }
     if (code != ERR_OK) {

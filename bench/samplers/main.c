@@ -83,7 +83,8 @@ struct sweep_spec *bench_spec(const struct bench *bench, const struct problem *p
                                             .samplers = &sampler_registry_all,
                                             .pruners = &pruner_registry_all,
                                             .command_optional = true,
-                                            .previous_algorithms = bench->previous };
+                                            .rules = bench->previous ? &(uint32_t){ 2 }
+                                                                     : NULL };
     bench_must(sweep_spec_parse(&input, &spec, &err), &err);
     return spec;
 }

@@ -135,14 +135,14 @@ static void read_file(struct top_fetch *fetch, struct top_update *out)
     }
     const json_t *newest = json_array_get(revisions, json_array_size(revisions) - 1);
     const char *text = json_text(newest, "text");
-    const json_t *rules = json_object_get(newest, "rules");
+    uint32_t rules = (uint32_t)json_integer_value(json_object_get(newest, "rules"));
     struct sweep_spec_input input = { .text = text,
                                       .text_len = strlen(text),
                                       .source = "",
                                       .samplers = &sampler_registry_all,
                                       .pruners = &pruner_registry_all,
                                       .command_optional = true,
-                                      .old_rules = json_integer_value(rules) < 2 };
+                                      .rules = &rules };
     fetch->objective.read = objective_read_of(text);
     if (sweep_spec_parse(&input, &spec, NULL) == ERR_OK) {
         out->total = sweep_spec_trials(spec);

@@ -306,6 +306,7 @@ static void put_metrics(const struct sweep_spec *spec, struct strbuf *out)
             put_path("csv", source->text, out);
             continue;
         case METRIC_TENSORBOARD:
+        case METRIC_WANDB:
             put_path("tensorboard", source->text, out);
             continue;
         case METRIC_SOURCE_NR:

@@ -42,7 +42,7 @@ struct spec_reader {
     struct str text;    /* its bytes, to find columns inside a scalar; may be empty */
     struct spec_faults *faults;
     bool old_rules;           /* see struct space */
-    bool previous_algorithms; /* see struct sweep_spec_input */
+    bool previous_algorithms; /* before SWEEP_RULES 3, see sampler_ops.previous */
 };
 
 /* A value in the file, and what messages call it: "budget.trials". */

@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/yaml.h"
+#include "core/record.h"
 #include "core/spec/guess.h"
 #include "core/spec/pool_spec.h"
 #include "core/spec/spec_secret.h"
@@ -239,13 +240,15 @@ enum err_code sweep_spec_parse(const struct sweep_spec_input *input,
         return code;
     }
     struct spec_faults faults = { .len = 0 };
+    uint32_t rules = input->rules != NULL ? *input->rules : SWEEP_RULES;
     const struct spec_reader r = { .source = input->source,
                                    .text = str_from(text),
                                    .faults = &faults,
-                                   .old_rules = input->old_rules,
-                                   .previous_algorithms = input->previous_algorithms };
+                                   .old_rules = rules < 2,
+                                   .previous_algorithms = rules < 3 };
     struct sweep_spec *spec = mem_alloc(sizeof *spec);
     spec->text = mem_strdup(text);
+    spec->rules = rules;
     read_all(spec_item(&r, root, NULL), input, spec);
     code = spec_faults_first(&faults, err);
     if (input->faults != NULL) {

@@ -115,6 +115,7 @@ enum metric_source_kind {
     METRIC_FILE,        /* a metrics file, whatever its format */
     METRIC_CSV,         /* a table under a line of names */
     METRIC_TENSORBOARD, /* the event files below a folder */
+    METRIC_WANDB,       /* what the program passes to wandb.log */
     METRIC_SOURCE_NR
 };
 
@@ -215,13 +216,18 @@ struct import_source {
 /* Why the keys of a source do not go together; NULL: they do. */
 const char *import_source_problem(const struct import_source *source);
 
+struct config_spec;
 struct pool_spec;
+struct wandb_spec;
 
 struct sweep_spec {
     char *name;
     char *experiment; /* the name of its MLflow experiment; NULL: Default */
-    char *text; /* the file as it is stored: without the password of its project */
+    char *text;     /* the file as it is stored: without the password of its project */
+    uint32_t rules; /* SWEEP_RULES (core/record.h) when the sweep began */
     struct project project;
+    struct config_spec *config;       /* `config`; NULL: none */
+    struct wandb_spec *wandb;         /* `wandb`; NULL: none */
     struct command_template *command; /* from `command:` or the MLproject entry point;
                                          NULL only with command_optional */
     bool command_from_entry;          /* it is the MLproject's */
@@ -276,8 +282,7 @@ struct sweep_spec_input {
     const struct sampler_registry *samplers;
     const struct pruner_registry *pruners;
     bool command_optional;      /* ask-tell: no command, project or bound needed */
-    bool old_rules;             /* the sweep began before SWEEP_RULES 2, see space.h */
-    bool previous_algorithms;   /* … before SWEEP_RULES 3, see sampler_ops.previous */
+    const uint32_t *rules;      /* SWEEP_RULES when the sweep began; NULL: it is new */
     struct spec_faults *faults; /* gets all that is wrong; NULL: the first is enough */
 };
 

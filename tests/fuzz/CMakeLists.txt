@@ -26,7 +26,7 @@ add_fuzz_target(json fuzz_json.c LIBS base)
 # Parsers of the other folders, as they come.
 foreach(pair sweep_yaml:core mlproject:core filter:core metric_read:core metric_line:agent codec:proto link:serving
     json_request:coordinator archive:packages points:points
-    question:serving_model mlmodel:serving_model)
+    question:serving_model mlmodel:serving_model config_merge:core wandb_file:agent_core)
   string(REGEX MATCH "^[^:]+" name "${pair}")
   string(REGEX MATCH "[^:]+$" library "${pair}")
   if(TARGET ${library} AND EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/fuzz_${name}.c")

@@ -379,8 +379,7 @@ apply_sweep_created(struct engine *engine, const struct record *record, struct e
     struct sweep_spec_input input =
         engine_spec_input(engine, created->name, created->text, created->mlproject);
     input.command_optional = true; /* it was checked when it was submitted */
-    input.old_rules = created->rules < 2;
-    input.previous_algorithms = created->rules < 3;
+    input.rules = &created->rules;
     enum err_code code = sweep_spec_parse(&input, &spec, err);
     if (code != ERR_OK) {
         return code;

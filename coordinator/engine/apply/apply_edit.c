@@ -290,8 +290,7 @@ static enum err_code apply_edited(const struct engine *engine,
     struct sweep_spec_input input =
         engine_spec_input(engine, sweep->spec->name, edited->text, edited->mlproject);
     input.command_optional = true; /* it was checked when it was edited */
-    input.old_rules = sweep->rules < 2;
-    input.previous_algorithms = sweep->rules < 3;
+    input.rules = &sweep->rules;
     enum err_code code = sweep_spec_parse(&input, &spec, err);
     if (code != ERR_OK) {
         return code;

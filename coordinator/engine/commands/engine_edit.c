@@ -449,8 +449,7 @@ static enum err_code edit_prepare(struct engine *engine,
     struct sweep_spec_input input =
         engine_spec_input(engine, ev->source, ev->text, edit->mlproject);
     input.command_optional = edit->was->command == NULL;
-    input.old_rules = edit->sweep->rules < 2;
-    input.previous_algorithms = edit->sweep->rules < 3;
+    input.rules = &edit->sweep->rules;
     code = sweep_spec_parse(&input, &edit->spec, err);
     if (code != ERR_OK) {
         return code;

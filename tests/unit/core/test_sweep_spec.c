@@ -59,7 +59,8 @@ static void check_sampler(const char *search, bool old_rules, const char *expect
                                             .text_len = strlen(text),
                                             .source = "t.yaml",
                                             .samplers = &sampler_registry_all,
-                                            .old_rules = old_rules };
+                                            .rules =
+                                                old_rules ? &(uint32_t){ 1 } : NULL };
     struct sweep_spec *spec = NULL;
     struct err err = { 0 };
     assert_ok(sweep_spec_parse(&input, &spec, &err), &err);

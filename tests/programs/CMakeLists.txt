@@ -1,0 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
+# Programs that run unchanged: config files, Hydra, Lightning, W&B. The frameworks are replaced by
+# stand-ins here; scripts/peers.sh runs the real ones.
+add_python_tests(programs_)
