@@ -43,6 +43,7 @@ struct msg_hello {
     uint64_t gpu_mask;    /* bit i: device index i */
     uint32_t nodes;       /* machines of its job; 0: 1 */
     bool sets_experiment; /* it passes a sweep's experiment on to the trials */
+    bool loses_spelling;  /* it predates SWEEP_RULES 4, and passes 1.0 as 1 */
     const char *home_id;  /* NULL when nothing is held */
     const struct held_attempt *held;
     size_t held_len;
@@ -119,6 +120,7 @@ struct msg_sweep {
     const char *experiment; /* its name in the sweep file; NULL: Default */
     int64_t experiment_id;
     const char *experiment_location; /* of its runs' artifacts; NULL: the home */
+    uint32_t rules; /* SWEEP_RULES when the sweep began; 3 if the sender omits it */
 };
 
 struct msg_assign {

@@ -100,8 +100,10 @@ struct rec_note {
  *   2  `forbid` is exact with decimals, and samplers find the little that it leaves;
  *      they learn from trials that failed for a reason of their own
  *   3  the sampler `auto` is new (sampler_ops.previous), and the pruner `auto` stops by
- *      a forecast, which samplers take for the trial's result */
-#define SWEEP_RULES 3u
+ *      a forecast, which samplers take for the trial's result
+ *   4  values keep the spelling of the sweep file (`1.0`, `007`), and evaluations
+ * within one epoch are separate steps for the pruner `auto` */
+#define SWEEP_RULES 4u
 
 /* A coordinator opened the home, or one that runs compared its clocks. */
 struct rec_session {

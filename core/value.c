@@ -5,7 +5,10 @@
 
 #include "base/compiler.h"
 #include "base/json.h"
+#include "base/limits.h"
+#include "base/mem.h"
 #include "base/num.h"
+#include "base/yaml.h"
 
 #include <inttypes.h>
 #include <math.h>
@@ -48,20 +51,85 @@ bool value_eq(struct value a, struct value b)
     return !value_has_str(a) || strcmp(a.as.str, b.as.str) == 0;
 }
 
+bool value_parse_int(const char *text, int64_t *out)
+{
+    AUTO_FREE char *copy = mem_strdup(text);
+    const struct yaml_node node = { .kind = YAML_SCALAR,
+                                    .text = copy,
+                                    .text_len = strlen(copy) };
+    return yaml_as_i64(&node, out) == ERR_OK;
+}
+
+static bool parse_number(const char *text, double *out)
+{
+    int64_t integer = 0;
+    if (value_parse_int(text, &integer)) {
+        *out = (double)integer;
+        return true;
+    }
+    return num_parse_f64(str_from(text), out) == ERR_OK;
+}
+
+/* The JSON word for a boolean or null as YAML or Python spell it; else the text. */
+static const char *json_word(const char *text)
+{
+    static const char *const words[][2] = {
+        { "True", "true" },   { "TRUE", "true" }, { "False", "false" },
+        { "FALSE", "false" }, { "None", "null" }, { "Null", "null" },
+        { "NULL", "null" },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
+        if (strcmp(text, words[i][0]) == 0) {
+            return words[i][1];
+        }
+    }
+    return text;
+}
+
+/* Python's str() of a JSON list. Other text stays as it is. */
+static void print_as_python(const char *text, struct strbuf *out)
+{
+    value_print_python((struct value){ .kind = VALUE_LIST, .as.str = text }, out);
+}
+
+static bool same_list(const char *a, const char *b)
+{
+    AUTO_STRBUF struct strbuf left = STRBUF_INIT(JSON_BYTES_MAX);
+    AUTO_STRBUF struct strbuf right = STRBUF_INIT(JSON_BYTES_MAX);
+    if (a[0] != '[' || b[0] != '[') {
+        return false;
+    }
+    print_as_python(a, &left);
+    print_as_python(b, &right);
+    return str_eq(strbuf_str(&left), strbuf_str(&right));
+}
+
 bool value_text_same(const char *a, const char *b)
 {
     double x = 0.0;
     double y = 0.0;
-    return strcmp(a, b) == 0
-           || (num_parse_f64(str_from(a), &x) == ERR_OK
-               && num_parse_f64(str_from(b), &y) == ERR_OK && x >= y && x <= y)
-           || (strcmp(a, "true") == 0 && strcmp(b, "True") == 0)
-           || (strcmp(a, "false") == 0 && strcmp(b, "False") == 0);
+    return strcmp(json_word(a), json_word(b)) == 0
+           || (parse_number(a, &x) && parse_number(b, &y) && x >= y && x <= y)
+           || same_list(a, b);
+}
+
+/* Readers such as Python's tell 1 from 1.0. */
+static void print_real(double real, bool decimal_point, struct strbuf *out)
+{
+    char text[NUM_TEXT_SIZE];
+    size_t len = num_format_f64(real, text);
+    strbuf_add(out, text, len);
+    if (decimal_point && isfinite(real) && strcspn(text, ".eE") == len) {
+        strbuf_adds(out, ".0");
+    }
 }
 
 void value_print(struct value value, struct strbuf *out)
 {
-    char text[NUM_TEXT_SIZE];
+    if (value.spelling != NULL) {
+        strbuf_adds(out, value.spelling);
+        return;
+    }
     switch (value.kind) {
     case VALUE_NONE:
         return;
@@ -72,7 +140,7 @@ void value_print(struct value value, struct strbuf *out)
         strbuf_addf(out, "%" PRId64, value.as.integer);
         return;
     case VALUE_FLOAT:
-        strbuf_add(out, text, num_format_f64(value.as.real, text));
+        print_real(value.as.real, value.decimal_point, out);
         return;
     case VALUE_NULL:
         strbuf_adds(out, "null");
@@ -87,30 +155,28 @@ void value_print(struct value value, struct strbuf *out)
     UNREACHABLE();
 }
 
-/* A float keeps its type for readers that tell 1 from 1.0. */
-static void print_json_real(double real, struct strbuf *out)
-{
-    char text[NUM_TEXT_SIZE];
-    size_t len = num_format_f64(real, text);
-    if (!isfinite(real)) {
-        strbuf_addf(out, "\"%s\"", text);
-        return;
-    }
-    strbuf_add(out, text, len);
-    if (strcspn(text, ".eE") == len) {
-        strbuf_adds(out, ".0");
-    }
-}
-
 void value_print_json(struct value value, struct strbuf *out)
 {
+    value.spelling = NULL;
     if (value.kind == VALUE_NONE) {
         strbuf_adds(out, "null");
     } else if (value.kind == VALUE_STR) {
         json_emit_str(str_from(value.as.str), out);
     } else if (value.kind == VALUE_FLOAT) {
-        print_json_real(value.as.real, out);
+        const char *quote = isfinite(value.as.real) ? "" : "\"";
+        strbuf_adds(out, quote);
+        print_real(value.as.real, true, out);
+        strbuf_adds(out, quote);
     } else {
         value_print(value, out);
+    }
+}
+
+void value_print_source(struct value value, struct strbuf *out)
+{
+    if (value.spelling != NULL) {
+        strbuf_adds(out, value.spelling);
+    } else {
+        value_print_json(value, out);
     }
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* value.h – a parameter's value as people see it: typed, with one canonical text. */
+/* value.h – a parameter's value as people see it: its type and its text. */
 #ifndef CORE_VALUE_H
 #define CORE_VALUE_H
 
@@ -29,6 +29,8 @@ struct value {
         double real;
         const char *str;
     } as;
+    const char *spelling; /* of a choice in the sweep file, borrowed; NULL: canonical */
+    bool decimal_point;   /* a float without a fraction is printed as 1.0, not as 1 */
 };
 
 /* True when kinds and values are equal; an int and a float of equal value are equal. */
@@ -40,15 +42,25 @@ bool value_has_str(struct value value);
 /* True for ints and floats; *number_out receives the value as a double. */
 bool value_number(struct value value, double *number_out);
 
-/* Appends the canonical text, which programs are given: shortest round-trip numbers,
- * true/false, null, the bare string, a list as JSON without blanks. */
+/* Appends the value's spelling, or else the canonical text: shortest round-trip
+ * numbers, true/false, null, the bare string, a list as JSON without spaces. */
 void value_print(struct value value, struct strbuf *out);
 
+/* Appends what Python's str() returns for the value: True, None, 1e-05, [64, 'a']. */
+void value_print_python(struct value value, struct strbuf *out);
+
+/* Reads an integer in any spelling that a sweep file allows: 7, +7, 007, 0x7, 0o7. */
+bool value_parse_int(const char *text, int64_t *out);
+
 /* Whether two texts are one value in different spellings, as a program may write what
- * it was given: 1e-3 and 0.001, true and True. */
+ * it was given: 1e-3 and 0.001, true and True, null and None, [1,2] and [1, 2]. */
 bool value_text_same(const char *a, const char *b);
 
-/* Appends the value as a JSON literal (strings quoted and escaped, NONE as null). */
+/* Appends the value as a JSON literal (strings quoted and escaped, NONE as null). A
+ * float always has a point or an exponent. The spelling is ignored. */
 void value_print_json(struct value value, struct strbuf *out);
+
+/* Appends the value as a sweep file takes it: its spelling, or else as JSON. */
+void value_print_source(struct value value, struct strbuf *out);
 
 #endif

@@ -34,10 +34,13 @@ static enum err_code sweep_file_load(struct sweep_file *file,
                                           strlen(text_or(message->mlproject, "")),
                                       .mlproject_source = "MLproject",
                                       .samplers = samplers,
-                                      .pruners = pruners };
+                                      .pruners = pruners,
+                                      .rules = &message->rules };
     const uint32_t first_rules = 0;
     enum err_code code = sweep_spec_parse(&input, &file->spec, err);
-    if (code != ERR_OK) { /* what it lists in `enqueue` was allowed when it began */
+    /* An older coordinator does not send the rules, and `enqueue` may list a point that
+     * only the first ones allow. */
+    if (code != ERR_OK && message->rules < 4) {
         input.rules = &first_rules;
         code = sweep_spec_parse(&input, &file->spec, err);
     }

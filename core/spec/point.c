@@ -152,3 +152,16 @@ enum err_code point_from_json(const struct space *space,
     }
     return fault_text(space, x_out, err);
 }
+
+void point_print_value(const struct space *space,
+                       size_t i,
+                       double v,
+                       struct strbuf *out)
+{
+    struct value value = space_value(space, i, v);
+    if (space->python_spelling) {
+        value_print_python(value, out);
+    } else {
+        value_print(value, out);
+    }
+}

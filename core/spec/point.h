@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* point.h – points that people give by name and value. */
+/* point.h – points by name and value, as people give them and programs get them. */
 #ifndef CORE_SPEC_POINT_H
 #define CORE_SPEC_POINT_H
 
@@ -30,5 +30,12 @@ enum err_code point_from_json(const struct space *space,
                               const json_t *params,
                               double *x_out,
                               struct err *err);
+
+/* Appends the text that a program gets for parameter i at internal value v: as typed in
+ * the sweep file, or with space->python_spelling as Python's str(). Nothing for NaN. */
+void point_print_value(const struct space *space,
+                       size_t i,
+                       double v,
+                       struct strbuf *out);
 
 #endif

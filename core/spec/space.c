@@ -29,14 +29,20 @@ static const double powers_of_ten[] = {
 
 /* ---- memory ---- */
 
+static void free_text(const char *owned)
+{
+    char *text = NULL;
+    memcpy(&text, &owned, sizeof text);
+    mem_free(text);
+}
+
 static void param_fini(struct param *param)
 {
     for (size_t i = 0; i < param->items_len; i++) {
         if (value_has_str(param->items[i])) {
-            char *text = NULL;
-            memcpy(&text, &param->items[i].as.str, sizeof text);
-            mem_free(text);
+            free_text(param->items[i].as.str);
         }
+        free_text(param->items[i].spelling);
     }
     mem_free(param->items);
     mem_free(param->name);
@@ -233,6 +239,36 @@ double space_grid_at(const struct space *space, size_t i, uint64_t k)
 
 /* ---- typed values ---- */
 
+/* num_format_f64 prints larger integers with an exponent. */
+#define PLAIN_INTEGER_END 1e15
+/* A grid that starts with this many integers is taken to have no fractions. */
+#define INTEGRAL_POINTS_MAX 64
+
+bool space_is_integral(const struct space *space, size_t i)
+{
+    const struct param *param = &space->params[i];
+    uint64_t len = space_grid_len(space, i);
+    bool integral = param->kind == PARAM_FLOAT && len > 0
+                    && fmax(-param->low, param->high) < PLAIN_INTEGER_END;
+    for (uint64_t k = 0; integral && k < len && k < INTEGRAL_POINTS_MAX; k++) {
+        double v = space_grid_at(space, i, k);
+        integral = v == nearbyint(v);
+    }
+    return integral;
+}
+
+void space_print_bound(const struct space *space,
+                       size_t i,
+                       double v,
+                       struct strbuf *out)
+{
+    bool needs_point = space->params[i].decimal_point && space_is_integral(space, i);
+    value_print((struct value){ .kind = VALUE_FLOAT,
+                                .as.real = v,
+                                .decimal_point = needs_point },
+                out);
+}
+
 struct value space_value(const struct space *space, size_t i, double v)
 {
     ASSERT(i < space->len);
@@ -241,7 +277,9 @@ struct value space_value(const struct space *space, size_t i, double v)
         return (struct value){ .kind = VALUE_NONE };
     }
     if (param->kind == PARAM_FLOAT) {
-        return (struct value){ .kind = VALUE_FLOAT, .as.real = v };
+        return (struct value){ .kind = VALUE_FLOAT,
+                               .as.real = v,
+                               .decimal_point = param->decimal_point };
     }
     if (param->kind == PARAM_INT) {
         return (struct value){ .kind = VALUE_INT, .as.integer = (int64_t)v };

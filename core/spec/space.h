@@ -43,6 +43,7 @@ struct param {
     bool log;          /* searched on a logarithmic scale */
     bool ordered;      /* a choice whose items are numbers, searched by their order */
     uint32_t grid; /* grid: N points of a float for the grid sampler; 0: not given */
+    bool decimal_point;  /* of a float's values, see struct value */
     struct value *items; /* choices, in the file's order */
     size_t items_len;
     bool has_guess;    /* the user expects good results near `guess` */
@@ -63,6 +64,7 @@ struct space {
     bool relations_steer; /* a condition depends on a parameter of these */
     bool old_rules; /* of a sweep that began before SWEEP_RULES 2: expressions compare
                        doubles as they are, and points are only drawn */
+    bool python_spelling; /* programs get values as Python's str() prints them */
 };
 
 /* Releases what the space owns. NULL and half-built spaces are fine. */
@@ -102,6 +104,17 @@ double space_grid_at(const struct space *space, size_t i, uint64_t k);
 /* Number of distinct points ignoring conditions and forbids, 0 when infinite,
  * UINT64_MAX when it does not fit. */
 uint64_t space_size(const struct space *space);
+
+/* True for a float parameter whose step or grid yields only integers, such as
+ * {float: [16, 128], step: 16}. */
+bool space_is_integral(const struct space *space, size_t i);
+
+/* Appends a bound or the step of parameter i for a sweep file, so that the file gives
+ * its values the same spelling. */
+void space_print_bound(const struct space *space,
+                       size_t i,
+                       double v,
+                       struct strbuf *out);
 
 /* The typed value of parameter i at internal value v (NaN gives VALUE_NONE). */
 struct value space_value(const struct space *space, size_t i, double v);

@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "core/spec/expr.h"
 #include "core/spec/point.h"
 
@@ -29,6 +30,17 @@ static bool same_items(const struct param *a, const struct param *b)
     return true;
 }
 
+bool space_same_spelling(const struct param *a, const struct param *b)
+{
+    bool same = a->decimal_point == b->decimal_point && a->items_len == b->items_len;
+    for (size_t k = 0; same && k < a->items_len; k++) {
+        same =
+            strcmp(text_or(a->items[k].spelling, ""), text_or(b->items[k].spelling, ""))
+            == 0;
+    }
+    return same;
+}
+
 bool space_same_layout(const struct space *a, const struct space *b)
 {
     if (a->len != b->len) {
@@ -38,7 +50,7 @@ bool space_same_layout(const struct space *a, const struct space *b)
         const struct param *of_a = &a->params[i];
         const struct param *of_b = &b->params[i];
         if (of_a->kind != of_b->kind || strcmp(of_a->name, of_b->name) != 0
-            || !same_items(of_a, of_b)) {
+            || !same_items(of_a, of_b) || !space_same_spelling(of_a, of_b)) {
             return false;
         }
     }

@@ -14,10 +14,13 @@
 #include "core/spec/space.h"
 
 /* True when points of both spaces are the same arrays: the same parameters in the same
- * order, each of the same kind and with the same items in the same order. Bounds,
- * scales, steps and conditions may differ. */
+ * order, each of the same kind and with the same items in the same order and spelling.
+ * Bounds, scales, steps and conditions may differ. */
 MUST_USE
 bool space_same_layout(const struct space *a, const struct space *b);
+
+/* False if equal values of the two parameters may be printed differently. */
+bool space_same_spelling(const struct param *a, const struct param *b);
 
 /* True when every active value of the point x_from (from->len doubles) is a legal value
  * of the parameter of the same name in `to`. Then x_to_out (to->len doubles) holds the

@@ -80,12 +80,18 @@ static bool check_distinct(struct spec_item item, const struct param *param)
         struct strbuf AUTO_STRBUF key = STRBUF_INIT(PARAM_VALUE_BYTES_MAX + 2);
         strbuf_adds(&key, kind_mark(&param->items[i]));
         value_print(param->items[i], &key);
-        if (map_str_has(&seen, strbuf_str(&key))) {
-            distinct = spec_fail(spec_at(item, item.node->items[i]),
-                                 "'%s' has the choice '%s' twice", item.name,
-                                 strbuf_cstr(&key) + 1);
+        const struct yaml_node *node = item.node->items[i];
+        const struct yaml_node *first =
+            map_str_set(&seen, strbuf_str(&key), item.node->items[i]);
+        if (first != NULL) {
+            bool respelled =
+                is_number(&param->items[i]) && strcmp(first->text, node->text) != 0;
+            const char *advice =
+                respelled ? ", in two spellings; quote them to pass each as typed" : "";
+            distinct =
+                spec_fail(spec_at(item, node), "'%s' has the choice '%s' twice%s",
+                          item.name, strbuf_cstr(&key) + 1, advice);
         }
-        IGNORE_ERR(map_str_set(&seen, strbuf_str(&key), NULL) != NULL, "a set");
     }
     map_str_fini(&seen);
     return distinct;
@@ -282,5 +288,54 @@ void spec_read_param(struct spec_item item,
         read_choice(item, param);
     } else {
         read_range(item, space, param);
+    }
+}
+
+/* ---- spelling ---- */
+
+static void spell_choices(struct spec_item list, struct param *param)
+{
+    for (size_t k = 0; k < param->items_len; k++) {
+        struct value *value = &param->items[k];
+        struct strbuf AUTO_STRBUF canonical = STRBUF_INIT(PARAM_VALUE_BYTES_MAX);
+        struct strbuf AUTO_STRBUF typed = STRBUF_INIT(PARAM_VALUE_BYTES_MAX);
+        if (value->kind == VALUE_STR) {
+            continue;
+        }
+        struct spec_item item = spec_at(list, list.node->items[k]);
+        value_print(*value, &canonical);
+        spec_print_spelling(item, &typed);
+        if (typed.toobig || str_chars(strbuf_str(&typed)) > PARAM_VALUE_CHARS_MAX) {
+            spec_fail(item, "'%s' is longer than %d characters", item.name,
+                      PARAM_VALUE_CHARS_MAX);
+        } else if (!str_eq(strbuf_str(&typed), strbuf_str(&canonical))) {
+            value->spelling = strbuf_take(&typed);
+        }
+        value->decimal_point = value->kind == VALUE_FLOAT;
+    }
+}
+
+/* False for a missing step and for a bound that names a parameter. */
+static bool is_typed_as_float(const struct yaml_node *node)
+{
+    double number = 0.0;
+    return node != NULL && yaml_as_f64(node, &number) == ERR_OK
+           && (strchr(node->text, '.') != NULL || number != nearbyint(number));
+}
+
+void spec_read_spelling(struct spec_item item, struct space *space, size_t i)
+{
+    struct param *param = &space->params[i];
+    const struct yaml_node *list = item.node->kind == YAML_SEQ
+                                       ? item.node
+                                       : yaml_get(item.node, kinds[param->kind]);
+    if (param->kind == PARAM_CHOICE) {
+        spell_choices(spec_at(item, list), param);
+    } else if (param->kind == PARAM_FLOAT) {
+        /* {float: [16, 128], step: 16} may feed an option that takes only integers. */
+        param->decimal_point = !space_is_integral(space, i)
+                               || is_typed_as_float(list->items[0])
+                               || is_typed_as_float(list->items[1])
+                               || is_typed_as_float(yaml_get(item.node, "step"));
     }
 }

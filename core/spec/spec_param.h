@@ -13,4 +13,8 @@ void spec_read_param(struct spec_item item,
                      const struct space *space,
                      struct param *param);
 
+/* Gives the values of parameter i, which was read from `item` without errors, the
+ * spelling of the file. */
+void spec_read_spelling(struct spec_item item, struct space *space, size_t i);
+
 #endif

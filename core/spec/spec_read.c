@@ -4,6 +4,7 @@
 #include "core/spec/spec_read.h"
 
 #include "base/assert.h"
+#include "base/json.h"
 #include "base/num.h"
 #include "base/pattern.h"
 #include "base/strbuf.h"
@@ -515,8 +516,14 @@ bool spec_value(struct spec_item item, struct value *out)
     return true;
 }
 
+static bool is_json(const struct yaml_node *node)
+{
+    AUTO_JSON json_t *json = NULL;
+    return json_parse(node->text, node->text_len, &json, NULL) == ERR_OK;
+}
+
 /* As JSON; a float keeps its point. */
-static bool print_list(struct spec_item item, struct strbuf *out)
+static bool print_list(struct spec_item item, bool as_typed, struct strbuf *out)
 {
     const struct yaml_node *list = item.node;
     strbuf_addc(out, '[');
@@ -527,7 +534,10 @@ static bool print_list(struct spec_item item, struct strbuf *out)
             return false;
         }
         strbuf_adds(out, i > 0 ? "," : "");
-        value_print_json(value, out);
+        if (as_typed && value.kind != VALUE_STR && is_json(part.node)) {
+            value.spelling = part.node->text;
+        }
+        value_print_source(value, out);
     }
     strbuf_addc(out, ']');
     return true;
@@ -550,7 +560,7 @@ bool spec_choice(struct spec_item item, struct strbuf *list, struct value *out)
         return spec_value(item, out);
     }
     strbuf_reset(list);
-    if (!print_list(item, list)) {
+    if (!print_list(item, false, list)) {
         return false;
     }
     if (list->toobig || str_chars(strbuf_str(list)) > PARAM_VALUE_CHARS_MAX) {
@@ -559,4 +569,13 @@ bool spec_choice(struct spec_item item, struct strbuf *list, struct value *out)
     }
     *out = (struct value){ .kind = VALUE_LIST, .as.str = strbuf_cstr(list) };
     return true;
+}
+
+void spec_print_spelling(struct spec_item item, struct strbuf *out)
+{
+    if (item.node->kind == YAML_SEQ) {
+        print_list(item, true, out);
+    } else {
+        strbuf_adds(out, item.node->text);
+    }
 }

@@ -43,6 +43,7 @@ struct spec_reader {
     struct spec_faults *faults;
     bool old_rules;           /* see struct space */
     bool previous_algorithms; /* before SWEEP_RULES 3, see sampler_ops.previous */
+    bool keeps_spelling;      /* from SWEEP_RULES 4 on, see struct value */
 };
 
 /* A value in the file, and what messages call it: "budget.trials". */
@@ -150,6 +151,9 @@ bool spec_value(struct spec_item item, struct value *out);
 /* What a parameter may be: such a scalar, null, or a list of them, whose text `list`
  * keeps. */
 bool spec_choice(struct spec_item item, struct strbuf *list, struct value *out);
+/* Appends a valid choice that is not a string as it was typed. A list stays JSON, so
+ * items that JSON spells differently (True, 007, .5) get their canonical text. */
+void spec_print_spelling(struct spec_item item, struct strbuf *out);
 /* The index of one of the words; else `preset`. */
 size_t spec_word(struct spec_item item,
                  const char *const *words,

@@ -91,6 +91,14 @@ static void read_params(struct spec_item item, struct space *space)
     }
 }
 
+static void read_spellings(struct spec_item item, struct space *space)
+{
+    for (size_t i = 0; i < space->len && item.r->keeps_spelling; i++) {
+        spec_read_spelling(
+            spec_item(item.r, item.node->items[i], space->params[i].name), space, i);
+    }
+}
+
 static void read_guesses(struct spec_item item, struct space *space)
 {
     for (size_t i = 0; i < space->len; i++) {
@@ -259,6 +267,7 @@ struct space *spec_read_space(struct spec_item item, struct spec_map *file)
     space->old_rules = item.r->old_rules;
     read_params(item, space);
     if (faults->len == before) { /* expressions need parameters that are good */
+        read_spellings(item, space);
         read_guesses(item, space);
         read_conditions(item, space);
         order_params(item, space);

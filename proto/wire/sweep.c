@@ -36,6 +36,9 @@ wire_read_kept(const Winnow__Kept *from, struct msg_kept *out, struct err *err)
 
 /* ---- sweep ---- */
 
+/* The newest rules of a coordinator that does not send them. */
+#define RULES_UNSENT 3u
+
 enum err_code wire_pack_sweep(const struct msg_sweep *sweep,
                               uint8_t **data_out,
                               size_t *len_out,
@@ -46,6 +49,7 @@ enum err_code wire_pack_sweep(const struct msg_sweep *sweep,
     codec_init_sweep(&env, &body);
     WIRE_PUT(&body, sweep, sweep->sweep);
     WIRE_PUT(&body, revision, sweep->revision);
+    WIRE_PUT(&body, rules, sweep->rules);
     body.sweep_id = unconst(sweep->sweep_id);
     body.name = unconst(sweep->name);
     body.spec = unconst(sweep->spec);
@@ -65,6 +69,7 @@ struct msg_sweep wire_read_sweep(const Winnow__Sweep *from)
 {
     return (struct msg_sweep){ .sweep = from->sweep,
                                .revision = from->revision,
+                               .rules = from->has_rules ? from->rules : RULES_UNSENT,
                                .sweep_id = from->sweep_id,
                                .name = from->name,
                                .spec = from->spec,

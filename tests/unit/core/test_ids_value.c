@@ -60,18 +60,18 @@ static void values_print_and_compare(void **state)
         const char *text;
         const char *json;
     } table[] = {
-        { { VALUE_NONE, { .integer = 0 } }, "", "null" },
-        { { VALUE_BOOL, { .boolean = true } }, "true", "true" },
-        { { VALUE_INT, { .integer = INT64_MIN } },
+        { { .kind = VALUE_NONE, .as.integer = 0 }, "", "null" },
+        { { .kind = VALUE_BOOL, .as.boolean = true }, "true", "true" },
+        { { .kind = VALUE_INT, .as.integer = INT64_MIN },
           "-9223372036854775808",
           "-9223372036854775808" },
-        { { VALUE_FLOAT, { .real = 0.1 } }, "0.1", "0.1" },
-        { { VALUE_FLOAT, { .real = 1.0 } }, "1", "1.0" },
-        { { VALUE_FLOAT, { .real = 1e-7 } }, "1e-07", "1e-07" },
-        { { VALUE_FLOAT, { .real = HUGE_VAL } }, "Infinity", "\"Infinity\"" },
-        { { VALUE_NULL, { .integer = 0 } }, "null", "null" },
-        { { VALUE_LIST, { .str = "[64,32]" } }, "[64,32]", "[64,32]" },
-        { { VALUE_STR, { .str = "a\"\n" } }, "a\"\n", "\"a\\\"\\n\"" },
+        { { .kind = VALUE_FLOAT, .as.real = 0.1 }, "0.1", "0.1" },
+        { { .kind = VALUE_FLOAT, .as.real = 1.0 }, "1", "1.0" },
+        { { .kind = VALUE_FLOAT, .as.real = 1e-7 }, "1e-07", "1e-07" },
+        { { .kind = VALUE_FLOAT, .as.real = HUGE_VAL }, "Infinity", "\"Infinity\"" },
+        { { .kind = VALUE_NULL, .as.integer = 0 }, "null", "null" },
+        { { .kind = VALUE_LIST, .as.str = "[64,32]" }, "[64,32]", "[64,32]" },
+        { { .kind = VALUE_STR, .as.str = "a\"\n" }, "a\"\n", "\"a\\\"\\n\"" },
     };
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         struct strbuf AUTO_STRBUF out = STRBUF_INIT(100);
@@ -84,9 +84,9 @@ static void values_print_and_compare(void **state)
             assert_int_equal(value_eq(table[i].value, table[k].value), i == k);
         }
     }
-    const struct value one = { VALUE_INT, { .integer = 1 } };
+    const struct value one = { .kind = VALUE_INT, .as.integer = 1 };
     assert_true(value_eq(one, table[4].value));
-    const struct value text = { VALUE_STR, { .str = "1" } };
+    const struct value text = { .kind = VALUE_STR, .as.str = "1" };
     assert_false(value_eq(one, text));
 }
 

@@ -87,21 +87,21 @@ static void encoding_checks_values(void **state)
         struct value value;
         double v; /* NaN: an error */
     } table[] = {
-        { 0, { VALUE_INT, { .integer = 3 } }, 3 },
-        { 0, { VALUE_FLOAT, { .real = 3.0 } }, 3 },
-        { 0, { VALUE_INT, { .integer = 4 } }, (double)NAN },
-        { 0, { VALUE_FLOAT, { .real = 3.5 } }, (double)NAN },
-        { 0, { VALUE_INT, { .integer = 11 } }, (double)NAN },
-        { 1, { VALUE_INT, { .integer = 1 } }, 1 },
-        { 1, { VALUE_FLOAT, { .real = -0.001 } }, (double)NAN },
-        { 1, { VALUE_FLOAT, { .real = (double)NAN } }, (double)NAN },
-        { 1, { VALUE_STR, { .str = "0.5" } }, (double)NAN },
-        { 1, { VALUE_BOOL, { .boolean = true } }, (double)NAN },
-        { 2, { VALUE_STR, { .str = "red" } }, 0 },
-        { 2, { VALUE_FLOAT, { .real = 2.0 } }, 1 },
-        { 2, { VALUE_BOOL, { .boolean = true } }, 2 },
-        { 2, { VALUE_STR, { .str = "2" } }, (double)NAN },
-        { 2, { VALUE_NONE, { .integer = 0 } }, (double)NAN },
+        { 0, { .kind = VALUE_INT, .as.integer = 3 }, 3 },
+        { 0, { .kind = VALUE_FLOAT, .as.real = 3.0 }, 3 },
+        { 0, { .kind = VALUE_INT, .as.integer = 4 }, (double)NAN },
+        { 0, { .kind = VALUE_FLOAT, .as.real = 3.5 }, (double)NAN },
+        { 0, { .kind = VALUE_INT, .as.integer = 11 }, (double)NAN },
+        { 1, { .kind = VALUE_INT, .as.integer = 1 }, 1 },
+        { 1, { .kind = VALUE_FLOAT, .as.real = -0.001 }, (double)NAN },
+        { 1, { .kind = VALUE_FLOAT, .as.real = (double)NAN }, (double)NAN },
+        { 1, { .kind = VALUE_STR, .as.str = "0.5" }, (double)NAN },
+        { 1, { .kind = VALUE_BOOL, .as.boolean = true }, (double)NAN },
+        { 2, { .kind = VALUE_STR, .as.str = "red" }, 0 },
+        { 2, { .kind = VALUE_FLOAT, .as.real = 2.0 }, 1 },
+        { 2, { .kind = VALUE_BOOL, .as.boolean = true }, 2 },
+        { 2, { .kind = VALUE_STR, .as.str = "2" }, (double)NAN },
+        { 2, { .kind = VALUE_NONE, .as.integer = 0 }, (double)NAN },
     };
     for (size_t t = 0; t < ARRAY_LEN(table); t++) {
         double v = -99.0;
