@@ -235,8 +235,9 @@ void json_emit_str(struct str text, struct strbuf *buf)
 /* An open array or object. */
 struct emit_frame {
     const json_t *value;
-    size_t at;  /* array: next index; object: members written */
-    void *iter; /* object: next member */
+    size_t at;      /* array: next index; object: members written */
+    void *iter;     /* object: next member */
+    bool in_params; /* the current member is "params", or lies below it */
 };
 
 struct emitter {
@@ -251,6 +252,13 @@ static void emit_newline(const struct emitter *e)
     if (e->pretty) {
         strbuf_addf(e->buf, "\n%*s", (int)(e->depth * 2), "");
     }
+}
+
+/* Readers pass the "params" of a trial on to code for which 1 and 1.0 differ, such as
+ * scikit-learn's max_features, so there a real keeps its point. */
+static bool is_in_params(const struct emitter *e)
+{
+    return e->depth > 0 && e->frames[e->depth - 1].in_params;
 }
 
 static void emit_scalar(const struct emitter *e, const json_t *value)
@@ -268,6 +276,9 @@ static void emit_scalar(const struct emitter *e, const json_t *value)
     case JSON_REAL:
         num_format_f64(json_real_value(value), text);
         strbuf_adds(e->buf, text);
+        if (is_in_params(e) && strpbrk(text, ".e") == NULL) {
+            strbuf_adds(e->buf, ".0");
+        }
         return;
     case JSON_TRUE:
         strbuf_adds(e->buf, "true");
@@ -323,8 +334,11 @@ static void emit_next(struct emitter *e)
     }
     emit_newline(e);
     const json_t *value = NULL;
+    frame->in_params = e->depth > 1 && e->frames[e->depth - 2].in_params;
     if (is_object) {
-        json_emit_str(str_from(json_object_iter_key(frame->iter)), e->buf);
+        const char *key = json_object_iter_key(frame->iter);
+        frame->in_params = frame->in_params || strcmp(key, "params") == 0;
+        json_emit_str(str_from(key), e->buf);
         strbuf_adds(e->buf, e->pretty ? ": " : ":");
         value = json_object_iter_value(frame->iter);
         frame->iter = json_object_iter_next(unconst(frame->value), frame->iter);

@@ -92,6 +92,20 @@ static void print_as_python(const char *text, struct strbuf *out)
     value_print_python((struct value){ .kind = VALUE_LIST, .as.str = text }, out);
 }
 
+/* The same JSON, but for floats that lost their point: [1.0,2.5] and [1,2.5]. */
+static bool same_json(const char *a, const char *b)
+{
+    AUTO_JSON json_t *left = NULL;
+    AUTO_JSON json_t *right = NULL;
+    if (json_parse(a, strlen(a), &left, NULL) != ERR_OK
+        || json_parse(b, strlen(b), &right, NULL) != ERR_OK) {
+        return false;
+    }
+    AUTO_FREE char *left_text = json_dump_line(left);
+    AUTO_FREE char *right_text = json_dump_line(right);
+    return strcmp(left_text, right_text) == 0;
+}
+
 static bool same_list(const char *a, const char *b)
 {
     AUTO_STRBUF struct strbuf left = STRBUF_INIT(JSON_BYTES_MAX);
@@ -101,7 +115,7 @@ static bool same_list(const char *a, const char *b)
     }
     print_as_python(a, &left);
     print_as_python(b, &right);
-    return str_eq(strbuf_str(&left), strbuf_str(&right));
+    return str_eq(strbuf_str(&left), strbuf_str(&right)) || same_json(a, b);
 }
 
 bool value_text_same(const char *a, const char *b)

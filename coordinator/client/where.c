@@ -39,6 +39,7 @@ struct look {
     bool is_shared;      /* opened by a shared home, whose coordinator may move */
     struct mono checked; /* … when it was last found to be current */
     const char *home;    /* borrowed */
+    bool keeps_spelling; /* see look_keep_spelling */
     struct store_reader *reader; /* of a home */
     struct client *client;       /* of a coordinator */
     struct client *holder; /* of who holds the home, for files in its bucket … */
@@ -213,7 +214,12 @@ enum err_code look_home_id(struct look *look, char **out, struct err *err)
     return ERR_OK;
 }
 
-static enum err_code query_once(struct look *look,
+void look_keep_spelling(struct look *look)
+{
+    look->keeps_spelling = true;
+}
+
+static enum err_code send_query(struct look *look,
                                 const char *verb,
                                 const json_t *args,
                                 json_t **out,
@@ -221,6 +227,26 @@ static enum err_code query_once(struct look *look,
 {
     return look->client != NULL ? client_request(look->client, verb, args, out, err)
                                 : store_query(look->reader, verb, args, out, err);
+}
+
+static enum err_code query_once(struct look *look,
+                                const char *verb,
+                                const json_t *args,
+                                json_t **out,
+                                struct err *err)
+{
+    if (!look->keeps_spelling || args == NULL) {
+        return send_query(look, verb, args, out, err);
+    }
+    struct err problem = { 0 };
+    AUTO_JSON json_t *extended = json_deep_copy(args);
+    json_put_bool(extended, "as_typed", true);
+    enum err_code code = send_query(look, verb, extended, out, &problem);
+    if (code == ERR_USAGE && strstr(problem.msg, "as_typed") != NULL) {
+        look->keeps_spelling = false; /* an older coordinator */
+        return send_query(look, verb, args, out, err);
+    }
+    return code == ERR_OK ? ERR_OK : err_set(err, code, "%s", problem.msg);
 }
 
 enum err_code look_query(struct look *look,

@@ -40,6 +40,9 @@ enum err_code
 look_open(const struct where *where, struct look **out, struct err *err) MUST_USE;
 /* 32 digits that name the home; owned. */
 enum err_code look_home_id(struct look *look, char **out, struct err *err) MUST_USE;
+/* From now on, a parameter whose spelling differs from its canonical text (1.0, 007) is
+ * returned as that string. For output that people read or paste into a command. */
+void look_keep_spelling(struct look *look);
 /* One look-up of store_query. */
 enum err_code look_query(struct look *look,
                          const char *verb,

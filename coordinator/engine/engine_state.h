@@ -312,6 +312,7 @@ struct sweep {
     double best_notified;   /* value of the best trial announced so far */
     uint32_t stops_sent;    /* bit for each stop_reason sent to all its attempts */
     bool idle_gpus_warned;  /* its trials leave a job's GPUs idle */
+    bool spelling_warned;   /* an outdated agent has respelled a value */
     bool rest_notified;     /* FX_SWEEP_ENDED was sent for this state */
     size_t at;              /* index in engine.active while it is there */
     struct heap_node due_node, ends_node; /* active_sweeps.c: while it is active, in
@@ -365,6 +366,7 @@ struct agent {
     struct mono probe_at; /* while quarantined: time of the next probe */
     bool expected;        /* lease is running */
     bool leaving;         /* it is shutting down: gets nothing more */
+    bool loses_spelling;  /* see struct msg_hello */
     uint32_t only_sweep; /* works on demand for this sweep only; 0: an ordinary agent */
     uint32_t wanted;     /* attempts it takes now, when it works on demand */
     uint32_t job;        /* of a pool, that it runs in; 0: none */

@@ -451,7 +451,7 @@ static struct sweep *create_sweep(struct engine *engine,
                               .mlproject = submit->mlproject,
                               .directory = submit->directory,
                               .project = submit->origin.package,
-                              .rules = SWEEP_RULES,
+                              .rules = spec->rules,
                               .user = submit->user },
     };
     engine_emit(engine, effects, &record);
@@ -467,11 +467,13 @@ static void submit_again(struct engine *engine,
 {
     AUTO_STRBUF struct strbuf keys = STRBUF_INIT(CAUSE_BYTES_MAX);
     if (sweep_spec_diff(sweep->spec, spec, &keys) > 0) {
-        engine_reply(effects, event->token, ERR_EXISTS,
-                     mem_printf("sweep '%s' is unfinished and its file differs in %s; "
-                                "apply the change with winnow edit %s FILE, restore "
-                                "the old values, or start a new sweep with --new",
-                                spec->name, strbuf_cstr(&keys), spec->name));
+        engine_reply(
+            effects, event->token, ERR_EXISTS,
+            mem_printf(
+                "sweep '%s' is unfinished and its file differs in %s; "
+                "apply the change with winnow edit %s FILE, restore "
+                "the old values and --set options, or start a new sweep with --new",
+                spec->name, strbuf_cstr(&keys), spec->name));
         return;
     }
     if (sweep->state == SWEEP_PAUSED) {
@@ -504,41 +506,13 @@ static bool submit_finished(struct engine *engine,
     return shown || code != ERR_NOTFOUND;
 }
 
-static void submit_spec(struct engine *engine,
-                        const struct event *event,
-                        struct sweep_spec *spec,
-                        struct effects *effects)
+/* `rules`: as in struct sweep_spec_input. */
+static enum err_code parse_submitted(const struct engine *engine,
+                                     const struct ev_submit *submit,
+                                     const uint32_t *rules,
+                                     struct sweep_spec **spec_out,
+                                     struct err *err)
 {
-    const struct ev_submit *submit = &event->as.submit;
-    struct sweep *same =
-        submit->force_new ? NULL : engine_sweep_by_name(engine, spec->name);
-    if (same != NULL && internal_sweep_matches(spec->name, same->spec->text)) {
-        same = NULL; /* it does not reserve its name */
-    }
-    if (same != NULL && !sweep_state_is_final(same->state)) {
-        submit_again(engine, same, spec, event, effects);
-        return;
-    }
-    if (same != NULL && same->state == SWEEP_FINISHED
-        && submit_finished(engine, same, spec, event, effects)) {
-        return;
-    }
-    AUTO_JSON json_t *imports = NULL;
-    struct err err = { 0 };
-    if (engine_read_imports(submit, spec, &imports, &err) != ERR_OK) {
-        engine_reply(effects, event->token, err.code, mem_strdup(err.msg));
-        return;
-    }
-    struct sweep *sweep = create_sweep(engine, submit, spec, effects);
-    engine_start_sweep(engine, sweep, imports, effects);
-    reply_sweep(effects, event, sweep, "created");
-}
-
-void engine_on_submit(struct engine *engine,
-                      const struct event *event,
-                      struct effects *effects)
-{
-    const struct ev_submit *submit = &event->as.submit;
     struct sweep_spec_input input = {
         .text = submit->text,
         .text_len = submit->text_len,
@@ -549,16 +523,88 @@ void engine_on_submit(struct engine *engine,
         .samplers = engine->samplers,
         .pruners = engine->pruners,
         .command_optional = submit->command_optional,
+        .rules = rules,
     };
+    return sweep_spec_parse(&input, spec_out, err);
+}
+
+/* Continues the sweep of the file's name, if it can; false: a new one is needed. */
+static bool submit_to_existing(struct engine *engine,
+                               const struct event *event,
+                               struct sweep_spec *spec,
+                               struct effects *effects)
+{
+    const struct ev_submit *submit = &event->as.submit;
+    struct sweep *same =
+        submit->force_new ? NULL : engine_sweep_by_name(engine, spec->name);
+    if (same == NULL || internal_sweep_matches(spec->name, same->spec->text)) {
+        return false; /* an internal sweep does not reserve its name */
+    }
+    /* Under other rules the same text could seem to differ from the stored file. */
+    AUTO_SWEEP_SPEC struct sweep_spec *as_stored = NULL;
+    if (same->rules != spec->rules
+        && parse_submitted(engine, submit, &same->rules, &as_stored, NULL) == ERR_OK) {
+        spec = as_stored;
+    }
+    if (!sweep_state_is_final(same->state)) {
+        submit_again(engine, same, spec, event, effects);
+        return true;
+    }
+    return same->state == SWEEP_FINISHED
+           && submit_finished(engine, same, spec, event, effects);
+}
+
+/* A reproduced trial must get its values in the spelling that the original got, so the
+ * reproduction of a sweep from before rules 4 has rules 3. */
+static uint32_t rules_of_new(const struct engine *engine, const struct sweep_spec *spec)
+{
+    uint32_t key = 0;
+    for (size_t i = 0; i < spec->tags_len; i++) {
+        if (strcmp(spec->tags[i].key, TAG_REPRODUCES) == 0
+            && engine_find_run(engine, spec->tags[i].value, &key)
+            && engine_sweep(engine, key)->rules < 4) {
+            return 3;
+        }
+    }
+    return SWEEP_RULES;
+}
+
+static enum err_code submit_new(struct engine *engine,
+                                const struct event *event,
+                                const struct sweep_spec *spec,
+                                struct effects *effects,
+                                struct err *err)
+{
+    const struct ev_submit *submit = &event->as.submit;
+    AUTO_SWEEP_SPEC struct sweep_spec *as_original = NULL;
+    AUTO_JSON json_t *imports = NULL;
+    uint32_t rules = rules_of_new(engine, spec);
+    if (rules != spec->rules
+        && parse_submitted(engine, submit, &rules, &as_original, NULL) == ERR_OK) {
+        spec = as_original;
+    }
+    enum err_code code = engine_read_imports(submit, spec, &imports, err);
+    if (code == ERR_OK) {
+        struct sweep *sweep = create_sweep(engine, submit, spec, effects);
+        engine_start_sweep(engine, sweep, imports, effects);
+        reply_sweep(effects, event, sweep, "created");
+    }
+    return code;
+}
+
+void engine_on_submit(struct engine *engine,
+                      const struct event *event,
+                      struct effects *effects)
+{
     struct err err = { 0 };
-    struct sweep_spec *spec = NULL;
-    enum err_code code = sweep_spec_parse(&input, &spec, &err);
+    AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
+    enum err_code code = parse_submitted(engine, &event->as.submit, NULL, &spec, &err);
+    if (code == ERR_OK && !submit_to_existing(engine, event, spec, effects)) {
+        code = submit_new(engine, event, spec, effects, &err);
+    }
     if (code != ERR_OK) {
         engine_reply(effects, event->token, code, mem_strdup(err.msg));
-        return;
     }
-    submit_spec(engine, event, spec, effects);
-    sweep_spec_destroy(spec);
 }
 
 /* ---- steering ---- */

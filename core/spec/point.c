@@ -47,6 +47,24 @@ point_fault(const struct space *space, const double *x, size_t *index_out)
     return POINT_GOOD;
 }
 
+/* As the space has it: json_emit alone would print [1.0] as [1]. */
+static void print_list(const json_t *list, struct strbuf *out)
+{
+    strbuf_addc(out, '[');
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *item = json_array_get(list, i);
+        strbuf_adds(out, i > 0 ? "," : "");
+        if (json_is_real(item)) {
+            value_print_json(
+                (struct value){ .kind = VALUE_FLOAT, .as.real = json_real_value(item) },
+                out);
+        } else {
+            json_emit(item, out, false);
+        }
+    }
+    strbuf_addc(out, ']');
+}
+
 /* `list` keeps the text of a list. */
 static enum err_code value_from_json(const char *name,
                                      const json_t *json,
@@ -73,7 +91,7 @@ static enum err_code value_from_json(const char *name,
         *out = (struct value){ .kind = VALUE_NULL };
         return ERR_OK;
     case JSON_ARRAY:
-        json_emit(json, list, false);
+        print_list(json, list);
         *out = (struct value){ .kind = VALUE_LIST, .as.str = strbuf_cstr(list) };
         return ERR_OK;
     case JSON_OBJECT:

@@ -249,7 +249,8 @@ bool space_is_integral(const struct space *space, size_t i)
     const struct param *param = &space->params[i];
     uint64_t len = space_grid_len(space, i);
     bool integral = param->kind == PARAM_FLOAT && len > 0
-                    && fmax(-param->low, param->high) < PLAIN_INTEGER_END;
+                    && fmax(-param->low, param->high) < PLAIN_INTEGER_END
+                    && param->high == nearbyint(param->high);
     for (uint64_t k = 0; integral && k < len && k < INTEGRAL_POINTS_MAX; k++) {
         double v = space_grid_at(space, i, k);
         integral = v == nearbyint(v);
@@ -302,6 +303,13 @@ static enum err_code encode_choice(const struct param *param,
         }
         if (param->items[k].kind == VALUE_STR) {
             vec_push(&names, param->items[k].as.str);
+        }
+    }
+    for (size_t k = 0; value.kind == VALUE_LIST && k < param->items_len; k++) {
+        if (param->items[k].kind == VALUE_LIST
+            && value_text_same(param->items[k].as.str, value.as.str)) {
+            *v_out = (double)k; /* [1, 2] selects [1.0, 2.0], as 1 selects 1.0 */
+            return ERR_OK;
         }
     }
     value_print(value, &text);

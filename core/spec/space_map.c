@@ -57,6 +57,38 @@ bool space_same_layout(const struct space *a, const struct space *b)
     return true;
 }
 
+static bool same_expr(const struct expr *a, const struct expr *b)
+{
+    return a == NULL || b == NULL ? a == b : strcmp(expr_text(a), expr_text(b)) == 0;
+}
+
+static bool same_values(const struct param *a, const struct param *b)
+{
+    bool same = a->kind == b->kind && a->low == b->low && a->high == b->high
+                && a->step == b->step && a->log == b->log && a->grid == b->grid
+                && a->ordered == b->ordered && a->items_len == b->items_len;
+    for (size_t k = 0; same && k < a->items_len; k++) {
+        same = value_eq(a->items[k], b->items[k]);
+    }
+    return same;
+}
+
+bool space_same_points(const struct space *a, const struct space *b)
+{
+    bool same = a->len == b->len && a->forbids_len == b->forbids_len;
+    for (size_t i = 0; same && i < a->len; i++) {
+        const struct param *of_a = &a->params[i];
+        const struct param *of_b = &b->params[i];
+        same = strcmp(of_a->name, of_b->name) == 0 && same_values(of_a, of_b)
+               && same_expr(of_a->when, of_b->when)
+               && of_a->has_guess == of_b->has_guess && of_a->guess == of_b->guess;
+    }
+    for (size_t i = 0; same && i < a->forbids_len; i++) {
+        same = same_expr(a->forbids[i], b->forbids[i]);
+    }
+    return same;
+}
+
 /* ---- values ---- */
 
 static bool

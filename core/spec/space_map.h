@@ -19,6 +19,9 @@
 MUST_USE
 bool space_same_layout(const struct space *a, const struct space *b);
 
+/* True when the spaces differ at most in the spelling of their values. */
+bool space_same_points(const struct space *a, const struct space *b);
+
 /* False if equal values of the two parameters may be printed differently. */
 bool space_same_spelling(const struct param *a, const struct param *b);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* spec_warnings.c – finds text that a program would receive differently than its author
- * expects: shell syntax without a shell, typographic characters, and numbers that lose
- * their spelling. */
+ * expects: shell syntax without a shell, typographic characters, and names that YAML
+ * reads as numbers. */
 #include "core/spec/spec_warnings.h"
 
 #include "base/ascii.h"
@@ -10,8 +10,11 @@
 #include "base/num.h"
 #include "base/yaml.h"
 
+#include <string.h>
+
 enum {
-    QUOTE_BYTES_MAX = 40
+    QUOTE_BYTES_MAX = 40,
+    HASH_CHARS_MIN = 6 /* 12345e6 is probably a commit, 100e6 a number */
 };
 
 /* A command that is read character by character. */
@@ -200,45 +203,99 @@ static void look_at_words(struct spec_item command, const struct yaml_node *spac
 
 /* ---- choices ---- */
 
-static bool value_is_spelled(struct value value, struct str text)
+static const char digits[] = "0123456789";
+
+/* 3.10 after 3.9. */
+static bool is_version(const struct yaml_node *list, size_t k)
 {
-    struct strbuf AUTO_STRBUF print = STRBUF_INIT(NUM_TEXT_SIZE);
-    value_print(value, &print);
-    return str_eq(strbuf_str(&print), text);
+    const char *text = list->items[k]->text;
+    const char *before = k > 0 ? list->items[k - 1]->text : NULL;
+    size_t major = strspn(text, digits);
+    return before != NULL && text[0] != '0' && strcmp(text + major, ".10") == 0
+           && strlen(before) == major + 2 && strncmp(before, text, major + 1) == 0
+           && before[major + 1] > '1';
 }
 
-static void look_at_choice(struct spec_item slip, struct spec_item hint)
+/* The number does not show what item k says: 007, 0x1F, 12345e6, 3.10, or more digits
+ * than an integer holds. */
+static bool loses_meaning(const struct yaml_node *list, size_t k, struct value value)
 {
+    const char *text = list->items[k]->text;
+    char canonical[NUM_TEXT_SIZE];
+    if (value.kind == VALUE_INT) {
+        (void)num_format_i64(value.as.integer, canonical);
+        return strcmp(text, canonical) != 0;
+    }
+    const char *rest = text + strspn(text, digits);
+    bool is_hash = (*rest == 'e' || *rest == 'E') && strlen(text) >= HASH_CHARS_MIN
+                   && rest[1 + strspn(rest + 1, digits)] == '\0';
+    return value.kind == VALUE_FLOAT
+           && (*rest == '\0' || is_hash || is_version(list, k));
+}
+
+/* False unless the item is an unquoted scalar other than null. */
+static bool read_plain(struct spec_item item, struct value *out)
+{
+    return item.node->kind == YAML_SCALAR && !item.node->quoted && spec_has_value(item)
+           && spec_value(item, out);
+}
+
+/* `python`: booleans are passed as True and False in any case. */
+static void look_at_list_choice(struct spec_item list, bool python)
+{
+    for (size_t k = 0; k < list.node->len; k++) {
+        struct spec_item item = spec_at(list, list.node->items[k]);
+        struct strbuf AUTO_STRBUF json = STRBUF_INIT(NUM_TEXT_SIZE);
+        struct value value = { 0 };
+        if (!read_plain(item, &value) || value.kind == VALUE_STR) {
+            continue;
+        }
+        value_print_json(value, &json);
+        bool respelled = value.kind == VALUE_BOOL && !python
+                         && strcmp(item.node->text, strbuf_cstr(&json)) != 0;
+        if (respelled || loses_meaning(list.node, k, value)) {
+            spec_fail(item,
+                      "'%.*s' is read as %s, since a list is passed as JSON; quote the "
+                      "item for a string, or the whole list to pass it as typed",
+                      QUOTE_BYTES_MAX, item.node->text, strbuf_cstr(&json));
+        }
+    }
+}
+
+/* Item k of a list of choices. */
+static void look_at_choice(struct spec_item slips, struct spec_item hints, size_t k)
+{
+    const struct yaml_node *node = slips.node->items[k];
+    struct strbuf AUTO_STRBUF number = STRBUF_INIT(NUM_TEXT_SIZE);
     struct value value = { 0 };
-    struct strbuf AUTO_STRBUF why = STRBUF_INIT(ERR_MSG_SIZE);
-    const struct yaml_node *node = slip.node;
-    if (node->kind != YAML_SCALAR || node->quoted || !spec_has_value(slip)
-        || !spec_value(slip, &value)) {
+    if (!read_plain(spec_at(slips, node), &value)) {
         return;
     }
     struct str text = str_from_n(node->text, node->text_len);
     const char *typography = find_typography(text, true);
     if (typography != NULL) {
-        add_warning(slip, 0, text, typography);
-    } else if (value.kind == VALUE_INT) {
-        strbuf_adds(&why, "is passed as the number ");
-        value_print(value, &why);
-        if (!value_is_spelled(value, text)) {
-            strbuf_addf(&why, "; write \"%.*s\" to keep the spelling", STR_ARG(text));
-            add_warning(hint, 0, text, strbuf_cstr(&why));
-        }
+        add_warning(spec_at(slips, node), 0, text, typography);
+    } else if (loses_meaning(slips.node, k, value)) {
+        value_print_json(value, &number);
+        spec_fail(spec_at(hints, node),
+                  "'%.*s' is the number %s in JSON, config files and W&B programs; "
+                  "write it in quotes to keep the spelling everywhere",
+                  QUOTE_BYTES_MAX, node->text, strbuf_cstr(&number));
     }
 }
 
-static void look_at_space(struct spec_item slip, struct spec_item hint)
+static void look_at_space(struct spec_item slip, struct spec_item hint, bool python)
 {
     for (size_t i = 0; slip.node != NULL && i < slip.node->len; i++) {
         const struct yaml_node *param = slip.node->items[i];
         const struct yaml_node *list =
             param->kind == YAML_SEQ ? param : yaml_get(param, "choice");
         for (size_t k = 0; list != NULL && k < list->len; k++) {
-            look_at_choice(spec_at(slip, list->items[k]),
-                           spec_at(hint, list->items[k]));
+            if (list->items[k]->kind == YAML_SEQ) {
+                look_at_list_choice(spec_at(hint, list->items[k]), python);
+            } else {
+                look_at_choice(spec_at(slip, list), spec_at(hint, list), k);
+            }
         }
     }
 }
@@ -262,5 +319,7 @@ void spec_find_warnings(const char *text,
     struct spec_item hint = spec_item(&hints, root, NULL);
     look_at_command(spec_get(slip, "command"), spec_get(hint, "command"));
     look_at_words(spec_get(hint, "command"), spec_get(hint, "space").node);
-    look_at_space(spec_get(slip, "space"), spec_get(hint, "space"));
+    struct spec_item wandb = spec_get(slip, "wandb");
+    look_at_space(spec_get(slip, "space"), spec_get(hint, "space"),
+                  spec_has_value(wandb) && !spec_is(wandb, "false"));
 }

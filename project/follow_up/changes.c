@@ -173,10 +173,29 @@ bool change_alters_range(const struct change *change)
 static void print_number(double number, bool integer, struct strbuf *out)
 {
     struct value value = { .kind = VALUE_FLOAT, .as.real = number };
-    if (integer && fabs(number) < 9e18) {
+    if (integer && fabs(number) < 9e18 && number == nearbyint(number)) {
         value = (struct value){ .kind = VALUE_INT, .as.integer = llround(number) };
     }
     value_print_json(value, out);
+}
+
+/* A float range such as {float: [16, 128], step: 16} passes integers to the program,
+ * and must continue to. */
+static bool passes_integers(const struct space *space, size_t param)
+{
+    const struct param *p = &space->params[param];
+    return p->kind == PARAM_INT
+           || (!p->decimal_point && space_is_integral(space, param));
+}
+
+static void
+print_guess(const struct space *space, size_t param, double guess, struct strbuf *out)
+{
+    if (passes_integers(space, param)) {
+        print_number(guess, true, out);
+    } else {
+        value_print_source(space_value(space, param, guess), out);
+    }
 }
 
 static bool holds(const struct change *change, double number)
@@ -203,7 +222,7 @@ static void print_item(const struct param *param,
         print_number(added, integer, out);
         strbuf_adds(out, ", ");
     }
-    value_print_json(param->items[i], out);
+    value_print_source(param->items[i], out);
     if (extends && i > 0) {
         strbuf_adds(out, ", ");
         print_number(added, integer, out);
@@ -225,12 +244,13 @@ print_list(const struct param *param, const struct change *change, struct strbuf
     strbuf_adds(out, param->ordered && param->items_len > 1 ? "], ordered: true" : "]");
 }
 
-static void
-print_range(const struct param *param, const struct change *change, struct strbuf *out)
+static void print_range(const struct param *param,
+                        const struct change *change,
+                        bool integer,
+                        struct strbuf *out)
 {
     const char *names[SIDE_NR] = { param->low_name, param->high_name };
-    bool integer = param->kind == PARAM_INT;
-    strbuf_adds(out, integer ? "int: [" : "float: [");
+    strbuf_adds(out, param->kind == PARAM_INT ? "int: [" : "float: [");
     for (enum side side = SIDE_LOWER; side < SIDE_NR; side++) {
         double bound = change->bounds[side];
         if (names[side] != NULL) {
@@ -260,12 +280,12 @@ void change_print(const struct space *space,
     strbuf_addc(out, '{');
     if (change->fixed) {
         strbuf_adds(out, "choice: [");
-        value_print_json(space_value(space, param, change->guess), out);
+        print_guess(space, param, change->guess, out);
         strbuf_addc(out, ']');
     } else if (p->kind == PARAM_CHOICE) {
         print_list(p, change, out);
     } else {
-        print_range(p, change, out);
+        print_range(p, change, passes_integers(space, param), out);
     }
     if (p->when != NULL) {
         strbuf_adds(out, ", when: ");
@@ -274,7 +294,7 @@ void change_print(const struct space *space,
     if (!change->fixed && !isnan(change->guess) && space_cardinality(space, param) != 1
         && holds(change, limits_number(p, change->guess))) {
         strbuf_adds(out, ", guess: ");
-        value_print_json(space_value(space, param, change->guess), out);
+        print_guess(space, param, change->guess, out);
     }
     strbuf_addc(out, '}');
 }

@@ -11,6 +11,7 @@
 
 #include "base/compiler.h"
 #include "base/limits.h"
+#include "base/mem.h"
 #include "base/num.h"
 #include "base/printable.h"
 #include "base/strbuf.h"
@@ -105,15 +106,20 @@ static double without_rounding(const struct space *space, size_t i, double numbe
     return is_close ? snapped : number;
 }
 
-/* Exactly as winnow writes it: null is an empty cell. */
+/* Exactly as winnow writes it: as typed, or in canonical form as in its CSV files,
+ * where null is an empty cell. */
 static bool is_written(struct value item, struct str text)
 {
     AUTO_STRBUF struct strbuf own = STRBUF_INIT(JSON_BYTES_MAX);
+    if (item.spelling != NULL && str_eq_c(text, item.spelling)) {
+        return true;
+    }
+    item.spelling = NULL;
     value_print(item, &own);
     return item.kind == VALUE_NULL ? text.len == 0 : str_eq(strbuf_str(&own), text);
 }
 
-/* As other programs write it: 2.0, True, None. */
+/* As other programs write it: 2.0, True, None, ['a', 1]. */
 static bool is_meant(struct value item, struct str text, enum decimal decimal)
 {
     double number = 0;
@@ -125,6 +131,10 @@ static bool is_meant(struct value item, struct str text, enum decimal decimal)
     }
     if (item.kind == VALUE_BOOL) {
         return cell_bool(text, &truth) && truth == item.as.boolean;
+    }
+    if (item.kind == VALUE_LIST) {
+        AUTO_FREE char *list = mem_strndup(text.ptr, text.len);
+        return value_text_same(item.as.str, list);
     }
     return value_number(item, &wanted)
                ? cell_number(text, decimal, &number) && is_near(number, wanted)

@@ -131,16 +131,23 @@ enum err_code stored_sweep_read(const struct where *where,
         err_set(err, ERR_INVALID, "'%s' is not a sweep", sweep);
         return ERR_INVALID;
     }
+    AUTO_JSON json_t *revisions = NULL;
     code = json_get_str(shown, "text", "", &text, err);
+    if (code == ERR_OK) {
+        code = look_ask(look, "revisions", "sweep", json_text(shown, "id"), &revisions,
+                        err);
+    }
     if (code != ERR_OK) {
         return code;
     }
+    uint32_t rules = (uint32_t)json_int(json_array_get(revisions, 0), "rules");
     struct sweep_spec_input input = { .text = text,
                                       .text_len = strlen(text),
                                       .source = sweep,
                                       .samplers = &sampler_registry_all,
                                       .pruners = &pruner_registry_all,
-                                      .command_optional = true };
+                                      .command_optional = true,
+                                      .rules = &rules };
     code = sweep_spec_parse(&input, spec_out, err);
     if (code == ERR_OK) {
         *id_out = mem_strdup(json_str(shown, "id"));

@@ -480,6 +480,7 @@ static void mend_missing(struct engine *engine,
 static void agent_set_offer(struct agent *agent, const struct msg_hello *hello)
 {
     agent->pid = hello->pid;
+    agent->loses_spelling = hello->loses_spelling;
     agent->slots = hello->slots;
     agent->cpus = hello->cpus;
     agent->memory_bytes = hello->memory_bytes;

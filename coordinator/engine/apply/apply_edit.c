@@ -106,6 +106,24 @@ change_sent(const char *text, const char *key, const char *value, char **sent)
     }
 }
 
+/* With the step or grid, if these make the agent pass a float as an integer. */
+static void put_numbered_range(const struct space *space, size_t i, struct strbuf *out)
+{
+    const struct param *param = &space->params[i];
+    bool integral = space_is_integral(space, i);
+    strbuf_adds(out, param->kind == PARAM_INT ? "{int: [" : "{float: [");
+    space_print_bound(space, i, param->low, out);
+    strbuf_adds(out, ", ");
+    space_print_bound(space, i, param->high, out);
+    strbuf_addc(out, ']');
+    if (integral && param->step > 0) {
+        strbuf_adds(out, ", step: ");
+        space_print_bound(space, i, param->step, out);
+    } else if (integral && param->grid > 0) {
+        strbuf_addf(out, ", grid: %u%s", param->grid, param->log ? ", scale: log" : "");
+    }
+}
+
 /* Parameters whose bounds are others, with numbers. */
 static void number_bounds(const char *text, const struct space *space, char **sent)
 {
@@ -114,9 +132,7 @@ static void number_bounds(const char *text, const struct space *space, char **se
         if (param->low_name != NULL || param->high_name != NULL) {
             AUTO_FREE char *key = mem_printf("space.%s", param->name);
             AUTO_STRBUF struct strbuf value = STRBUF_INIT(YAML_BYTES_MAX);
-            strbuf_addf(&value, "{%s: [%.17g, %.17g]",
-                        param->kind == PARAM_INT ? "int" : "float", param->low,
-                        param->high);
+            put_numbered_range(space, i, &value);
             if (param->when != NULL) {
                 strbuf_adds(&value, ", when: ");
                 json_emit_str(str_from(expr_text(param->when)), &value);

@@ -58,7 +58,7 @@ static void find_differences(struct edit *edit)
 {
     const struct budget *a = &edit->was->budget;
     const struct budget *b = &edit->spec->budget;
-    edit->space = !same_prints(edit, sweep_spec_print_space);
+    edit->space = !space_same_points(edit->was->space, edit->spec->space);
     edit->sampler = edit->was->sampler != edit->spec->sampler;
     edit->enqueue = !same_prints(edit, sweep_spec_print_enqueue);
     edit->budget = a->trials != b->trials || a->time_ms != b->time_ms

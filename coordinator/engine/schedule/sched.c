@@ -25,6 +25,7 @@
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "coordinator/engine/agents/failure_streak.h"
+#include "coordinator/engine/agents/outdated.h"
 #include "coordinator/engine/agents/quarantine.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/apply/apply_edit.h"
@@ -256,6 +257,7 @@ static void assign(struct engine *engine,
     if (fresh) {
         strbuf_addf(&why, "%s%s", why.len > 0 ? "; " : "", trial_fresh_cause(trial));
     }
+    outdated_check_spelling(agent, trial, &why, effects);
     struct record record = {
         .kind = REC_ASSIGNED,
         .key = { .sweep = trial->sweep->key,

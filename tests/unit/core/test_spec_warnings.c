@@ -65,9 +65,18 @@ static void choices(void **state)
 {
     UNUSED(state);
     check("space: {s: [7, -8, 1.50, a, \"007\", 1e3, null, [1]]}\n", NULL, NULL);
-    check("space: {s: [1, 007]}\n", NULL, "f:1:16: '007' is passed as the number 7");
-    check("space: {s: {choice: [0x1F, 1]}}\n", NULL,
-          "'0x1F' is passed as the number 31");
+    check("space: {s: [1, 007]}\n", NULL, "f:1:16: '007' is the number 7 in JSON");
+    check(
+        "space: {s: [auto, 1.0, 1e-3, 100e6, 1.5e300, True, 0.5, 0.10, 1.05, 1.10]}\n",
+        NULL, NULL);
+    check("space: {s: [3f2a1c0, 12345e6]}\n", NULL,
+          "'12345e6' is the number 12345000000.0");
+    check("space: {s: [3.9, 3.10, 3.11]}\n", NULL, "'3.10' is the number 3.1 ");
+    check("space: {s: [12345678901234567890123]}\n", NULL, "is the number 1.23456789");
+    check("space: {s: [[1.0, 1e-3, true], [a, 007]]}\n", NULL, "'007' is read as 7");
+    check("space: {s: [[True], [false]]}\n", NULL, "'True' is read as true");
+    check("wandb: true\nspace: {s: [[True], [false]]}\n", NULL, NULL);
+    check("space: {s: {choice: [0x1F, 1]}}\n", NULL, "'0x1F' is the number 31");
     check("space: {s: [a, “b”]}\n", "'“b”' begins with a typographic quote", NULL);
     check("space: {s: {float: [00, 1]}}\n", NULL, NULL);
 }

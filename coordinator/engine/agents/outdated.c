@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* outdated.c – agents that predate SWEEP_RULES 4 pass 1.0 as 1. They still get such
+ * trials, because a cluster must keep working while it is upgraded. */
+#include "coordinator/engine/agents/outdated.h"
+
+#include "base/limits.h"
+#include "base/mem.h"
+
+#define QUOTE_BYTES_MAX 40
+
+/* Appends "share=1.0 as 1" for the first such value; false: there is none. */
+static bool
+describe_respelled(const struct space *space, const double *x, struct strbuf *out)
+{
+    for (size_t i = 0; i < space->len; i++) {
+        AUTO_STRBUF struct strbuf typed = STRBUF_INIT(PARAM_VALUE_BYTES_MAX);
+        AUTO_STRBUF struct strbuf passed = STRBUF_INIT(PARAM_VALUE_BYTES_MAX);
+        struct value value = space_value(space, i, x[i]);
+        value_print(value, &typed);
+        value_print((struct value){ .kind = value.kind, .as = value.as }, &passed);
+        if (!str_eq(strbuf_str(&typed), strbuf_str(&passed))) {
+            strbuf_addf(out, "%s=%.*s as %.*s", space->params[i].name,
+                        STR_ARG(str_head(strbuf_str(&typed), QUOTE_BYTES_MAX)),
+                        STR_ARG(str_head(strbuf_str(&passed), QUOTE_BYTES_MAX)));
+            return true;
+        }
+    }
+    return false;
+}
+
+void outdated_check_spelling(const struct agent *agent,
+                             const struct trial *trial,
+                             struct strbuf *cause,
+                             struct effects *effects)
+{
+    AUTO_STRBUF struct strbuf value = STRBUF_INIT(CAUSE_BYTES_MAX);
+    struct sweep *sweep = trial->sweep;
+    if (!agent->loses_spelling
+        || !describe_respelled(trial->revision->spec->space, trial->x, &value)) {
+        return;
+    }
+    strbuf_addf(cause, "%sthe agent is outdated and passes %s",
+                cause->len > 0 ? "; " : "", strbuf_cstr(&value));
+    if (!sweep->spelling_warned) {
+        sweep->spelling_warned = true;
+        engine_warn(effects,
+                    mem_printf("sweep '%s': the agent on %s is outdated and passes %s; "
+                               "upgrade it, or quote such choices",
+                               sweep->spec->name, agent->host, strbuf_cstr(&value)));
+    }
+}
