@@ -41,7 +41,7 @@ struct mapping {
 };
 
 /* The sections `space` and `forbid` of a stored file, which was valid once. */
-static struct space *space_of(const char *text)
+static struct space *space_of(const char *text, int64_t rules)
 {
     AUTO_YAML struct yaml_node *root = NULL;
     size_t len = text != NULL ? strlen(text) : 0;
@@ -51,7 +51,8 @@ static struct space *space_of(const char *text)
     struct spec_faults faults = { .len = 0 };
     const struct spec_reader r = { .source = "",
                                    .text = str_from_n(text, len),
-                                   .faults = &faults };
+                                   .faults = &faults,
+                                   .keeps_spelling = rules >= 4 };
     struct spec_item item = spec_item(&r, root, NULL);
     if (item.node->kind != YAML_MAP) {
         return NULL;
@@ -103,7 +104,8 @@ static void read_revisions(struct store_reader *reader,
 {
     struct stmt *row = stmt_of(&reader->db, SQL_SWEEP_REVISIONS, sweep_run);
     while (stmt_next(row)) {
-        vec_push(revisions, ((struct mapping){ .space = space_of(col_text(row, 3)) }));
+        struct space *space = space_of(col_text(row, 3), col_i64(row, 5));
+        vec_push(revisions, ((struct mapping){ .space = space }));
     }
     if (revisions->len > 0) {
         out->space = revisions->ptr[revisions->len - 1].space;

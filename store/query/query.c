@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/owned.h"
+#include "base/text.h"
 #include "core/value.h"
 
 struct page arg_page(struct json_reader *args)
@@ -131,9 +132,9 @@ static json_t *typed_value(int64_t kind, const char *text)
     int64_t integer = 0;
     double real = 0;
     if (kind == VALUE_BOOL) {
-        return json_boolean(strcmp(text, "true") == 0);
+        return json_boolean(str_eq_nocase_c(str_from(text), "true"));
     }
-    if (kind == VALUE_INT && num_parse_i64(str_from(text), &integer) == ERR_OK) {
+    if (kind == VALUE_INT && value_parse_int(text, &integer)) {
         return json_integer(integer);
     }
     if (kind == VALUE_FLOAT && num_parse_f64_ext(str_from(text), &real) == ERR_OK) {
