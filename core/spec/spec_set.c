@@ -10,9 +10,11 @@
 #include "base/json.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/num.h"
+#include "base/text.h"
 #include "base/yaml.h"
 
-#define SEGMENTS_MAX 3u
+#define SEGMENTS_MAX 6u
 
 /* ---- printing a tree on one line ---- */
 
@@ -113,17 +115,30 @@ struct shell {
     struct yaml_node key; /* of the changed entry */
 };
 
+/* The index of a key in a map or of a number in a list; node->len if there is none. */
+static size_t find_entry(const struct yaml_node *node, const char *name)
+{
+    uint64_t index = 0;
+    if (node->kind != YAML_SEQ) {
+        return yaml_find(node, name);
+    }
+    return num_parse_u64(str_from(name), &index) == ERR_OK && index < node->len
+               ? (size_t)index
+               : node->len;
+}
+
 /* As `from`, with `name` set to value, or without it when value is NULL. */
 static void shell_make(struct shell *shell,
                        const struct yaml_node *from,
                        char *name,
                        struct yaml_node *value)
 {
-    size_t at = yaml_find(from, name);
+    size_t at = find_entry(from, name);
+    bool has_keys = from->kind == YAML_MAP;
     shell->key = (struct yaml_node){ .kind = YAML_SCALAR,
                                      .text = name,
                                      .text_len = strlen(name) };
-    shell->map = (struct yaml_node){ .kind = YAML_MAP };
+    shell->map = (struct yaml_node){ .kind = from->kind };
     shell->map.keys = mem_alloc_array(from->len + 1, sizeof(void *));
     shell->map.items = mem_alloc_array(from->len + 1, sizeof(void *));
     for (size_t i = 0; i <= from->len; i++) {
@@ -132,7 +147,7 @@ static void shell_make(struct shell *shell,
                                                  : NULL;
         if (item != NULL) {
             shell->map.keys[shell->map.len] =
-                i < from->len ? from->keys[i] : &shell->key;
+                has_keys && i < from->len ? from->keys[i] : &shell->key;
             shell->map.items[shell->map.len++] = item;
         }
     }
@@ -146,11 +161,13 @@ static void shell_fini(struct shell *shell)
 
 struct change {
     const char *source;
-    const char *key;              /* as given */
-    char *segments[SEGMENTS_MAX]; /* into `words` */
-    char *words;                  /* owned */
+    const char *key;                               /* as given */
+    char *segments[SEGMENTS_MAX];                  /* into `words` */
+    char *words;                                   /* owned */
+    const struct yaml_node *parents[SEGMENTS_MAX]; /* the map or list of each segment */
     size_t len;
     struct yaml_node *root, *value;    /* owned; value NULL: remove */
+    struct yaml_node choices;          /* `value` as a list */
     struct shell shells[SEGMENTS_MAX]; /* the first is the whole file */
 };
 
@@ -164,56 +181,95 @@ static void change_fini(struct change *change)
     mem_free(change->words);
 }
 
+/* In `space.lr.scale`, the dot before `scale`. NULL: the name is that of a parameter.
+ * A map is always the definition of a parameter, so every name can be written. */
+static char *param_key_dot(const struct change *change, char *name)
+{
+    static const char *const keys[] = { "float", "int",     "choice", "scale", "step",
+                                        "grid",  "ordered", "when",   "guess" };
+    char *dot = strrchr(name, '.');
+    if (dot == NULL || !text_is_one_of(dot + 1, keys, ARRAY_LEN(keys))
+        || (change->value != NULL && change->value->kind == YAML_MAP)) {
+        return NULL;
+    }
+    AUTO_FREE char *head = mem_strndup(name, (size_t)(dot - name));
+    const struct yaml_node *param = yaml_get(change->parents[1], head);
+    return param != NULL && param->kind == YAML_MAP ? dot : NULL;
+}
+
+/* The dot that ends the next segment of `rest`; NULL: all of it is one segment. */
+static char *segment_end(const struct change *change, char *rest)
+{
+    const char *section = change->len == 1 ? change->segments[0] : "";
+    if (yaml_get(change->parents[change->len], rest) != NULL
+        || strcmp(section, "tags") == 0) {
+        return NULL;
+    }
+    return strcmp(section, "space") == 0 ? param_key_dot(change, rest)
+                                         : strchr(rest, '.');
+}
+
+/* Splits the key while following it through the file. */
 static enum err_code split_key(struct change *change, struct err *err)
 {
+    static const struct yaml_node none = { .kind = YAML_MAP };
+    const struct yaml_node *node = change->root;
     change->words = mem_strdup(change->key);
-    char *rest = change->words;
-    while (rest != NULL) {
-        bool names = change->len == 1
-                     && (strcmp(change->segments[0], "space") == 0
-                         || strcmp(change->segments[0], "tags") == 0);
-        char *dot = names ? NULL : strchr(rest, '.');
-        if (dot != NULL) {
-            *dot = '\0';
-        }
-        if (rest[0] == '\0' || change->len == SEGMENTS_MAX) {
+    for (char *rest = change->words; rest != NULL;) {
+        if (rest[0] == '\0' || rest[0] == '.' || change->len == SEGMENTS_MAX) {
             return err_set(
                 err, ERR_INVALID,
                 "'%s' is not a valid key; expected a dotted path such as budget.trials",
                 change->key);
         }
+        change->parents[change->len] = node;
+        char *dot = segment_end(change, rest);
+        if (dot != NULL) {
+            *dot = '\0';
+        }
+        size_t at = node->kind != YAML_SCALAR ? find_entry(node, rest) : node->len;
+        if (node->kind != YAML_MAP && at == node->len) {
+            return err_set(err, ERR_INVALID,
+                           "'%s' cannot be set: '%s' is not a map in the file; set all "
+                           "of it%s",
+                           change->key, change->segments[change->len - 1],
+                           node->kind == YAML_SEQ && node->len > 0
+                               ? ", or an existing item by its number, counted from 0"
+                               : "");
+        }
+        node = at < node->len ? node->items[at] : &none;
         change->segments[change->len++] = rest;
         rest = dot != NULL ? dot + 1 : NULL;
     }
-    return ERR_OK;
+    return change->value == NULL && node == &none
+               ? err_set(err, ERR_INVALID, "'%s' is not in the file", change->key)
+               : ERR_OK;
 }
 
-/* The maps on the way, then new ones from the inmost to the whole file. A map that
- * loses its last entry goes too. */
-static enum err_code make_shells(struct change *change, struct err *err)
+/* A single value for an existing parameter, which becomes its only choice. */
+static bool fixes_param(const struct change *change)
 {
-    static const struct yaml_node none = { .kind = YAML_MAP };
-    const struct yaml_node *maps[SEGMENTS_MAX] = { change->root };
-    for (size_t i = 1; i < change->len; i++) {
-        const struct yaml_node *found = yaml_get(maps[i - 1], change->segments[i - 1]);
-        maps[i] = found != NULL ? found : &none;
-        if (maps[i]->kind != YAML_MAP) {
-            return err_set(err, ERR_INVALID,
-                           "'%s' cannot be set: '%s' is not a map in the file",
-                           change->key, change->segments[i - 1]);
-        }
-    }
-    if (change->value == NULL
-        && yaml_get(maps[change->len - 1], change->segments[change->len - 1]) == NULL) {
-        return err_set(err, ERR_INVALID, "'%s' is not in the file", change->key);
-    }
+    return change->len == 2 && strcmp(change->segments[0], "space") == 0
+           && change->value != NULL && change->value->kind == YAML_SCALAR
+           && yaml_get(change->parents[1], change->segments[1]) != NULL;
+}
+
+/* New maps and lists from the inmost to the whole file. One that loses its last entry
+ * goes too. */
+static void make_shells(struct change *change)
+{
     struct yaml_node *value = change->value;
+    if (fixes_param(change)) {
+        change->choices =
+            (struct yaml_node){ .kind = YAML_SEQ, .items = &change->value, .len = 1 };
+        value = &change->choices;
+    }
     for (size_t i = change->len; i > 0; i--) {
-        shell_make(&change->shells[i - 1], maps[i - 1], change->segments[i - 1], value);
+        shell_make(&change->shells[i - 1], change->parents[i - 1],
+                   change->segments[i - 1], value);
         struct yaml_node *map = &change->shells[i - 1].map;
         value = map->len > 0 ? map : NULL;
     }
-    return ERR_OK;
 }
 
 /* ---- writing it back ---- */
@@ -300,10 +356,7 @@ enum err_code spec_text_set(const char *text,
                             struct err *err)
 {
     struct change change = { .source = source, .key = key };
-    enum err_code code = split_key(&change, err);
-    if (code == ERR_OK) {
-        code = yaml_parse(text, strlen(text), source, &change.root, err);
-    }
+    enum err_code code = yaml_parse(text, strlen(text), source, &change.root, err);
     if (code == ERR_OK && change.root->kind != YAML_MAP) {
         code = err_set(err, ERR_INVALID, "%s: not a map of keys", source);
     }
@@ -311,9 +364,10 @@ enum err_code spec_text_set(const char *text,
         code = yaml_parse(value, strlen(value), key, &change.value, err);
     }
     if (code == ERR_OK) {
-        code = make_shells(&change, err);
+        code = split_key(&change, err);
     }
     if (code == ERR_OK) {
+        make_shells(&change);
         write_back(&change, str_from(text), out);
     }
     change_fini(&change);

@@ -13,9 +13,11 @@
 #include "base/strbuf.h"
 
 /* Sets the dotted `key` (budget.trials, space.C, run.resources.cpus) to `value`, YAML
- * text, or removes it when value is NULL, and appends the new text to out. What stands
- * behind "space." and "tags." is one name, dots included. ERR_INVALID with the key in
- * the message. */
+ * text, or removes it when value is NULL, and appends the new text to out. A number
+ * selects an item of a list (pools.0.queue). What follows "space." and "tags." is one
+ * name, dots included, except for a key of an existing parameter (space.C.scale). A
+ * single value fixes an existing parameter.
+ * ERR_INVALID with the key in the message. */
 MUST_USE
 enum err_code spec_text_set(const char *text,
                             const char *source,

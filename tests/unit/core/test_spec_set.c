@@ -103,7 +103,7 @@ static void what_cannot_be_set_is_said(void **state)
         { "", "1", "is not a valid key" },
         { "budget.", "1", "is not a valid key" },
         { ".trials", "1", "is not a valid key" },
-        { "run.resources.cpus.more", "1", "is not a valid key" },
+        { "a.b.c.d.e.f.g", "1", "is not a valid key" },
         { "name.first", "1", "'name' is not a map" },
         { "budget.target", NULL, "'budget.target' is not in the file" },
         { "stop", NULL, "'stop' is not in the file" },
