@@ -77,7 +77,7 @@ static void on_closed(void *ctx)
     struct work *work = ctx;
     uv_close((uv_handle_t *)&work->lifetime_timer, NULL);
     zmq_hub_unref(work->hub);
-    end_signals_close(&work->signals);
+    end_signals_close_for_exit(&work->signals);
 }
 
 static void close_once(struct work *work)

@@ -41,7 +41,7 @@ struct serve {
 static void on_closed(void *ctx)
 {
     struct serve *serve = ctx;
-    end_signals_close(&serve->signals);
+    end_signals_close_for_exit(&serve->signals);
 }
 
 static void serve_end(struct serve *serve, int status)

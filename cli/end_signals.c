@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/compiler.h"
+#include "base/mem.h"
 
 /* A TERM this soon after the last one is a duplicate. */
 #define DUPLICATE_MS 1000
@@ -71,4 +72,26 @@ void end_signals_close(struct end_signals *self)
     for (size_t i = 0; i < END_SIGNALS_NR; i++) {
         uv_close((uv_handle_t *)&self->handles[i], NULL);
     }
+}
+
+/* libuv restores a signal's default action when its last handle closes, and another
+ * thread could receive the signal before SIG_IGN is set. Handles on a loop that never
+ * runs close that gap. libuv refers to them until the process exits. */
+void end_signals_close_for_exit(struct end_signals *self)
+{
+    struct {
+        uv_loop_t loop;
+        uv_signal_t handles[END_SIGNALS_NR];
+    } *sink = mem_alloc(sizeof *sink);
+    if (uv_loop_init(&sink->loop) != 0) {
+        mem_free(sink);
+        sink = NULL;
+    }
+    for (size_t i = 0; sink != NULL && i < END_SIGNALS_NR; i++) {
+        if (signals[i] != SIGINT) {
+            uv_signal_init(&sink->loop, &sink->handles[i]);
+            uv_signal_start(&sink->handles[i], on_signal, signals[i]);
+        }
+    }
+    end_signals_close(self);
 }

@@ -48,4 +48,8 @@ void end_signals_init(struct end_signals *self,
 /* The handles are gone when the loop has run. */
 void end_signals_close(struct end_signals *self);
 
+/* The same for a process that only cleans up and exits from here on. Further signals,
+ * except INT, are discarded, so that a duplicate TERM cannot kill it. */
+void end_signals_close_for_exit(struct end_signals *self);
+
 #endif

@@ -114,7 +114,7 @@ static void on_signal(void *ctx, enum end_level level)
 static void on_closed(void *ctx)
 {
     struct serve *serve = ctx;
-    end_signals_close(&serve->signals);
+    end_signals_close_for_exit(&serve->signals);
 }
 
 static enum err_code
