@@ -164,6 +164,10 @@ lifetime_begin(struct work *work, const struct opts *opts, struct err *err)
     left_ms = left_ms > 0 ? left_ms : job_left_ms();
     work->lifetime.ends_ms = left_ms > 0 ? work->lifetime.begun_ms + left_ms : 0;
     opt_duration_ms(&r, OPT_LEAD_TIME, &work->lifetime.lead_ms);
+    if (left_ms == 0 && r.code == ERR_OK) {
+        opt_warn_unused(opts, OPTS(OPT_LEAD_TIME),
+                        "without --time or a job's time limit");
+    }
     if (left_ms > 0 && lifetime_lead_ms(&work->lifetime) < work->lifetime.lead_ms) {
         output_say(
             "--lead-time is more than half of this job's remaining time; using half");
@@ -529,6 +533,8 @@ static enum err_code find_coordinator(struct work *work,
         return err->code;
     }
     if (access->endpoint != NULL) {
+        opt_warn_unused(opts, OPTS(OPT_KEY),
+                        "without --connect: the coordinator's access file has a key");
         where.connect = access->endpoint;
         where.key = access->key_path;
     }

@@ -457,6 +457,16 @@ static enum err_code print(const struct compare *compare,
     return ERR_OK;
 }
 
+static bool has_search(const struct compare *compare)
+{
+    for (size_t i = 0; i < compare->len; i++) {
+        if (json_object_get(compare->runs[i], "objective") != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int cmd_compare(const struct opts *opts)
 {
     struct compare compare = { .opts = opts,
@@ -476,6 +486,10 @@ int cmd_compare(const struct opts *opts)
     }
     if (code == ERR_OK && format == OUTPUT_TABLE) {
         code = find_objective(&compare, &err);
+    } else if (code == ERR_OK && !has_search(&compare)) {
+        opt_warn_unused(
+            opts, OPTS(OPT_METRIC, OPT_GOAL),
+            "on single runs in JSON, CSV and TSV, which mark no best value");
     }
     if (code == ERR_OK) {
         add_rows(&compare, format == OUTPUT_TABLE);

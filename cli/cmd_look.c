@@ -481,6 +481,15 @@ say_findings(struct look *look, const struct opts *opts, enum output_format form
     output_chatter(strbuf_cstr(&notes));
 }
 
+static void warn_unless_modelled(const struct opts *opts, const json_t *trial)
+{
+    if (json_object_get(trial, "expected") == NULL) {
+        opt_warn_unused(opts, OPTS(OPT_EXPECTED),
+                        "here: it needs one objective without constraints, and enough "
+                        "results that show noise; trials are ranked by their values");
+    }
+}
+
 static int best_list(const struct opts *opts, json_t *args)
 {
     AUTO_LOOK struct look *look = NULL;
@@ -502,6 +511,7 @@ static int best_list(const struct opts *opts, json_t *args)
     if (look_query(look, "best", args, &trials, &err) != ERR_OK) {
         return output_fail(&err);
     }
+    warn_unless_modelled(opts, json_array_get(trials, 0));
     if (json_object_get(json_array_get(trials, 0), "expected") == NULL) {
         put_distances(trials); /* else they are not in the order of values */
     }
@@ -547,6 +557,7 @@ static int best_found(const struct opts *opts, const json_t *args)
         return output_fail(&err);
     }
     const json_t *first = json_is_array(best) ? json_array_get(best, 0) : best;
+    warn_unless_modelled(opts, first);
     if (json_object_get(first, "missed") != NULL) {
         output_say(
             "no trial meets all constraints; this one has the smallest violation");

@@ -13,6 +13,7 @@
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/local_run.h"
+#include "cli/sweep_option.h"
 #include "coordinator/launch/pool_setup.h"
 #include "project/project_send.h"
 #include "project/spec_warnings.h"
@@ -67,7 +68,7 @@ static enum err_code submit(const struct opts *opts,
 {
     AUTO_SPEC_FILE struct spec_file file = { .text = NULL };
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
-    if (spec_file_read(opts->args[0], &file, err) != ERR_OK
+    if (sweep_option_read(opts, &file, err) != ERR_OK
         || spec_file_parse(&file, output_say, &spec, err) != ERR_OK
         || spec_file_warn(&file, spec, false, output_say, err) != ERR_OK
         || spec_file_read_imports(&file, spec, where, opt_given(opts, OPT_NEW), err)

@@ -48,6 +48,10 @@
     "ranked by the last value of --metric, with --goal as the direction. Both are\n" \
     "remembered, and otherwise guessed from the names of the metrics.\n\n"
 
+#define SET_TEXT \
+    "--set overrides a key of FILE for this sweep; VALUE is YAML, and FILE is not\n" \
+    "changed. Pass the same --set options to resume the sweep, or use `winnow resume`.\n\n"
+
 #define GOAL_HELP { OPT_GOAL, "min or max: whether low or high values are better" }
 
 static const struct verb commands[] = {
@@ -84,11 +88,13 @@ static const struct verb commands[] = {
               "best trial. If the home has a sweep of the same name, it is resumed, or shown if\n"
               "it has finished. The first Ctrl-C lets running trials finish, and a second one\n"
               "stops them. The sweep can be resumed in both cases.\n\n"
+              SET_TEXT
               "With --pool, trials run in batch jobs that share this directory instead of on\n"
               "this machine. Arguments after -- are passed to the submit command, such as\n"
               "sbatch. The jobs are cancelled when the sweep ends or on a second Ctrl-C. After\n"
               "SIGTERM or a lost terminal they keep running, and the same command reconnects to\n"
-              "them.\n\n"
+              "them. --set then also takes the keys of a pool, such as queue=short. Only `name`\n"
+              "is a key of both: it names the pool, and `.name` names the sweep.\n\n"
               "With --detach, the sweep continues without a terminal. With a Slurm, PBS or LSF\n"
               "pool, the coordinator runs as a one-CPU job that resubmits itself before its\n"
               "time limit and after a crash. Otherwise it runs in the background on this\n"
@@ -96,19 +102,22 @@ static const struct verb commands[] = {
               "Exit status: 0 finished; 1 failed, stopped or paused automatically; 2 invalid\n"
               "sweep file; 130 interrupted.\n",
       .example = "  winnow run examples/xgboost-digits/sweep.yaml --slots 2\n"
+                 "  winnow run sweep.yaml --set budget.trials=6 --set space.epochs=1\n"
                  "  winnow run sweep.yaml --pool slurm -- --account=lab\n"
                  "  winnow run sweep.yaml --pool slurm --time 4h --detach\n" },
     { .name = "plan", .fn = cmd_plan, .args = "FILE", .args_min = 1, .args_max = 1,
       .options = OPTS(QUERY, OPT_SIMULATE, OPT_RULES, OPT_TRIALS, OPT_PARALLEL, OPT_SEEDS,
-                      OPT_FROM, OPT_TRY, OPT_HTTP),
+                      OPT_FROM, OPT_TRY, OPT_HTTP, OPT_SET),
       .says = { { OPT_FROM, "simulate on the learning curves of this sweep" },
                 { OPT_HTTP, "with --try: web page address (default 127.0.0.1:5000), or none" } },
       .summary = "Validate a sweep file and preview its first trials",
       .text = "Prints the sweep file with all defaults filled in, the size of the search space,\n"
               "and the commands of the first trials.\n\n"
-              "--try runs the first trial for at most a minute and stores nothing. It prints\n"
-              "the command, the last lines of output, and each metric with the line it was read\n"
-              "from. If the objective is missing, it suggests a fix.\n\n"
+              "--try runs one trial for at most a minute and stores nothing. It prints the\n"
+              "command, the last lines of output, each metric with the line it was read from,\n"
+              "and whether the program printed, saved or logged each parameter's value. The\n"
+              "exit status is 1 if the trial fails, the objective is missing, or the program\n"
+              "reports another value for a parameter.\n\n"
               "--simulate estimates what early stopping would save and lose, by replaying\n"
               "complete learning curves through the file's pruner and those in --rules. CURVES\n"
               "is the output of `winnow export --points`, a table with the columns config,\n"
@@ -160,12 +169,12 @@ static const struct verb commands[] = {
               "token has expired.\n",
       .example = "  winnow agent --connect tcp://10.0.0.5:5570 --slots 4 --key node7.key\n" },
     { .name = "submit", .fn = cmd_submit, .args = "FILE", .args_min = 1, .args_max = 1,
-      .options = OPTS(TARGET, OPT_FOLLOW, OPT_NEW, OPT_QUIET),
+      .options = OPTS(TARGET, OPT_FOLLOW, OPT_NEW, OPT_QUIET, OPT_SET),
       .says = { { OPT_FOLLOW, "show progress until the sweep ends" } },
       .summary = "Submit a sweep to a running coordinator",
       .text = "Prints the id of the sweep. Submitting the same file again returns the same\n"
               "sweep. With --follow, it shows progress and exits with the same status as\n"
-              "`winnow run`.\n",
+              "`winnow run`. --set overrides a key of FILE, as for `winnow run`.\n",
       .example = "  winnow submit sweep.yaml --connect tcp://127.0.0.1:5570 --follow\n" },
     { .name = "ask-tell", .fn = cmd_ask_tell, .args = "FILE", .args_min = 1,
       .args_max = 1, .options = OPTS(OPT_HOME, OPT_NEW),
@@ -230,6 +239,8 @@ static const struct verb commands[] = {
       .args_max = OPT_ARGS_MAX,
       .options = OPTS(QUERY, OPT_NAME, OPT_SLOTS, POOL_OPTIONS, OPT_IDLE_EXIT, OPT_DRY_RUN),
       .says = { { OPT_SLOTS, "concurrent trials per job (default 1; with ssh, what the host fits)" },
+                { OPT_SET, "set any other pool key, such as queue=short (repeatable)" },
+                { OPT_DRY_RUN, "with add: print how a job would be submitted, and add nothing" },
                 { OPT_IDLE_EXIT, "end a job that has been idle this long (default 30s)" } },
       .summary = "Manage pools, which start agents as batch jobs on demand",
       .text = "A pool submits jobs while trials are waiting, and releases them when they are\n"

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "cli/commands.h"
 #include "cli/io/output.h"
+#include "cli/option_rules.h"
 
 static const char overview_head[] =
     "usage: winnow COMMAND [OPTIONS] [ARGUMENTS]\n"
@@ -131,7 +132,11 @@ static int verb_run(const struct verb *verb, int argc, char **argv)
     if (!verb->raw && opt_parse(verb, argc, argv, &opts, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    return opt_given(&opts, OPT_HELP) ? verb_help(verb) : verb->fn(&opts);
+    if (opt_given(&opts, OPT_HELP)) {
+        return verb_help(verb);
+    }
+    option_rules_warn(verb, &opts);
+    return verb->fn(&opts);
 }
 
 int main(int argc, char **argv)

@@ -10,6 +10,7 @@
 #include "base/str.h"
 #include "base/strbuf.h"
 #include "cli/io/output.h"
+#include "cli/io/where_options.h"
 
 static enum err_code
 read_memory(const struct opts *opts, uint64_t *bytes_out, struct err *err)
@@ -64,6 +65,16 @@ enum err_code offer_read(const struct opts *opts, struct offer *out, struct err 
     return out->resources.gpus != NULL
                ? gpus_parse(out->resources.gpus, "--gpus", &gpus, err)
                : ERR_OK;
+}
+
+void offer_warn_unused(const struct opts *opts, enum opt_id web)
+{
+    opt_warn_unused(opts,
+                    OPTS(OFFER_OPTIONS, CACHE_OPTIONS, (uint8_t)web, OPT_ARTIFACTS,
+                         OPT_ARTIFACT_QUOTA, OPT_LOG_LIMIT, OPT_LOG_AGE, OPT_LISTEN,
+                         OPT_COORDINATOR, OPT_COORDINATOR_ARGS),
+                    "because a coordinator has been started already; it and its agents "
+                    "keep their options");
 }
 
 void offer_say_shortage(const struct offer *offer,

@@ -11,7 +11,12 @@
 #include "core/spec/sweep_spec.h"
 
 /* The options that a verb takes for it. */
-#define OFFER_OPTIONS OPT_SLOTS, OPT_CPUS, OPT_MEMORY, OPT_GPUS, OPT_NO_BIND, OPT_SAMPLE
+#define OFFER_OPTIONS    OPT_SLOTS, RESOURCE_OPTIONS
+#define RESOURCE_OPTIONS OPT_CPUS, OPT_MEMORY, OPT_GPUS, OPT_NO_BIND, OPT_SAMPLE
+
+/* For a command that starts a coordinator and an agent only if none is running: warns
+ * of their options. `web` is the option with the address of the web page. */
+void offer_warn_unused(const struct opts *opts, enum opt_id web);
 
 enum err_code
 offer_read(const struct opts *opts, struct offer *out, struct err *err) MUST_USE;

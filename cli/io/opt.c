@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/num.h"
 #include "base/str.h"
+#include "cli/term/print.h"
 
 struct opt_row {
     const char *name;  /* with the two dashes */
@@ -33,6 +34,8 @@ static const struct opt_row opt_rows[OPT_NR] = {
 
 /* getopt's value of an option: above every letter. */
 #define OPT_CODE_BASE 256
+/* The names of all options fit. */
+#define NAMES_BYTES_MAX 4096
 
 bool opts_have(const uint8_t *list, enum opt_id id)
 {
@@ -162,6 +165,31 @@ static bool take_repeat(struct opts *opts, size_t id)
     return true;
 }
 
+/* Values are not printed, because they may be secret. */
+static void warn_of_replaced(const struct opts *opts, const bool replaced[OPT_NR])
+{
+    for (size_t id = 0; id < OPT_NR; id++) {
+        if (replaced[id]) {
+            output_say("%s is given more than once; only the last value is used",
+                       opt_rows[id].name);
+        }
+    }
+    for (size_t i = 0; i < opts->repeats_len; i++) {
+        const char *item = opts->repeats[i].value;
+        size_t len = strcspn(item, "=");
+        for (size_t k = i + 1; k < opts->repeats_len; k++) {
+            const char *later = opts->repeats[k].value;
+            if (opts->repeats[i].id == OPT_SET && opts->repeats[k].id == OPT_SET
+                && strncmp(item, later, len + 1) == 0 && strcmp(item, later) != 0) {
+                output_say("--set %.*s is given more than once; only the last value is "
+                           "used",
+                           (int)len, item);
+                break;
+            }
+        }
+    }
+}
+
 enum err_code opt_parse(
     const struct verb *verb, int argc, char **argv, struct opts *out, struct err *err)
 {
@@ -169,6 +197,7 @@ enum err_code opt_parse(
     char letters[2 * OPT_NR + 2];
     struct option longs[OPT_NR + 1];
     struct opts opts = { .raw_argc = argc - 1, .raw_argv = argv + 1 };
+    bool replaced[OPT_NR] = { false };
     getopt_tables(verb, letters, longs);
     optind = 1;
     opterr = 0;
@@ -184,9 +213,14 @@ enum err_code opt_parse(
         }
         size_t id = id_of_code(code);
         ASSERT(id < OPT_NR);
-        opts.values[id] = optarg != NULL ? optarg : "";
+        const char *value = optarg != NULL ? optarg : "";
         bool repeats = id == OPT_SET || id == OPT_UNSET || id == OPT_EXPERIMENT
                        || id == OPT_REQUIRE;
+        if (!repeats && opts.values[id] != NULL
+            && strcmp(opts.values[id], value) != 0) {
+            replaced[id] = true;
+        }
+        opts.values[id] = value;
         if (repeats && !take_repeat(&opts, id)) {
             return err_set(err, ERR_USAGE, "%s: %s can be given at most %d times",
                            verb->name, opt_name((enum opt_id)id), OPT_REPEATS_MAX);
@@ -194,6 +228,7 @@ enum err_code opt_parse(
     }
     enum err_code code = take_args(verb, argc, argv, &opts, err);
     if (code == ERR_OK) {
+        warn_of_replaced(&opts, replaced);
         *out = opts;
     }
     return code;
@@ -202,6 +237,35 @@ enum err_code opt_parse(
 bool opt_given(const struct opts *opts, enum opt_id id)
 {
     return opts->values[id] != NULL;
+}
+
+static bool requests_something(const struct opts *opts, size_t id)
+{
+    const char *nothing = id == OPT_HTTP || id == OPT_WEB ? "none"
+                          : id == OPT_OUTPUT              ? "table"
+                                                          : NULL;
+    return opts->values[id] != NULL
+           && (nothing == NULL || strcmp(opts->values[id], nothing) != 0);
+}
+
+void opt_warn_unused(const struct opts *opts, const uint8_t *list, const char *why)
+{
+    AUTO_STRBUF struct strbuf names = STRBUF_INIT(NAMES_BYTES_MAX);
+    const char *last = NULL;
+    for (; *list != OPT_NR; list++) {
+        if (!requests_something(opts, *list)) {
+            continue;
+        }
+        if (last != NULL) {
+            strbuf_addf(&names, "%s%s", names.len > 0 ? ", " : "", last);
+        }
+        last = opt_rows[*list].name;
+    }
+    if (names.len > 0) {
+        output_say("%s and %s have no effect %s", strbuf_cstr(&names), last, why);
+    } else if (last != NULL) {
+        output_say("%s has no effect %s", last, why);
+    }
 }
 
 const char *opt_name(enum opt_id id)

@@ -140,7 +140,7 @@
     X(FULL_DISK, "full-disk", 0, "SIZE",                                               \
       "fill the file system of --home, which must be at most SIZE")                    \
     X(SET, "set", 0, "KEY=VALUE",                                                      \
-      "set any other pool key, such as queue=short (repeatable)")                      \
+      "override a key of the file, such as budget.trials=6 (repeatable)")              \
     X(UNSET, "unset", 0, "KEY", "remove a key (repeatable)")                           \
     X(RESUME, "resume", 0, NULL, "also resume a paused, stopped or failed sweep")      \
     X(REVISIONS, "revisions", 0, NULL, "list the revisions of the sweep file")         \
@@ -247,7 +247,8 @@ struct verb {
 };
 
 /* Parses what stands behind the verb's name (argv[0] is the verb). ERR_USAGE with one
- * line that proposes the nearest spelling. */
+ * line that proposes the nearest spelling. Warns on stderr if a later value replaces an
+ * earlier one. */
 enum err_code opt_parse(const struct verb *verb,
                         int argc,
                         char **argv,
@@ -258,6 +259,11 @@ enum err_code opt_parse(const struct verb *verb,
 bool opts_have(const uint8_t *list, enum opt_id id);
 
 bool opt_given(const struct opts *opts, enum opt_id id);
+
+/* Prints "--a and --b have no effect WHY" on stderr for the options of `list` (OPTS)
+ * that are given. `--http none`, `--web none` and `-o table` are left out: they request
+ * what happens anyway. */
+void opt_warn_unused(const struct opts *opts, const uint8_t *list, const char *why);
 
 /* Reads values of options one after the other. The first error is remembered, and what
  * is read after it stays as it is; so does what was not given. */

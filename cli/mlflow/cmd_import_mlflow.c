@@ -20,6 +20,12 @@ int cmd_import_mlflow(const struct opts *opts)
     for (size_t i = 0; i < opts->repeats_len; i++) {
         names[i] = opts->repeats[i].value;
     }
+    for (size_t i = 0; i < opts->args_len; i++) {
+        output_say(
+            "the argument '%s' has no effect with --mlflow, which copies a store "
+            "into the home",
+            opts->args[i]);
+    }
     where_resolve_home(opts, &where);
     const struct mlflow_import_config config = { .home = where.home,
                                                  .source = opts->values[OPT_MLFLOW],

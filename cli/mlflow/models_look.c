@@ -176,6 +176,10 @@ enum err_code models_versions(struct models *models, struct err *err)
     enum err_code code = models->args_len > 0
                              ? model_find(models->look, models->args[0], &ref, err)
                              : ERR_OK;
+    if (code == ERR_OK && ref.version != 0) {
+        output_say("listing all versions of '%s'; winnow models show prints one",
+                   ref.name);
+    }
     if (code == ERR_OK) {
         code = get_versions(models, ref.name, rows, err);
     }
@@ -250,6 +254,11 @@ enum err_code models_show(struct models *models, struct err *err)
     enum err_code code = model_find(models->look, models->args[0], &ref, err);
     if (code != ERR_OK) {
         return code;
+    }
+    if (ref.version != 0) {
+        opt_warn_unused(models->opts,
+                        OPTS(OPT_FILTER, OPT_ORDER_BY, OPT_LIMIT, OPT_PAGE),
+                        "on a single version");
     }
     return ref.version != 0 ? show_version(models, &ref, err)
                             : show_model(models, &ref, err);

@@ -68,6 +68,7 @@ enum err_code subject_refuse_metric(const struct plot *plot,
     /* One pair of options works for all plots of logged runs, which have no objective
      * of their own. */
     if (subject->logged || (plot->metric == NULL && plot->goal == NULL)) {
+        opt_warn_unused(plot->opts, OPTS(OPT_METRIC, OPT_GOAL), "on this kind of plot");
         return ERR_OK;
     }
     return err_set(err, ERR_USAGE, "plot %s does not take %s", plot->opts->args[0],

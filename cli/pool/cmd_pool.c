@@ -170,6 +170,11 @@ static int change(const struct opts *opts)
                    opts->args[0]);
         return err_exit_status(ERR_USAGE);
     }
+    if (opt_given(opts, OPT_DRY_RUN)) {
+        output_say("pool %s: --dry-run applies only to `pool add`; nothing was changed",
+                   opts->args[0]);
+        return err_exit_status(ERR_USAGE);
+    }
     json_put_str(args, "do", opts->args[0]);
     json_put_str(args, "pool", opts->args[1]);
     return request(opts, "pool", args, &response, &err) == ERR_OK ? 0

@@ -8,6 +8,7 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "base/num.h"
+#include "cli/term/print.h"
 #include "core/spec/pool_spec.h"
 
 static const struct {
@@ -30,13 +31,38 @@ static void put(json_t *pool, const char *key, const char *value)
     }
 }
 
-static enum err_code put_set(json_t *pool, const char *text, struct err *err)
+bool pool_has_key(const char *item)
+{
+    struct str key = str_from_n(item, strcspn(item, "="));
+    const char *nearest = pool_spec_nearest_key(key);
+    return nearest != NULL && str_eq_c(key, nearest);
+}
+
+static void warn_of_overlap(const struct opts *opts, const char *key)
+{
+    AUTO_FREE char *why = mem_printf("with --set %s", key);
+    for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
+        if (strcmp(keys[i].key, key) == 0) {
+            opt_warn_unused(opts, OPTS((uint8_t)keys[i].id), why);
+        }
+    }
+    if (strcmp(key, "kind") == 0) {
+        output_say("--set kind replaces the kind of pool that the command names");
+    }
+    if (strcmp(key, "name") == 0 && opt_given(opts, OPT_POOL)) {
+        output_say("--set name names the pool; to name the sweep, use --set .name");
+    }
+}
+
+static enum err_code
+put_set(json_t *pool, const struct opts *opts, const char *text, struct err *err)
 {
     const char *equals = strchr(text, '=');
     if (equals == NULL || equals == text) {
         return err_set(err, ERR_USAGE, "--set is '%s', expected KEY=VALUE", text);
     }
     AUTO_FREE char *key = mem_strndup(text, (size_t)(equals - text));
+    warn_of_overlap(opts, key);
     put(pool, key, equals + 1);
     return ERR_OK;
 }
@@ -58,7 +84,13 @@ enum err_code pool_text(const struct opts *opts,
         }
     }
     for (size_t i = 0; i < opts->repeats_len && code == ERR_OK; i++) {
-        code = put_set(pool, opts->repeats[i].value, err);
+        const char *item = opts->repeats[i].value;
+        if (!opt_given(opts, OPT_POOL) || pool_has_key(item)) {
+            code = put_set(pool, opts, item, err);
+        }
+    }
+    if (words_len > 0 && json_object_get(pool, "args") != NULL) {
+        output_say("--set args has no effect with arguments after --");
     }
     if (words_len > 0) {
         json_t *args = json_array();

@@ -7,9 +7,14 @@
 #include "cli/io/opt.h"
 
 /* Options that say what a pool is like, for OPTS. */
-#define POOL_OPTIONS                                                                   \
+#define POOL_KEY_OPTIONS                                                               \
     OPT_PARTITION, OPT_MAX_JOBS, OPT_MAX_WAITING, OPT_TIME, OPT_BEFORE, OPT_IMAGE,     \
-        OPT_HOSTS, OPT_SET
+        OPT_HOSTS
+#define POOL_OPTIONS POOL_KEY_OPTIONS, OPT_SET
+
+/* Whether KEY of `--set KEY=VALUE` is a key of pools. With `run --pool`, these go to
+ * the pool, and all others to the sweep file. */
+bool pool_has_key(const char *item);
 
 /* As core/spec/pool_spec.h reads it, and checked; owned. words: for the site's own
  * command. */

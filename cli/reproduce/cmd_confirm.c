@@ -9,6 +9,7 @@
 #include "cli/io/cmd.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
+#include "cli/offer.h"
 #include "cli/run/resume.h"
 #include "coordinator/reports/confirm.h"
 #include "core/spec/results.h"
@@ -237,6 +238,9 @@ int cmd_confirm(const struct opts *opts)
         confirm.wanted = steer.confirm.best;
         steer.confirm.trials_len = confirm_choose(&where, &steer, numbers);
         code = where_steer(&where, &steer, &held, &response, &err);
+    }
+    if (code == ERR_OK && held) {
+        offer_warn_unused(opts, OPT_HTTP);
     }
     if (code == ERR_OK && !held
         && strcmp(json_text(response, "state"), "running") == 0) {

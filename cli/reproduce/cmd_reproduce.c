@@ -273,6 +273,7 @@ static int run_there(struct reproduction *repro, const struct opts *opts)
 {
     AUTO_JSON json_t *answer = NULL;
     struct err err = { 0 };
+    offer_warn_unused(opts, OPT_HTTP);
     if (submit(repro, opt_given(opts, OPT_CURRENT), &answer, &err) != ERR_OK) {
         return output_fail(&err);
     }

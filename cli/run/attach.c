@@ -71,9 +71,15 @@ static int submit_again(const struct local_run_config *config,
     return where_submit(where, &submit, NULL, &err) == ERR_OK ? 0 : output_fail(&err);
 }
 
-static void warn_of_other_pool(const struct local_run_config *config,
-                               const struct launch *launch)
+static void warn_of_other_options(const struct opts *opts,
+                                  const struct local_run_config *config,
+                                  const struct launch *launch)
 {
+    struct opts unused = *opts;
+    if (config->pool != NULL) {
+        unused.values[OPT_SLOTS] = NULL; /* it is compared as a part of the pool */
+    }
+    offer_warn_unused(&unused, OPT_HTTP);
     if (config->pool != NULL
         && (launch->pool == NULL || strcmp(launch->pool, config->pool) != 0)) {
         output_say(
@@ -108,8 +114,11 @@ static enum err_code find_job(const struct launch *launch,
                : err_wrap(err, "cannot tell whether this home has a coordinator job");
 }
 
-bool attach(const struct local_run_config *config, bool detach, int *status_out)
+bool attach(const struct opts *opts,
+            const struct local_run_config *config,
+            int *status_out)
 {
+    bool detach = opt_given(opts, OPT_DETACH);
     const struct where where = { .home = config->home };
     AUTO_LAUNCH struct launch launch;
     struct coordinator_job_status job = { .exists = false };
@@ -143,7 +152,7 @@ bool attach(const struct local_run_config *config, bool detach, int *status_out)
     }
     output_say("sweep %s (%.8s) has been started already%s%s", json_text(sweep, "name"),
                json_text(sweep, "id"), is_held ? "" : "; ", is_held ? "" : text);
-    warn_of_other_pool(config, &launch);
+    warn_of_other_options(opts, config, &launch);
     if (detach) {
         attach_print_help(config->home, json_text(sweep, "name"));
     } else {

@@ -8,9 +8,11 @@
 #include "cli/local_run.h"
 
 /* If a coordinator runs the sweep of `config`, or its job is queued, follows the sweep
- * to its end; with `detach`, only prints where it stands. False: the caller starts a
+ * to its end; with --detach, only prints where it stands. False: the caller starts a
  * coordinator. */
-bool attach(const struct local_run_config *config, bool detach, int *status_out);
+bool attach(const struct opts *opts,
+            const struct local_run_config *config,
+            int *status_out);
 
 /* Prints how to watch and stop a detached sweep. */
 void attach_print_help(const char *home, const char *sweep_name);

@@ -10,6 +10,7 @@
 #include "cli/local_run.h"
 #include "cli/pool/pool_options.h"
 #include "cli/run/resume.h"
+#include "cli/sweep_option.h"
 #include "coordinator/launch/pool_setup.h"
 #include "project/project_send.h"
 #include "project/spec_warnings.h"
@@ -47,18 +48,6 @@ static enum err_code read_pool(const struct opts *opts, char **out, struct err *
     if (opt_given(opts, OPT_POOL)) {
         return pool_text(opts, opts->values[OPT_POOL], opts->args + 1,
                          opts->args_len - 1, out, err);
-    }
-    if (opt_given(opts, OPT_SET)) {
-        return err_set(err, ERR_USAGE,
-                       "run: --set sets a pool option and needs --pool; to change the "
-                       "sweep, edit its file or use winnow edit");
-    }
-    static const enum opt_id pool_options[] = { POOL_OPTIONS };
-    for (size_t i = 0; i < ARRAY_LEN(pool_options); i++) {
-        if (opt_given(opts, pool_options[i])) {
-            output_say("%s applies to batch jobs and is ignored without --pool",
-                       opt_name(pool_options[i]));
-        }
     }
     return opts->args_len == 1
                ? ERR_OK
@@ -103,7 +92,7 @@ int cmd_run(const struct opts *opts)
         || where_cache(opts, &cache_dir, &config.cache_bytes_max, &err) != ERR_OK
         || read_limits(opts, &config, &err) != ERR_OK
         || read_pool(opts, &pool, &err) != ERR_OK
-        || spec_file_read(opts->args[0], &file, &err) != ERR_OK
+        || sweep_option_read(opts, &file, &err) != ERR_OK
         || spec_file_parse(&file, output_say, &spec, &err) != ERR_OK
         || spec_file_warn(&file, spec, false, output_say, &err) != ERR_OK
         || spec_file_read_imports(&file, spec, &where, config.force_new, &err) != ERR_OK

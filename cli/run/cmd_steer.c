@@ -6,17 +6,13 @@
 #include "base/json_reader.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
+#include "cli/offer.h"
 #include "cli/run/resume.h"
 
 /* Prints the answer: one line for people, or the object. */
-static int print_answer(const struct opts *opts, const json_t *answer)
+static int print_answer(const json_t *answer, enum output_format format)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
-    enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
-    if (output_format_get(opts, &format, &err) != ERR_OK) {
-        return output_fail(&err);
-    }
     const char *name = json_str(answer, "name");
     const char *state = json_str(answer, "state");
     if (format == OUTPUT_TABLE && name != NULL && state != NULL) {
@@ -43,7 +39,7 @@ static int steer(const struct opts *opts, enum steer_verb verb, const char *caus
     if (code == ERR_OK) {
         code = where_steer(&where, &steer, &held, &answer, &err);
     }
-    int status = code == ERR_OK ? print_answer(opts, answer) : output_fail(&err);
+    int status = code == ERR_OK ? print_answer(answer, format) : output_fail(&err);
     return status == 0 && !held && verb == STEER_STOP && !steer.drain
                ? resume_to_cancel_jobs(where.home, json_text(answer, "id"))
                : status;
@@ -65,20 +61,27 @@ int cmd_resume(const struct opts *opts)
     AUTO_JSON json_t *answer = NULL;
     struct where where;
     struct err err = { 0 };
+    enum output_format format = OUTPUT_TABLE;
     where_resolve(opts, &where);
-    enum err_code code =
-        where.connect == NULL ? where_check_home(&where, &err) : ERR_OK;
-    if (code != ERR_OK) {
+    if (output_format_get(opts, &format, &err) != ERR_OK
+        || (where.connect == NULL && where_check_home(&where, &err) != ERR_OK)) {
         return output_fail(&err);
     }
     json_put_str(args, "sweep", opts->args[0]);
     json_put_str(args, "cause", "resumed from the command line");
-    code = where_request(&where, "resume", args, &answer, &err);
+    enum err_code code = where_request(&where, "resume", args, &answer, &err);
     if (code == ERR_CLOSED && where.connect == NULL) {
+        opt_warn_unused(
+            opts, OPTS(OPT_OUTPUT),
+            "when resume starts a coordinator; use winnow best -o afterwards");
         return resume_sweep(opts, &where, opts->args[0], NULL);
     }
     if (code == ERR_NOTFOUND) {
         code = where_explain_not_found(&where, opts->args[0], &err);
     }
-    return code == ERR_OK ? print_answer(opts, answer) : output_fail(&err);
+    if (code != ERR_OK) {
+        return output_fail(&err);
+    }
+    offer_warn_unused(opts, OPT_HTTP);
+    return print_answer(answer, format);
 }

@@ -17,7 +17,7 @@ static enum err_code start_local(struct cluster *cluster,
 {
     AUTO_FREE char *home = NULL;
     AUTO_FREE char *cache_dir = NULL;
-    struct local_cluster_config config = { .http = cluster->http };
+    struct local_cluster_config config = { .http = opts->values[cluster->web] };
     if (offer_read(opts, &config.offer, err) != ERR_OK
         || where_cache(opts, &cache_dir, &config.cache_bytes_max, err) != ERR_OK
         || where_prepare_home(where, err) != ERR_OK
@@ -47,6 +47,9 @@ enum err_code cluster_open(struct cluster *cluster,
     enum err_code code = where_request(where, "ping", NULL, &ping, err);
     if (code == ERR_CLOSED && where->connect == NULL) {
         return start_local(cluster, opts, where, err);
+    }
+    if (code == ERR_OK) {
+        offer_warn_unused(opts, cluster->web);
     }
     cluster->is_remote =
         is_remote(where->connect) || is_remote(json_str(ping, "listen"));

@@ -15,7 +15,7 @@
 /* The caller sets the first two fields, which apply to a local cluster only. */
 struct cluster {
     uint32_t slots;                /* the default of --slots */
-    const char *http;              /* as in local_cluster_config */
+    enum opt_id web;               /* the option with the web page's address */
     bool is_remote;                /* agents may be on other machines */
     struct cluster_thread *thread; /* NULL: none was started; cluster_thread_stop */
 };

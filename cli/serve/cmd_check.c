@@ -137,7 +137,7 @@ static enum err_code wait_for_sweep(void *ctx, const char *sweep, struct err *er
 static enum err_code
 run_check(struct check *check, const struct opts *opts, struct err *err)
 {
-    struct cluster cluster = { .slots = SLOTS, .http = opts->values[OPT_HTTP] };
+    struct cluster cluster = { .slots = SLOTS, .web = OPT_HTTP };
     if (check->config.data == NULL) {
         return err_set(err, ERR_USAGE,
                        "models check: expected --data FILE with labelled rows");

@@ -150,7 +150,7 @@ static int score_run(struct score *score, const char *input)
         print_start(status.restart_reason, status.done.rows);
     }
     score->cluster.slots = status.replicas;
-    score->cluster.http = score->opts->values[OPT_HTTP];
+    score->cluster.web = OPT_HTTP;
     if (cluster_open(&score->cluster, score->opts, &score->where, &err) != ERR_OK) {
         return output_fail(&err);
     }

@@ -159,7 +159,7 @@ static void serve_start(struct serve *serve, const struct model_server_config *c
     }
     /* During a rollover the workers of two versions run. */
     serve->cluster.slots = 2 * config->versions.replicas;
-    serve->cluster.http = serve->opts->values[OPT_WEB];
+    serve->cluster.web = OPT_WEB;
     if (cluster_open(&serve->cluster, serve->opts, &serve->where, &err) != ERR_OK
         || model_server_start(serve->server, serve->cluster.is_remote, &err)
                != ERR_OK) {

@@ -224,6 +224,23 @@ static void read_map(struct spec_item item, struct pool_spec *spec)
     spec_map_end(&map);
 }
 
+const char *pool_spec_nearest_key(struct str name)
+{
+    static const char *const common[] = { "kind",   "name", "max_jobs",  "max_waiting",
+                                          "slots",  "time", "lead_time", "idle",
+                                          "before", "args", "options" };
+    const char *keys[ARRAY_LEN(common) + ARRAY_LEN(kinds) * ARRAY_LEN(kinds[0].keys)];
+    size_t len = ARRAY_LEN(common);
+    memcpy(keys, common, sizeof common);
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+        for (size_t k = 0; k < ARRAY_LEN(kinds[i].keys) && kinds[i].keys[k] != NULL;
+             k++) {
+            keys[len++] = kinds[i].keys[k];
+        }
+    }
+    return str_nearest(name, keys, len);
+}
+
 struct pool_spec *pool_spec_read(struct spec_item item)
 {
     struct pool_spec *spec = mem_alloc(sizeof *spec);

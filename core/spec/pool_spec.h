@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
+#include "base/str.h"
 #include "base/strbuf.h"
 #include "core/spec/spec_read.h"
 
@@ -49,6 +50,9 @@ enum err_code pool_spec_parse(const char *text,
                               const char *source,
                               struct pool_spec **out,
                               struct err *err) MUST_USE;
+/* The key of any kind of pool that equals `name` or is spelled most like it; static.
+ * NULL: none is close. */
+const char *pool_spec_nearest_key(struct str name);
 /* As a map on one line, with all defaults filled in. */
 void pool_spec_print(const struct pool_spec *spec, struct strbuf *out);
 /* The argument by which its jobs request GPUs, borrowed; NULL: none does. */

@@ -66,7 +66,7 @@ def errors_reach_the_terminal(lab):
     assert "nonsense" in failed.err, failed
     lab.fails("run", "s.yaml", "--coordinator", "job", says="need --detach")
     lab.fails("run", "s.yaml", "--detach", "--coordinator", "job", says="needs a pool")
-    lab.fails("run", "s.yaml", "--set", "objective.goal=max", says="needs --pool")
+    lab.fails("run", "s.yaml", "--set", "queue=short", says="needs --pool")
     lab.fails("run", "s.yaml", "--detach", "--pool", "pbs", says="pass --time")
     lab.fails("run", "s.yaml", "--detach", "--pool", "slurm", status=1, says="winnow move-home")
 

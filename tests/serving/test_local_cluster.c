@@ -35,9 +35,9 @@ static void trials_run_in_this_process(void **unused)
     AUTO_JSON json_t *answer = NULL;
     AUTO_JSON json_t *hold = NULL;
     struct err err = { 0 };
-    struct opts opts = { .args_len = 0 };
-    struct cluster first = { .slots = 2, .http = "127.0.0.1:0" };
-    struct cluster second = { .slots = 2, .http = "none" };
+    struct opts opts = { .values[OPT_HTTP] = "127.0.0.1:0" };
+    struct cluster first = { .slots = 2, .web = OPT_HTTP };
+    struct cluster second = { .slots = 2, .web = OPT_WEB };
     UNUSED(unused);
     tmpdir_init(&dir);
     struct where where = { .home = tmpdir_path(&dir, "home") };
@@ -66,8 +66,8 @@ static void a_home_that_cannot_be_is_an_error(void **unused)
 {
     AUTO_TMPDIR struct tmpdir dir;
     struct err err = { 0 };
-    struct opts opts = { .args_len = 0 };
-    struct cluster first = { .slots = 2, .http = "127.0.0.1:0" };
+    struct opts opts = { .values[OPT_HTTP] = "127.0.0.1:0" };
+    struct cluster first = { .slots = 2, .web = OPT_HTTP };
     UNUSED(unused);
     tmpdir_init(&dir);
     struct where where = { .home = tmpdir_write(&dir, "file", "no folder") };
