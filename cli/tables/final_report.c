@@ -195,6 +195,7 @@ enum err_code final_report_best(const struct final_report *report,
     AUTO_JSON json_t *best = NULL;
     json_put_str(args, "sweep", json_text(report->sweep, "id"));
     json_put_i64(args, "count", 2);
+    look_keep_spelling(report->look);
     enum err_code code = look_query(report->look, "best", args, &best, err);
     const json_t *first = json_array_get(best, 0);
     *found_out = first != NULL;

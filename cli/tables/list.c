@@ -26,7 +26,11 @@ enum err_code list_open(const struct opts *opts,
                        "--columns applies only to tables: -o %s always has all columns",
                        opts->values[OPT_OUTPUT]);
     }
-    return look_open(&where, look_out, err);
+    enum err_code code = look_open(&where, look_out, err);
+    if (code == ERR_OK && *format_out != OUTPUT_JSON) {
+        look_keep_spelling(*look_out);
+    }
+    return code;
 }
 
 enum err_code

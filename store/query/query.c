@@ -148,6 +148,22 @@ static json_t *typed_value(int64_t kind, const char *text)
     return value != NULL ? value : json_string("\xef\xbf\xbd");
 }
 
+/* A string if the value alone would be shown otherwise, as 1.0 and 007 are. */
+static json_t *spelled_value(int64_t kind, const char *text)
+{
+    AUTO_JSON json_t *value = typed_value(kind, text);
+    AUTO_STRBUF struct strbuf shown = STRBUF_INIT(JSON_BYTES_MAX);
+    if (json_is_real(value)) {
+        value_print(
+            (struct value){ .kind = VALUE_FLOAT, .as.real = json_real_value(value) },
+            &shown);
+    } else {
+        json_emit(value, &shown, false);
+    }
+    return str_eq_c(strbuf_str(&shown), text) ? mem_take(&value)
+                                              : typed_value(VALUE_STR, text);
+}
+
 static void
 read_params(struct store_reader *reader, json_t *object, uint64_t run, bool also_logged)
 {
@@ -157,7 +173,10 @@ read_params(struct store_reader *reader, json_t *object, uint64_t run, bool also
     while (stmt_next(row)) {
         int64_t kind = col_i64(row, 1);
         if (kind != VALUE_NONE || also_logged) {
-            put_named(params, col_text(row, 0), typed_value(kind, col_text(row, 2)));
+            const char *text = col_text(row, 2);
+            put_named(params, col_text(row, 0),
+                      reader->as_typed ? spelled_value(kind, text)
+                                       : typed_value(kind, text));
         }
     }
 }

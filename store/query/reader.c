@@ -196,6 +196,8 @@ static enum err_code run_verb(struct store_reader *reader,
         return code;
     }
     struct json_reader given = json_reader(args, &reader->db.failure);
+    reader->as_typed = false;
+    json_read_opt_bool(&given, "as_typed", &reader->as_typed);
     AUTO_JSON json_t *result = verb->fn(reader, &given);
     end_args(&given, verb->name);
     code = reader_end(reader, err);

@@ -20,8 +20,9 @@ struct store_reader {
     char *logs_dir; /* HOME/logs */
     struct source source;
     const struct store_text
-        *to;      /* receives long responses row by row; NULL: no text is wanted */
-    bool spilled; /* some rows are there already */
+        *to;       /* receives long responses row by row; NULL: no text is wanted */
+    bool as_typed; /* the query asks for parameters in their spelling */
+    bool spilled;  /* some rows are there already */
     struct cache *cache;         /* NULL: the reader serves a single query */
     struct members *members;     /* of the last subject that had any; NULL: none */
     struct browse_cache *browse; /* NULL: none yet */
