@@ -242,7 +242,7 @@ static enum err_code query_once(struct look *look,
     AUTO_JSON json_t *extended = json_deep_copy(args);
     json_put_bool(extended, "as_typed", true);
     enum err_code code = send_query(look, verb, extended, out, &problem);
-    if (code == ERR_USAGE && strstr(problem.msg, "as_typed") != NULL) {
+    if (code != ERR_OK && strstr(problem.msg, "unknown argument 'as_typed'") != NULL) {
         look->keeps_spelling = false; /* an older coordinator */
         return send_query(look, verb, args, out, err);
     }

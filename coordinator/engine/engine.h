@@ -22,6 +22,9 @@
 #include "core/sampler.h"
 #include "core/spec/sweep_spec.h"
 
+/* A sweep's tag: a warning that an older agent passed a value in another spelling. */
+#define TAG_OUTDATED_AGENT "winnow.outdated_agent"
+
 struct engine;
 
 struct engine_config {

@@ -5,6 +5,7 @@
 
 #include "base/limits.h"
 #include "base/mem.h"
+#include "coordinator/engine/apply/apply.h"
 
 #define QUOTE_BYTES_MAX 40
 
@@ -28,24 +29,41 @@ describe_respelled(const struct space *space, const double *x, struct strbuf *ou
     return false;
 }
 
-void outdated_check_spelling(const struct agent *agent,
+/* The tag reaches the sweep's owner, who may never see the coordinator's log. */
+static void warn_of_agent(struct engine *engine,
+                          struct sweep *sweep,
+                          const char *warning,
+                          struct effects *effects)
+{
+    const struct rec_note tag = { .kind = NOTE_TAG,
+                                  .name = TAG_OUTDATED_AGENT,
+                                  .value = warning };
+    struct record record = { .kind = REC_PROJECT,
+                             .key = { .sweep = sweep->key },
+                             .run_key = sweep->run_key,
+                             .as.project = { .tags = &tag, .tags_len = 1 } };
+    engine_emit(engine, effects, &record);
+    engine_warn(effects, mem_printf("sweep '%s': %s", sweep->spec->name, warning));
+    sweep->spelling_warned = true;
+}
+
+void outdated_check_spelling(struct engine *engine,
+                             const struct agent *agent,
                              const struct trial *trial,
                              struct strbuf *cause,
                              struct effects *effects)
 {
     AUTO_STRBUF struct strbuf value = STRBUF_INIT(CAUSE_BYTES_MAX);
-    struct sweep *sweep = trial->sweep;
     if (!agent->loses_spelling
         || !describe_respelled(trial->revision->spec->space, trial->x, &value)) {
         return;
     }
     strbuf_addf(cause, "%sthe agent is outdated and passes %s",
                 cause->len > 0 ? "; " : "", strbuf_cstr(&value));
-    if (!sweep->spelling_warned) {
-        sweep->spelling_warned = true;
-        engine_warn(effects,
-                    mem_printf("sweep '%s': the agent on %s is outdated and passes %s; "
-                               "upgrade it, or quote such choices",
-                               sweep->spec->name, agent->host, strbuf_cstr(&value)));
+    if (!trial->sweep->spelling_warned) {
+        AUTO_FREE char *warning = mem_printf("the agent on %s is outdated and passes "
+                                             "%s; upgrade it, or quote such choices",
+                                             agent->host, strbuf_cstr(&value));
+        warn_of_agent(engine, trial->sweep, warning, effects);
     }
 }

@@ -7,8 +7,9 @@
 #include "coordinator/engine/engine_state.h"
 
 /* If the agent would pass one of the trial's values in another spelling, appends that
- * to the cause of the assignment, and logs a warning once per sweep. */
-void outdated_check_spelling(const struct agent *agent,
+ * to the cause of the assignment, and warns once per sweep in the log and in a tag. */
+void outdated_check_spelling(struct engine *engine,
+                             const struct agent *agent,
                              const struct trial *trial,
                              struct strbuf *cause,
                              struct effects *effects);

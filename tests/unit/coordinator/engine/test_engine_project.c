@@ -167,10 +167,43 @@ static void test_tags(void **state)
     rig_fini(&rig);
 }
 
+static void test_outdated_agent_is_tagged_once(void **state)
+{
+    UNUSED(state);
+    static const char text[] = "sweep: 1\nname: e\ncommand: 'true {x}'\n"
+                               "objective: {metric: acc}\nspace: {x: [0.5, 1.0, 007]}\n"
+                               "search: {sampler: grid}\n";
+    for (size_t outdated = 0; outdated < 2; outdated++) {
+        struct rig rig;
+        rig_init(&rig);
+        rig_submit(&rig, text);
+        rig_step(&rig,
+                 (struct event){ .kind = EV_HELLO,
+                                 .peer = 1,
+                                 .as.hello = { .agent_id = "a",
+                                               .host = "h",
+                                               .boot = 1,
+                                               .slots = 3,
+                                               .cpus = 3,
+                                               .loses_spelling = outdated == 1 } });
+        assert_int_equal(rig_message(&rig, TO_AGENT_SWEEP, 0)->as.sweep.rules,
+                         SWEEP_RULES);
+        assert_int_equal(rig_records(&rig, REC_ASSIGNED), 3);
+        assert_int_equal(rig_records(&rig, REC_PROJECT), outdated);
+        if (outdated == 1) {
+            const struct rec_note *tag = first(&rig, REC_PROJECT)->as.project.tags;
+            assert_string_equal(tag->name, TAG_OUTDATED_AGENT);
+            assert_non_null(strstr(tag->value, "passes x=1.0 as 1;"));
+        }
+        rig_fini(&rig);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = { TEST(test_keeps_what_it_began_with),
                                         TEST(test_edits), TEST(test_late_package),
-                                        TEST(test_tags) };
+                                        TEST(test_tags),
+                                        TEST(test_outdated_agent_is_tagged_once) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
