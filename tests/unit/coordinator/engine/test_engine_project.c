@@ -170,13 +170,15 @@ static void test_tags(void **state)
 static void test_outdated_agent_is_tagged_once(void **state)
 {
     UNUSED(state);
-    static const char text[] = "sweep: 1\nname: e\ncommand: 'true {x}'\n"
-                               "objective: {metric: acc}\nspace: {x: [0.5, 1.0, 007]}\n"
-                               "search: {sampler: grid}\n";
+    static const char text[] =
+        "sweep: 1\nname: e\ncommand: 'true {x}'\n"
+        "objective: {metric: acc}\nspace: {x: [0.5, 1.0, 007]}\n"
+        "enqueue: [{x: 0.5}, {x: 1}, {x: 7}]\nbudget: {trials: 3}\n";
     for (size_t outdated = 0; outdated < 2; outdated++) {
         struct rig rig;
         rig_init(&rig);
         rig_submit(&rig, text);
+        assert_int_equal(rig.reply_code, ERR_OK);
         rig_step(&rig,
                  (struct event){ .kind = EV_HELLO,
                                  .peer = 1,
