@@ -14,8 +14,8 @@ static bool
 describe_respelled(const struct space *space, const double *x, struct strbuf *out)
 {
     for (size_t i = 0; i < space->len; i++) {
-        AUTO_STRBUF struct strbuf typed = STRBUF_INIT(PARAM_VALUE_BYTES_MAX);
-        AUTO_STRBUF struct strbuf passed = STRBUF_INIT(PARAM_VALUE_BYTES_MAX);
+        AUTO_STRBUF struct strbuf typed = STRBUF_INIT((size_t)PARAM_VALUE_BYTES_MAX);
+        AUTO_STRBUF struct strbuf passed = STRBUF_INIT((size_t)PARAM_VALUE_BYTES_MAX);
         struct value value = space_value(space, i, x[i]);
         value_print(value, &typed);
         value_print((struct value){ .kind = value.kind, .as = value.as }, &passed);
