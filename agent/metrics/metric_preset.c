@@ -287,10 +287,13 @@ void scan_preset_held(struct line_scan *scan,
         while (str_split_next(&rest, '\n', &line)) {
             struct pattern_match match;
             const struct line_rule *sort = held_sort(scan, rule, line, &match);
-            if (sort != NULL && pass == 0) {
+            if (sort == NULL) {
+                continue;
+            }
+            if (pass == 0) {
                 struct said said = group_text(sort->line, &match);
                 remember(memory, &said);
-            } else if (sort != NULL) {
+            } else {
                 read_line(scan, sort, &match, memory, line);
             }
         }
