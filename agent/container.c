@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "agent/helper/protocol.h"
+#include "agent/trial_wandb.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "core/spec/sweep_spec.h"
@@ -77,7 +78,7 @@ static bool is_trials(const struct gpus *gpus, const char *entry)
     struct str s = str_from(entry);
     return (str_starts(s, STR_LIT("WINNOW_")) && !str_starts(s, STR_LIT("WINNOW_EXE=")))
            || str_starts(s, STR_LIT("MLFLOW_")) || gpus_is_variable(gpus, entry)
-           || trial_env_is_threads(entry)
+           || trial_env_is_threads(entry) || str_starts(s, STR_LIT("WANDB_SWEEP_"))
            || str_starts(s, STR_LIT("PYTHONUNBUFFERED="));
 }
 
@@ -129,6 +130,19 @@ static enum err_code add_asked(struct wrap *wrap,
         add_pair(wrap, "--env", text);
     }
     return ERR_OK;
+}
+
+/* After the user's variables, whose values these include, because the last one wins. */
+static void add_wandb_variables(struct wrap *wrap,
+                                const struct trial_env *env,
+                                const struct trial_words *words)
+{
+    struct env_texts variables = { 0 };
+    trial_wandb_variables(env, words, &variables);
+    for (size_t i = 0; i < variables.len; i++) {
+        add_pair(wrap, "--env", variables.items[i]);
+    }
+    env_texts_fini(&variables);
 }
 
 static void add_user(struct wrap *wrap, enum container_user user)
@@ -250,6 +264,7 @@ enum err_code container_wrap(struct trial_launch *launch,
     add_places(&wrap, env, words);
     add_variables(&wrap, env->gpus, entries, launch->envc);
     enum err_code code = add_asked(&wrap, docker, entries, launch->envc, err);
+    add_wandb_variables(&wrap, env, words);
     add(&wrap, words->environment->image);
     strbuf_add(&wrap.words, argv, (size_t)(end - argv));
     if (code != ERR_OK) {

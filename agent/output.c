@@ -20,6 +20,8 @@
 
 #include "agent/agent_internal.h"
 
+#include "agent/follow/wandb_source.h"
+#include "agent/trial_wandb.h"
 #include "base/limits.h"
 #include "base/num.h"
 #include "base/sys/clock.h"
@@ -80,6 +82,18 @@ static void warn_buffering(struct trial *trial, const char *what)
 /* ---- lines ------------------------------------------------------------------------
  */
 
+/* W&B prints a rounded summary when a run ends, which must not pass for a metric. The
+ * prefix is coloured if the program does not call wandb.finish.
+ */
+static bool is_wandb_summary(const struct trial *trial, struct str line)
+{
+    struct wandb_source *wandb = follow_wandb(trial->follow);
+    return wandb != NULL
+           && (str_starts(line, STR_LIT("wandb: "))
+               || str_starts(line, STR_LIT("\x1b[1;34mwandb\x1b[0m: ")))
+           && wandb_source_has_run(wandb);
+}
+
 static void line_read(struct output *output, struct str line, int64_t time_ms)
 {
     struct trial *trial = output->trial;
@@ -87,7 +101,11 @@ static void line_read(struct output *output, struct str line, int64_t time_ms)
         output->skipping = false; /* the rest of a line that was too long */
         line = str_sub(line, str_chr(line, '\r'), line.len);
     }
+    size_t before = trial->points.items.len;
     metric_line(trial->sweep->rules, trial->names, line, time_ms, &trial->points);
+    if (trial->follow != NULL && is_wandb_summary(trial, line)) {
+        trial->points.items.len = before;
+    }
 }
 
 /* What of the unfinished line was not read yet. */
@@ -286,9 +304,18 @@ static void tell_found(struct trial *trial, uint64_t log_size_before)
     tell_log(trial, log_size_before);
 }
 
+static void hold_printed_points(struct trial *trial)
+{
+    struct wandb_source *wandb = follow_wandb(trial->follow);
+    if (wandb != NULL) {
+        wandb_source_hold_printed(wandb, &trial->points);
+    }
+}
+
 static void output_tell(struct output *output, uint64_t log_size_before)
 {
     struct trial *trial = output->trial;
+    hold_printed_points(trial);
     buffer_detect_points(&output->held, trial->points.items.ptr,
                          trial->points.items.len, ran_ms(trial));
     tell_found(trial, log_size_before);
@@ -296,6 +323,7 @@ static void output_tell(struct output *output, uint64_t log_size_before)
 
 void trial_tell_found(struct trial *trial)
 {
+    trial_wandb_report(trial);
     tell_found(trial, trial->log.size);
 }
 
@@ -391,6 +419,7 @@ static void tell_unsearched(struct trial *trial)
 void outputs_end(struct trial *trial)
 {
     metric_line_end(trial->sweep->rules, trial->names, clock_wall().ms, &trial->points);
+    hold_printed_points(trial);
     tell_points(trial);
     tell_held_until_end(trial);
     tell_unsearched(trial);

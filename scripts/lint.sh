@@ -31,7 +31,7 @@ chosen() { printf '%s\n' "$files" | grep "$@" || true; }
 c=$(chosen '\.c$')
 if [ -n "$c" ]; then
     cmake -S . -B build-lint -G Ninja -DCMAKE_BUILD_TYPE=Debug >/dev/null
-    ninja -C build-lint proto_gen scoring_gen tensorboard_gen >/dev/null # generated headers
+    ninja -C build-lint proto_gen scoring_gen tensorboard_gen wandb_gen >/dev/null # generated headers
     # shellcheck disable=SC2086 # one word a file
     scripts/clang_tidy.py --jobs "$jobs" build-lint $c
 fi

@@ -19,6 +19,8 @@
 
 #include "agent/follow/event_writers.h"
 #include "agent/follow/file_claim.h"
+#include "agent/follow/source_pattern.h"
+#include "agent/follow/wandb_source.h"
 #include "agent/metrics/emit/emit.h"
 #include "agent/metrics/formats/metric_file.h"
 #include "base/limits.h"
@@ -97,7 +99,8 @@ struct follow {
     struct follower *follower;
     struct follow_config config;
     VEC(struct source) sources;
-    int claims;  /* on the sources; see file_claim.h */
+    struct wandb_source *wandb; /* NULL: not among the sweep's sources */
+    int claims;                 /* on the sources; see file_claim.h */
     bool joined; /* trials of other agents wrote event files there meanwhile */
     VEC(struct file) files;
     VEC(struct folder) folders;
@@ -112,54 +115,6 @@ struct follow {
     void (*done)(void *ctx);
     bool over; /* nothing of its program is left, and all was read */
 };
-
-/* ---- paths ------------------------------------------------------------------------
- */
-
-static void add_escaped(struct strbuf *out, const char *text)
-{
-    for (; *text != '\0'; text++) {
-        if (strchr("*?[]\\", *text) != NULL) {
-            strbuf_addc(out, '\\');
-        }
-        strbuf_addc(out, *text);
-    }
-}
-
-/* The path of the sweep file as a pattern for glob; NULL when a variable is not set or
- * leads out of the folder. */
-static char *pattern_of(const struct follow_config *config, const char *text)
-{
-    struct strbuf out = STRBUF_INIT(PATH_BYTES_MAX);
-    bool fits = true;
-    for (const char *at = text; *at != '\0' && fits;) {
-        size_t len = at[0] == '$' ? 1 : 0;
-        while (len > 0
-               && ((at[len] >= 'A' && at[len] <= 'Z') || at[len] == '_'
-                   || (at[len] >= '0' && at[len] <= '9'))) {
-            len++;
-        }
-        const char *value =
-            len > 0 ? config->variable(config->ctx, str_from_n(at + 1, len - 1)) : NULL;
-        if (at == text && (value == NULL || value[0] != '/')) {
-            add_escaped(&out, config->work_dir);
-            strbuf_addc(&out, '/');
-        }
-        if (len > 0) {
-            fits = value != NULL && strstr(value, "..") == NULL;
-            add_escaped(&out, value != NULL ? value : "");
-            at += len;
-        } else {
-            strbuf_addc(&out, *at++);
-        }
-    }
-    if (!fits || out.toobig) {
-        log_warn("metrics.path_refused", "path=%s", text);
-        strbuf_fini(&out);
-        return NULL;
-    }
-    return strbuf_take(&out);
-}
 
 /* ---- reading ----------------------------------------------------------------------
  */
@@ -531,10 +486,18 @@ static void files_search(struct follow *follow)
 /* ---- rounds -----------------------------------------------------------------------
  */
 
+static struct metric_sink attempt_sink(const struct follow *follow)
+{
+    return (struct metric_sink){ .names = follow->config.names,
+                                 .points = follow->config.points,
+                                 .time_ms = clock_wall().ms };
+}
+
 /* True: there may be more. */
 static bool follow_look(struct follow *follow)
 {
-    bool more = false;
+    struct metric_sink sink = attempt_sink(follow);
+    bool more = follow->wandb != NULL && wandb_source_poll(follow->wandb, &sink);
     look_for_others(follow);
     if (follow->looks++ % SEARCH_EVERY == 0 || follow->files.len == 0) {
         files_search(follow);
@@ -547,7 +510,8 @@ static bool follow_look(struct follow *follow)
 
 static void tell(struct follow *follow)
 {
-    if (follow->config.points->items.len > 0 || follow->config.names->remarks.len > 0) {
+    if (follow->config.points->items.len > 0 || follow->config.names->remarks.len > 0
+        || follow->wandb != NULL) {
         follow->config.found(follow->config.ctx);
     }
 }
@@ -555,9 +519,7 @@ static void tell(struct follow *follow)
 /* Its last lines count, whether they ended or not. */
 static void follow_end(struct follow *follow)
 {
-    struct metric_sink sink = { .names = follow->config.names,
-                                .points = follow->config.points,
-                                .time_ms = clock_wall().ms };
+    struct metric_sink sink = attempt_sink(follow);
     for (size_t i = 0; i < follow->files.len; i++) {
         const struct file *file = &follow->files.ptr[i];
         if (!file->over && file->own) {
@@ -566,6 +528,9 @@ static void follow_end(struct follow *follow)
         }
     }
     fold_curves_emit(follow->folds, &sink);
+    if (follow->wandb != NULL) {
+        wandb_source_end(follow->wandb, &sink);
+    }
     struct line_scan scan = scan_begin(sink.names, sink.points, sink.time_ms);
     scan_flush_case_variants(&scan);
     tell(follow);
@@ -640,6 +605,7 @@ static void follow_free(struct follow *follow)
     vec_fini(&follow->files);
     vec_fini(&follow->sources);
     fold_curves_destroy(follow->folds);
+    wandb_source_destroy(follow->wandb);
     map_str_fini(&follow->seen);
     mem_free(follow);
 }
@@ -671,7 +637,7 @@ static void add_sources(struct follow *follow)
         const char *text = spec->metrics[i].text;
         for (size_t k = 0; k < ARRAY_LEN(kinds); k++) {
             char *pattern = spec->metrics[i].kind == kinds[k].source
-                                ? pattern_of(&follow->config, text)
+                                ? source_pattern(&follow->config, text)
                                 : NULL;
             if (pattern != NULL) {
                 struct source source = { kinds[k].file, text, pattern };
@@ -686,7 +652,16 @@ enum err_code follow_begin(struct follower *follower,
                            struct follow **follow_out,
                            struct err *err)
 {
+    struct wandb_source *wandb = NULL;
+    if (wandb_source_is_used(config->spec)) {
+        const char *tmp_dir = config->variable(config->ctx, STR_LIT("WINNOW_TMP"));
+        enum err_code code = wandb_source_create(config->spec, tmp_dir, &wandb, err);
+        if (code != ERR_OK) {
+            return code;
+        }
+    }
     struct follow *follow = mem_alloc(sizeof *follow);
+    follow->wandb = wandb;
     follow->follower = follower;
     follow->config = *config;
     add_sources(follow);
@@ -701,7 +676,7 @@ enum err_code follow_begin(struct follower *follower,
             shared = source;
         }
     }
-    if (shared != NULL || follow->sources.len == 0) {
+    if (shared != NULL || (follow->sources.len == 0 && wandb == NULL)) {
         enum err_code code =
             shared == NULL
                 ? ERR_OK
@@ -729,6 +704,11 @@ enum err_code follow_begin(struct follower *follower,
     list_add_tail(&follower->follows, &follow->node);
     *follow_out = follow;
     return ERR_OK;
+}
+
+struct wandb_source *follow_wandb(const struct follow *follow)
+{
+    return follow != NULL ? follow->wandb : NULL;
 }
 
 void follow_set_pid(struct follow *follow, pid_t pid)

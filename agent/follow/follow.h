@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* follow.h – the metrics files of trials, read while they grow: `metrics: [{file: …}]`,
- * `{csv: …}` and `{tensorboard: …}`. */
+ * `{csv: …}`, `{tensorboard: …}` and `wandb`. */
 #ifndef AGENT_FOLLOW_FOLLOW_H
 #define AGENT_FOLLOW_FOLLOW_H
 
@@ -14,6 +14,7 @@
 struct follower; /* looks after the files of an agent's trials */
 struct follow;   /* the files of one attempt */
 struct sweep_spec;
+struct wandb_source;
 
 struct follower *follower_create(uv_loop_t *loop) MUST_USE;
 /* Calls closed(ctx) when its handle is gone; every follow was destroyed before. */
@@ -25,7 +26,8 @@ struct follow_config {
     const char *work_dir;
     /* The value of one of the trial's variables, or NULL. */
     const char *(*variable)(void *ctx, struct str name);
-    /* Points were found and wait in `points`, or remarks in `names`. */
+    /* Points were found and wait in `points`, or remarks in `names`; with the source
+     * `wandb`, also after each poll. */
     void (*found)(void *ctx);
     void *ctx;
     struct metric_names *names;
@@ -39,6 +41,9 @@ enum err_code follow_begin(struct follower *follower,
                            const struct follow_config *config,
                            struct follow **follow_out,
                            struct err *err) MUST_USE;
+
+/* The source `wandb`, borrowed; NULL if the sweep has none or `follow` is NULL. */
+struct wandb_source *follow_wandb(const struct follow *follow);
 
 /* Its program, to tell its event files from those of other trials. */
 void follow_set_pid(struct follow *follow, pid_t pid);

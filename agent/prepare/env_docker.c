@@ -126,7 +126,14 @@ env_docker_take(const struct env_work *work, struct environment *env, struct err
     env->program = mem_strdup(work->program);
     engine_take(&engine_text, strcmp(work->program_note, "podman") == 0, env);
     env->image = mem_strdup(id);
-    env->path = image_path(json_object_get(about, "env"));
+    const json_t *variables = json_object_get(about, "env");
+    env->path = image_path(variables);
+    for (size_t i = 0; i < json_array_size(variables); i++) {
+        if (json_is_string(json_array_get(variables, i))) {
+            env_texts_add(&env->variables,
+                          json_string_value(json_array_get(variables, i)));
+        }
+    }
     return ERR_OK;
 }
 

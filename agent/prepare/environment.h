@@ -38,7 +38,7 @@ struct environment {
     struct blob_hash packages; /* of the list of what was installed */
     char *list;                /* that list: a file, which may go with the cache */
     char *prefix;              /* PYTHON, CONDA: what VIRTUAL_ENV or CONDA_PREFIX say */
-    struct env_texts variables; /* CONDA: set by its packages */
+    struct env_texts variables; /* CONDA: of its packages; DOCKER: of the image */
     struct cache_entry entry;   /* holds it */
     /* DOCKER: */
     char *program; /* of the engine's client */

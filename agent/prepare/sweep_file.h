@@ -33,7 +33,8 @@ struct sweep_file {
     struct sweep_spec *spec;    /* NULL when `error` is set */
     struct metric_rules *rules; /* NULL when `error` is set */
     char *error;
-    bool takes_turns; /* the user was told that its trials do not run at once */
+    bool takes_turns;        /* the user was told that its trials do not run at once */
+    unsigned wandb_warnings; /* bits of those shown, see agent/trial_wandb.c */
 };
 
 /* Parses what the coordinator sent; never fails, see `error`. One reference. */

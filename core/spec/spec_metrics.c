@@ -111,8 +111,9 @@ static const struct source_kind *find_kind(struct spec_map *map,
         return NULL;
     }
     if (named != 1) {
-        spec_fail(map->item, "an item of 'metrics' must be output, {pattern: …}, "
-                             "{preset: …}, {file: …}, {csv: …} or {tensorboard: …}");
+        spec_fail(map->item,
+                  "an item of 'metrics' must be output, wandb, {pattern: …}, "
+                  "{preset: …}, {file: …}, {csv: …} or {tensorboard: …}");
         return NULL;
     }
     /* Names the key that does not belong there. */
@@ -121,12 +122,14 @@ static const struct source_kind *find_kind(struct spec_map *map,
 
 static void read_source(struct spec_item item, struct metric_source *source)
 {
-    static const char *const words[] = { "output" };
+    static const char *const words[] = { "output", "wandb" };
     const char *text = NULL;
     struct source_item found;
     *source = (struct metric_source){ .kind = METRIC_OUTPUT, .scale = 1.0 };
     if (item.node->kind == YAML_SCALAR) {
-        spec_word(item, words, ARRAY_LEN(words), 0);
+        if (spec_word(item, words, ARRAY_LEN(words), 0) == 1) {
+            source->kind = METRIC_WANDB;
+        }
         return;
     }
     struct spec_map map = spec_map(item);
@@ -141,10 +144,13 @@ static void read_source(struct spec_item item, struct metric_source *source)
 void spec_read_metrics(struct spec_item item, struct sweep_spec *spec)
 {
     if (item.node == NULL) {
-        spec->metrics = mem_alloc_array(1, sizeof *spec->metrics);
-        spec->metrics[0] =
+        spec->metrics = mem_alloc_array(2, sizeof *spec->metrics);
+        if (spec->wandb != NULL) {
+            spec->metrics[spec->metrics_len++] =
+                (struct metric_source){ .kind = METRIC_WANDB, .scale = 1.0 };
+        }
+        spec->metrics[spec->metrics_len++] =
             (struct metric_source){ .kind = METRIC_OUTPUT, .scale = 1.0 };
-        spec->metrics_len = 1;
         return;
     }
     if (!spec_list(item, METRIC_PATTERNS_MAX)) {

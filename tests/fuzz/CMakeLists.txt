@@ -26,7 +26,7 @@ add_fuzz_target(json fuzz_json.c LIBS base)
 # Parsers of the other folders, as they come.
 foreach(pair sweep_yaml:core mlproject:core filter:core metric_read:core metric_line:agent codec:proto link:serving
     json_request:coordinator archive:packages points:points
-    question:serving_model mlmodel:serving_model config_merge:core wandb_file:agent_core)
+    question:serving_model mlmodel:serving_model config_merge:core)
   string(REGEX MATCH "^[^:]+" name "${pair}")
   string(REGEX MATCH "[^:]+$" library "${pair}")
   if(TARGET ${library} AND EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/fuzz_${name}.c")
@@ -36,4 +36,5 @@ endforeach()
 if(TARGET agent_core)
   add_fuzz_target(metric_file fuzz_metric_file.c LIBS agent_core testlib)
   add_fuzz_target(table fuzz_table.c LIBS agent_core)
+  add_fuzz_target(wandb_file fuzz_wandb_file.c LIBS agent_core testlib)
 endif()

@@ -16,7 +16,7 @@ allowed='abs|acos|asin|atan|atan2|bsearch|calloc|cbrt|ceil|cos|copysign|cosh|erf
 |__(a|t|ub|l)san_.*|__gcov_.*|__llvm_.*|__sanitizer_.*|__start_.*|__stop_.*
 |__asan.*|__odr_asan.*|longjmp|_setjmp
 |json_(array|object|stringn?|integer|real|number|boolean|true|false|null)(_[a-z_]+)?
-|tensorboard__[a-z_]+
+|(tensorboard|wandb)__[a-z_]+
 |json_(equal|delete|copy|deep_copy|vsprintf|sprintf)'
 allowed=$(printf '%s' "$allowed" | tr -d '\n')
 

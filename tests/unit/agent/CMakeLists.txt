@@ -20,6 +20,7 @@ add_unit_test(metric_line test_metric_line.c LIBS agent_rig)
 add_unit_test(metric_shape test_metric_shape.c LIBS agent_rig)
 add_unit_test(log_rule test_log_rule.c LIBS agent_rig)
 add_unit_test(metric_file test_metric_file.c LIBS agent_rig)
+add_unit_test(wandb_file test_wandb_file.c LIBS agent_rig)
 add_unit_test(metric_files test_metric_files.c LIBS agent_rig base_sys)
 target_compile_definitions(test_metric_files PRIVATE
   "FIXTURES=\"${PROJECT_SOURCE_DIR}/tests/fixtures/followed\"")
