@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The parts of scripts/peers.sh. As a program: prints the packages that the named parts need.
+
+To add a part, add a row to PARTS. `check` names a function of a module in this directory. It gets
+a Lab (tests/integration/lab.py) and the part's `arguments`, and returns a line for the report.
+"""
+import sys
+from typing import NamedTuple
+
+
+class Part(NamedTuple):
+    packages: str  # of conda-forge, separated by spaces
+    check: str
+    arguments: tuple = ()
+
+
+class Sweep(NamedTuple):
+    program: str  # a directory in programs/
+    command: str  # of winnow, which writes or prints the sweep file
+    metric: str
+    expected: str  # parameters that must be among the searched ones
+    precision: float  # greatest error of a value as the program reports it
+
+
+SWEEPS = {
+    "lightning": Sweep("lightning", "init python main.py fit --config config.yaml", "val_loss",
+                       "model.lr", 1e-7),
+    "hydra": Sweep("hydra", "init python train.py", "val_loss", "optimizer.lr", 5.1e-5),
+    "hydra-sweeper": Sweep("hydra", "convert conf/hparams_search/optuna.yaml python train.py",
+                           "val_loss", "optimizer optimizer.lr model.dropout batch_size", 5.1e-5),
+    "trainer": Sweep("trainer", "init python train.py --output_dir out --num_train_epochs 1 "
+                     "--eval_strategy steps --eval_steps 0.1", "eval_loss", "learning_rate",
+                     5.1e-4),
+    "yaml": Sweep("yaml", "init python train.py --config config.yaml", "val_loss", "train.lr",
+                  5.1e-5),
+    "wandb": Sweep("wandb", "convert sweep.yaml", "val/loss",
+                   "learning_rate hidden_size optimizer shuffle", 0),
+}
+
+# conda-forge does not state what LightningCLI needs: later versions of Lightning need a later
+# jsonargparse, and that needs typeshed-client 2.8.2. These versions work with any typeshed-client.
+LIGHTNING = "pytorch-cpu lightning<2.5.2 jsonargparse=4.37 docstring_parser typeshed-client"
+HYDRA = "pytorch-cpu hydra-core"
+TRAINER = "pytorch-cpu transformers accelerate"
+
+
+def sweep_part(name, packages):
+    return Part(packages, "sweeps.check_real", (SWEEPS[name],))
+
+
+PARTS = {
+    "lightning": sweep_part("lightning", f"{LIGHTNING} rich tensorboard"),
+    "hydra": sweep_part("hydra", HYDRA),
+    "hydra-sweeper": sweep_part("hydra-sweeper", HYDRA),
+    "trainer": sweep_part("trainer", TRAINER),
+    "yaml": sweep_part("yaml", "scikit-learn pyyaml"),
+    "wandb": sweep_part("wandb", "scikit-learn wandb"),
+    "wandb-log": Part("wandb numpy", "wandb_log.check_all"),
+    "wandb-loggers": Part(f"wandb {LIGHTNING} {TRAINER}", "wandb_loggers.check_all"),
+}
+
+
+def select(names):
+    for name in names:
+        if name not in PARTS:
+            sys.exit(f"peers.sh: no part '{name}'; choose from {', '.join(PARTS)}")
+    return {name: PARTS[name] for name in names or PARTS}
+
+
+if __name__ == "__main__":
+    needed = {word for part in select(sys.argv[1:]).values() for word in part.packages.split()}
+    print("python=3.12", *sorted(needed), sep="\n")
