@@ -17,6 +17,7 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/text.h"
+#include "core/spec/point.h"
 #include "core/spec/sweep_spec.h"
 #include "core/value.h"
 
@@ -221,7 +222,7 @@ static void add_params(struct trial_launch *launch, const struct trial_words *wo
             strbuf_addc(&launch->payload, ascii_env_char(*c));
         }
         strbuf_addc(&launch->payload, '=');
-        value_print(value, &launch->payload);
+        point_print_value(space, i, words->x[i], &launch->payload);
         strbuf_add(&launch->payload, "", 1);
         launch->envc++;
     }

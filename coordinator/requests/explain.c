@@ -122,8 +122,9 @@ static void put_argv(json_t *object, const struct explain_trial *trial)
 {
     struct argv argv = { 0 };
     struct err err = { 0 };
-    const struct command_setting setting = { .seed = seed_of_run(trial->spec->seed,
-                                                                 trial->number) };
+    const struct command_setting setting = {
+        .seed = seed_of_run(trial->spec->seed, trial->number), .number = trial->number
+    };
     if (trial->x == NULL || trial->spec->command == NULL
         || command_expand(trial->spec->command, trial->spec->space, trial->x, &setting,
                           &argv, &err)

@@ -34,6 +34,19 @@ void command_destroy(struct command_template *command)
     mem_free(command);
 }
 
+#define PLACEHOLDER_NAME(suffix, name) [PLACEHOLDER_##suffix] = (name),
+static const char *const placeholder_names[] = { PLACEHOLDERS(PLACEHOLDER_NAME) };
+
+enum placeholder placeholder_find(struct str name)
+{
+    for (size_t i = PLACEHOLDER_NONE + 1; i < PLACEHOLDER_NR; i++) {
+        if (str_eq_c(name, placeholder_names[i])) {
+            return (enum placeholder)i;
+        }
+    }
+    return PLACEHOLDER_NONE;
+}
+
 /* ---- building ---- */
 
 /* One word while it is read. */
@@ -67,6 +80,9 @@ static enum err_code unknown_name(const struct builder *b, struct str name)
     for (size_t i = 0; names->declared == NULL && i < names->space->len; i++) {
         vec_push(&known, names->space->params[i].name);
     }
+    for (size_t i = PLACEHOLDER_NONE + 1; i < PLACEHOLDER_NR; i++) {
+        vec_push(&known, placeholder_names[i]);
+    }
     const char *nearest = str_nearest(name, known.ptr, known.len);
     if (nearest != NULL) {
         return err_set(b->err, ERR_INVALID,
@@ -82,7 +98,7 @@ static enum err_code unknown_name(const struct builder *b, struct str name)
 static const char *find_code(const struct piece *piece, const struct space *space)
 {
     struct strbuf AUTO_STRBUF quoted = STRBUF_INIT((size_t)2 * PARAM_VALUE_BYTES_MAX);
-    if (piece->literal != NULL
+    if (piece->literal != NULL && piece->placeholder == PLACEHOLDER_NONE
         && !shell_quote(piece->place, str_from(piece->literal), &quoted)) {
         return piece->literal;
     }
@@ -120,8 +136,23 @@ static enum err_code add_value(struct builder *b, struct piece piece, struct str
     return ERR_OK;
 }
 
-static enum err_code add_space_param(struct builder *b, struct str name)
+static enum err_code add_placeholder(struct builder *b, struct str name)
 {
+    struct piece piece = { .param = -1, .placeholder = placeholder_find(name) };
+    if (piece.placeholder == PLACEHOLDER_NONE) {
+        return unknown_name(b, name);
+    }
+    piece.literal = mem_printf("{%.*s}", STR_ARG(name));
+    return add_value(b, piece, name);
+}
+
+static enum err_code add_space_param(struct builder *b, struct str whole)
+{
+    enum piece_format format = str_ends(whole, STR_LIT(":json"))   ? PIECE_JSON
+                               : str_ends(whole, STR_LIT(":repr")) ? PIECE_REPR
+                                                                   : PIECE_TEXT;
+    struct str name =
+        format == PIECE_TEXT ? whole : str_sub(whole, 0, whole.len - strlen(":json"));
     for (size_t i = 0; i < b->names->space->len; i++) {
         const struct param *param = &b->names->space->params[i];
         if (!str_eq_c(name, param->name)) {
@@ -133,11 +164,10 @@ static enum err_code add_space_param(struct builder *b, struct str name)
                            "optional group: [ … {%s} … ]",
                            param->name, expr_text(param->when), param->name);
         }
-        return add_value(b, (struct piece){ .param = (int32_t)i }, name);
+        return add_value(b, (struct piece){ .param = (int32_t)i, .format = format },
+                         whole);
     }
-    return str_eq_c(name, "seed")
-               ? add_value(b, (struct piece){ .param = PIECE_SEED }, name)
-               : unknown_name(b, name);
+    return add_placeholder(b, whole);
 }
 
 static enum err_code add_declared(struct builder *b, struct str name)
@@ -149,11 +179,14 @@ static enum err_code add_declared(struct builder *b, struct str name)
             struct piece piece = { .literal =
                                        preset != NULL ? mem_strdup(preset) : NULL,
                                    .param = declared->param,
+                                   .declared = true,
                                    .path = declared->path };
             return add_value(b, piece, name);
         }
     }
-    return unknown_name(b, name);
+    AUTO_FREE char *text = mem_strndup(name.ptr, name.len);
+    return space_find(b->names->space, text) >= 0 ? unknown_name(b, name)
+                                                  : add_placeholder(b, name);
 }
 
 /* rest begins behind a '{'; *used_out counts the bytes up to and with '}'. */
@@ -283,7 +316,66 @@ enum err_code command_add_word(struct command_template *command,
     return code;
 }
 
+enum err_code command_add_text(struct command_template *command,
+                               const struct space *space,
+                               struct str text,
+                               struct err *err)
+{
+    const struct command_names names = { .space = space };
+    struct builder b = { .command = command,
+                         .names = &names,
+                         .scan = { .at = SHELL_NOT },
+                         .literal = STRBUF_INIT(text.len),
+                         .err = err };
+    struct word word = { .first = command->pieces.len };
+    enum err_code code = add_pieces(&b, text);
+    strbuf_fini(&b.literal);
+    word.len = command->pieces.len - word.first;
+    vec_push(&command->words, word);
+    return code;
+}
+
+static bool ends_with_appended(const struct command_template *command)
+{
+    const struct piece *last =
+        command->pieces.len > 0 ? &command->pieces.ptr[command->pieces.len - 1] : NULL;
+    return last != NULL && last->param >= 0 && !last->declared;
+}
+
+void command_drop_appended(struct command_template *command)
+{
+    while (ends_with_appended(command)) {
+        for (size_t i = 0; i < 2; i++) {
+            struct word word = vec_pop(&command->words);
+            mem_free(word.raw);
+            while (command->pieces.len > word.first) {
+                mem_free(vec_pop(&command->pieces).literal);
+            }
+        }
+    }
+}
+
 /* ---- looking ---- */
+
+bool command_uses_param(const struct command_template *command, size_t param)
+{
+    for (size_t i = 0; i < command->pieces.len; i++) {
+        if (command->pieces.ptr[i].param == (int32_t)param) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool command_uses(const struct command_template *command, enum placeholder placeholder)
+{
+    for (size_t i = 0; i < command->pieces.len; i++) {
+        if (command->pieces.ptr[i].placeholder == placeholder) {
+            return true;
+        }
+    }
+    return false;
+}
 
 size_t command_words_len(const struct command_template *command)
 {
@@ -300,6 +392,7 @@ static bool piece_eq(const struct piece *a, const struct piece *b)
 {
     bool texts = a->literal != NULL && b->literal != NULL;
     return a->param == b->param && a->path == b->path
+           && a->placeholder == b->placeholder
            && (texts ? strcmp(a->literal, b->literal) == 0 : a->literal == b->literal);
 }
 

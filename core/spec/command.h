@@ -56,11 +56,47 @@ const char *command_word(const struct command_template *command, size_t i);
 /* True when both were made of the same words and would expand alike. */
 bool command_eq(const struct command_template *a, const struct command_template *b);
 
-/* What a command depends on besides its trial's point. */
+/* Names that a command may use besides parameters; a parameter of the same name wins.
+ * X(SUFFIX, "name") */
+#define PLACEHOLDERS(X)                                                                \
+    X(SEED, "seed")                                                                    \
+    X(TRIAL, "trial")                                                                  \
+    X(REPEAT, "repeat")                                                                \
+    X(ATTEMPT, "attempt")                                                              \
+    X(RUN_ID, "run_id")                                                                \
+    X(ARTIFACTS, "artifacts")                                                          \
+    X(CHECKPOINT_DIR, "checkpoint_dir")                                                \
+    X(CONFIG, "config")                                                                \
+    X(ARGS_JSON_FILE, "args_json_file")
+#define PLACEHOLDER_ENUM(suffix, name) PLACEHOLDER_##suffix,
+enum placeholder {
+    PLACEHOLDER_NONE,
+    PLACEHOLDERS(PLACEHOLDER_ENUM) PLACEHOLDER_NR
+};
+/* PLACEHOLDER_NONE if no placeholder has this name. */
+enum placeholder placeholder_find(struct str name);
+
+/* `param` is an index in the space. */
+bool command_uses_param(const struct command_template *command, size_t param);
+bool command_uses(const struct command_template *command, enum placeholder placeholder);
+
+/* Removes the `--name value` words that were appended to an entry point for the
+ * parameters that it does not declare. */
+void command_drop_appended(struct command_template *command);
+
+/* What a command depends on besides its trial's point. A placeholder whose value is
+ * unknown (NULL, or attempt 0), as in a preview, stays in the command as `{name}`. */
 struct command_setting {
     const char *folder; /* relative values of type `path` are put behind it; NULL: left
                            as they are */
-    uint32_t seed;      /* stands for {seed}, unless a parameter has that name */
+    uint32_t seed;
+    uint32_t number; /* of the run (core/repeat.h), for {trial} and {repeat} */
+    uint32_t attempt;
+    const char *run_id;
+    const char *artifacts;
+    const char *checkpoint_dir;
+    const char *config;
+    const char *args_json_file;
 };
 
 /* Fills in the point x; `setting` may be NULL. The result is the caller's: free with

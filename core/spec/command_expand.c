@@ -7,21 +7,16 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
+#include "core/repeat.h"
 #include "core/spec/command_internal.h"
+#include "core/spec/point.h"
 
 #include <inttypes.h>
 #include <math.h>
 #include <string.h>
 
-/* A point, and what else the command depends on. */
-struct place {
-    const struct space *space;
-    const double *x;
-    struct command_setting setting;
-};
-
 /* Inactive, or the choice that says "without". */
-static bool is_nothing(const struct place *place, const struct piece *piece)
+static bool is_nothing(const struct command_place *place, const struct piece *piece)
 {
     size_t i = (size_t)piece->param;
     return piece->param >= 0
@@ -32,7 +27,7 @@ static bool is_nothing(const struct place *place, const struct piece *piece)
 /* Marks the groups in which some parameter is nothing. A flag that is not passed says
  * as little about its group as one that is. */
 static void find_dropped(const struct command_template *command,
-                         const struct place *place,
+                         const struct command_place *place,
                          bool *dropped)
 {
     for (size_t i = 0; i < command->words.len; i++) {
@@ -46,20 +41,100 @@ static void find_dropped(const struct command_template *command,
     }
 }
 
-/* Appends the piece's text before any quoting; false: the parameter is inactive and has
- * no other text. */
-static bool piece_text(const struct piece *piece,
-                       const struct space *space,
-                       const double *x,
-                       struct strbuf *out)
+/* repr() differs from str() only for a string, which it quotes as in a list. */
+static void print_repr(struct value value, struct strbuf *out)
 {
-    if (piece->param >= 0 && !isnan(x[piece->param])) {
-        size_t i = (size_t)piece->param;
-        value_print(space_value(space, i, x[i]), out);
+    struct strbuf AUTO_STRBUF json = STRBUF_INIT(SIZE_MAX / 2);
+    struct strbuf AUTO_STRBUF list = STRBUF_INIT(SIZE_MAX / 2);
+    if (value.kind != VALUE_STR) {
+        value_print_python(value, out);
+        return;
+    }
+    strbuf_addc(&json, '[');
+    value_print_json(value, &json);
+    strbuf_addc(&json, ']');
+    value_print_python((struct value){ .kind = VALUE_LIST, .as.str = json.ptr }, &list);
+    strbuf_add(out, list.ptr + 1, list.len - 2);
+}
+
+static void print_param(const struct piece *piece,
+                        const struct command_place *place,
+                        struct strbuf *out)
+{
+    size_t i = (size_t)piece->param;
+    switch (piece->format) {
+    case PIECE_TEXT:
+        point_print_value(place->space, i, place->x[i], out);
+        return;
+    case PIECE_JSON:
+        value_print_json(space_value(place->space, i, place->x[i]), out);
+        return;
+    case PIECE_REPR:
+        print_repr(space_value(place->space, i, place->x[i]), out);
+        return;
+    }
+    UNREACHABLE();
+}
+
+static bool print_number(uint32_t number, struct strbuf *out)
+{
+    strbuf_addf(out, "%" PRIu32, number);
+    return true;
+}
+
+static bool print_known(const char *text, struct strbuf *out)
+{
+    strbuf_adds(out, text != NULL ? text : "");
+    return text != NULL;
+}
+
+/* False, and nothing appended, if the setting does not have the value. */
+static bool print_placeholder(enum placeholder placeholder,
+                              const struct command_setting *setting,
+                              struct strbuf *out)
+{
+    switch (placeholder) {
+    case PLACEHOLDER_SEED:
+        return print_number(setting->seed, out);
+    case PLACEHOLDER_TRIAL:
+        return print_number(run_of_number(setting->number).trial, out);
+    case PLACEHOLDER_REPEAT:
+        return print_number(run_of_number(setting->number).run, out);
+    case PLACEHOLDER_ATTEMPT:
+        return setting->attempt > 0 && print_number(setting->attempt, out);
+    case PLACEHOLDER_RUN_ID:
+        return print_known(setting->run_id, out);
+    case PLACEHOLDER_ARTIFACTS:
+        return print_known(setting->artifacts, out);
+    case PLACEHOLDER_CHECKPOINT_DIR:
+        return print_known(setting->checkpoint_dir, out);
+    case PLACEHOLDER_CONFIG:
+        return print_known(setting->config, out);
+    case PLACEHOLDER_ARGS_JSON_FILE:
+        return print_known(setting->args_json_file, out);
+    case PLACEHOLDER_NONE:
+    case PLACEHOLDER_NR:
+        break;
+    }
+    UNREACHABLE();
+}
+
+bool command_piece_text(const struct piece *piece,
+                        const struct command_place *place,
+                        struct strbuf *out)
+{
+    bool placeholder = piece->placeholder != PLACEHOLDER_NONE;
+    if (placeholder && print_placeholder(piece->placeholder, &place->setting, out)) {
         return true;
     }
-    strbuf_adds(out, piece->literal != NULL ? piece->literal : "");
-    return piece->literal != NULL;
+    if (piece->param >= 0 && !isnan(place->x[piece->param])) {
+        print_param(piece, place, out);
+        return true;
+    }
+    /* The parser lets no other parameter be inactive than one with a default. */
+    ASSERT(piece->literal != NULL);
+    strbuf_adds(out, piece->literal);
+    return !placeholder;
 }
 
 /* A file's name without the scheme that MLflow allows. */
@@ -69,20 +144,14 @@ static struct str path_of(struct str text)
 }
 
 static enum err_code print_piece(const struct piece *piece,
-                                 const struct place *place,
+                                 const struct command_place *place,
                                  struct strbuf *out,
                                  struct err *err)
 {
     struct strbuf AUTO_STRBUF text = STRBUF_INIT(COMMAND_BYTES_MAX);
     struct strbuf AUTO_STRBUF full = STRBUF_INIT(COMMAND_BYTES_MAX);
-    bool given =
-        piece->param == PIECE_SEED || piece_text(piece, place->space, place->x, &text);
-    if (piece->param == PIECE_SEED) {
-        strbuf_addf(&text, "%" PRIu32, place->setting.seed);
-    }
+    bool known = command_piece_text(piece, place, &text);
     struct str value = strbuf_str(&text);
-    /* The parser lets no other parameter be inactive than one with a default. */
-    ASSERT(given);
     if (piece->path) {
         value = path_of(value);
     }
@@ -91,7 +160,7 @@ static enum err_code print_piece(const struct piece *piece,
         strbuf_addf(&full, "%s/%.*s", place->setting.folder, STR_ARG(value));
         value = strbuf_str(&full);
     }
-    if (!shell_quote(piece->place, value, out)) {
+    if (!shell_quote(known ? piece->place : SHELL_NOT, value, out)) {
         return err_set(err, ERR_INVALID,
                        "a shell could read the value '%.60s' as code in this command",
                        strbuf_cstr(&text));
@@ -118,7 +187,7 @@ static struct argv make_argv(const struct strbuf *bytes, size_t len)
 
 static bool flag_is_set(const struct command_template *command,
                         const struct word *word,
-                        const struct place *place)
+                        const struct command_place *place)
 {
     size_t i = (size_t)command->pieces.ptr[word->first].param;
     struct value value = space_value(place->space, i, place->x[i]);
@@ -126,7 +195,7 @@ static bool flag_is_set(const struct command_template *command,
 }
 
 static enum err_code print_words(const struct command_template *command,
-                                 const struct place *place,
+                                 const struct command_place *place,
                                  struct strbuf *bytes,
                                  size_t *len_out,
                                  struct err *err)
@@ -166,7 +235,7 @@ enum err_code command_expand(const struct command_template *command,
                              struct err *err)
 {
     struct strbuf AUTO_STRBUF bytes = STRBUF_INIT(COMMAND_BYTES_MAX);
-    struct place place = { .space = space, .x = x };
+    struct command_place place = { .space = space, .x = x };
     if (setting != NULL) {
         place.setting = *setting;
     }
@@ -208,7 +277,7 @@ void command_files(const struct command_template *command,
             add_file(str_from(piece->literal), out);
         } else if (x != NULL) {
             struct strbuf AUTO_STRBUF text = STRBUF_INIT(PARAM_VALUE_BYTES_MAX);
-            piece_text(piece, space, x, &text);
+            point_print_value(space, (size_t)piece->param, x[piece->param], &text);
             add_file(strbuf_str(&text), out);
         }
         for (size_t k = 0; x == NULL && param != NULL && k < param->items_len; k++) {

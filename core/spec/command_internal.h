@@ -39,13 +39,20 @@ enum err_code split_command(struct str text,
 
 /* ---- templates ---- */
 
-/* piece.param of {seed}. */
-#define PIECE_SEED (-2)
+/* How a parameter's value is spelled: {name}, {name:json} or {name:repr}. */
+enum piece_format {
+    PIECE_TEXT,
+    PIECE_JSON,
+    PIECE_REPR
+};
 
-/* A literal, a parameter's value or the trial's seed. */
+/* A literal, a parameter's value or a placeholder. */
 struct piece {
     char *literal; /* owned; with a parameter: its text when inactive, may be NULL */
-    int32_t param; /* index in the space, PIECE_SEED, or -1 */
+    int32_t param; /* index in the space, or -1 */
+    enum placeholder placeholder;
+    enum piece_format format;
+    bool declared;          /* by an MLproject entry point */
     enum shell_place place; /* how its value is quoted */
     bool path;              /* of a file: made absolute */
 };
@@ -90,5 +97,25 @@ enum err_code command_add_word(struct command_template *command,
                                const char *text,
                                int32_t group,
                                struct err *err);
+
+/* Appends a word that no shell reads and that may name conditional parameters. */
+MUST_USE
+enum err_code command_add_text(struct command_template *command,
+                               const struct space *space,
+                               struct str text,
+                               struct err *err);
+
+/* A point, and what else a command depends on. */
+struct command_place {
+    const struct space *space;
+    const double *x;
+    struct command_setting setting;
+};
+
+/* Appends the piece's text, without quoting. False for a placeholder whose value is
+ * unknown. */
+bool command_piece_text(const struct piece *piece,
+                        const struct command_place *place,
+                        struct strbuf *out);
 
 #endif

@@ -7,6 +7,8 @@
 
 #include "base/assert.h"
 #include "base/yaml.h"
+#include "core/spec/space_map.h"
+#include "core/spec/spec_config.h"
 
 #include <string.h>
 
@@ -21,6 +23,7 @@ struct frame {
 };
 
 struct differ {
+    const struct space *spaces[2];
     struct frame frames[DEPTH];
     const char *names[DEPTH]; /* the key each frame above stands at */
     size_t depth;
@@ -69,12 +72,30 @@ descends(const struct differ *d, const struct yaml_node *a, const struct yaml_no
     return a->kind == YAML_MAP && b->kind == YAML_MAP && d->depth < DEPTH && !in_space;
 }
 
+/* yaml_equal takes 007 for 7, but a program gets the text. The values under the key
+ * are equal, so both spaces have the same names there. */
+static bool same_spelling(const struct differ *d, const char *key)
+{
+    bool whole = d->depth == 1 && strcmp(key, "space") == 0;
+    bool one = d->depth == 2 && strcmp(d->names[0], "space") == 0;
+    for (size_t i = 0; (whole || one) && i < d->spaces[0]->len; i++) {
+        const struct param *param = &d->spaces[0]->params[i];
+        const struct space *other = d->spaces[1];
+        if ((whole || strcmp(param->name, key) == 0)
+            && !space_same_spelling(param,
+                                    &other->params[space_find(other, param->name)])) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void compare_key(struct differ *d, const char *key)
 {
     const struct frame *top = &d->frames[d->depth - 1];
     const struct yaml_node *a = yaml_get(top->a, key);
     const struct yaml_node *b = yaml_get(top->b, key);
-    if (a != NULL && b != NULL && yaml_equal(a, b)) {
+    if (a != NULL && b != NULL && yaml_equal(a, b) && same_spelling(d, key)) {
         return;
     }
     if (a != NULL && b != NULL && descends(d, a, b)) {
@@ -133,6 +154,8 @@ compare(struct differ *d, const struct sweep_spec *a, const struct sweep_spec *b
         report(d, "the sweep file");
         return;
     }
+    d->spaces[0] = a->space;
+    d->spaces[1] = b->space;
     d->frames[0] = (struct frame){ .a = left, .b = right };
     d->depth = 1;
     compare_trees(d);
@@ -144,6 +167,9 @@ compare(struct differ *d, const struct sweep_spec *a, const struct sweep_spec *b
     bool commands = !entries || command_eq(a->command, b->command);
     if (!commands || !env_source_eq(&a->mlproject_env, &b->mlproject_env)) {
         report(d, "project (its MLproject file)");
+    }
+    if (config_spec_base_differs(a->config, b->config)) {
+        report(d, "config (the content of its file)");
     }
 }
 

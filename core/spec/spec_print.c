@@ -2,6 +2,7 @@
 /* spec_print.c – a spec as a canonical sweep file.
  * Owns nothing. Knows the order of keys and how text is quoted so that YAML reads it
  * back as what it was. Does not know defaults: every value is printed. */
+#include "core/spec/spec_config.h"
 #include "core/spec/spec_option.h"
 #include "core/spec/spec_sections.h"
 #include "core/spec/sweep_spec.h"
@@ -61,7 +62,7 @@ static void put_value(struct value value, struct strbuf *out)
     if (value.kind == VALUE_STR) {
         spec_print_text(value.as.str, out);
     } else {
-        value_print_json(value, out);
+        value_print_source(value, out);
     }
 }
 
@@ -105,25 +106,30 @@ static void put_program(const struct sweep_spec *spec, struct strbuf *out)
 
 /* ---- space ---- */
 
-static void put_bound(double number, const char *name, struct strbuf *out)
+static void put_bound(const struct space *space,
+                      size_t i,
+                      double number,
+                      const char *name,
+                      struct strbuf *out)
 {
     if (name != NULL) {
         spec_print_text(name, out);
     } else {
-        put_number(number, out);
+        space_print_bound(space, i, number, out);
     }
 }
 
-static void put_range(const struct param *param, struct strbuf *out)
+static void put_range(const struct space *space, size_t i, struct strbuf *out)
 {
+    const struct param *param = &space->params[i];
     strbuf_addf(out, "%s: [", param->kind == PARAM_INT ? "int" : "float");
-    put_bound(param->low, param->low_name, out);
+    put_bound(space, i, param->low, param->low_name, out);
     strbuf_adds(out, ", ");
-    put_bound(param->high, param->high_name, out);
+    put_bound(space, i, param->high, param->high_name, out);
     strbuf_addf(out, "], scale: %s", param->log ? "log" : "linear");
     if (param->step != 0.0) {
         strbuf_adds(out, ", step: ");
-        put_number(param->step, out);
+        space_print_bound(space, i, param->step, out);
     }
     if (param->grid != 0) {
         strbuf_addf(out, ", grid: %" PRIu32, param->grid);
@@ -156,7 +162,7 @@ void sweep_spec_print_space(const struct sweep_spec *spec, struct strbuf *out)
         if (param->kind == PARAM_CHOICE) {
             put_choice(param, out);
         } else {
-            put_range(param, out);
+            put_range(space, i, out);
         }
         if (param->has_guess) {
             strbuf_adds(out, ", guess: ");
@@ -306,8 +312,10 @@ static void put_metrics(const struct sweep_spec *spec, struct strbuf *out)
             put_path("csv", source->text, out);
             continue;
         case METRIC_TENSORBOARD:
-        case METRIC_WANDB:
             put_path("tensorboard", source->text, out);
+            continue;
+        case METRIC_WANDB:
+            strbuf_adds(out, "  - wandb\n");
             continue;
         case METRIC_SOURCE_NR:
             break;
@@ -376,6 +384,8 @@ void sweep_spec_print(const struct sweep_spec *spec, struct strbuf *out)
     strbuf_addc(out, '\n');
     spec_print_experiment(spec, out);
     put_program(spec, out);
+    spec_print_config(spec, out);
+    spec_print_wandb(spec, out);
     spec_print_objectives(spec, out);
     spec_print_constraints(spec, out);
     sweep_spec_print_space(spec, out);

@@ -152,7 +152,7 @@ void project_fini(struct project *project)
 bool project_copies(const struct project *project, bool packaged)
 {
     return project->copying == PROJECT_COPYING_AUTO
-               ? packaged
+               ? packaged || project->needs_copy
                : project->copying == PROJECT_COPYING_ON;
 }
 

@@ -51,7 +51,9 @@ bool spec_keys_change_program(const char *keys)
     struct str key;
     while (str_split_next(&rest, ',', &key)) {
         if (str_starts(str_trim(key), STR_LIT("command"))
-            || str_starts(str_trim(key), STR_LIT("project"))) {
+            || str_starts(str_trim(key), STR_LIT("project"))
+            || str_starts(str_trim(key), STR_LIT("config"))
+            || str_starts(str_trim(key), STR_LIT("wandb"))) {
             return true;
         }
     }

@@ -11,6 +11,7 @@
 #include "core/record.h"
 #include "core/spec/guess.h"
 #include "core/spec/pool_spec.h"
+#include "core/spec/spec_config.h"
 #include "core/spec/spec_secret.h"
 #include "core/spec/spec_sections.h"
 #include "core/spec/spec_space.h"
@@ -194,6 +195,8 @@ static void read_all(struct spec_item root,
         spec_need(&file, "space", ", such as 'space: {lr: {float: [0.001, 1]}}'");
     spec->space = spec_read_space(space, &file);
     read_program(root, input, spec);
+    spec_read_config(&file, spec);
+    spec_read_wandb(spec_key(&file, "wandb"), spec);
     spec_read_search(spec_key(&file, "search"), input->samplers, spec);
     struct spec_item stop = spec_key(&file, "stop");
     spec_read_stop(stop, input->pruners, spec);
@@ -205,7 +208,9 @@ static void read_all(struct spec_item root,
     if (spec_map_is_good(&file)) {
         spec_check_promotion(stop, spec);
     }
-    spec_read_metrics(spec_key(&file, "metrics"), spec);
+    struct spec_item metrics = spec_key(&file, "metrics");
+    spec_read_metrics(metrics, spec);
+    spec_expand_metric_paths(metrics, spec);
     spec_read_log(spec_key(&file, "on_log"), spec);
     spec_read_enqueue(spec_key(&file, "enqueue"), spec);
     spec_read_imports(spec_key(&file, "import"), spec);
@@ -245,7 +250,8 @@ enum err_code sweep_spec_parse(const struct sweep_spec_input *input,
                                    .text = str_from(text),
                                    .faults = &faults,
                                    .old_rules = rules < 2,
-                                   .previous_algorithms = rules < 3 };
+                                   .previous_algorithms = rules < 3,
+                                   .keeps_spelling = rules >= 4 };
     struct sweep_spec *spec = mem_alloc(sizeof *spec);
     spec->text = mem_strdup(text);
     spec->rules = rules;
@@ -320,6 +326,8 @@ void sweep_spec_destroy(struct sweep_spec *spec)
         mem_free(spec->imports[i].metric);
     }
     command_destroy(spec->command);
+    config_spec_destroy(spec->config);
+    wandb_spec_destroy(spec->wandb);
     space_destroy(spec->space);
     mem_free(spec->metrics);
     mem_free(spec->log_rules);

@@ -126,7 +126,8 @@ static enum err_code sample_json(const struct sweep_spec *spec,
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
     AUTO_JSON json_t *params = NULL;
     struct argv argv = { 0 };
-    const struct command_setting setting = { .seed = seed_of_run(spec->seed, trial) };
+    const struct command_setting setting = { .seed = seed_of_run(spec->seed, trial),
+                                             .number = trial };
     space_print_json(spec->space, x, &text);
     if (json_parse(strbuf_cstr(&text), text.len, &params, err) != ERR_OK
         || command_expand(spec->command, spec->space, x, &setting, &argv, err)

@@ -25,6 +25,7 @@
 #include "core/forecast_row.h"
 #include "core/spec/command.h"
 #include "core/spec/space_map.h"
+#include "core/spec/spec_config.h"
 
 /* ---- what is known ---- */
 
@@ -47,6 +48,9 @@ bool sweep_point_of(const void *ctx, uint32_t number, double *x_out)
     const struct command_template *then = trial->revision->spec->command;
     const struct command_template *now = sweep->spec->command;
     if (then != now && (then == NULL || now == NULL || !command_eq(then, now))) {
+        return false;
+    }
+    if (config_spec_base_differs(trial->revision->spec->config, sweep->spec->config)) {
         return false;
     }
     if (trial->state == TRIAL_FINISHED && sweep->spec->constraints_len > 0) {
