@@ -11,12 +11,19 @@
 #include "base/mem.h"
 #include "base/owned.h"
 #include "base/vec.h"
+#include "base/yaml_python.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <yaml.h>
+
+enum dialect {
+    DIALECT_STRICT,
+    DIALECT_ALIASES,
+    DIALECT_PYTHON
+};
 
 /* An open collection. */
 struct frame {
@@ -43,6 +50,7 @@ struct builder {
     size_t documents;
     bool done;
     bool aliases;              /* are followed */
+    bool python;               /* see yaml_python.h */
     struct map_str anchors;    /* to their nodes, whose tree owns them */
     VEC(char *) names;         /* of the anchors */
     VEC(struct merged) merged; /* anchors may stand in it */
@@ -210,7 +218,7 @@ add_key(struct builder *b, struct frame *frame, struct yaml_node *node)
                        yaml_kind_text(node->kind));
     } else if (name.len == 0) {
         code = fail_at(b, mark, "empty key");
-    } else if (map_str_has(&frame->seen, name)) {
+    } else if (!b->python && map_str_has(&frame->seen, name)) {
         const struct yaml_node *first = map_str_get(&frame->seen, name);
         code = fail_at(b, mark, "duplicate key '%.100s', first on line %" PRIu32,
                        node->text, first->line);
@@ -251,7 +259,25 @@ static enum err_code attach(struct builder *b, struct yaml_node *node)
 
 /* ---- events ---- */
 
-/* Tags are refused wherever they stand, and anchors unless aliases are followed. */
+/* "float" for `!!float`; any other tag in full. */
+static const char *tag_name(const yaml_char_t *tag)
+{
+    const struct str prefix = STR_LIT("tag:yaml.org,2002:");
+    const char *text = (const char *)tag;
+    return str_starts(str_from(text), prefix) ? text + prefix.len : text;
+}
+
+static enum err_code
+fail_tag(const struct builder *b, const yaml_event_t *event, const yaml_char_t *tag)
+{
+    const char *name = tag_name(tag);
+    return fail_at(b, event->start_mark,
+                   "the tag '%s%.80s' is unknown or does not fit its value",
+                   name != (const char *)tag ? "!!" : "", name);
+}
+
+/* Tags are refused except in Python's files, and anchors unless aliases are followed.
+ */
 static enum err_code check_plain(const struct builder *b,
                                  const yaml_event_t *event,
                                  const yaml_char_t *anchor,
@@ -260,7 +286,7 @@ static enum err_code check_plain(const struct builder *b,
     if (anchor != NULL && !b->aliases) {
         return fail_at(b, event->start_mark, "anchors (&) are not supported");
     }
-    if (tag != NULL) {
+    if (tag != NULL && !b->python) {
         return fail_at(b, event->start_mark, "tags (!) are not supported");
     }
     return ERR_OK;
@@ -274,6 +300,12 @@ keep_anchor(struct builder *b, const yaml_char_t *anchor, struct yaml_node *node
         vec_push(&b->names, mem_strdup((const char *)anchor));
         map_str_set(&b->anchors, str_from(b->names.ptr[b->names.len - 1]), node);
     }
+}
+
+static bool expects_key(const struct builder *b)
+{
+    const struct frame *frame = b->depth > 0 ? &b->frames[b->depth - 1] : NULL;
+    return frame != NULL && frame->node->kind == YAML_MAP && frame->key == NULL;
 }
 
 static enum err_code on_scalar(struct builder *b, const yaml_event_t *event)
@@ -295,6 +327,12 @@ static enum err_code on_scalar(struct builder *b, const yaml_event_t *event)
     node->quoted = event->data.scalar.style != YAML_PLAIN_SCALAR_STYLE;
     node->text = mem_strndup(text, len);
     node->text_len = len;
+    const yaml_char_t *tag = event->data.scalar.tag;
+    if (b->python && !expects_key(b)
+        && !yaml_resolve_python(node, tag != NULL ? tag_name(tag) : NULL)) {
+        yaml_node_free(node);
+        return fail_tag(b, event, tag);
+    }
     keep_anchor(b, event->data.scalar.anchor, node);
     return attach(b, node);
 }
@@ -327,6 +365,10 @@ on_open(struct builder *b, const yaml_event_t *event, enum yaml_kind kind)
     const yaml_char_t *tag = kind == YAML_MAP ? event->data.mapping_start.tag
                                               : event->data.sequence_start.tag;
     enum err_code code = check_plain(b, event, anchor, tag);
+    if (code == ERR_OK && tag != NULL
+        && strcmp(tag_name(tag), kind == YAML_MAP ? "map" : "seq") != 0) {
+        return fail_tag(b, event, tag);
+    }
     return code == ERR_OK ? open_node(b, kind, event->start_mark, anchor) : code;
 }
 
@@ -406,6 +448,24 @@ static enum err_code merge_map(struct builder *b, const struct yaml_node *from)
     return code;
 }
 
+/* Keeps only the last entry of each key in the open map. */
+static void drop_duplicates(struct builder *b)
+{
+    struct frame *frame = &b->frames[b->depth - 1];
+    struct yaml_node *map = frame->node;
+    size_t len = 0;
+    for (size_t i = 0; i < map->len; i++) {
+        struct merged entry = { .key = map->keys[i], .value = map->items[i] };
+        if (map_str_get(&frame->seen, str_from(entry.key->text)) == entry.key) {
+            map->keys[len] = entry.key;
+            map->items[len++] = entry.value;
+        } else {
+            vec_push(&b->merged, entry); /* it may contain anchors */
+        }
+    }
+    map->len = len;
+}
+
 /* Replaces the key `<<` of the open map by what it names. */
 static enum err_code merge_keys(struct builder *b)
 {
@@ -480,6 +540,9 @@ static enum err_code on_event(struct builder *b, const yaml_event_t *event)
         return on_open(b, event, YAML_MAP);
     case YAML_SEQUENCE_END_EVENT:
     case YAML_MAPPING_END_EVENT:
+        if (b->python && event->type == YAML_MAPPING_END_EVENT) {
+            drop_duplicates(b);
+        }
         code = merge_keys(b);
         close_node(b);
         return code;
@@ -529,7 +592,7 @@ static void builder_fini(struct builder *b)
 static enum err_code parse(const char *text,
                            size_t text_len,
                            const char *source_name,
-                           bool aliases,
+                           enum dialect dialect,
                            struct yaml_node **root_out,
                            struct err *err)
 {
@@ -537,7 +600,10 @@ static enum err_code parse(const char *text,
         return err_set(err, ERR_TOOBIG, "%s: %zu bytes, at most %zu are allowed",
                        source_name, text_len, YAML_BYTES_MAX);
     }
-    struct builder b = { .source_name = source_name, .err = err, .aliases = aliases };
+    struct builder b = { .source_name = source_name,
+                         .err = err,
+                         .aliases = dialect != DIALECT_STRICT,
+                         .python = dialect == DIALECT_PYTHON };
     if (yaml_parser_initialize(&b.parser) == 0) {
         return err_set(err, ERR_NOMEM, "%s: out of memory", source_name);
     }
@@ -558,7 +624,7 @@ enum err_code yaml_parse(const char *text,
                          struct yaml_node **root_out,
                          struct err *err)
 {
-    return parse(text, text_len, source_name, false, root_out, err);
+    return parse(text, text_len, source_name, DIALECT_STRICT, root_out, err);
 }
 
 enum err_code yaml_parse_aliases(const char *text,
@@ -567,5 +633,13 @@ enum err_code yaml_parse_aliases(const char *text,
                                  struct yaml_node **root_out,
                                  struct err *err)
 {
-    return parse(text, text_len, source_name, true, root_out, err);
+    return parse(text, text_len, source_name, DIALECT_ALIASES, root_out, err);
+}
+
+enum err_code yaml_parse_python(struct str text,
+                                const char *source_name,
+                                struct yaml_node **root_out,
+                                struct err *err)
+{
+    return parse(text.ptr, text.len, source_name, DIALECT_PYTHON, root_out, err);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_yaml.c – trees with positions, refusals with positions, YAML 1.2 scalars. */
 #include "base/yaml.h"
+#include "base/yaml_python.h"
 
 #include "base/limits.h"
 #include "base/mem.h"
@@ -78,6 +79,35 @@ static void aliases_are_followed_where_asked(void **state)
         struct yaml_node *root = NULL;
         assert_code(yaml_parse_aliases(bad[i], strlen(bad[i]), "f", &root, NULL),
                     ERR_INVALID);
+    }
+}
+
+/* The right sides are what PyYAML gives, except that 1e-5 is a number. */
+static void python_files_keep_their_meaning(void **state)
+{
+    UNUSED(state);
+    static const char *const pairs[][2] = {
+        { "[yes, Off, y, 'no', ~]", "[true, false, y, no, null]" },
+        { "[010, 08, 0o7, 0b11, -0x1F, 1_000, -1_0, _1]",
+          "[8, '08', '0o7', 3, -31, 1000, -10, _1]" },
+        { "[1:30, 1:60, 1_0.5, 1e-5, -.inf, 1.2.3]",
+          "[90, '1:60', 10.5, 1e-5, -.inf, 1.2.3]" },
+        { "[!!float 1, !!float '1e-5', !!int '7', !!str 1, !!bool 'on', !!null x]",
+          "[1.0, 1e-5, 7, '1', true, null]" },
+        { "!!map {on: !!seq [1], a: &x [2], a: 3, b: *x}", "{on: [1], a: 3, b: [2]}" },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(pairs); i++) {
+        struct yaml_node *AUTO_YAML got = NULL;
+        struct yaml_node *AUTO_YAML expected = parse(pairs[i][1]);
+        struct err err = { 0 };
+        assert_ok(yaml_parse_python(str_from(pairs[i][0]), "f", &got, &err), &err);
+        assert_true(yaml_equal(got, expected));
+    }
+    static const char *const bad[] = { "a: !!float x", "a: !!int 1.5", "a: !own 1",
+                                       "a: !!python/tuple [1]" };
+    for (size_t i = 0; i < ARRAY_LEN(bad); i++) {
+        struct yaml_node *root = NULL;
+        assert_code(yaml_parse_python(str_from(bad[i]), "f", &root, NULL), ERR_INVALID);
     }
 }
 
@@ -285,7 +315,7 @@ int main(void)
         TEST(aliases_do_not_explode),  TEST(refusals_say_where),
         TEST(depth_is_limited),        TEST(size_is_limited),
         TEST(scalars_follow_yaml_1_2), TEST(values_are_read_by_kind),
-        TEST(equality_is_by_meaning),
+        TEST(equality_is_by_meaning),  TEST(python_files_keep_their_meaning),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
