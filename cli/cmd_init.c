@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cmd_init.c – `winnow init`, `winnow init --from` and `winnow convert`, which draft
- * sweep files. */
+/* cmd_init.c – `winnow init` and `winnow init --from`, which draft sweep files. */
 #include "cli/io/cmd.h"
 
 #include <stdio.h>
@@ -10,10 +9,9 @@
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "project/convert/convert.h"
 #include "project/follow_up/follow_up.h"
+#include "project/infer/draft.h"
 #include "project/infer/infer.h"
-#include "project/infer/sweep_check.h"
 
 static enum err_code print_file(const struct strbuf *text, struct err *err)
 {
@@ -169,19 +167,4 @@ int cmd_init(const struct opts *opts)
         return init_from(opts);
     }
     return init_command(opts->raw_argv, &err) == ERR_OK ? 0 : output_fail(&err);
-}
-
-/* ---- convert ---- */
-
-int cmd_convert(const struct opts *opts)
-{
-    struct err err = { 0 };
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
-    /* An invalid result is printed too, so that it can be fixed by hand. */
-    if (convert_file(opts->args[0], output_say, &text, &err) != ERR_OK
-        || print_file(&text, &err) != ERR_OK
-        || sweep_check(strbuf_str(&text), (struct str){ 0 }, &err) != ERR_OK) {
-        return output_fail(&err);
-    }
-    return 0;
 }

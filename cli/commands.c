@@ -72,12 +72,19 @@ static const struct verb commands[] = {
       .example = "  winnow init python train.py --data digits\n"
                  "  winnow init -o lab.yaml ./train\n"
                  "  winnow init --from last -o next.yaml\n" },
-    { .name = "convert", .fn = cmd_convert, .args = "FILE", .args_min = 1, .args_max = 1,
-      .summary = "Convert a W&B or NNI configuration to a sweep file",
-      .text = "FILE is a W&B sweep.yaml, or an NNI search_space.json or config.yml; - is stdin.\n"
+    { .name = "convert", .fn = cmd_convert, .raw = true,
+      .args = "[--metric NAME] [--goal GOAL] [FILE] [COMMAND...]",
+      .summary = "Convert a W&B, Hydra or NNI sweep to a sweep file",
+      .text = "FILE is a W&B sweep.yaml, a Hydra config with sweeper settings, or an NNI\n"
+              "search_space.json or config.yml; - is stdin. COMMAND starts the program, if FILE\n"
+              "does not name it. Without FILE, COMMAND is a Hydra multirun with its overrides.\n"
               "The sweep file is printed to stdout. Settings that cannot be converted are\n"
-              "reported on stderr and in comments.\n",
-      .example = "  winnow convert wandb.yaml >sweep.yaml\n" },
+              "reported on stderr and in comments.\n\n"
+              "  --metric NAME          the objective; repeat it for several objectives\n"
+              "  --goal GOAL            min or max; repeat it in the same order\n",
+      .example = "  winnow convert wandb.yaml >sweep.yaml\n"
+                 "  winnow convert conf/hparams_search/optuna.yaml python train.py >sweep.yaml\n"
+                 "  winnow convert --metric val_loss python train.py -m lr=0.1,0.01 model=a,b\n" },
     { .name = "run", .fn = cmd_run, .args = "FILE [-- ARG...]", .args_min = 1,
       .args_max = OPT_ARGS_MAX,
       .options = OPTS(OPT_HOME, OFFER_OPTIONS, CACHE_OPTIONS, OPT_NEW, OPT_HTTP, OPT_QUIET,

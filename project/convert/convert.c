@@ -1,101 +1,104 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* convert.c – recognises the files of W&B and NNI, and converts them to sweep files. */
+/* convert.c – recognises the files of W&B, Hydra and NNI, and runs their converter. */
 #include "project/convert/convert.h"
 
 #include <string.h>
 
-#include "base/limits.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "base/text.h"
+#include "project/convert/conversion.h"
+#include "project/convert/hydra_config.h"
 #include "project/infer/distribution.h"
-#include "project/infer/find.h"
 
 enum config_format {
     CONFIG_NONE,
-    CONFIG_WANDB,     /* `sweep.yaml` of W&B */
+    CONFIG_OWN,       /* a sweep file */
+    CONFIG_WANDB,     /* `sweep.yaml` of W&B, possibly below a key */
+    CONFIG_HYDRA,     /* a config with sweeper settings */
     CONFIG_NNI_SPACE, /* `search_space.json` of NNI */
     CONFIG_NNI        /* its `config.yml` */
 };
 
-static bool is_space(const struct yaml_node *map)
+static bool is_nni_space(const struct yaml_node *map)
 {
-    bool space = map != NULL && map->kind == YAML_MAP && map->len > 0;
-    for (size_t i = 0; space && i < map->len; i++) {
-        space = node_get(map->items[i], "_type") != NULL;
+    for (size_t i = 0; map->kind == YAML_MAP && i < map->len; i++) {
+        if (node_get(map->items[i], "_type") != NULL) {
+            return true;
+        }
     }
-    return space;
+    return false;
+}
+
+static bool is_wandb(const struct yaml_node *map)
+{
+    return node_get(map, "parameters") != NULL
+           && (node_get(map, "method") != NULL || node_get(map, "program") != NULL
+               || node_get(map, "metric") != NULL);
+}
+
+/* The first entry from `from` on whose value is a W&B sweep, or root->len. */
+static size_t find_nested_wandb(const struct yaml_node *root, size_t from)
+{
+    while (from < root->len
+           && (root->kind != YAML_MAP || !is_wandb(root->items[from]))) {
+        from++;
+    }
+    return from;
 }
 
 static enum config_format detect_format(const struct yaml_node *root)
 {
-    if (node_get(root, "sweep") != NULL) {
-        return CONFIG_NONE;
+    const struct yaml_node *version = node_get(root, "sweep");
+    if (version != NULL && version->kind == YAML_SCALAR
+        && yaml_scalar_kind(version) == YAML_INT) {
+        return CONFIG_OWN;
     }
-    if (node_get(root, "parameters") != NULL
-        && (node_get(root, "method") != NULL || node_get(root, "program") != NULL
-            || node_get(root, "metric") != NULL)) {
+    if (is_wandb(root)) {
         return CONFIG_WANDB;
     }
-    if (is_space(root)) {
+    if (hydra_sweeper_package(root) != NULL) {
+        return CONFIG_HYDRA;
+    }
+    if (node_get(root, "searchSpace") != NULL
+        || node_get(root, "searchSpaceFile") != NULL
+        || node_get(root, "searchSpacePath") != NULL) {
+        return CONFIG_NNI;
+    }
+    if (is_nni_space(root)) {
         return CONFIG_NNI_SPACE;
     }
-    bool config = node_get(root, "searchSpace") != NULL
-                  || node_get(root, "searchSpaceFile") != NULL
-                  || node_get(root, "searchSpacePath") != NULL;
-    return config ? CONFIG_NNI : CONFIG_NONE;
-}
-
-/* Parses YAML with aliases, or JSON. */
-static enum err_code parse_config(struct str text,
-                                  const char *source,
-                                  struct yaml_node **out,
-                                  struct err *err)
-{
-    /* JSON may be indented with tabs, which YAML rejects; its strings contain none. */
-    char *AUTO_FREE copy = mem_strndup(text.ptr, text.len);
-    if (str_at(str_trim(text), 0) == '{') {
-        replace_char(copy, '\t', ' ');
-    }
-    return yaml_parse_aliases(copy, text.len, source, out, err);
+    return find_nested_wandb(root, 0) < root->len ? CONFIG_WANDB : CONFIG_NONE;
 }
 
 const char *config_format_name(struct str text)
 {
     struct yaml_node *AUTO_YAML root = NULL;
-    if (parse_config(text, "", &root, NULL) != ERR_OK) {
+    if (conversion_parse(text, "", &root, NULL) != ERR_OK) {
         return NULL;
     }
     switch (detect_format(root)) {
     case CONFIG_WANDB:
         return "a W&B sweep configuration";
+    case CONFIG_HYDRA:
+        return "a Hydra sweeper config";
     case CONFIG_NNI_SPACE:
         return "an NNI search space";
     case CONFIG_NNI:
         return "an NNI experiment";
+    case CONFIG_OWN:
     case CONFIG_NONE:
         return NULL;
     }
     UNREACHABLE();
 }
 
-static enum err_code
-read_tree(const char *path, struct yaml_node **out, struct err *err)
-{
-    struct strbuf AUTO_STRBUF text = STRBUF_INIT(YAML_BYTES_MAX);
-    enum err_code code =
-        fsx_read_text(strcmp(path, "-") == 0 ? "/dev/stdin" : path, &text, err);
-    return code == ERR_OK ? parse_config(strbuf_str(&text), path, out, err) : code;
-}
-
 /* An experiment has its search space inline, or names a file relative to itself. */
-static enum err_code convert_experiment(const char *path,
-                                        const struct yaml_node *config,
-                                        struct draft *draft,
-                                        struct convert_warnings *warnings,
-                                        struct err *err)
+static enum err_code convert_experiment(struct conversion *c,
+                                        const struct yaml_node *config)
 {
     struct yaml_node *AUTO_YAML other = NULL;
+    const char *path = c->request->path;
     const struct yaml_node *space = node_get(config, "searchSpace");
     const char *name = node_text(node_get(config, "searchSpaceFile"),
                                  node_text(node_get(config, "searchSpacePath"), ""));
@@ -105,73 +108,107 @@ static enum err_code convert_experiment(const char *path,
             mem_strndup(path, slash != NULL ? (size_t)(slash - path) : 0);
         char *AUTO_FREE file =
             slash != NULL ? fsx_path_join(directory, name) : mem_strdup(name);
-        if (read_tree(file, &other, err) != ERR_OK) {
-            return err->code;
+        if (conversion_read(file, &other, c->err) != ERR_OK) {
+            return c->err->code;
         }
         space = other;
     }
     if (space->kind != YAML_MAP) {
-        return err_set(err, ERR_INVALID,
+        return err_set(c->err, ERR_INVALID,
                        "%s: the search space is not a mapping of parameters", path);
     }
-    convert_nni(space, config, draft, warnings);
+    convert_nni(c, space, config);
     return ERR_OK;
 }
 
-static enum err_code convert(const char *path,
-                             struct draft *draft,
-                             struct convert_warnings *warnings,
-                             struct err *err)
+/* Programs that call wandb.sweep() often keep the sweep in their own config file. */
+static void convert_nested_wandb(struct conversion *c, const struct yaml_node *root)
 {
+    size_t at = find_nested_wandb(root, 0);
+    size_t next = find_nested_wandb(root, at + 1);
+    const char *key = root->keys[at]->text;
+    if (next < root->len) {
+        conversion_refuse(c, key,
+                          "'%.60s' is a W&B sweep too; put each in its own file",
+                          root->keys[next]->text);
+        return;
+    }
+    if (root->len > 1) {
+        conversion_warn(c, key, "only the sweep below this key is converted");
+    }
+    convert_wandb(c, root->items[at]);
+}
+
+static enum err_code convert_file(struct conversion *c)
+{
+    const char *path = c->request->path;
     struct yaml_node *AUTO_YAML root = NULL;
-    enum err_code code = read_tree(path, &root, err);
-    if (code != ERR_OK) {
-        return code;
+    if (conversion_read(path, &root, c->err) != ERR_OK) {
+        return c->err->code;
     }
     switch (detect_format(root)) {
     case CONFIG_WANDB:
-        convert_wandb(root, draft, warnings);
+        if (is_wandb(root)) {
+            convert_wandb(c, root);
+        } else {
+            convert_nested_wandb(c, root);
+        }
+        return ERR_OK;
+    case CONFIG_HYDRA:
+        convert_hydra(c, root);
         return ERR_OK;
     case CONFIG_NNI_SPACE:
-        convert_nni(root, NULL, draft, warnings);
+        convert_nni(c, root, NULL);
         return ERR_OK;
     case CONFIG_NNI:
-        return convert_experiment(path, root, draft, warnings, err);
+        return convert_experiment(c, root);
+    case CONFIG_OWN:
+        return err_set(c->err, ERR_INVALID,
+                       "cannot convert %s: it is a sweep file already", path);
     case CONFIG_NONE:
-        return err_set(err, ERR_INVALID,
-                       "%s is not a W&B sweep configuration, an NNI search space or an "
-                       "NNI experiment%s",
-                       path,
-                       node_get(root, "sweep") != NULL ? ": it is a sweep file already"
-                                                       : "");
+        return err_set(
+            c->err, ERR_INVALID,
+            "%s is not a W&B sweep configuration, a Hydra sweeper config, an "
+            "NNI search space or an NNI experiment",
+            path);
     }
     UNREACHABLE();
 }
 
 /* Warnings are also written as comments, for those who read the file later. */
-static void report_warnings(const char *path,
-                            const struct convert_warnings *warnings,
-                            warn_fn *warn,
-                            struct draft *draft)
+static void report_warnings(struct conversion *c, warn_fn *warn)
 {
-    vec_push(&draft->title, draft_keep(draft, "Made by `winnow convert %s`.", path));
-    for (size_t i = 0; i < warnings->list.len; i++) {
-        warn("%s: %s", path, warnings->list.ptr[i]);
-        vec_push(&draft->title, draft_keep(draft, "- %s", warnings->list.ptr[i]));
+    const char *path = c->request->path;
+    struct draft *draft = &c->draft;
+    vec_push(&draft->title,
+             path != NULL ? draft_keep(draft, "Made by `winnow convert %s`.", path)
+                          : "Made by `winnow convert` from a Hydra multirun.");
+    for (size_t i = 0; i < c->warnings.len; i++) {
+        warn("%s%s%s", text_or(path, ""), path != NULL ? ": " : "", c->warnings.ptr[i]);
+        vec_push(&draft->title, draft_keep(draft, "- %s", c->warnings.ptr[i]));
     }
 }
 
-enum err_code
-convert_file(const char *path, warn_fn *warn, struct strbuf *out, struct err *err)
+enum err_code convert_sweep(const struct convert_request *request,
+                            warn_fn *warn,
+                            struct strbuf *out,
+                            struct err *err)
 {
-    struct draft AUTO_DRAFT draft;
-    struct convert_warnings warnings = { .list = { 0 } };
-    draft_init(&draft);
-    enum err_code code = convert(path, &draft, &warnings, err);
-    if (code == ERR_OK) {
-        report_warnings(path, &warnings, warn, &draft);
-        draft_print(&draft, out);
+    struct conversion CLEANUP(conversion_fini) c = { .request = request, .err = err };
+    draft_init(&c.draft);
+    if (request->path == NULL) {
+        convert_hydra(&c, NULL);
+    } else if (convert_file(&c) != ERR_OK) {
+        return err->code;
     }
-    vec_fini(&warnings.list);
-    return code;
+    conversion_write_objectives(&c);
+    if (c.draft.space.len == 0) {
+        conversion_refuse(&c, "space", "there is no parameter to search");
+    }
+    if (c.refused) {
+        return request->path != NULL ? err_wrap(err, "%s", request->path) : err->code;
+    }
+    report_warnings(&c, warn);
+    draft_print(&c.draft, out);
+    return ERR_OK;
 }

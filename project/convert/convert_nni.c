@@ -2,99 +2,128 @@
 /* convert_nni.c – converts an NNI search space, with or without its experiment
  * configuration (version 1 or 2), to a sweep file. See
  * https://nni.readthedocs.io/en/stable/hpo/search_space.html. */
-#include "project/convert/convert.h"
+#include "project/convert/conversion.h"
 
+#include <math.h>
 #include <string.h>
 #include <strings.h>
 
 #include "base/limits.h"
-#include "core/spec/spec_sections.h"
-#include "project/convert/arguments.h"
+#include "base/text.h"
+#include "project/convert/literal.h"
+#include "project/convert/range.h"
 #include "project/infer/distribution.h"
 
 struct nni {
+    struct conversion *c;
     const struct yaml_node *config; /* NULL: only a search space */
     struct draft *draft;
-    struct convert_warnings *warnings;
-    struct argument_list arguments;
-    bool grid;
+    VEC(const char *) arguments; /* quoted words for the parameters */
 };
-
-static void warn_unsupported(struct nni *n, const char *what, const char *why)
-{
-    vec_push(&n->warnings->list, draft_keep(n->draft, "%s: %s", what, why));
-}
 
 /* ---- the space ---- */
 
-static const struct {
+static const struct nni_type {
     const char *name;
-    enum distribution_kind kind;
-    size_t step_at; /* place of the step in _value; 0: none */
+    bool normal; /* _value starts with mu and sigma, not with the bounds */
+    bool log;
+    bool quantised; /* the third number of _value is q */
 } types[] = {
-    { "uniform", DISTRIBUTION_UNIFORM, 0 },
-    { "quniform", DISTRIBUTION_UNIFORM, 2 },
-    { "loguniform", DISTRIBUTION_LOG, 0 },
-    { "qloguniform", DISTRIBUTION_LOG, 2 },
-    { "normal", DISTRIBUTION_NORMAL, 0 },
-    { "qnormal", DISTRIBUTION_NORMAL, 2 },
-    { "lognormal", DISTRIBUTION_LOG_NORMAL, 0 },
-    { "qlognormal", DISTRIBUTION_LOG_NORMAL, 2 },
+    { "uniform", false, false, false },   { "quniform", false, false, true },
+    { "loguniform", false, true, false }, { "qloguniform", false, true, true },
+    { "normal", true, false, false },     { "qnormal", true, false, true },
+    { "lognormal", true, true, false },   { "qlognormal", true, true, true },
 };
 
-static double value_at(const struct yaml_node *values, size_t i, double otherwise)
+static double
+value_at(struct nni *n, const char *name, const struct yaml_node *values, size_t i)
 {
-    bool there = values != NULL && values->kind == YAML_SEQ && i < values->len;
-    return there ? node_number(values->items[i], otherwise) : otherwise;
+    return conversion_number(n->c, name, "an item of _value", values->items[i]);
 }
 
-/* Returns how the range differs from the distribution, or NULL. */
-static const char *put_range(struct nni *n,
-                             const char *type,
-                             const struct yaml_node *values,
-                             struct strbuf *out)
+/* The upper bound is exclusive, and early versions have no lower one. */
+static const char *
+convert_randint(struct nni *n, const char *name, const struct yaml_node *values)
 {
-    struct distribution distribution = { .grid = n->grid };
-    if (strcmp(type, "randint") == 0) { /* the upper bound is exclusive */
-        bool one = values != NULL && values->len == 1;
-        distribution.integer = true;
-        distribution.a = one ? 0 : value_at(values, 0, 0);
-        distribution.b = value_at(values, one ? 0 : 1, 2) - 1;
-        return distribution_print(&distribution, out);
+    if (values->len != 1 && values->len != 2) {
+        return conversion_refuse(n->c, name, "randint needs _value: [lower, upper]");
     }
-    for (size_t i = 0; i < ARRAY_LEN(types); i++) {
-        if (strcmp(types[i].name, type) == 0) {
-            distribution.kind = types[i].kind;
-            distribution.a = value_at(values, 0, 0);
-            distribution.b = value_at(values, 1, 1);
-            distribution.step =
-                types[i].step_at > 0 ? value_at(values, types[i].step_at, 1) : 0;
-            distribution.clipped = distribution.kind == DISTRIBUTION_UNIFORM
-                                   || distribution.kind == DISTRIBUTION_LOG;
-            return distribution_print(&distribution, out);
-        }
+    struct range range = { .low = values->len == 2 ? value_at(n, name, values, 0) : 0,
+                           .integer = true };
+    range.high = ceil(value_at(n, name, values, values->len - 1)) - 1;
+    return range_plain(n->c, name, range);
+}
+
+static const char *convert_distribution(struct nni *n,
+                                        const char *name,
+                                        const struct nni_type *type,
+                                        const struct yaml_node *values)
+{
+    if (values->len != (type->quantised ? 3U : 2U)) {
+        return conversion_refuse(n->c, name, "%s needs _value: [%s%s]", type->name,
+                                 type->normal ? "mu, sigma" : "low, high",
+                                 type->quantised ? ", q" : "");
     }
-    strbuf_adds(out, "{float: [0, 1]}");
-    return DRAFT_CHECK "unknown _type; specify the range";
+    struct range range = { .low = value_at(n, name, values, 0), .log = type->log };
+    range.high = value_at(n, name, values, 1);
+    if (type->normal) {
+        range = range_from_normal(n->c, name, range.low, range.high, type->log);
+    }
+    if (!type->quantised) {
+        return range_plain(n->c, name, range);
+    }
+    range.step = value_at(n, name, values, 2);
+    return range_multiples(n->c, name, range, !type->normal);
 }
 
 /* A choice that is a nested space is represented by its _name. */
-static const struct yaml_node *label_of(const struct yaml_node *option)
+static const char *convert_choice(struct nni *n,
+                                  const char *name,
+                                  const struct yaml_node *const *options,
+                                  size_t len)
 {
-    const struct yaml_node *name = node_get(option, "_name");
-    return name != NULL ? name : option;
+    struct choices choices = { .list = { 0 } };
+    bool as_json = false;
+    for (size_t i = 0; i < len; i++) {
+        const struct yaml_node *label = node_get(options[i], "_name");
+        label = label != NULL ? label : options[i];
+        bool plain = literal_is_choice(label);
+        const char *text =
+            literal_text(n->c, label, plain ? LITERAL_YAML : LITERAL_JSON);
+        vec_push(&choices.list, plain ? text : draft_text(n->draft, text));
+        as_json = as_json || !plain;
+    }
+    if (as_json) {
+        conversion_warn(n->c, name,
+                        "dicts and nested lists are passed as JSON strings");
+    }
+    return range_choices(n->c, name, &choices);
 }
 
-static const char *put_options(const struct yaml_node *values, struct strbuf *out)
+static const char *
+convert_range(struct nni *n, const char *name, const struct yaml_node *node)
 {
-    VEC(const struct yaml_node *) labels = { 0 };
-    for (size_t i = 0; values != NULL && i < values->len; i++) {
-        /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
-        vec_push(&labels, label_of(values->items[i]));
+    const char *type = node_text(node_get(node, "_type"), NULL);
+    const struct yaml_node *values = node_get(node, "_value");
+    if (type == NULL && node_get(node, "_value") == NULL) {
+        return convert_choice(n, name, &node, 1); /* a constant */
     }
-    const char *differs = choices_print(labels.ptr, labels.len, out);
-    vec_fini(&labels);
-    return differs;
+    if (type == NULL || values == NULL || values->kind != YAML_SEQ) {
+        return conversion_refuse(n->c, name, "it needs a _type, and a list as _value");
+    }
+    if (strcmp(type, "choice") == 0) {
+        return convert_choice(n, name, (const struct yaml_node *const *)values->items,
+                              values->len);
+    }
+    if (strcmp(type, "randint") == 0) {
+        return convert_randint(n, name, values);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(types); i++) {
+        if (strcmp(types[i].name, type) == 0) {
+            return convert_distribution(n, name, &types[i], values);
+        }
+    }
+    return conversion_refuse(n->c, name, "unknown _type '%.40s'", type);
 }
 
 static void add_space(struct nni *n,
@@ -108,29 +137,25 @@ static void add_inner(struct nni *n, const char *param, const struct yaml_node *
 {
     for (size_t i = 0; values != NULL && i < values->len; i++) {
         const struct yaml_node *name = node_get(values->items[i], "_name");
-        if (name == NULL || name->kind != YAML_SCALAR || values->items[i]->len < 2) {
+        if (name == NULL || name->kind != YAML_SCALAR) {
             continue;
         }
+        const char *mark = yaml_scalar_kind(name) != YAML_STR ? ""
+                           : strchr(name->text, '\'') != NULL ? "\""
+                                                              : "'";
         char *AUTO_FREE below = mem_printf("%s.%s.", param, name->text);
-        char *AUTO_FREE when = mem_printf("%s == '%s'", param, name->text);
+        char *AUTO_FREE when =
+            mem_printf("%s == %s%s%s", param, mark, name->text, mark);
         add_space(n, below, when, values->items[i]);
     }
 }
 
 /* Puts the condition into the braces of a range; a bare list gets some. */
-static void add_condition(struct strbuf *range, const char *when)
+static const char *with_condition(struct nni *n, const char *range, const char *when)
 {
-    char *AUTO_FREE text = strbuf_take(range);
-    size_t len = strlen(text);
-    range->max = YAML_BYTES_MAX;
-    if (text[0] == '{') {
-        strbuf_add(range, text, len - 1);
-    } else {
-        strbuf_addf(range, "{choice: %s", text);
-    }
-    strbuf_adds(range, ", when: ");
-    spec_print_text(when, range);
-    strbuf_addc(range, '}');
+    bool list = range[0] == '[';
+    return draft_keep(n->draft, "%s%.*s, when: %s}", list ? "{choice: " : "",
+                      (int)strlen(range) - !list, range, draft_text(n->draft, when));
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion) */
@@ -139,26 +164,16 @@ static void add_parameter(struct nni *n,
                           const char *when,
                           const struct yaml_node *node)
 {
-    struct strbuf AUTO_STRBUF range = STRBUF_INIT(YAML_BYTES_MAX);
-    const char *type = node_text(node_get(node, "_type"), "");
-    const struct yaml_node *values = node_get(node, "_value");
-    bool choice = strcmp(type, "choice") == 0;
-    const char *differs =
-        choice ? put_options(values, &range) : put_range(n, type, values, &range);
-    if (when != NULL) {
-        add_condition(&range, when);
+    const char *range = convert_range(n, name, node);
+    if (range == NULL) {
+        return;
     }
-    struct argument argument = { .flag = draft_keep(n->draft, "%s", name),
-                                 .conditional = when != NULL };
-    argument.param = draft_add_param(n->draft, str_from(name), strbuf_cstr(&range),
-                                     differs != NULL ? differs : "");
-    vec_push(&n->arguments.list, argument);
-    if (differs != NULL) {
-        warn_unsupported(n, name, differs);
-    }
-    if (choice) {
-        add_inner(n, argument.param, values);
-    }
+    const char *param = conversion_add_param(
+        n->c, name, when != NULL ? with_condition(n, range, when) : range);
+    const char *word = conversion_quote(
+        n->c, draft_keep(n->draft, "--%s={%s}", conversion_literal(n->c, name), param));
+    vec_push(&n->arguments, when != NULL ? draft_keep(n->draft, "[ %s ]", word) : word);
+    add_inner(n, param, node_get(node, "_value"));
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion) */
@@ -167,8 +182,8 @@ static void add_space(struct nni *n,
                       const char *when,
                       const struct yaml_node *space)
 {
-    for (size_t i = 0; i < space->len; i++) {
-        if (node_get(space->items[i], "_type") != NULL) {
+    for (size_t i = 0; i < space->len && !n->c->refused; i++) {
+        if (strcmp(space->keys[i]->text, "_name") != 0) {
             char *AUTO_FREE name = mem_printf("%s%s", prefix, space->keys[i]->text);
             add_parameter(n, name, when, space->items[i]);
         }
@@ -198,7 +213,11 @@ static void add_command(struct nni *n)
 {
     struct draft *draft = n->draft;
     const char *command = node_text(setting(n, "trialCommand", "trial.command"), NULL);
-    if (command == NULL) {
+    if (n->c->request->command != NULL) {
+        for (char *const *word = n->c->request->command; *word != NULL; word++) {
+            draft_add_word(draft, str_from(*word));
+        }
+    } else if (command == NULL) {
         draft_add_template(draft, "python");
         draft_add_template(draft, "FILL_IN");
         vec_push(
@@ -223,7 +242,9 @@ static void add_command(struct nni *n)
         &draft->command_notes,
         "Replace nni.get_next_parameter() in the program: winnow passes the parameters "
         "as command-line options, and in the JSON file at $WINNOW_PARAMS.");
-    arguments_write(&n->arguments, ARGUMENT_OPTIONS, draft);
+    for (size_t i = 0; i < n->arguments.len; i++) {
+        draft_add_template(draft, n->arguments.ptr[i]);
+    }
 }
 
 static void add_tuner(struct nni *n)
@@ -232,15 +253,18 @@ static void add_tuner(struct nni *n)
     const char *name = node_text(node_get(tuner, "name"),
                                  node_text(node_get(tuner, "builtinTunerName"), "TPE"));
     const char *mode =
-        node_text(node_get(node_get(tuner, "classArgs"), "optimize_mode"), "maximize");
-    n->draft->goal = strcmp(mode, "minimize") == 0 ? "min" : "max";
-    n->grid = strcasecmp(name, "GridSearch") == 0;
-    if (n->grid || strcasecmp(name, "Random") == 0) {
+        node_text(node_get(node_get(tuner, "classArgs"), "optimize_mode"), NULL);
+    conversion_add_objective(n->c, NULL,
+                             mode == NULL                    ? NULL
+                             : strcmp(mode, "minimize") == 0 ? "min"
+                                                             : "max");
+    n->c->grid = strcasecmp(name, "GridSearch") == 0;
+    if (n->c->grid || strcasecmp(name, "Random") == 0) {
         draft_add_key(n->draft, "search",
-                      n->grid ? "{sampler: grid}" : "{sampler: random}", "");
+                      n->c->grid ? "{sampler: grid}" : "{sampler: random}", "");
     } else if (strcasecmp(name, "TPE") != 0) {
-        warn_unsupported(n, "tuner",
-                         "not supported; the `auto` sampler is used instead");
+        conversion_warn(n->c, "tuner",
+                        "not supported; the `auto` sampler is used instead");
     }
     const struct yaml_node *assessor = node_get(n->config, "assessor");
     const char *stops =
@@ -251,47 +275,49 @@ static void add_tuner(struct nni *n)
         draft_add_key(n->draft, "stop", median ? "{pruner: median}" : "{pruner: auto}",
                       "");
         if (!median) {
-            warn_unsupported(n, "assessor",
-                             "not supported; the `auto` pruner is used instead");
+            conversion_warn(n->c, "assessor",
+                            "not supported; the `auto` pruner is used instead");
         }
     }
 }
 
+/* Appends ", KEY: VALUE" if the setting exists. */
+static void add_field(struct nni *n,
+                      const char *key,
+                      const struct yaml_node *value,
+                      struct strbuf *out)
+{
+    if (value == NULL || value->kind != YAML_SCALAR
+        || yaml_scalar_kind(value) == YAML_NULL || strcmp(value->text, "0") == 0) {
+        return;
+    }
+    /* A duration without a unit is in seconds. */
+    bool seconds = str_starts(str_from(key), STR_LIT("time"))
+                   && yaml_scalar_kind(value) != YAML_STR;
+    strbuf_addf(out, ", %s: %s%s", key, literal_text(n->c, value, LITERAL_YAML),
+                seconds ? "s" : "");
+}
+
 static void add_limits(struct nni *n)
 {
-    const char *trials = node_text(setting(n, "maxTrialNumber", "maxTrialNum"), NULL);
-    const char *time =
-        node_text(setting(n, "maxExperimentDuration", "maxExecDuration"), NULL);
-    const char *parallel =
-        node_text(setting(n, "trialConcurrency", "trialConcurrency"), NULL);
-    const char *gpus = node_text(setting(n, "trialGpuNumber", "trial.gpuNum"), NULL);
-    const char *limit = node_text(node_get(n->config, "maxTrialDuration"), NULL);
-    struct strbuf AUTO_STRBUF run = STRBUF_INIT(1000);
-    if (trials == NULL && time == NULL) {
+    struct strbuf AUTO_STRBUF budget = STRBUF_INIT(YAML_BYTES_MAX);
+    struct strbuf AUTO_STRBUF run = STRBUF_INIT(YAML_BYTES_MAX);
+    struct strbuf AUTO_STRBUF gpus = STRBUF_INIT(YAML_BYTES_MAX);
+    add_field(n, "trials", setting(n, "maxTrialNumber", "maxTrialNum"), &budget);
+    add_field(n, "time", setting(n, "maxExperimentDuration", "maxExecDuration"),
+              &budget);
+    if (budget.len == 0 && !n->c->grid) {
         draft_add_key(n->draft, "budget", "{trials: 100}",
                       "added; the NNI configuration has no limit");
-    } else {
-        draft_add_key(
-            n->draft, "budget",
-            draft_keep(n->draft, "{%s%s%s%s%s}", trials != NULL ? "trials: " : "",
-                       trials != NULL ? trials : "",
-                       trials != NULL && time != NULL ? ", " : "",
-                       time != NULL ? "time: " : "", time != NULL ? time : ""),
-            "");
     }
-    if (parallel != NULL) {
-        strbuf_addf(&run, ", parallel: %s", parallel);
+    conversion_add_section(n->c, "budget", &budget, "");
+    add_field(n, "parallel", node_get(n->config, "trialConcurrency"), &run);
+    add_field(n, "gpus", setting(n, "trialGpuNumber", "trial.gpuNum"), &gpus);
+    if (gpus.len > 0) {
+        strbuf_addf(&run, ", resources: {%s}", strbuf_cstr(&gpus) + 2);
     }
-    if (gpus != NULL && strcmp(gpus, "0") != 0) {
-        strbuf_addf(&run, ", resources: {gpus: %s}", gpus);
-    }
-    if (limit != NULL) {
-        strbuf_addf(&run, ", time_limit: %s", limit);
-    }
-    if (run.len > 0) {
-        draft_add_key(n->draft, "run",
-                      draft_keep(n->draft, "{%s}", strbuf_cstr(&run) + 2), "");
-    }
+    add_field(n, "time_limit", node_get(n->config, "maxTrialDuration"), &run);
+    conversion_add_section(n->c, "run", &run, "");
 }
 
 static void add_project(struct nni *n)
@@ -307,26 +333,29 @@ static void add_project(struct nni *n)
         node_text(node_get(node_get(n->config, "trainingService"), "platform"),
                   node_text(node_get(n->config, "trainingServicePlatform"), "local"));
     if (strcmp(service, "local") != 0) {
-        warn_unsupported(n, "trainingService",
-                         "not converted; run `winnow agent` on those machines, see "
-                         "docs/guides/cluster.md");
+        conversion_warn(n->c, "trainingService",
+                        "not converted; run `winnow agent` on those machines, see "
+                        "docs/guides/cluster.md");
     }
 }
 
-void convert_nni(const struct yaml_node *space,
-                 const struct yaml_node *config,
-                 struct draft *draft,
-                 struct convert_warnings *warnings)
+void convert_nni(struct conversion *c,
+                 const struct yaml_node *space,
+                 const struct yaml_node *config)
 {
-    struct nni n = { .config = config, .draft = draft, .warnings = warnings };
-    draft_set_name(draft, node_text(node_get(config, "experimentName"), "sweep"));
+    struct nni n = { .c = c, .config = config, .draft = &c->draft };
+    draft_set_name(n.draft, node_text(node_get(config, "experimentName"), "sweep"));
     add_tuner(&n);
     add_space(&n, "", NULL, space);
     add_project(&n);
     add_command(&n);
     add_limits(&n);
-    vec_push(&draft->objective_notes,
-             DRAFT_CHECK "set the name of the metric that the program prints. winnow "
-                         "does not receive values passed to nni.report_final_result.");
-    vec_fini(&n.arguments.list);
+    if (node_get(config, "advisor") != NULL) {
+        conversion_warn(c, "advisor",
+                        "not supported; the `auto` sampler is used instead");
+    }
+    vec_push(&c->draft.objective_notes,
+             "The program must print the metric. winnow does not receive values passed "
+             "to nni.report_final_result.");
+    vec_fini(&n.arguments);
 }

@@ -178,27 +178,6 @@ void draft_add_word(struct draft *draft, struct str word)
              draft_keep(draft, "%s%s%s", mark, strbuf_cstr(&quoted), mark));
 }
 
-void draft_wrap_shell(struct draft *draft)
-{
-    struct strbuf AUTO_STRBUF line = STRBUF_INIT(YAML_BYTES_MAX);
-    strbuf_adds(&line, "'exec");
-    for (size_t i = 0; i < draft->words.len; i++) {
-        strbuf_addc(&line, ' ');
-        for (const char *at = draft->words.ptr[i]; *at != '\0'; at++) {
-            if (*at == '\'') {
-                strbuf_adds(&line, "'\\''");
-            } else {
-                strbuf_addc(&line, *at);
-            }
-        }
-    }
-    strbuf_addc(&line, '\'');
-    vec_reset(&draft->words);
-    draft_add_template(draft, "sh");
-    draft_add_template(draft, "-c");
-    draft_add_template(draft, strbuf_cstr(&line));
-}
-
 /* Prints a folded scalar, or a quoted one if the command has control characters. */
 static void print_command(const struct draft *draft, struct strbuf *out)
 {
@@ -318,9 +297,12 @@ void draft_print(const struct draft *draft, struct strbuf *out)
     for (size_t i = 0; i < draft->objective_notes.len; i++) {
         print_comment(str_from(draft->objective_notes.ptr[i]), out);
     }
-    strbuf_adds(out, "objective: {metric: ");
-    spec_print_text(draft->metric, out);
-    strbuf_addf(out, ", goal: %s}\n\nspace:\n", draft->goal);
+    if (draft->metric != NULL) {
+        strbuf_adds(out, "objective: {metric: ");
+        spec_print_text(draft->metric, out);
+        strbuf_addf(out, ", goal: %s}\n\n", draft->goal);
+    }
+    strbuf_adds(out, "space:\n");
     print_rows(draft->space.ptr, draft->space.len, "  ", out);
     if (draft->skipped.len > 0) {
         strbuf_adds(out, "\n# Not searched:\n");

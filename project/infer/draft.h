@@ -25,7 +25,7 @@ struct draft_row {
 struct draft {
     struct arena texts;
     const char *name;                /* of the sweep */
-    const char *metric;              /* the objective */
+    const char *metric;              /* the objective; NULL: a key has `objectives` */
     const char *goal;                /* min or max */
     VEC(const char *) title;         /* paragraphs of the comment at the top */
     VEC(const char *) command_notes; /* paragraphs above the command */
@@ -54,9 +54,6 @@ void draft_set_name(struct draft *draft, const char *text);
 void draft_add_word(struct draft *draft, struct str word);
 /* Appends an argument with placeholders in braces; it is not quoted. */
 void draft_add_template(struct draft *draft, const char *word);
-
-/* Makes the command a line for `sh -c`, whose words may hold variables. */
-void draft_wrap_shell(struct draft *draft);
 
 /* Whether the name is reserved or collides with another parameter. */
 bool draft_is_taken(const struct draft *draft, const char *name);

@@ -125,7 +125,8 @@ def wandb(lab):
         argv = sample["argv"]
         equal(argv[:5], ["env", "A=1", "python", "train.py", "{x}"])
         equal("--flag" in argv, sample["params"]["flag"])
-        assert "--epochs=27" in argv and f"--net.width={sample['params']['net.width']}" in argv
+        assert "--epochs=27" in argv
+        assert f"--net={{'width': {sample['params']['net.width']}}}" in argv
     for point in first_params(lab, "new.yaml"):
         assert 0.0009 < point["exp"] <= 1 and 70 <= point["bell"] <= 130, point
         assert point["steps"] % 64 == 0 and point["net.width"] in (8, 16), point

@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* hydra_objective.c – finds the objectives of a Hydra sweep. A sweeper optimises the
+ * return value of the main function, which a single run does not print. A printed
+ * metric is better if it is known to be that value, because its curve allows early
+ * stopping. Otherwise one of Hydra's callbacks is made to log the return value. */
+#include "project/convert/hydra.h"
+
+#include <string.h>
+#include <strings.h>
+
+#include "base/ascii.h"
+#include "base/limits.h"
+#include "base/text.h"
+#include "project/infer/source.h"
+
+#define RETURN_CALLBACK                                                                \
+    "++hydra.callbacks.winnow._target_=hydra.experimental.callbacks."                  \
+    "LogJobReturnCallback"
+
+/* A setting that is one scalar or a list of them. */
+static size_t count_items(const struct yaml_node *node)
+{
+    return node == NULL ? 0 : node->kind == YAML_SEQ ? node->len : 1;
+}
+
+static const char *item_text(struct hydra *h, const struct yaml_node *node, size_t i)
+{
+    return i < count_items(node) ? hydra_config_text(
+               &h->config, node->kind == YAML_SEQ ? node->items[i] : node)
+                                 : NULL;
+}
+
+/* One objective for each direction, named by `optimized_metric` if the config has it.
+ */
+static void read_directions(struct hydra *h)
+{
+    const struct yaml_node *directions =
+        hydra_config_get(&h->config, "hydra.sweeper.direction");
+    const struct yaml_node *names = hydra_config_get(&h->config, "optimized_metric");
+    size_t len = directions != NULL ? count_items(directions) : 1;
+    if (len == 0 || len > CONVERT_OBJECTIVES_MAX) {
+        conversion_refuse(h->c, "direction", "it must have 1 to %d items",
+                          CONVERT_OBJECTIVES_MAX);
+        return;
+    }
+    for (size_t i = 0; i < len; i++) {
+        const char *direction = text_or(item_text(h, directions, i), "minimize");
+        const char *name = count_items(names) == len ? item_text(h, names, i) : NULL;
+        bool max = strcasecmp(direction, "maximize") == 0;
+        if (!max && strcasecmp(direction, "minimize") != 0) {
+            conversion_refuse(h->c, "direction",
+                              "it must be minimize or maximize, not '%.40s'",
+                              direction);
+        }
+        bool known = directions != NULL || h->sweeper == SWEEPER_OPTUNA;
+        conversion_add_objective(
+            h->c, name != NULL && strstr(name, "${") == NULL ? name : NULL,
+            !known ? NULL
+            : max  ? "max"
+                   : "min");
+    }
+}
+
+/* Whether the expression is just that metric: `val_loss`, `float(val_loss)`,
+ * `val_loss.item()` or `metrics["val_loss"]`. */
+static bool returns_metric(struct str returned, struct str metric)
+{
+    if (str_starts(returned, STR_LIT("float(")) && str_ends(returned, STR_LIT(")"))) {
+        returned = str_sub(returned, 6, returned.len - 7);
+    }
+    if (str_ends(returned, STR_LIT(".item()"))) {
+        returned.len -= 7;
+    }
+    size_t open = str_chr(returned, '[');
+    if (open + 4 < returned.len && ascii_is_word(returned.ptr[0])
+        && str_chr(returned, ' ') > open
+        && str_chr(returned, ']') == returned.len - 1) {
+        returned = str_sub(returned, open + 2, returned.len - open - 4);
+    }
+    return metric.len > 0 && str_eq(returned, metric);
+}
+
+/* The printed metric that the function returns, or NULL. */
+static const char *find_returned_metric(struct hydra *h,
+                                        const struct inferred_objective *found)
+{
+    struct str rest =
+        str_from(draft_keep(&h->c->draft, "%s,%s", found->metric, found->others));
+    struct str name = { 0 };
+    while (str_split_next(&rest, ',', &name)) {
+        if (returns_metric(str_from(h->app.returned), str_trim(name))) {
+            return draft_keep(&h->c->draft, "%.*s", STR_ARG(str_trim(name)));
+        }
+    }
+    return NULL;
+}
+
+/* The callback logs `0.5`, or for several objectives `(0.5, np.float64(2.0))`. */
+static void use_return_value(struct hydra *h)
+{
+    struct conversion *c = h->c;
+    struct strbuf AUTO_STRBUF pattern = STRBUF_INIT(YAML_BYTES_MAX);
+    size_t len = c->objectives.len;
+    strbuf_adds(&pattern,
+                len > 1 ? "with return value: [\\[(]" : "with return value: ");
+    for (size_t i = 0; i < len; i++) {
+        const char *name =
+            len > 1 ? draft_keep(&c->draft, "return_value_%zu", i + 1) : "return_value";
+        c->objectives.ptr[i].metric = name;
+        strbuf_addf(&pattern, "%s%s(?<%s>[-+.\\de]+|-?inf|nan)", i > 0 ? ".*?, " : "",
+                    len > 1 ? "(?:[\\w.]+\\()?" : "", name);
+    }
+    conversion_add_word(c, RETURN_CALLBACK);
+    draft_add_key(
+        &c->draft, "metrics",
+        draft_keep(&c->draft, "[{pattern: '%s'}, output]", strbuf_cstr(&pattern)), "");
+    conversion_warn(
+        c, "objective",
+        "the main function's return value, which a callback of Hydra 1.2 or "
+        "later logs. For early stopping, name a printed metric with --metric");
+}
+
+void hydra_add_objectives(struct hydra *h)
+{
+    struct conversion *c = h->c;
+    read_directions(h);
+    if (c->refused || !conversion_lacks_metric(c)) {
+        return;
+    }
+    struct inferred_objective found = source_objective(strbuf_str(&h->app.source));
+    struct converted_objective *first = &c->objectives.ptr[0];
+    bool optimised = first->goal != NULL;
+    const char *returned = find_returned_metric(h, &found);
+    /* A sweeper's direction says nothing about a metric that the function does not
+     * return. */
+    bool may_guess = found.metric[0] != '\0'
+                     && (!optimised
+                         || (h->app.returned == NULL
+                             && strcmp(first->goal, found.max ? "max" : "min") == 0));
+    if (c->objectives.len == 1 && returned != NULL) {
+        first->metric = returned;
+        vec_push(&c->draft.objective_notes,
+                 "The program prints this metric and returns it.");
+    } else if (c->objectives.len == 1 && may_guess) {
+        first->metric = draft_keep(&c->draft, "%s", found.metric);
+        conversion_warn(
+            c, "objective",
+            DRAFT_CHECK "'%s' is a guess from the program's source%s%s; choose "
+                        "another metric with --metric",
+            found.metric, found.others[0] != '\0' ? ", which also has " : "",
+            found.others);
+    } else if (optimised || h->app.returned != NULL) {
+        use_return_value(h);
+    }
+}
