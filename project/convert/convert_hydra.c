@@ -227,6 +227,8 @@ add_param_entry(struct hydra *h, const char *key, const struct yaml_node *node)
                           "winnow reads only a string such as 1,2,3 or "
                           "choice(1, 2, 3), not a YAML %s",
                           yaml_kind_text(node->kind));
+    } else if (node->text_len == 0 && !node->quoted && key[0] != '~') {
+        conversion_refuse(h->c, key, "it has no value; write null if that is meant");
     } else if (yaml_scalar_kind(node) == YAML_NULL) {
         add_text(h, key[0] == '~' ? key : draft_keep(&h->c->draft, "%s=null", key));
     } else {

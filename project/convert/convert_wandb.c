@@ -36,7 +36,8 @@ static void add_method(struct conversion *c, const struct yaml_node *root)
                       c->grid ? "{sampler: grid}" : "{sampler: random}", "");
     } else if (strcmp(method, "bayes") != 0) {
         conversion_warn(c, "method",
-                        "not supported; the `auto` sampler is used instead");
+                        "'%s' is not supported; the `auto` sampler is used instead",
+                        method);
     }
 }
 
