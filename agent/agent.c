@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "agent/identity.h"
+#include "agent/logged_param.h"
 #include "agent/prepare/cache_root.h"
 #include "agent/prepare/fetch.h"
 #include "agent/prepare/programs.h"
@@ -129,6 +130,10 @@ void agent_feed(struct agent *agent, struct agent_event *event)
     if (event->kind == AGENT_EV_POINTS) {
         trial_note_points(map_u64_get(&agent->trials, event->serial),
                           &event->as.points);
+    }
+    if (event->kind == AGENT_EV_NOTE && event->as.note.kind == NOTE_PARAM) {
+        logged_param_check(map_u64_get(&agent->trials, event->serial),
+                           event->as.note.name, event->as.note.value);
     }
     agent_feed_one(agent, event);
     for (;;) {
@@ -693,6 +698,7 @@ enum err_code agent_create(const struct agent_config *config,
     agent->job = config->job;
     agent->is_preempted = config->is_preempted;
     agent->results_out = config->results_out;
+    agent->observer = config->observer;
     agent->notice = config->notice;
     agent->notice_ctx = config->notice_ctx;
     agent->lock_fd = -1;

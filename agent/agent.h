@@ -29,6 +29,7 @@
 
 struct agent;
 struct sampler_registry;
+struct trial_observer;
 struct uv_loop_s;
 
 /* What the owner is told; from the loop only, never from inside a call of this header.
@@ -90,6 +91,7 @@ struct agent_config {
     int64_t shutdown_ms;      /* wait for acknowledgements at exit; 0: 5000 */
     agent_notice_fn notice;   /* may be NULL */
     void *notice_ctx;
+    const struct trial_observer *observer; /* outlives the agent; may be NULL */
 };
 
 /* Opens the work-dir, restores the spool, starts the helper. ERR_NOTFOUND: no helper

@@ -145,6 +145,7 @@ struct agent {
     bool preempted;             /* it returned true once */
     agent_notice_fn notice;
     void *notice_ctx;
+    const struct trial_observer *observer; /* NULL: none */
 
     char *work_dir;
     char *helper_path; /* of winnow-trial */

@@ -18,6 +18,7 @@
 
 #include "agent/capture.h"
 #include "agent/helper/protocol.h"
+#include "agent/observer.h"
 #include "base/limits.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
@@ -282,8 +283,20 @@ void artifacts_settle(const struct trial *trial)
     }
 }
 
+static void notify_observer(const struct trial *trial, bool exited)
+{
+    const struct trial_observer *observer = trial->agent->observer;
+    if (observer != NULL && trial->scratch != NULL) {
+        const struct trial_directories directories = { trial->launch.work_dir,
+                                                       trial->scratch->dir,
+                                                       trial->checkpoint_dir };
+        (exited ? observer->exited : observer->starting)(observer->ctx, &directories);
+    }
+}
+
 void artifacts_from_now(struct trial *trial)
 {
+    notify_observer(trial, false);
     trial->since = file_clock();
     if (trial->checkpoint_dir != NULL) {
         recovery_mark(trial);
@@ -295,6 +308,7 @@ void artifacts_end(struct trial *trial)
     if (trial->takings > 0) {
         return; /* comes again when they are done */
     }
+    notify_observer(trial, true);
     if (trial->scratch == NULL
         || (!scratch_has_artifacts(trial->scratch)
             && trial->sweep->spec->artifacts_len == 0)) {

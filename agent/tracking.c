@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "agent/logged_param.h"
 #include "base/json.h"
 #include "base/sys/clock.h"
 #include "core/spec/sweep_spec.h"
@@ -249,6 +250,9 @@ static void answer_endpoint(struct tracking *tracking,
                                       .time_ms = clock_wall().ms,
                                       .new_id = run_id_from_bytes(random) };
     mirror_ask(tracking_mirror(trial), &request, &said);
+    for (size_t i = 0; i < said.relogged.len; i++) {
+        logged_param_check(trial, said.relogged.ptr[i].key, said.relogged.ptr[i].value);
+    }
     if (said.forward) {
         forward(tracking, trial, ticket, id, args);
     } else if (said.code != ERR_OK) {

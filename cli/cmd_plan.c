@@ -11,6 +11,7 @@
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/plan_simulate.h"
+#include "cli/sweep_option.h"
 #include "project/plan/preview.h"
 #include "project/plan/rungs.h"
 #include "project/spec_file.h"
@@ -212,7 +213,7 @@ static enum err_code plan(const struct opts *opts,
     AUTO_SPEC_FILE struct spec_file file = { .text = NULL };
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
     if (check_options(opts, err) != ERR_OK
-        || spec_file_read(opts->args[0], &file, err) != ERR_OK
+        || sweep_option_read(opts, &file, err) != ERR_OK
         || spec_file_parse(&file, output_say, &spec, err) != ERR_OK
         || spec_file_warn(&file, spec, true, output_say, err) != ERR_OK) {
         return err->code;

@@ -35,6 +35,7 @@
 #include "coordinator/launch/local_pool.h"
 #include "coordinator/launch/pool_setup.h"
 #include "coordinator/local_cluster/local_cluster.h"
+#include "coordinator/reports/live_warnings.h"
 #include "coordinator/reports/stop_warning.h"
 #include "project/keep_project.h"
 #include "store/s3/offload.h"
@@ -57,6 +58,7 @@ struct local {
     uv_timer_t timer;
     struct local_cluster cluster;
     struct progress progress;
+    struct live_warnings warnings;
     enum local_phase phase;
     uint32_t sweep;           /* key in the engine, from LOCAL_SWEEPING on */
     char *sweep_id;           /* owned; NULL until then */
@@ -222,6 +224,16 @@ static void check_unattended(struct local *local)
     }
 }
 
+static void report_warnings(struct local *local)
+{
+    AUTO_JSON json_t *texts = live_warnings_poll(&local->warnings, local->config->home,
+                                                 local->sweep_id, clock_mono());
+    for (size_t i = 0; i < json_array_size(texts); i++) {
+        progress_clear(&local->progress);
+        output_say("%s", json_string_value(json_array_get(texts, i)));
+    }
+}
+
 static void on_tick(uv_timer_t *timer)
 {
     struct local *local = timer->data;
@@ -233,6 +245,9 @@ static void on_tick(uv_timer_t *timer)
         pool_tick(local);
     } else if (local->agent_closed) {
         close_coordinator(local);
+    }
+    if (is_running(local) && !local->config->once) {
+        report_warnings(local);
     }
     if (is_running(local)) {
         show(local);
@@ -525,10 +540,22 @@ static void say_state(const json_t *sweep, const char *state)
     }
 }
 
-int local_run_result(const struct where *where,
-                     const char *sweep_id,
-                     bool to_stdout,
-                     bool quiet)
+static void remove_note(const json_t *findings, const char *kind)
+{
+    json_t *notes = json_object_get(findings, "notes");
+    for (size_t i = 0; kind != NULL && i < json_array_size(notes); i++) {
+        if (strcmp(json_text(json_array_get(notes, i), "kind"), kind) == 0) {
+            IGNORE_ERR(json_array_remove(notes, i), "it is there");
+        }
+    }
+}
+
+/* `printed` is a kind of note that is left out; may be NULL. */
+static int print_result(const struct where *where,
+                        const char *sweep_id,
+                        bool to_stdout,
+                        bool quiet,
+                        const char *printed)
 {
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *sweep = NULL;
@@ -547,6 +574,7 @@ int local_run_result(const struct where *where,
     IGNORE_ERR(look_ask(look, "findings", "sweep", sweep_id, &findings, NULL),
                "an older coordinator has none");
     stop_warning_add_note(look, sweep_id, findings);
+    remove_note(findings, printed);
     struct final_report ending = { .look = look,
                                    .where = where,
                                    .sweep = sweep,
@@ -574,6 +602,14 @@ int local_run_result(const struct where *where,
     return strcmp(state, "finished") != 0 ? 1 : status;
 }
 
+int local_run_result(const struct where *where,
+                     const char *sweep_id,
+                     bool to_stdout,
+                     bool quiet)
+{
+    return print_result(where, sweep_id, to_stdout, quiet, NULL);
+}
+
 /* ---- all of it ------------------------------------------------------------------- */
 
 /* Coordinator and agent exist, or nothing does and the error was told. */
@@ -586,6 +622,7 @@ static int local_open(struct local *local, const char *home)
         .offer = local->config->offer,
         .cache_dir = local->config->cache_dir,
         .cache_bytes_max = local->config->cache_bytes_max,
+        .observer = local->config->observer,
     };
     local->cluster = (struct local_cluster){ .message = on_agent_message,
                                              .agent_closed = on_agent_closed,
@@ -625,7 +662,8 @@ static int local_result(struct local *local)
         *local->config->sweep_id_out = mem_take(&local->sweep_id);
         return local->status;
     }
-    int status = local_run_result(&where, local->sweep_id, true, local->config->quiet);
+    int status = print_result(&where, local->sweep_id, true, local->config->quiet,
+                              local->has_pool ? NULL : "series");
     return local->status != 0 || local->config->mode == LOCAL_RUN_CONTINUE
                ? local->status
                : status;
@@ -646,6 +684,9 @@ int local_run(const struct local_run_config *config)
     log_set_level(LOG_LEVEL_WARN); /* the agent's own lines too */
     local.keep.ctx = &local;
     progress_init(&local.progress, config->quiet);
+    if (!local.has_pool) { /* the agent in this process prints that itself */
+        live_warnings_skip(&local.warnings, "series");
+    }
     make_handles(&local);
     int status = local_open(&local, home);
     if (status == 0) {
@@ -660,6 +701,7 @@ int local_run(const struct local_run_config *config)
         offload_rest(home, config->quiet, output_say);
     }
     mem_free(local.sweep_id);
+    live_warnings_fini(&local.warnings);
     local_pool_fini(&local.pool);
     return status;
 }

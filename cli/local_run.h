@@ -56,6 +56,7 @@ struct local_run_config {
     bool
         serves_later_sweeps; /* stays until those that were submitted to it rest, too */
     struct local_run_hooks hooks;
+    const struct trial_observer *observer; /* of its agent; may be NULL */
     bool has_pool;      /* jobs run the trials, and not this process */
     const char *pool;   /* added to those of the sweep file (core/spec/pool_spec.h); may
                            be NULL */

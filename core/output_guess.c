@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* output_guess.c – scans output backwards for a metric's name, and builds a pattern
- * from that line. */
+/* output_guess.c – scans output backwards for a metric's name, or for winnow's
+ * own remarks. */
 #include "core/output_guess.h"
 
 #include <ctype.h>
 #include <string.h>
 
 #include "base/ascii.h"
-#include "base/limits.h"
 #include "base/mem.h"
+#include "base/text.h"
 
 static bool is_word_char(char c)
 {
@@ -67,86 +67,15 @@ bool output_is_winnows(struct str line)
     return str_starts(line, STR_LIT("winnow: "));
 }
 
-/* A pattern for the text, in YAML's single quotes: other numbers may stand there, and
- * any number of blanks. */
-static void add_literal(struct str text, struct strbuf *out)
-{
-    for (size_t i = 0; i < text.len; i++) {
-        char c = text.ptr[i];
-        if (c == '\'') {
-            strbuf_adds(out, "''");
-        } else if (c == ' ' || c == '\t') {
-            bool follows = i > 0 && (text.ptr[i - 1] == ' ' || text.ptr[i - 1] == '\t');
-            strbuf_adds(out, follows ? "" : "\\s+");
-        } else {
-            strbuf_adds(out, strchr("\\^$.[]|()?*+{}", c) != NULL ? "\\" : "");
-            strbuf_addc(out, c);
-        }
-    }
-}
-
-/* As the name of a group: letters, digits and '_'. */
-static void add_group(const char *metric, struct strbuf *out)
-{
-    strbuf_adds(out, isdigit((unsigned char)metric[0]) ? "_" : "");
-    for (const char *at = metric; *at != '\0'; at++) {
-        bool fits = (unsigned char)*at < 0x80 && isalnum((unsigned char)*at);
-        strbuf_add(out, fits ? at : "_", 1);
-    }
-}
-
-bool output_guess(const char *metric,
-                  struct str output,
-                  struct str *line_out,
-                  struct strbuf *source)
-{
-    struct str word = output_last_word(metric);
-    struct str line;
-    size_t end = output.len;
-    while (word.len > 0 && output_line_before(output, &end, &line)) {
-        size_t begin = output_is_winnows(line) ? line.len : output_word(line, word);
-        size_t number = begin;
-        while (number < line.len && !isdigit((unsigned char)line.ptr[number])) {
-            number++;
-        }
-        if (number == line.len) {
-            continue;
-        }
-        size_t sign = number > begin + word.len && line.ptr[number - 1] == '-' ? 1 : 0;
-        strbuf_adds(source, "{pattern: '");
-        add_literal(str_sub(line, begin, number - sign - begin), source);
-        strbuf_adds(source, "(?<");
-        add_group(metric, source);
-        strbuf_adds(source, ">[-+0-9.eE]+)'}");
-        *line_out = line;
-        return true;
-    }
-    return false;
-}
-
-/* The last remark on something that was not read; false: there is none. */
-static bool find_remark(struct str output, struct str *line_out)
+char *output_remark(struct str output)
 {
     size_t end = output.len;
-    while (output_line_before(output, &end, line_out)) {
-        if (output_is_winnows(*line_out)
-            && str_find(*line_out, STR_LIT(" is not read")) < line_out->len) {
-            return true;
+    struct str line;
+    while (output_line_before(output, &end, &line)) {
+        if (output_is_winnows(line) && str_contains(line, " is not read")) {
+            return mem_printf("%.*s",
+                              STR_ARG(str_sub(line, strlen("winnow: "), line.len)));
         }
     }
-    return false;
-}
-
-char *output_advice(const char *metric, struct str output)
-{
-    AUTO_STRBUF struct strbuf source = STRBUF_INIT(YAML_BYTES_MAX);
-    struct str line;
-    if (find_remark(output, &line)) {
-        size_t begin = strlen("winnow: ");
-        return mem_printf("%.*s", STR_ARG(str_sub(line, begin, line.len - begin)));
-    }
-    return metric != NULL && output_guess(metric, output, &line, &source)
-               ? mem_printf("'%.*s' looks like it: write `metrics: [output, %s]`",
-                            STR_ARG(line), strbuf_cstr(&source))
-               : NULL;
+    return NULL;
 }

@@ -4,11 +4,19 @@
 #include "project/spec_warnings.h"
 
 #include <string.h>
+#include <sys/stat.h>
 
+#include "analysis/checks/command_usage.h"
+#include "base/mem.h"
+#include "base/sys/fsx.h"
+#include "base/text.h"
 #include "core/metric_name.h"
 #include "core/spec/command.h"
 #include "core/spec/guess.h"
 #include "core/spec/spec_warnings.h"
+
+/* A larger file that the command names is data. */
+#define PROGRAM_BYTES_MAX ((size_t)16 * 1024 * 1024)
 
 /* GitHub and `tar czf lab.tar.gz lab` put all files in one top-level directory. There
  * is no warning if the command names that directory. */
@@ -62,6 +70,69 @@ static void warn_of_stop_goal(const struct spec_file *file,
     }
 }
 
+static bool mentions_param_variables(struct str text)
+{
+    return str_contains(text, "WINNOW_PARAM") || str_contains(text, "import winnow")
+           || str_contains(text, "from winnow ");
+}
+
+static bool file_reads_params(const char *directory, const char *name)
+{
+    AUTO_FREE char *path = fsx_path_join(directory, name);
+    AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(PROGRAM_BYTES_MAX);
+    struct stat status;
+    return stat(path, &status) == 0 && S_ISREG(status.st_mode)
+           && (uint64_t)status.st_size <= PROGRAM_BYTES_MAX
+           && fsx_read_file(path, &bytes, NULL) == ERR_OK
+           && mentions_param_variables(strbuf_str(&bytes));
+}
+
+/* Whether a file or Python module that the command names reads the parameters itself.
+ */
+static bool program_reads_params(const char *directory, struct str command)
+{
+    struct str token;
+    while (directory != NULL && command_usage_next_token(&command, &token)) {
+        AUTO_FREE char *name = mem_strndup(token.ptr, token.len);
+        if (file_reads_params(directory, name)) {
+            return true;
+        }
+        for (char *dot = strchr(name, '.'); dot != NULL; dot = strchr(dot, '.')) {
+            *dot = '/';
+        }
+        AUTO_FREE char *module = mem_printf("%s.py", name);
+        AUTO_FREE char *package = mem_printf("%s/__main__.py", name);
+        if (file_reads_params(directory, module)
+            || file_reads_params(directory, package)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void warn_of_unused_params(const struct spec_file *file,
+                                  const struct sweep_spec *spec,
+                                  warn_fn *warn)
+{
+    if (spec->command == NULL || spec->config != NULL || spec->wandb != NULL
+        || space_size(spec->space) == 1
+        || mentions_param_variables(str_from_n(file->text, file->text_len))) {
+        return;
+    }
+    for (size_t i = 0; i < spec->space->len; i++) {
+        if (command_uses_param(spec->command, i)) {
+            return;
+        }
+    }
+    AUTO_FREE char *command = command_usage_text(spec->command);
+    if (!program_reads_params(file->project.folder, str_from(command))) {
+        warn("%s: the command uses no parameter, so all trials may be identical: add "
+             "{%s} to it, or set `config` to the program's config file; if the program "
+             "reads WINNOW_PARAMS, mention that in a comment",
+             file->source, spec->space->params[0].name);
+    }
+}
+
 static void warn_of_faults(const struct spec_faults *faults, size_t len, warn_fn *warn)
 {
     for (size_t i = 0; i < len && i < SPEC_FAULTS_MAX; i++) {
@@ -80,6 +151,7 @@ enum err_code spec_file_warn(const struct spec_file *file,
     warn_of_archive_subdir(file, spec, warn);
     spec_file_warn_guess_off_grid(file, spec, warn);
     warn_of_stop_goal(file, spec, warn);
+    warn_of_unused_params(file, spec, warn);
     warn_of_faults(&warnings.hints, warnings.hints.len, warn);
     size_t slips =
         warnings.slips.len < SPEC_FAULTS_MAX ? warnings.slips.len : SPEC_FAULTS_MAX;

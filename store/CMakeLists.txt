@@ -18,7 +18,7 @@ target_link_libraries(store_verify PUBLIC store packages)
 
 add_module(store . journal query query/browse query/logged track)
 target_sources(store PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/migrations.c")
-target_link_libraries(store PUBLIC findings analysis samplers core base base_sys PRIVATE PkgConfig::sqlite PkgConfig::zlib)
+target_link_libraries(store PUBLIC checks findings analysis samplers core base base_sys PRIVATE PkgConfig::sqlite PkgConfig::zlib)
 
 add_module(bucket s3)
 target_link_libraries(bucket PUBLIC base base_sys packages store)

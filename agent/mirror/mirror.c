@@ -164,6 +164,7 @@ void mirror_answer_fini(struct mirror_answer *answer)
 {
     vec_fini(&answer->points);
     vec_fini(&answer->notes);
+    vec_fini(&answer->relogged);
     mem_free(answer->text);
     mem_free(answer->request);
     *answer = (struct mirror_answer){ 0 };
@@ -185,9 +186,15 @@ static bool may_log_param(const struct mirror_run *run,
     const char *key = json_text(param, "key");
     const char *value = json_text(param, "value");
     const char *old = json_str(run->params, key);
+    if (old != NULL && run->own) {
+        vec_push(&out->relogged, ((struct mirror_note){ .key = key, .value = value }));
+    }
     if (old == NULL
         || (run->own ? value_text_same(old, value) : strcmp(old, value) == 0)) {
         return true;
+    }
+    if (out->code != ERR_OK) {
+        return false; /* a batch is refused for its first conflict */
     }
     mirror_refuse(
         out, ERR_INVALID,
@@ -230,10 +237,12 @@ log_batch(struct mirror_run *run, const json_t *args, struct mirror_answer *out)
     const json_t *metrics = json_object_get(args, "metrics");
     const json_t *params = json_object_get(args, "params");
     const json_t *tags = json_object_get(args, "tags");
+    bool allowed = true;
     for (size_t i = 0; i < json_array_size(params); i++) {
-        if (!may_log_param(run, json_array_get(params, i), out)) {
-            return;
-        }
+        allowed = may_log_param(run, json_array_get(params, i), out) && allowed;
+    }
+    if (!allowed) {
+        return;
     }
     for (size_t i = 0; i < json_array_size(params); i++) {
         log_param(run, json_array_get(params, i), out);

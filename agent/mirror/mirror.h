@@ -65,6 +65,7 @@ struct mirror_answer {
     char *text; /* owned: JSON, or the error's words */
     VEC(struct mirror_point) points;
     VEC(struct mirror_note) notes;
+    VEC(struct mirror_note) relogged; /* parameters that the run had; also if refused */
     char *request; /* owned: to be recorded as it is, for the store; NULL: nothing */
     enum endpoint_id recorded; /* … and what it is a request of */
 };

@@ -12,6 +12,7 @@
 #include "cli/term/common_values.h"
 #include "cli/term/display.h"
 #include "cli/term/table.h"
+#include "coordinator/engine/engine.h"
 
 #define LINE_BYTES ((size_t)64 * 1024)
 /* Importance is skipped above this many parameter values. */
@@ -258,6 +259,11 @@ void final_report_warn(const struct final_report *report)
     const char *id = json_text(report->sweep, "id");
     AUTO_JSON json_t *found = NULL;
     AUTO_JSON json_t *history = NULL;
+    const char *outdated =
+        json_str(json_object_get(report->sweep, "tags"), TAG_OUTDATED_AGENT);
+    if (outdated != NULL) {
+        output_say("%s", outdated);
+    }
     if (look_ask(report->look, "best", "sweep", id, &found, NULL) == ERR_OK) {
         const json_t *best = json_is_array(found) ? json_array_get(found, 0) : found;
         if (cause_has(best, "files ")) {

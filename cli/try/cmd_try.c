@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cmd_try.c – `winnow plan --try`: runs the first trial of a sweep in a temporary home,
- * and prints the metrics found in its output. */
+/* cmd_try.c – `winnow plan --try`: runs one trial of a sweep in a temporary home, and
+ * prints whether its parameters arrived and which metrics were found. */
 #include "cli/io/cmd.h"
 
 #include <errno.h>
@@ -13,7 +13,10 @@
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "cli/local_run.h"
+#include "cli/sweep_option.h"
 #include "cli/try/try_text.h"
+#include "project/plan/saved_files.h"
+#include "project/plan/try_point.h"
 #include "project/plan/try_report.h"
 #include "project/project_send.h"
 #include "project/spec_warnings.h"
@@ -24,6 +27,8 @@ struct try_run {
     struct spec_file single;     /* with one trial */
     struct sweep_spec *spec;     /* of that */
     struct sweep_spec *original; /* of `file` */
+    json_t *defaults;
+    struct saved_files *files;
     char *home;
     char *sweep_id;
 };
@@ -33,6 +38,8 @@ static void try_fini(struct try_run *run)
     if (run->home != NULL) {
         IGNORE_ERR(fsx_remove_tree(run->home, NULL), "it is a temporary directory");
     }
+    saved_files_destroy(run->files);
+    json_decref(run->defaults);
     spec_file_fini(&run->file);
     spec_file_fini(&run->single);
     sweep_spec_destroy(run->spec);
@@ -41,14 +48,21 @@ static void try_fini(struct try_run *run)
     mem_free(run->sweep_id);
 }
 
-static enum err_code read_file(struct try_run *run, const char *path, struct err *err)
+static enum err_code
+read_file(struct try_run *run, const struct opts *opts, struct err *err)
 {
     AUTO_FREE char *text = NULL;
-    if (spec_file_read(path, &run->file, err) != ERR_OK
+    if (sweep_option_read(opts, &run->file, err) != ERR_OK
         || spec_file_parse(&run->file, output_say, &run->original, err) != ERR_OK
-        || spec_file_warn(&run->file, run->original, true, output_say, err) != ERR_OK
+        || spec_file_warn(&run->file, run->original, true, output_say, err) != ERR_OK) {
+        return err->code;
+    }
+    AUTO_FREE double *x = mem_alloc_array(run->original->space->len, sizeof *x);
+    run->defaults = try_defaults(run->original, run->file.project.folder);
+    run->files = saved_files_create(run->original);
+    if (try_point(run->original, run->defaults, x, err) != ERR_OK
         || try_sweep_text(str_from_n(run->file.text, run->file.text_len), run->original,
-                          &text, err)
+                          x, &text, err)
                != ERR_OK
         || spec_file_from_text(text, run->file.source, run->file.directory,
                                &run->single, err)
@@ -85,6 +99,7 @@ static int run_trial(struct try_run *run, struct err *err)
         .spec = run->spec,
         .origin = &sent.origin,
         .once = true,
+        .observer = saved_files_observer(run->files),
         .sweep_id_out = &run->sweep_id,
     };
     /* As in `run`, a project fetched from git or an archive must be packaged. */
@@ -92,9 +107,19 @@ static int run_trial(struct try_run *run, struct err *err)
         && project_pack(&run->single, run->spec, blobs, NULL, &sent, err) != ERR_OK) {
         return output_fail(err);
     }
-    output_say("running the first trial for at most " TRY_LIMIT
-               "; press Ctrl-C to stop it");
+    output_say("running one trial for at most " TRY_LIMIT "; press Ctrl-C to stop it");
     return local_run(&config);
+}
+
+static bool has_contradiction(const json_t *delivery)
+{
+    for (size_t i = 0; i < json_array_size(delivery); i++) {
+        if (strcmp(json_text(json_array_get(delivery, i), "status"), "contradicted")
+            == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static int print_report(struct try_run *run, enum output_format format, int status)
@@ -105,7 +130,9 @@ static int print_report(struct try_run *run, enum output_format format, int stat
     const struct try_source source = { .original = run->original,
                                        .spec = run->spec,
                                        .home = run->home,
-                                       .sweep_id = run->sweep_id };
+                                       .sweep_id = run->sweep_id,
+                                       .defaults = run->defaults,
+                                       .files = run->files };
     if (try_report(&source, report, &err) != ERR_OK) {
         return output_fail(&err);
     }
@@ -116,7 +143,8 @@ static int print_report(struct try_run *run, enum output_format format, int stat
     }
     const json_t *objective = json_object_get(report, "objective");
     bool good = json_flag(objective, "found")
-                && strcmp(json_text(report, "end"), "failed") != 0;
+                && strcmp(json_text(report, "end"), "failed") != 0
+                && !has_contradiction(json_object_get(report, "delivery"));
     int written = output_flush_as(&out, format);
     return status > 1 ? status : good ? written : 1;
 }
@@ -128,8 +156,7 @@ int cmd_try(const struct opts *opts)
     struct err err = { 0 };
     int status = 0;
     if (output_format_get(opts, &format, &err) != ERR_OK
-        || read_file(&run, opts->args[0], &err) != ERR_OK
-        || make_home(&run, &err) != ERR_OK) {
+        || read_file(&run, opts, &err) != ERR_OK || make_home(&run, &err) != ERR_OK) {
         status = output_fail(&err);
     } else {
         status = run_trial(&run, &err);

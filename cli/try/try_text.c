@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* try_text.c – lays out the command, last log lines, metrics and objective of a tried
- * trial. */
+/* try_text.c – lays out the command, last log lines, parameters, metrics and objective
+ * of a tried trial. */
 #include "cli/try/try_text.h"
+
+#include <math.h>
+#include <string.h>
 
 #include "base/json_reader.h"
 #include "base/mem.h"
@@ -89,6 +92,86 @@ static void add_metrics(const json_t *metrics, struct strbuf *out)
     strbuf_addc(out, '\n');
 }
 
+/* Adds the columns for an echo to a row, and appends that to the table. */
+static void push_evidence(const json_t *echo, json_t *row, json_t *rows)
+{
+    if (json_object_get(echo, "key") != NULL) {
+        AUTO_FREE char *text =
+            mem_printf("%s = %s", json_text(echo, "key"), json_text(echo, "value"));
+        json_put_str(row, "evidence", text);
+        json_put_str(row, "source", json_text(echo, "source"));
+    } else {
+        json_put_str(row, "evidence",
+                     json_flag(echo, "passed") ? "none" : "none; not in the command");
+    }
+    json_push(rows, row);
+}
+
+static void add_parameters(const json_t *delivery, struct strbuf *out)
+{
+    static const struct output_column columns[] = {
+        { "parameter", "parameter", OUTPUT_TEXT },
+        { "given", "given", OUTPUT_TEXT },
+        { "status", "arrival", OUTPUT_TEXT },
+        { "evidence", "evidence", OUTPUT_TEXT },
+        { "source", "source", OUTPUT_TEXT },
+    };
+    AUTO_JSON json_t *rows = json_array();
+    for (size_t i = 0; i < json_array_size(delivery); i++) {
+        const json_t *parameter = json_array_get(delivery, i);
+        const json_t *matched = json_object_get(parameter, "matched");
+        json_t *row = json_deep_copy(parameter);
+        if (json_is_null(json_object_get(row, "given"))) {
+            json_put_str(row, "given", "null");
+        }
+        push_evidence(parameter, row, rows);
+        if (matched != NULL) {
+            push_evidence(matched, json_object(), rows);
+        }
+    }
+    output_rows(rows, columns, ARRAY_LEN(columns), OUTPUT_TABLE, output_width(), out);
+}
+
+/* A program's default is likely to be one of few values. */
+static const char *verdict_of(const json_t *row)
+{
+    const char *status = json_text(row, "status");
+    double given = json_num(row, "given");
+    bool may_be_default =
+        json_object_get(row, "default") == NULL && given == floor(given);
+    return strcmp(status, "confirmed") == 0 && may_be_default ? "likely" : status;
+}
+
+/* One line for all parameters with that verdict, if there are any. */
+static void add_verdict(const json_t *delivery,
+                        const char *verdict,
+                        const char *text,
+                        struct strbuf *out)
+{
+    size_t before = out->len;
+    for (size_t i = 0; i < json_array_size(delivery); i++) {
+        const json_t *row = json_array_get(delivery, i);
+        if (strcmp(verdict_of(row), verdict) == 0) {
+            strbuf_addf(out, "%s'%s'", out->len > before ? ", " : "parameter ",
+                        json_text(row, "parameter"));
+        }
+    }
+    if (out->len > before) {
+        strbuf_addf(out, ": %s\n", text);
+    }
+}
+
+static void add_warnings(json_t *warnings, struct strbuf *out)
+{
+    const char *kind = NULL;
+    json_t *text = NULL;
+    json_object_foreach(warnings, kind, text)
+    {
+        output_clean(json_string_value(text), out);
+        strbuf_addc(out, '\n');
+    }
+}
+
 static void add_objective(const json_t *objective, struct strbuf *out)
 {
     const char *advice = json_text(objective, "advice");
@@ -111,8 +194,29 @@ void try_print(const json_t *report, struct strbuf *out)
     add_command(report, out);
     add_end(report, out);
     add_lines(json_text(report, "last_lines"), out);
+    const json_t *delivery = json_object_get(report, "delivery");
+    add_parameters(delivery, out);
+    add_verdict(delivery, "likely",
+                "confirmed, unless that value is the program's default; set `guess` to "
+                "the default, and --try uses another value",
+                out);
+    add_verdict(
+        delivery, "unverified",
+        "no evidence that the value arrived; make the program print or save the "
+        "value that it uses",
+        out);
+    strbuf_addc(out, '\n');
     add_metrics(json_object_get(report, "metrics"), out);
     add_objective(json_object_get(report, "objective"), out);
+    add_verdict(delivery, "conflicting",
+                "the program reports both the given value and another one; check which "
+                "one it uses",
+                out);
+    add_verdict(delivery, "contradicted",
+                "the program reports another value than it was given; check the name, "
+                "and that no config file or later option overrides it",
+                out);
+    add_warnings(json_object_get(report, "warnings"), out);
     if (json_object_get(report, "stop_warning") != NULL) {
         output_clean(json_text(report, "stop_warning"), out);
         strbuf_addc(out, '\n');

@@ -78,6 +78,7 @@ enum err_code local_cluster_start_agent(struct local_cluster *cluster,
         .usage_ms = config->offer.usage_ms,
         .notice = on_notice,
         .notice_ctx = cluster,
+        .observer = config->observer,
     };
     enum err_code code = agent_create(&agent, &cluster->agent, err);
     if (code == ERR_OK) {

@@ -31,8 +31,9 @@ struct local_cluster_config {
     const char *http; /* address of the web page, or "none"; NULL: the default port, or
                          a free one if that is taken */
     struct offer offer;
-    const char *cache_dir;    /* NULL: the default */
-    uint64_t cache_bytes_max; /* 0: the default */
+    const char *cache_dir;                 /* NULL: the default */
+    uint64_t cache_bytes_max;              /* 0: the default */
+    const struct trial_observer *observer; /* outlives the agent; may be NULL */
 };
 
 /* Embedded in its owner, which sets the first four fields. */

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* try_report.c – reads the trial's log and metrics, and suggests a fix if the objective
- * is missing. */
+/* try_report.c – reads the trial's log and metrics, checks that its parameters arrived,
+ * and suggests a fix if the objective is missing. */
 #include "project/plan/try_report.h"
 
 #include <string.h>
 
+#include "analysis/checks/command_usage.h"
+#include "analysis/checks/metric_advice.h"
+#include "analysis/checks/series.h"
 #include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/mem.h"
@@ -13,12 +16,16 @@
 #include "coordinator/reports/stop_warning.h"
 #include "core/output_guess.h"
 #include "core/spec/command.h"
+#include "core/spec/guess.h"
 #include "core/spec/point.h"
+#include "core/spec/spec_config.h"
 #include "core/spec/spec_set.h"
 #include "project/plan/metric_source.h"
+#include "project/plan/saved_files.h"
+#include "project/plan/try_point.h"
 
 #define TRY_MS (60 * MS_PER_S) /* TRY_LIMIT */
-/* Only the end of a longer log is read. */
+/* Only the start and the end of a longer log are read. */
 #define OUTPUT_READ_MAX ((int64_t)8 * 1024 * 1024)
 #define LINES_SHOWN     12
 
@@ -34,11 +41,27 @@ set_key(char **text, const char *key, const char *value, struct err *err)
     return code;
 }
 
+/* The guess would run first, unless the list has it at a later position. */
+static char *enqueue_text(const struct sweep_spec *spec, const double *x)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
+    strbuf_addc(&text, '[');
+    sweep_spec_print_point(spec->space, x, &text);
+    if (spec->guess != NULL && !point_equals(spec->space, spec->guess, x)) {
+        strbuf_adds(&text, ", ");
+        sweep_spec_print_point(spec->space, spec->guess, &text);
+    }
+    strbuf_addc(&text, ']');
+    return strbuf_take(&text);
+}
+
 enum err_code try_sweep_text(struct str original,
                              const struct sweep_spec *spec,
+                             const double *x,
                              char **out,
                              struct err *err)
 {
+    AUTO_FREE char *points = enqueue_text(spec, x);
     bool limits_itself =
         spec->run.time_limit_ms > 0 && spec->run.time_limit_ms < TRY_MS;
     const struct {
@@ -47,6 +70,8 @@ enum err_code try_sweep_text(struct str original,
     } changes[] = {
         { "budget", "{trials: 1, failures: {first: 1}}", true },
         { "stop", "{pruner: none}", true },
+        { "enqueue", points, true },
+        { "repeats", "1", spec->repeats.most > 1 },
         { "import", "[]", spec->imports_len > 0 },
         { "run.retry", "{failed: 0}", true },
         { "run.time_limit", TRY_LIMIT, !limits_itself },
@@ -94,7 +119,10 @@ read_log(struct strbuf *log, struct look *look, const char *trial, struct err *e
     int64_t size = 0;
     enum err_code code = read_chunk(log, look, trial, &offset, &size, err);
     if (size - offset > OUTPUT_READ_MAX) {
-        strbuf_reset(log);
+        /* The first chunk stays, because programs print their settings first. */
+        while (log->len > 0 && log->ptr[log->len - 1] != '\n') {
+            strbuf_truncate(log, log->len - 1);
+        }
         offset = size - OUTPUT_READ_MAX;
     }
     while (code == ERR_OK && offset < size) {
@@ -178,19 +206,8 @@ static json_t *put_metrics(const json_t *found, const json_t *lines, json_t *rep
     return names;
 }
 
-/* Suggests a fix for a missing objective. Owned. */
-static char *
-make_advice(const char *metric, struct str log, json_t *names, bool stopped)
+static char *make_general_advice(const char *metric, const json_t *names, bool stopped)
 {
-    const char *alike = metric_similar_name(metric, names);
-    if (alike != NULL) {
-        return mem_printf("did you mean '%s'? Then set `objective: {metric: '%s'}`",
-                          alike, alike);
-    }
-    char *advice = output_advice(metric, log);
-    if (advice != NULL) {
-        return advice;
-    }
     if (stopped && json_object_size(names) == 0) {
         return mem_strdup(
             "the trial may have been stopped before it reported the metric");
@@ -201,21 +218,128 @@ make_advice(const char *metric, struct str log, json_t *names, bool stopped)
                           : "");
 }
 
-/* A program that failed gets no advice about its objective. */
-static void
-put_objective(const char *metric, struct str log, json_t *names, json_t *report)
+/* Suggests a fix for a missing objective. A tested pattern is better than a name that
+ * is only similar, which may be that of another metric. */
+static void put_advice(const struct sweep_spec *spec,
+                       struct str log,
+                       json_t *names,
+                       bool stopped,
+                       json_t *objective)
 {
-    bool found = json_object_get(names, metric) != NULL;
+    const char *metric = spec->objective.metric;
+    const char *alike = metric_similar_name(metric, names);
+    AUTO_FREE char *text = output_remark(log);
+    AUTO_JSON json_t *advice =
+        text == NULL ? metric_advice(metric, log, spec->text) : NULL;
+    bool has_pattern = json_object_get(advice, "suggestion") != NULL;
+    if (alike != NULL && (!has_pattern || series_same_name(metric, alike))) {
+        mem_free(text);
+        text = mem_printf("did you mean '%s'? Then set `objective: {metric: '%s'}`",
+                          alike, alike);
+    } else if (advice != NULL) {
+        IGNORE_ERR(json_object_update(objective, advice), "both are objects");
+    } else if (text == NULL) {
+        text = make_general_advice(metric, names, stopped);
+    }
+    json_put_optional(objective, "advice", text);
+}
+
+/* A program that failed gets no advice about its objective. */
+static void put_objective(const struct sweep_spec *spec,
+                          struct str log,
+                          json_t *names,
+                          json_t *report)
+{
+    bool found = json_object_get(names, spec->objective.metric) != NULL;
     json_t *objective = json_object();
     json_put(report, "objective", objective);
-    json_put_str(objective, "metric", metric);
+    json_put_str(objective, "metric", spec->objective.metric);
     json_put_bool(objective, "found", found);
     const char *end = json_text(report, "end");
     if (!found && strcmp(end, "failed") != 0) {
-        AUTO_FREE char *advice =
-            make_advice(metric, log, names, strcmp(end, "stopped") == 0);
-        json_put_str(objective, "advice", advice);
+        put_advice(spec, log, names, strcmp(end, "stopped") == 0, objective);
     }
+}
+
+static char *join_argv(const json_t *report)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
+    const json_t *words = json_object_get(report, "argv");
+    for (size_t i = 0; i < json_array_size(words); i++) {
+        strbuf_addf(&text, "%s ", json_string_value(json_array_get(words, i)));
+    }
+    return strbuf_take(&text);
+}
+
+/* Maps each categorical parameter to its choices. */
+static json_t *list_choices(const struct space *space)
+{
+    json_t *all = json_object();
+    for (size_t i = 0; i < space->len; i++) {
+        json_t *choices = json_array();
+        for (size_t k = 0; k < space->params[i].items_len; k++) {
+            json_push(choices, try_value_json(space, i, (double)k));
+        }
+        json_put(all, space->params[i].name, choices);
+    }
+    return all;
+}
+
+/* Whether the program gets the parameter other than through winnow's variables. */
+static bool is_passed(const struct sweep_spec *spec, const char *name)
+{
+    size_t i = (size_t)space_find(spec->space, name);
+    return spec->config != NULL || command_uses_param(spec->command, i)
+           || (spec->wandb != NULL && wandb_spec_uses_param(spec->wandb, i));
+}
+
+/* `given` has only the searched parameters, and `trial` also the logged ones. */
+static void put_delivery(const struct try_source *run,
+                         const json_t *given,
+                         const json_t *trial,
+                         struct str log,
+                         json_t *report)
+{
+    const struct space *space = run->spec->space;
+    AUTO_FREE char *command = command_usage_text(run->spec->command);
+    AUTO_FREE char *argv = join_argv(report);
+    AUTO_JSON json_t *choices = list_choices(space);
+    AUTO_DELIVERY struct delivery *delivery =
+        delivery_create(str_from(command), str_from(argv));
+    for (size_t i = 0; i < space->len; i++) {
+        const char *name = space->params[i].name;
+        const struct delivery_param param = { .name = name,
+                                              .given = json_object_get(given, name),
+                                              .fallback =
+                                                  json_object_get(run->defaults, name),
+                                              .choices =
+                                                  json_object_get(choices, name) };
+        if (param.given != NULL) {
+            delivery_expect(delivery, &param);
+        }
+    }
+    delivery_read_output(delivery, log, strcmp(json_text(report, "end"), "ended") == 0);
+    delivery_read_logged(delivery, trial, true);
+    saved_files_deliver(run->files, delivery);
+    json_t *rows = delivery_report(delivery);
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_t *row = json_array_get(rows, i);
+        json_put_bool(row, "passed", is_passed(run->spec, json_text(row, "parameter")));
+    }
+    json_put(report, "delivery", rows);
+}
+
+/* Those of the sweep, but the table of parameters has the details of `logged`. */
+static enum err_code
+put_warnings(struct look *look, const char *sweep_id, json_t *report, struct err *err)
+{
+    AUTO_JSON json_t *warnings = NULL;
+    enum err_code code = look_ask(look, "warnings", "sweep", sweep_id, &warnings, err);
+    IGNORE_ERR(json_object_del(warnings, "logged"), "it may be absent");
+    if (json_object_size(warnings) > 0) {
+        json_put(report, "warnings", json_incref(warnings));
+    }
+    return code;
 }
 
 /* A trial that was cut short may not have reported twice yet. */
@@ -241,11 +365,12 @@ enum err_code try_report(const struct try_source *run, json_t *report, struct er
         || look_ask(look, "trials", "sweep", run->sweep_id, &trials, err) != ERR_OK) {
         return err->code;
     }
-    const char *id = json_text(json_array_get(trials, 0), "run_id");
+    const json_t *listed = json_array_get(trials, 0);
+    const char *id = json_text(listed, "run_id");
     if (look_ask(look, "show", "ref", id, &trial, err) != ERR_OK
         || look_ask(look, "metrics", "run", id, &found, err) != ERR_OK
         || read_log(&log, look, id, err) != ERR_OK
-        || put_argv(run, trial, report, err) != ERR_OK
+        || put_argv(run, listed, report, err) != ERR_OK
         || metric_source_lines(run->spec, strbuf_str(&log), &lines, err) != ERR_OK) {
         return err->code;
     }
@@ -253,7 +378,9 @@ enum err_code try_report(const struct try_source *run, json_t *report, struct er
     json_put(report, "params", json_incref(json_object_get(trial, "params")));
     put_last_lines(&log, report);
     AUTO_JSON json_t *names = put_metrics(found, lines, report);
-    put_objective(run->spec->objective.metric, strbuf_str(&log), names, report);
+    put_objective(run->original, strbuf_str(&log), names, report);
     put_stop_warning(run, report);
-    return ERR_OK;
+    put_delivery(run, json_object_get(listed, "params"), trial, strbuf_str(&log),
+                 report);
+    return put_warnings(look, run->sweep_id, report, err);
 }

@@ -9,13 +9,16 @@
 #include "base/str.h"
 #include "core/spec/sweep_spec.h"
 
+struct saved_files;
+
 /* Time limit of the trial: enough for one epoch of most programs. */
 #define TRY_LIMIT "60s"
 
-/* Rewrites a sweep file to run one trial with a time limit, without pruning, retries or
- * shared checkpoints. *out is owned. */
+/* Rewrites a sweep file to run the point x with a time limit, without pruning, retries,
+ * repeats or shared checkpoints. *out is owned. */
 enum err_code try_sweep_text(struct str original,
                              const struct sweep_spec *spec,
+                             const double *x,
                              char **out,
                              struct err *err) MUST_USE;
 
@@ -25,6 +28,8 @@ struct try_source {
     const struct sweep_spec *spec;     /* as it ran */
     const char *home;
     const char *sweep_id;
+    const json_t *defaults; /* of try_defaults */
+    const struct saved_files *files;
 };
 
 /* Fills `report` with the fields that docs/reference/json.md lists for `plan --try`. */

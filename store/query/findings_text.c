@@ -187,6 +187,13 @@ static void print_guess(const json_t *findings, const json_t *guess, struct strb
 }
 
 static void
+print_warning(const json_t *findings, const json_t *warning, struct strbuf *out)
+{
+    UNUSED(findings);
+    strbuf_adds(out, json_string_value(warning));
+}
+
+static void
 add_note(json_t *findings, const char *kind, const json_t *part, print_fn print)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(NOTE_BYTES_MAX);
@@ -204,6 +211,12 @@ void findings_put_notes(json_t *findings)
 {
     const json_t *bounds = json_object_get(findings, "bounds");
     json_put(findings, "notes", json_array());
+    const char *kind = NULL;
+    json_t *warning = NULL;
+    json_object_foreach(json_object_get(findings, "warnings"), kind, warning)
+    {
+        add_note(findings, kind, warning, print_warning);
+    }
     add_note(findings, "infinite", json_object_get(findings, "infinite"),
              print_infinite);
     add_note(findings, "peak", json_object_get(findings, "peak"), print_peak);

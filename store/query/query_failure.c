@@ -8,12 +8,18 @@
  * it is older, all failures count. */
 #include "store/query/reader.h"
 
+#include "analysis/checks/metric_advice.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/minmax.h"
+#include "base/text.h"
 #include "core/error_line.h"
 #include "core/output_guess.h"
 #include "core/record.h"
 #include "core/states.h"
+
+/* A suggested pattern is tested on so much of the end of a log. */
+#define ADVICE_LOG_BYTES ((size_t)256 * 1024)
 
 /* Columns of SQL_TRIAL_FAILED_FIRST. */
 enum {
@@ -56,11 +62,10 @@ void log_put_end(struct store_reader *reader,
                            .run = run,
                            .attempt = attempt };
     uint64_t size = logs_size(&log);
-    uint64_t from = size > LOG_WORDS_BYTES ? size - LOG_WORDS_BYTES : 0;
-    if (size > 0) {
-        AUTO_FREE char *bytes = mem_alloc(LOG_WORDS_BYTES);
-        strbuf_add(out, bytes,
-                   logs_read(&log, from, (uint8_t *)bytes, LOG_WORDS_BYTES));
+    size_t len = (size_t)min_u64(size, out->max - out->len);
+    if (len > 0) {
+        AUTO_FREE char *bytes = mem_alloc(len);
+        strbuf_add(out, bytes, logs_read(&log, size - len, (uint8_t *)bytes, len));
     }
 }
 
@@ -85,6 +90,26 @@ put_reason(json_t *failure, const char *cause, bool exited, const char *words)
     json_put_str(failure, "reason", reason);
 }
 
+/* Adds the fields of metric_advice. */
+static void put_metric_advice(struct store_reader *reader,
+                              const json_t *sweep,
+                              uint64_t run,
+                              const struct strbuf *tail,
+                              json_t *failure)
+{
+    struct str output = strbuf_str(tail);
+    if (tail->len == tail->max) { /* its first line is incomplete */
+        output = str_sub(output, str_chr(output, '\n'), output.len);
+    }
+    struct stmt *row = stmt_of(&reader->db, SQL_SWEEP_TEXT_OF, run);
+    if (stmt_next(row)) {
+        AUTO_JSON json_t *advice = metric_advice(json_text(sweep, "metric"), output,
+                                                 text_or(col_text(row, 0), ""));
+        IGNORE_ERR(json_object_update(failure, advice), "there may be no advice");
+        stmt_end(row);
+    }
+}
+
 void put_failure(struct store_reader *reader, json_t *sweep, uint64_t run)
 {
     int64_t since_ms = went_on(reader, run);
@@ -97,21 +122,24 @@ void put_failure(struct store_reader *reader, json_t *sweep, uint64_t run)
     json_t *failure = json_object();
     json_put(sweep, "failure", failure);
     put_col_i64(failure, "trial", row, COL_NUMBER);
-    AUTO_STRBUF struct strbuf tail = STRBUF_INIT(LOG_WORDS_BYTES);
-    AUTO_STRBUF struct strbuf words = STRBUF_INIT(ERROR_LINE_BYTES_MAX * 4);
-    read_tail(reader, row, &tail);
     const char *cause = col_text(row, COL_CAUSE);
     cause = cause != NULL ? cause : "no cause given";
     uint32_t end = col_u32(row, COL_END);
     bool exited = end == END_FAILED && col_i64(row, COL_EXIT_STATUS) > 0;
     /* It exited normally, but did not report the objective. */
     bool missing = end == END_EXITED && col_i64(row, COL_HAS_OBJECTIVE) == 0;
-    AUTO_FREE char *advice =
-        output_advice(missing ? json_text(sweep, "metric") : NULL, strbuf_str(&tail));
+    AUTO_STRBUF struct strbuf tail =
+        STRBUF_INIT(missing ? ADVICE_LOG_BYTES : LOG_WORDS_BYTES);
+    AUTO_STRBUF struct strbuf words = STRBUF_INIT(ERROR_LINE_BYTES_MAX * 4);
+    read_tail(reader, row, &tail);
+    AUTO_FREE char *remark = output_remark(strbuf_str(&tail));
     if (!missing) {
         error_line(strbuf_str(&tail), &words);
     }
     put_reason(failure, cause, exited, strbuf_cstr(&words));
-    json_put_optional(failure, "advice", advice);
+    json_put_optional(failure, "advice", remark);
     stmt_end(row);
+    if (missing && remark == NULL) {
+        put_metric_advice(reader, sweep, run, &tail, failure);
+    }
 }

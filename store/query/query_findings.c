@@ -16,7 +16,6 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "core/spec/guess.h"
-#include "core/spec/spec_reproduce.h"
 #include "store/query/findings_text.h"
 #include "store/query/outcomes.h"
 
@@ -392,31 +391,11 @@ static void put_infinite(const struct inquiry *inquiry, json_t *result)
 
 /* ---- results of other programs ---- */
 
-/* When the command or the project was last edited; 0: never. */
-static int64_t program_edit_time(const struct inquiry *inquiry)
-{
-    AUTO_FREE char *package = NULL;
-    int64_t time = 0;
-    struct stmt *row =
-        stmt_of(&inquiry->reader->db, SQL_SWEEP_REVISIONS, inquiry->subject->run);
-    while (stmt_next(row)) {
-        const char *changed = col_text(row, 2);
-        const char *next = col_text(row, 4);
-        if ((changed != NULL && spec_keys_change_program(changed))
-            || (package != NULL && next != NULL && strcmp(package, next) != 0)) {
-            time = col_i64(row, 1);
-        }
-        mem_free(package);
-        package = mem_strdup(next);
-    }
-    return time;
-}
-
 /* Nothing if only trials without a value ran before, as when a typo was corrected. */
 static void put_edit(const struct inquiry *inquiry, json_t *result)
 {
     const struct columns *columns = inquiry->columns;
-    int64_t time = program_edit_time(inquiry);
+    int64_t time = program_edit_time(inquiry->reader, inquiry->subject->run);
     bool mixed = false;
     for (size_t i = 0; i < inquiry->trials.len; i++) {
         size_t row = inquiry->rows[i];
@@ -691,6 +670,9 @@ json_t *query_findings(struct store_reader *reader, struct json_reader *args)
     if (db_ok(&reader->db) && inquiry.columns->space != NULL
         && subject.choice.goal_source != CHOICE_UNKNOWN) {
         put_all(&inquiry, ranges, result);
+    }
+    if (subject.kind == SUBJECT_SWEEP) {
+        put_warnings(reader, result, subject.run);
     }
     findings_put_notes(result);
     return result;

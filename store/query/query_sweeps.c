@@ -335,6 +335,9 @@ static json_t *one_sweep(struct store_reader *reader, uint64_t run, bool details
     }
     put_membership(sweep, row);
     stmt_end(row);
+    if (details) {
+        put_warnings(reader, sweep, run);
+    }
     return sweep;
 }
 

@@ -54,6 +54,7 @@ static const struct verb {
     { "effects", query_effects },
     { "failures", query_failures },
     { "findings", query_findings },
+    { "warnings", query_warnings },
 };
 
 static const char reader_pragmas[] = "PRAGMA query_only = 1;"

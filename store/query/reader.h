@@ -111,6 +111,7 @@ json_t *query_subject(struct store_reader *reader, struct json_reader *args);
 json_t *query_summary(struct store_reader *reader, struct json_reader *args);
 json_t *query_timeline(struct store_reader *reader, struct json_reader *args);
 json_t *query_trials(struct store_reader *reader, struct json_reader *args);
+json_t *query_warnings(struct store_reader *reader, struct json_reader *args);
 
 /* Of an answer that is this array: rows so far need not stay in memory. */
 void reader_spill(struct store_reader *reader, json_t *rows);
@@ -170,11 +171,17 @@ void put_stopping(struct store_reader *reader,
 /* `failure` of a sweep that is paused, if it paused itself after trials had failed. */
 void put_failure(struct store_reader *reader, json_t *sweep, uint64_t run);
 
+/* `warnings` of a sweep, if it has any: an object that maps kinds to sentences. */
+void put_warnings(struct store_reader *reader, json_t *object, uint64_t sweep);
+
+/* When the sweep's command or project was last edited; 0: never. */
+int64_t program_edit_time(struct store_reader *reader, uint64_t sweep);
+
 /* Sets a member to captured output: NUL and what is no UTF-8 become U+FFFD. bytes has
  * room for one more than len and is changed. */
 void log_put_text(json_t *object, const char *name, char *bytes, size_t len);
 
-/* Appends the end of the output of a run's attempt. */
+/* Appends the end of the output of a run's attempt, as much as `out` can hold. */
 void log_put_end(struct store_reader *reader,
                  const struct run_id *run_id,
                  uint64_t run,

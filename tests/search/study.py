@@ -12,7 +12,7 @@ def write_sweep(lab, name, space, more="", trials=20, objective="objective: {met
     return lab.write(f"{name}.yaml", f"""sweep: 1
 name: {name}
 project: {{package: false}}
-command: [sh, -c, "echo loss=1"]
+command: [sh, -c, "test -f $WINNOW_PARAMS && echo loss=1"]
 {objective}
 space: {space}
 budget: {{trials: {trials}}}

@@ -17,8 +17,8 @@ add_test(NAME tidy_format COMMAND
 set_tests_properties(tidy_format PROPERTIES SKIP_RETURN_CODE 77)
 
 set(pure_libraries $<TARGET_FILE:base>)
-foreach(library core analysis figure findings samplers pruners pool engine agent_core serving_engine
-        serving_measure serving_model)
+foreach(library core analysis checks figure findings samplers pruners pool engine agent_core
+        serving_engine serving_measure serving_model)
   if(TARGET ${library})
     list(APPEND pure_libraries $<TARGET_FILE:${library}>)
   endif()

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 add_unit_test(analysis_influence test_influence.c golden.c LIBS spec_rig analysis)
+add_unit_test(analysis_checks test_checks.c LIBS checks m)
 add_unit_test(analysis_extrapolate test_extrapolate.c LIBS analysis m)
 add_unit_test(analysis_failures test_failures.c golden.c LIBS spec_rig analysis)
 add_unit_test(analysis_importance test_importance.c golden.c LIBS spec_rig analysis)

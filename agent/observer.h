@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* observer.h – lets the owner of an in-process agent inspect a trial's directories
+ * before the agent reuses or removes them. An observed agent also reports the searched
+ * parameters that a program logs correctly (core/logged_param.h). */
+#ifndef AGENT_OBSERVER_H
+#define AGENT_OBSERVER_H
+
+/* Borrowed for the call. */
+struct trial_directories {
+    const char *work;
+    const char *scratch;    /* $WINNOW_TMP, with the directory for artifacts */
+    const char *checkpoint; /* NULL: none */
+};
+
+/* The callbacks run on the agent's loop. */
+struct trial_observer {
+    void (*starting)(void *ctx, const struct trial_directories *directories);
+    void (*exited)(void *ctx, const struct trial_directories *directories);
+    void *ctx;
+};
+
+#endif

@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* query_warnings.c – the `warnings` query: signs that a sweep does not measure what its
+ * file describes. `show` and `findings` include them, and `winnow run` polls them, so
+ * only the first and the latest trials are read. */
+#include "store/query/reader.h"
+
+#include <string.h>
+
+#include "analysis/checks/delivery.h"
+#include "analysis/checks/identical.h"
+#include "base/limits.h"
+#include "base/mem.h"
+#include "base/yaml.h"
+#include "core/logged_param.h"
+#include "core/spec/spec_reproduce.h"
+#include "core/states.h"
+
+/* Trials that are read from each end of the sweep. */
+#define WINDOW_TRIALS 50
+/* Autologging adds hundreds of parameters to a run, so they are read for fewer. */
+#define WINDOW_LOGGED 4u
+
+/* Columns of SQL_WARNINGS_SWEEP. */
+enum {
+    COL_METRIC,
+    COL_STATE,
+    COL_TEXT,
+    COL_INTERNAL,
+    COL_LAST_TRIAL,
+};
+
+struct sample {
+    struct store_reader *reader;
+    uint64_t sweep;
+    int64_t last_trial;
+    int64_t since_ms; /* earlier trials ran another program */
+    const char *text; /* of the sweep file */
+    char *command;    /* read from it on demand */
+};
+
+int64_t program_edit_time(struct store_reader *reader, uint64_t sweep)
+{
+    AUTO_FREE char *package = NULL;
+    int64_t time = 0;
+    struct stmt *row = stmt_of(&reader->db, SQL_SWEEP_REVISIONS, sweep);
+    while (stmt_next(row)) {
+        const char *changed = col_text(row, 2);
+        const char *next = col_text(row, 4);
+        if ((changed != NULL && spec_keys_change_program(changed))
+            || (package != NULL && next != NULL && strcmp(package, next) != 0)) {
+            time = col_i64(row, 1);
+        }
+        mem_free(package);
+        package = mem_strdup(next);
+    }
+    return time;
+}
+
+static json_t *read_trials(const struct sample *sample, bool with_metrics)
+{
+    int64_t latest = sample->last_trial + 1 - WINDOW_TRIALS;
+    const int64_t starts[] = { 0, latest > WINDOW_TRIALS ? latest : WINDOW_TRIALS };
+    json_t *trials = json_array();
+    for (size_t i = 0; i < ARRAY_LEN(starts); i++) {
+        struct stmt *row =
+            stmt_of(&sample->reader->db, SQL_TRIALS_STARTED, sample->sweep);
+        bind_i64(row, starts[i]);
+        bind_i64(row, WINDOW_TRIALS);
+        bind_i64(row, sample->since_ms);
+        (with_metrics ? push_trials_measured : push_trials)(sample->reader, row,
+                                                            trials);
+    }
+    return trials;
+}
+
+/* ---- what trials report ---- */
+
+/* Empty for an MLproject entry point. */
+static struct str command_of(struct sample *sample)
+{
+    AUTO_YAML struct yaml_node *root = NULL;
+    AUTO_STRBUF struct strbuf words = STRBUF_INIT(YAML_BYTES_MAX);
+    if (sample->command != NULL) {
+        return str_from(sample->command);
+    }
+    IGNORE_ERR(yaml_parse(sample->text, strlen(sample->text), "", &root, NULL),
+               "it was valid when it was stored");
+    const struct yaml_node *command = root != NULL ? yaml_get(root, "command") : NULL;
+    if (command != NULL) {
+        strbuf_add_str(&words, str_from(command->text));
+        for (size_t i = 0; i < command->len; i++) {
+            strbuf_addf(&words, "%.*s ", STR_ARG(str_from(command->items[i]->text)));
+        }
+    }
+    sample->command = strbuf_take(&words);
+    return str_from(sample->command);
+}
+
+static bool has_logged_tag(const json_t *run)
+{
+    const char *key = NULL;
+    json_t *value = NULL;
+    json_object_foreach(json_object_get(run, "tags"), key, value)
+    {
+        if (str_starts(str_from(key), STR_LIT(LOGGED_PARAM_TAG))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* `run` has the trial's tags and all its parameters. Owned; NULL: no warning. */
+static char *
+warn_of_logged(struct sample *sample, const json_t *trial, const json_t *run)
+{
+    json_t *given = json_object_get(trial, "params");
+    if (!has_logged_tag(run)
+        && json_object_size(json_object_get(run, "params"))
+               <= json_object_size(given)) {
+        return NULL;
+    }
+    AUTO_DELIVERY struct delivery *delivery =
+        delivery_create(command_of(sample), STR_LIT(""));
+    struct delivery_param param = { .name = NULL };
+    json_object_foreach(given, param.name, param.given)
+    {
+        delivery_expect(delivery, &param);
+    }
+    delivery_read_logged(delivery, run, false);
+    AUTO_JSON json_t *rows = delivery_report(delivery);
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        if (strcmp(json_text(row, "status"), "contradicted") == 0) {
+            AUTO_FREE char *value = json_dump_line(json_object_get(row, "given"));
+            return mem_printf(
+                "trial %lld was given %s = %s, but its program logged %s = "
+                "%s: it may ignore or override the parameter; check with "
+                "`winnow plan FILE --try`",
+                (long long)json_int(trial, "number"), json_text(row, "parameter"),
+                value, json_text(row, "key"), json_text(row, "value"));
+        }
+    }
+    return NULL;
+}
+
+static void put_first(json_t *warnings, const char *kind, const char *text)
+{
+    if (json_object_get(warnings, kind) == NULL) {
+        json_put_optional(warnings, kind, text);
+    }
+}
+
+static void check_trial(struct sample *sample,
+                        const json_t *trial,
+                        bool all_params,
+                        json_t *warnings)
+{
+    struct stmt *row = stmt_of(&sample->reader->db, SQL_REF_NUMBER, sample->sweep);
+    bind_i64(row, json_int(trial, "number"));
+    if (!stmt_next(row)) {
+        return;
+    }
+    uint64_t key = col_u64(row, 0);
+    stmt_end(row);
+    AUTO_JSON json_t *run = json_object();
+    put_tags(sample->reader, run, key);
+    if (all_params) {
+        put_params(sample->reader, run, key);
+    }
+    const json_t *tags = json_object_get(run, "tags");
+    AUTO_FREE char *logged = warn_of_logged(sample, trial, run);
+    put_first(warnings, "logged", logged);
+    put_first(warnings, "series", json_str(tags, "winnow.metric_note"));
+    if (json_object_get(tags, "winnow.config.unread") != NULL) {
+        put_first(
+            warnings, "config",
+            "the program did not read the config file with the trial's parameters; "
+            "pass {config} to it, or correct the path in `config`");
+    }
+}
+
+/* ---- all warnings ---- */
+
+static json_t *sweep_warnings(struct store_reader *reader, uint64_t sweep)
+{
+    json_t *warnings = json_object();
+    struct stmt *row = stmt_of(&reader->db, SQL_WARNINGS_SWEEP, sweep);
+    if (!stmt_next(row)) {
+        return warnings;
+    }
+    AUTO_FREE char *metric = mem_strdup(col_text(row, COL_METRIC));
+    AUTO_FREE char *text = mem_strdup(col_text(row, COL_TEXT));
+    bool final = col_u32(row, COL_STATE) == SWEEP_FINISHED;
+    bool internal = col_i64(row, COL_INTERNAL) != 0;
+    struct sample sample = { .reader = reader,
+                             .sweep = sweep,
+                             .last_trial = col_i64(row, COL_LAST_TRIAL),
+                             .text = text };
+    stmt_end(row);
+    if (internal || metric == NULL || text == NULL) {
+        return warnings;
+    }
+    sample.since_ms = program_edit_time(reader, sweep);
+    AUTO_JSON json_t *trials = read_trials(&sample, false);
+    size_t len = json_array_size(trials);
+    for (size_t i = 0; i < len; i++) {
+        check_trial(&sample, json_array_get(trials, i),
+                    i < WINDOW_LOGGED || i + WINDOW_LOGGED >= len, warnings);
+    }
+    mem_free(sample.command);
+    if (identical_is_possible(trials)) {
+        AUTO_JSON json_t *measured = read_trials(&sample, true);
+        AUTO_FREE char *identical = identical_warning(measured, metric, final);
+        json_put_optional(warnings, "identical", identical);
+    }
+    return warnings;
+}
+
+void put_warnings(struct store_reader *reader, json_t *object, uint64_t sweep)
+{
+    AUTO_JSON json_t *warnings = sweep_warnings(reader, sweep);
+    if (json_object_size(warnings) > 0) {
+        json_put(object, "warnings", json_incref(warnings));
+    }
+}
+
+json_t *query_warnings(struct store_reader *reader, struct json_reader *args)
+{
+    const char *text = json_read_str(args, "sweep");
+    AUTO_REF struct ref ref = ref_find_sweep(reader, text);
+    return sweep_warnings(reader, ref.run);
+}

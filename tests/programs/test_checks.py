@@ -1,0 +1,205 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""winnow checks that parameters arrive, and tests a pattern before it suggests it."""
+
+import json
+import pickle
+import re
+
+from lab import equal, main, wait_for
+
+SPACE = """
+  lr: {float: [1e-5, 1], scale: log, guess: 0.001}
+  opt: {choice: [sgd, adam], guess: sgd}
+"""
+RUN = ("--http", "none", "--slots", "1")
+
+
+def sweep(lab, command, space=SPACE, more="", metric="loss", trials=4):
+    return lab.write("s.yaml", f"""sweep: 1
+name: s
+command: {command}
+objective: {{metric: {metric}}}
+budget: {{trials: {trials}}}
+space: {space}
+{more}
+""")
+
+
+def tried(lab, file, status=0):
+    result = lab.winnow("plan", file, "--try", "--http", "none", "-o", "json", status=status)
+    return json.loads(result.out)
+
+
+def verdicts(report):
+    return {row["parameter"]: (row["status"], row.get("source")) for row in report["delivery"]}
+
+
+def one_line(text):
+    return " ".join(text.split())
+
+
+def echoes_are_compared_away_from_the_defaults(lab):
+    lab.write("t.sh", 'echo "Namespace(learning_rate=$2, min_lr=0.5, opt=\'sgd\')"; echo loss=1')
+    file = sweep(lab, "sh t.sh --learning_rate {lr} --opt {opt}")
+    report = tried(lab, file, status=1)
+    assert report["params"]["lr"] != 0.001 and report["params"]["opt"] == "adam", report
+    equal(verdicts(report), {"lr": ("confirmed", "output"), "opt": ("contradicted", "output")})
+    text = lab.winnow("plan", file, "--try", "--http", "none", status=1).out
+    assert "opt adam contradicted opt = sgd output" in one_line(text), text
+    assert "parameter 'opt': the program reports another value" in text, text
+
+
+def the_command_line_is_no_evidence(lab):
+    lab.write("t.sh", 'echo "$0 $@"; echo loss=1')
+    result = lab.winnow("plan", sweep(lab, "sh t.sh lr={lr} --opt={opt}"), "--try",
+                        "--http", "none")
+    assert "parameter 'lr', 'opt': no evidence" in result.out, result
+
+
+def the_point_respects_the_space(lab):
+    space = """
+  a: {float: [0, 1], step: 0.1, guess: 0.3}
+  b: {float: [0, 1], step: 0.1, guess: 0.7}
+  kernel: {choice: [linear, rbf], guess: linear}
+  gamma: {int: [1, 9], guess: 5, when: kernel == rbf}
+"""
+    file = sweep(lab, "sh -c 'echo loss={a}'", space, "sum: {of: [a, b], is: 1}\nrepeats: 3")
+    point = tried(lab, file)["params"]
+    assert abs(point["a"] + point["b"] - 1) < 1e-9 and point["a"] != 0.3, point
+    assert point["kernel"] == "rbf" and point["gamma"] != 5, point
+
+
+SAVES = """
+mkdir -p out/.hydra "$WINNOW_TMP/version_0"
+echo "lr: $1" >"$WINNOW_TMP/version_0/hparams.yaml"
+printf 'hydra:\\n  overrides:\\n    lr: 7\\n  runtime:\\n    choices:\\n      opt: %s\\n' $2 \\
+  >out/.hydra/hydra.yaml
+cp base.yaml out/config.yaml
+cp arguments out/training_args.bin
+echo loss=1
+"""
+
+
+def only_files_of_the_trial_are_evidence(lab):
+    """Also in a working copy, which is gone when the report is written."""
+    lab.write("p/t.sh", SAVES)
+    lab.write("p/base.yaml", "lr: 0.001\nopt: sgd\n")
+    lab.write("p/old/hparams.yaml", "lr: 0.5\n")
+    with open(lab.path("p/arguments"), "wb") as file:
+        file.write(b"PK\3\4" + pickle.dumps({"dir": "out", "wd": 0.25, "n": 300}, protocol=2))
+    space = SPACE + "  wd: {choice: [0.25]}\n  n: {choice: [200]}\n"
+    file = sweep(lab, "sh t.sh {lr} {opt} base.yaml", space, "project: {path: p, copy: true}")
+    equal(verdicts(tried(lab, file, status=1)),
+          {"lr": ("confirmed", "version_0/hparams.yaml"),
+           "opt": ("confirmed", "out/.hydra/hydra.yaml"),
+           "wd": ("confirmed", "out/training_args.bin"),
+           "n": ("contradicted", "out/training_args.bin")})
+
+
+def the_merged_config_is_no_evidence(lab):
+    lab.write("config.yaml", "opt: adam\n")
+    lab.write("t.sh", 'cp "$1" "$WINNOW_ARTIFACTS/hparams.yaml"; echo loss=1')
+    for path in ("'{config}'", "config.yaml"):
+        file = sweep(lab, f"sh t.sh {path}", "{opt: [adam, sgd]}", "config: config.yaml")
+        report = tried(lab, file)
+        equal((report["params"], verdicts(report)), ({"opt": "sgd"}, {"opt": ("unverified", None)}))
+
+
+# Autologging ignores the error that MLflow returns for a changed parameter.
+LOGS_BATCH = """
+import json, os, sys, urllib.error, urllib.request
+params = [{"key": "opt", "value": "rmsprop"}, {"key": "lr", "value": sys.argv[1]}]
+request = urllib.request.Request(
+    os.environ["MLFLOW_TRACKING_URI"] + "/api/2.0/mlflow/runs/log-batch",
+    json.dumps({"run_id": os.environ["MLFLOW_RUN_ID"], "params": params}).encode(),
+    {"Authorization": "Bearer " + os.environ["MLFLOW_TRACKING_TOKEN"],
+     "Content-Type": "application/json"})
+try:
+    urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request)
+except urllib.error.HTTPError as error:
+    print("loss=%d" % error.code)
+"""
+
+
+def a_refused_batch_is_evidence(lab):
+    lab.write("t.py", LOGS_BATCH)
+    report = tried(lab, sweep(lab, "python3 t.py {lr}"), status=1)
+    equal(report["metrics"][0]["value"], 400)
+    equal(verdicts(report), {"lr": ("confirmed", "logged parameters"),
+                             "opt": ("contradicted", "logged parameters")})
+
+
+def a_running_sweep_warns(lab):
+    lab.write("t.sh", 'winnow log param lr 0.001; echo loss=0.4173219\n'
+                      'while [ "$WINNOW_TRIAL" = 3 ] && [ ! -e go ]; do sleep 0.05; done')
+    run = lab.start("run", sweep(lab, "sh t.sh {lr}"), *RUN)
+    run.wait_err("3 trials with different parameters gave the identical loss, 0.417322")
+    run.wait_err(r"trial 1 was given lr = \S+, but its program logged lr = 0.001")
+    lab.write("go", "")
+    equal(run.wait(), 0)
+    equal(run.err().count("gave the identical"), 1)
+    for text in (run.out(), lab.winnow("explain", "s").out, lab.winnow("show", "s").out):
+        assert "4 trials with different" in one_line(text), text
+        assert "logged lr = 0.001" in one_line(text), text
+    assert "winnow.logged.lr" not in lab.json("show", "s/0")["tags"]
+
+
+def a_submitted_sweep_warns_until_it_is_corrected(lab):
+    lab.write("p/t.sh", 'winnow log param learning_rate "$3"; echo "loss=$3"')
+    _, endpoint = lab.coordinator()
+    lab.agent(endpoint, "a", "--slots", "1")
+    command = "sh t.sh --learning_rate {lr} %s"
+    project = "project: {path: p}"
+    lab.winnow("submit", sweep(lab, command % "0.4173219", more=project))
+    wait_for("the sweep", lambda: lab.state() == "finished")
+    kinds = [note["kind"] for note in lab.json("explain", "s")["findings"]["notes"]]
+    equal(kinds[:2], ["logged", "identical"])
+    lab.winnow("edit", "s", sweep(lab, command % "{lr}", more=project, trials=6))
+    wait_for("the edit", lambda: lab.counts()["finished"] == 6)
+    assert "warnings" not in lab.json("show", "s")
+
+
+def rounding_and_other_parents_draw_no_warning(lab):
+    lab.write("t.sh", 'winnow log param lr "$(printf %.3e "$1")"\n'
+                      'winnow log param head.lr 5; winnow log param min_lr 0; echo "loss=$1"')
+    lab.winnow("run", sweep(lab, "sh t.sh {lr}"), *RUN)
+    assert "warnings" not in lab.json("show", "s")
+
+
+def plan_warns_of_a_command_without_parameters(lab):
+    lab.write("t.py", "print('loss=1')")
+    lab.write("pkg/reads.py", "import winnow\nwinnow.params()")
+    lab.write("c.yaml", "lr: 1\nopt: sgd\n")
+    for command, more, warns in [("python3 t.py", "", True),
+                                 ("python3 t.py '{{lr}}' {seed}", "", True),
+                                 ("python3 t.py {opt}", "", False),
+                                 ("python3 -m pkg.reads", "", False),
+                                 ("python3 t.py", "# reads WINNOW_PARAMS", False),
+                                 ("python3 t.py", "config: c.yaml", False)]:
+        result = lab.winnow("plan", sweep(lab, command, more=more))
+        equal("uses no parameter" in result.err, warns, f"{command} {more}")
+
+
+def a_pasted_pattern_reads_the_values_shown(lab):
+    lab.write("log", "".join(f"[{n} of 9] round {n}: it's score ('#`a`) -> {value} "
+                             f"| best score is 9\n" for n, value in [(1, 0.5), (4, "2.5e-5")]))
+    sources = "metrics: [{pattern: 'it''s (?<other>[0-9]{1,2})', scale: 2}]"
+    file = sweep(lab, "sh -c 'cat log' {lr}", more=sources, metric="score", trials=1)
+    said = lab.winnow("run", file, *RUN, status=1).err
+    assert "which reads 0.5 (step 1), 2.5e-05 (step 4)" in said.replace("e-5", "e-05"), said
+    advice = re.search("`(metrics: [^`]*)`", said).group(1)
+    assert advice.startswith(sources[:-1]) and advice in lab.winnow("explain", "s").out, advice
+    equal("metrics: " + tried(lab, file, status=1)["objective"]["suggestion"]["metrics"], advice)
+    file = sweep(lab, "sh -c 'cat log' {lr}", more=advice, metric="score", trials=1)
+    lab.winnow("run", file, "--new", *RUN)
+    equal([(point["step"], point["value"]) for point in lab.json("metrics", "s/0", "score")],
+          [(1, 0.5), (4, 2.5e-5)])
+
+
+main(echoes_are_compared_away_from_the_defaults, the_command_line_is_no_evidence,
+     the_point_respects_the_space, only_files_of_the_trial_are_evidence,
+     a_refused_batch_is_evidence, a_running_sweep_warns,
+     a_submitted_sweep_warns_until_it_is_corrected, rounding_and_other_parents_draw_no_warning,
+     a_pasted_pattern_reads_the_values_shown, plan_warns_of_a_command_without_parameters,
+     the_merged_config_is_no_evidence)
