@@ -41,6 +41,7 @@
 struct agent;
 struct capture;
 struct trial;
+struct trial_inputs;
 
 /* How many processes the kernel has killed because memory was short. */
 struct oom_kills {
@@ -72,11 +73,12 @@ struct trial {
     struct attempt_key key;
     struct run_id run_id;
     struct sweep_file *sweep;
-    char *name;                /* "<run id>-<attempt>": of its log, and in by_name */
-    struct prepare_wait wait;  /* for its revision to be prepared */
-    struct prepared *prepared; /* what it started with; NULL: not started */
-    struct scratch *scratch;   /* until its process has ended */
-    struct work_copy *project; /* the same; NULL: it works in the folder itself */
+    char *name;                  /* "<run id>-<attempt>": of its log, and in by_name */
+    struct prepare_wait wait;    /* for its revision to be prepared */
+    struct prepared *prepared;   /* what it started with; NULL: not started */
+    struct scratch *scratch;     /* until its process has ended */
+    struct work_copy *project;   /* the same; NULL: it works in the folder itself */
+    struct trial_inputs *inputs; /* the same; NULL: it needs no files */
     int64_t grace_ms;
     struct trial_launch launch; /* kept until the program runs, for messages */
     uv_work_t copy; /* of the project, or the check for preemption, while `copying` */

@@ -21,6 +21,7 @@
 #include "agent/helper/protocol.h"
 #include "agent/mirror/mirror.h"
 #include "agent/prepare/environment.h"
+#include "agent/trial_inputs.h"
 #include "agent/usage.h"
 #include "base/limits.h"
 #include "base/sys/clock.h"
@@ -45,6 +46,7 @@ static void process_close(struct trial *trial)
     output_fini(&trial->outputs[0]);
     output_fini(&trial->outputs[1]);
     trial_launch_fini(&trial->launch);
+    trial_inputs_destroy(mem_take(&trial->inputs));
     if (trial->project != NULL) {
         work_copy_release(trial->project);
         trial->project = NULL;
@@ -247,6 +249,7 @@ static void on_over(void *ctx)
         artifacts_warn(trial, STR_LIT("the agent's work-dir was removed while this "
                                       "attempt ran; files written there are lost\n"));
     }
+    trial_inputs_check(trial);
     artifacts_end(trial);
 }
 
@@ -370,6 +373,7 @@ static void on_news(struct helper_attempt *process, const struct helper_news *ne
         }
         agent_feed(trial->agent, &event);
         tell_environment(trial);
+        trial_inputs_keep(trial);
         return;
     }
     if (news->outcome == HELPER_OUTCOME_USAGE) {
@@ -403,34 +407,6 @@ static void on_news(struct helper_attempt *process, const struct helper_news *ne
 
 /* ---- start ------------------------------------------------------------------------
  */
-
-static bool works_in_copy(const struct trial *trial)
-{
-    return project_copies(&trial->sweep->spec->project,
-                          trial->prepared->project.fd >= 0);
-}
-
-/* Where it works; it gets a copy of its own if the sweep wants that. */
-static enum err_code
-work_dir_take(struct trial *trial, const char **dir_out, struct err *err)
-{
-    struct prepared *prepared = trial->prepared;
-    *dir_out = prepared->directory;
-    if (!works_in_copy(trial)) {
-        return ERR_OK;
-    }
-    if (prepared->copies == NULL) {
-        AUTO_FREE char *parent = fsx_path_join(trial->agent->work_dir, "attempts");
-        prepared->copies =
-            work_copies_create(trial->agent->loop, prepared->directory, parent, err);
-    }
-    if (prepared->copies == NULL) {
-        return err->code;
-    }
-    trial->project = work_copy_take(prepared->copies);
-    *dir_out = work_copy_dir(trial->project);
-    return ERR_OK;
-}
 
 static void warn_idle_gpus(struct agent *agent, uint32_t trial_gpus)
 {
@@ -482,7 +458,7 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
     }
     const char *work_dir = NULL;
     struct checkpoint checkpoint = { 0 };
-    code = work_dir_take(trial, &work_dir, err);
+    code = trial_work_dir_take(trial, &work_dir, err);
     if (code == ERR_OK && spec->run.checkpoint != CHECKPOINT_NONE) {
         code = checkpoint_take(trial->agent, trial->sweep, trial->key, start->fresh,
                                &checkpoint, err);
@@ -514,6 +490,7 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
                                  .checkpoint_dir = checkpoint.dir,
                                  .environment = trial->prepared->env,
                                  .resume = checkpoint.resume };
+    trial->inputs = trial_inputs_create(&words);
     code = trial_launch_init(&trial->launch, &trial->agent->env, &words, err);
     warn_idle_gpus(trial->agent, words.spec->run.resources.gpus);
     mem_free(trial->checkpoint_dir); /* of a start that found no space */
@@ -576,13 +553,16 @@ static enum err_code trial_spawn(struct trial *trial, struct err *err)
     return code;
 }
 
-/* Makes the copy, and lets the clock that dates files move on. */
+/* Makes the copy and the input files, and lets the clock that dates files move on. */
 static void copy_run(uv_work_t *work)
 {
     struct trial *trial = container_of(work, struct trial, copy);
     if (trial->project != NULL && !work_copy_is_made(trial->project)) {
         IGNORE_ERR(work_copy_make(trial->project, &trial->copy_err),
                    "looked at on the loop's thread");
+    }
+    if (trial->inputs != NULL && trial->copy_err.code == ERR_OK) {
+        IGNORE_ERR(trial_inputs_write(trial, &trial->copy_err), "likewise");
     }
     artifacts_settle(trial);
 }
@@ -645,7 +625,7 @@ static void trial_launch(struct trial *trial, const struct agent_fx_start *start
         return;
     }
     bool is_made = trial->project == NULL || work_copy_is_made(trial->project);
-    if (!is_made || trial->sweep->spec->artifacts_len > 0) {
+    if (!is_made || trial->inputs != NULL || trial->sweep->spec->artifacts_len > 0) {
         trial->copying = true;
         trial->copy_err = (struct err){ 0 };
         int rc = uv_queue_work(trial->agent->loop, &trial->copy, copy_run, copy_done);

@@ -12,6 +12,7 @@
 #include "agent/container.h"
 #include "agent/helper/protocol.h"
 #include "agent/prepare/environment.h"
+#include "agent/trial_wandb.h"
 #include "base/ascii.h"
 #include "base/limits.h"
 #include "base/mem.h"
@@ -56,7 +57,8 @@ static bool env_is_replaced(const char *entry, const struct gpus *gpus)
                                          "OLDPWD",         "WINNOW_CHECKPOINT_DIR",
                                          "WINNOW_NODES",   "WINNOW_NODELIST",
                                          "WINNOW_SEED",    "WINNOW_REPEAT",
-                                         "WINNOW_ACCESS",  OUTPUTS_NAME };
+                                         "WINNOW_ACCESS",  "WINNOW_CONFIG",
+                                         OUTPUTS_NAME };
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         if (text_has_head(entry, names[i], '=')) {
             return true;
@@ -310,6 +312,12 @@ static void add_inherited(struct trial_launch *launch,
     if (words->experiment != NULL) {
         change_experiment(env, words, &changes);
     }
+    trial_wandb_variables(env, words, &changes);
+    if (words->wandb_path != NULL) {
+        AUTO_FREE char *entry =
+            mem_printf("WANDB_SWEEP_PARAM_PATH=%s", words->wandb_path);
+        env_texts_add(&changes, entry);
+    }
     if (changes.len > 0) {
         add_changed(launch, env, &changes);
     } else {
@@ -331,6 +339,9 @@ static void add_env(struct trial_launch *launch,
     env_add(payload, &launch->envc, "WINNOW_TMP", words->tmp_dir);
     env_add(payload, &launch->envc, "WINNOW_PARAMS", words->params_path);
     env_add(payload, &launch->envc, "WINNOW_ARTIFACTS", words->artifacts_dir);
+    if (words->config_path != NULL) {
+        env_add(payload, &launch->envc, "WINNOW_CONFIG", words->config_path);
+    }
     if (words->checkpoint_dir != NULL) {
         env_add(payload, &launch->envc, "WINNOW_CHECKPOINT_DIR", words->checkpoint_dir);
         env_add(payload, &launch->envc, "WINNOW_RESUME", words->resume ? "1" : "0");
@@ -366,6 +377,21 @@ static void add_recorder(struct trial_launch *launch, const struct trial_env *en
     launch->argc += env->recorder_len;
 }
 
+struct command_setting trial_words_setting(const struct trial_words *words)
+{
+    return (struct command_setting){
+        .folder = words->work_dir,
+        .seed = seed_of_run(words->spec->seed, words->key.trial),
+        .number = words->key.trial,
+        .attempt = words->key.attempt,
+        .run_id = words->run_id->hex,
+        .artifacts = words->artifacts_dir,
+        .checkpoint_dir = text_or(words->checkpoint_dir, words->scratch_checkpoint_dir),
+        .config = words->config_path,
+        .args_json_file = words->args_json_path,
+    };
+}
+
 enum err_code trial_launch_init(struct trial_launch *launch,
                                 const struct trial_env *env,
                                 const struct trial_words *words,
@@ -373,9 +399,7 @@ enum err_code trial_launch_init(struct trial_launch *launch,
 {
     *launch = (struct trial_launch){ 0 };
     struct argv argv;
-    const struct command_setting setting = { .folder = words->work_dir,
-                                             .seed = seed_of_run(words->spec->seed,
-                                                                 words->key.trial) };
+    const struct command_setting setting = trial_words_setting(words);
     enum err_code code = command_expand(words->spec->command, words->spec->space,
                                         words->x, &setting, &argv, err);
     if (code != ERR_OK) {

@@ -8,6 +8,7 @@
 #include "base/err.h"
 #include "base/strbuf.h"
 #include "core/ids.h"
+#include "core/spec/command.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -71,7 +72,15 @@ struct trial_words {
     const char *checkpoint_dir;            /* WINNOW_CHECKPOINT_DIR; NULL: none */
     const struct environment *environment; /* NULL: the agent's own */
     bool resume; /* … holds something: WINNOW_RESUME=1, else 0 */
+    /* From trial_inputs_create; NULL: none. */
+    const char *config_path;            /* WINNOW_CONFIG */
+    const char *wandb_path;             /* WANDB_SWEEP_PARAM_PATH */
+    const char *args_json_path;         /* {args_json_file} */
+    const char *scratch_checkpoint_dir; /* {checkpoint_dir} without run.checkpoint */
 };
+
+/* The values of its placeholders; borrowed. */
+struct command_setting trial_words_setting(const struct trial_words *words);
 
 /* Ready for the helper: working directory, argv, environment, each ended by a NUL. */
 struct trial_launch {

@@ -17,6 +17,7 @@
 #include "core/spec/spec_secret.h"
 #include "core/spec/spec_set.h"
 #include "project/project_send.h"
+#include "project/spec_config_file.h"
 #include "project/spec_file.h"
 
 /* The sweep as it is, and its new file. */
@@ -184,6 +185,15 @@ renew_project(const struct where *where, struct edited *edited, struct err *err)
     return code == ERR_OK ? send_project(where, edited, another, err) : code;
 }
 
+/* The coordinator does not see the base config file. The warnings of a whole file are
+ * printed when its project is sent. */
+static enum err_code check_config(struct edited *edited, struct err *err)
+{
+    return edited->whole ? spec_config_check_file(&edited->file, NULL, err)
+                         : spec_config_check_edit(edited->text, &edited->changed,
+                                                  edited->directory, output_say, err);
+}
+
 /* ---- the answer ---- */
 
 static void print_table(const json_t *answer, bool dry_run, struct strbuf *out)
@@ -285,6 +295,7 @@ int cmd_edit(const struct opts *opts)
     bool done = output_format_get(opts, &format, &err) == ERR_OK
                 && show(&where, opts->args[0], &edited, &err) == ERR_OK
                 && make_text(opts, &edited, &err) == ERR_OK
+                && check_config(&edited, &err) == ERR_OK
                 && renew_project(&where, &edited, &err) == ERR_OK
                 && send_edit(opts, &where, &edited, &held, &answer, &err) == ERR_OK;
     int status = done ? print_answer(opts, answer, format, held) : output_fail(&err);

@@ -15,6 +15,7 @@
 #include "project/convert/convert.h"
 #include "project/points/import.h"
 #include "project/project_check.h"
+#include "project/spec_config_file.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 
@@ -70,6 +71,7 @@ open_project(struct spec_file *file, bool elsewhere, struct err *err)
         bool missing = code == ERR_NOTFOUND && is_folder && elsewhere;
         return missing && !fsx_is_dir(file->directory) ? ERR_OK : code;
     }
+    spec_config_record_hash(file);
     file->mlproject_source = find_mlproject(file->project.folder);
     if (file->mlproject_source == NULL) {
         return ERR_OK;
@@ -190,6 +192,9 @@ enum err_code spec_file_parse(const struct spec_file *file,
     }
     if (file->project.folder != NULL) {
         code = project_check(spec, file->project.folder, file->source, err);
+    }
+    if (code == ERR_OK) {
+        code = spec_config_check(file, spec, warn, err);
     }
     if (code != ERR_OK) {
         sweep_spec_destroy(spec);

@@ -23,6 +23,7 @@ struct spec_file {
     size_t mlproject_len;
     char *mlproject_source;
     struct project_source project; /* folder NULL: not on this machine */
+    bool config_changed; /* the text had another hash for its base config file */
     /* After spec_file_read_imports: */
     char *imports, *imports_error; /* as in struct ev_submit */
     json_t *import_lines;          /* describe what was read */
@@ -46,8 +47,9 @@ enum err_code spec_file_from_text(const char *text,
                                   struct spec_file *out,
                                   struct err *err) MUST_USE;
 /* Parses and checks with the samplers of this program, and whether the project's
- * folder, if it is here, has the files that the command names. Of several faults in the
- * file all but the last go to `warn` (may be NULL), and *err is the last. */
+ * folder, if it is here, has the files that the command names, and its config file the
+ * parameters. Of several faults in the file all but the last go to `warn` (may be
+ * NULL), and *err is the last. */
 enum err_code spec_file_parse(const struct spec_file *file,
                               warn_fn *warn,
                               struct sweep_spec **out,

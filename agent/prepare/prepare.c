@@ -30,7 +30,7 @@
 #define NOT_DUE INT64_MAX
 #define NO_NEWS (-1)
 
-static const struct prepare_step *const STEPS[] = { &prepare_project,
+static const struct prepare_step *const STEPS[] = { &prepare_project, &prepare_config,
                                                     &prepare_environment };
 
 /* ---- what was made ----------------------------------------------------------------
@@ -50,6 +50,7 @@ void prepared_unref(struct prepared *prepared)
     work_copies_close(prepared->copies);
     environment_destroy(prepared->env);
     cache_close(&prepared->project);
+    strbuf_fini(&prepared->config);
     mem_free(prepared->directory);
     mem_free(prepared);
 }

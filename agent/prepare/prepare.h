@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* prepare.h – what must be there before programs of a sweep's revision can start: its
- * project, then its environment.
+ * project, its config file, then its environment.
  *
  * One preparation a revision, shared by the attempts that wait for it (agent_core:
  * state `preparing`). Its steps run one after the other, without ever blocking the
@@ -47,6 +47,8 @@ struct prepared {
     struct cache_entry project; /* holds it, if it is in the cache */
     struct work_copies *copies; /* of directory; NULL: none was needed */
     struct environment *env;    /* NULL: the agent's own */
+    struct strbuf config;       /* the bytes of the sweep's base config file */
+    bool config_unread_told;    /* the user was warned that trials do not read it */
 };
 struct prepared *prepared_ref(struct prepared *prepared) MUST_USE;
 /* NULL allowed. */
@@ -143,6 +145,8 @@ bool prepare_is_wanted(const struct preparation *prep);
 
 /* prepare_project.c */
 extern const struct prepare_step prepare_project;
+/* prepare_config.c */
+extern const struct prepare_step prepare_config;
 /* prepare_environment.c */
 extern const struct prepare_step prepare_environment;
 

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 #include <uv.h>
 
 #include "agent/process/scratch.h"
@@ -55,6 +56,7 @@ struct work_copies {
     size_t taken;  /* by attempts */
     bool is_closed;
     VEC(struct work_copy *) kept;
+    VEC(char *) links; /* top-level names that are not copied */
 };
 
 /* ---- what it is like ---- */
@@ -157,11 +159,37 @@ bool work_copy_is_made(const struct work_copy *copy)
     return copy->is_made;
 }
 
+static enum err_code copy_and_link(const struct work_copy *copy, struct err *err)
+{
+    const struct work_copies *copies = copy->copies;
+    size_t len = ARRAY_LEN(skip) + copies->links.len;
+    AUTO_FREE const char **left_out = mem_alloc_array(len, sizeof *left_out);
+    for (size_t i = 0; i < len; i++) {
+        left_out[i] =
+            i < copies->links.len ? copies->links.ptr[i] : skip[i - copies->links.len];
+    }
+    enum err_code code = fsx_copy_tree(copies->from, copy->dir, left_out, len, err);
+    for (size_t i = 0; i < copies->links.len && code == ERR_OK; i++) {
+        AUTO_FREE char *target = fsx_path_join(copies->from, left_out[i]);
+        AUTO_FREE char *link = fsx_path_join(copy->dir, left_out[i]);
+        if (symlink(target, link) != 0) {
+            code = err_set_errno(err, errno, "cannot create link '%s'", link);
+        }
+    }
+    return code;
+}
+
+void work_copy_accept(struct work_copy *copy)
+{
+    vec_free_members(&copy->entries, path);
+    copy->can_be_kept = copy->can_be_kept && entries_add(copy);
+}
+
 enum err_code work_copy_make(struct work_copy *copy, struct err *err)
 {
     enum err_code code = fsx_mkdirs(copy->copies->dir, 0700, err); /* if removed */
     if (code == ERR_OK) {
-        code = fsx_copy_tree(copy->copies->from, copy->dir, skip, ARRAY_LEN(skip), err);
+        code = copy_and_link(copy, err);
     }
     copy->is_made = code == ERR_OK;
     copy->can_be_kept = copy->is_made && entries_add(copy);
@@ -173,6 +201,7 @@ static void copies_free(struct work_copies *copies)
 {
     vec_destroy_all(&copies->kept, work_copy_free);
     tree_remove_later(copies->loop, mem_take(&copies->dir));
+    vec_destroy_all(&copies->links, mem_free);
     mem_free(copies->from);
     mem_free(copies);
 }
@@ -235,6 +264,11 @@ struct work_copies *work_copies_create(struct uv_loop_s *loop,
     copies->from = mem_strdup(from);
     copies->dir = mem_take(&dir);
     return copies;
+}
+
+void work_copies_link(struct work_copies *copies, const char *name)
+{
+    vec_push(&copies->links, mem_strdup(name));
 }
 
 void work_copies_close(struct work_copies *copies)

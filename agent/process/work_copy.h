@@ -26,6 +26,9 @@ struct work_copies *work_copies_create(struct uv_loop_s *loop,
                                        const char *from,
                                        const char *parent,
                                        struct err *err) MUST_USE;
+/* Copies get a link to this top-level entry instead of its contents. Before the first
+ * copy is taken. */
+void work_copies_link(struct work_copies *copies, const char *name);
 /* The folder is not needed any more. Copies go when their attempts give them back. NULL
  * allowed. */
 void work_copies_close(struct work_copies *copies);
@@ -37,6 +40,9 @@ const char *work_copy_dir(const struct work_copy *copy);
 bool work_copy_is_made(const struct work_copy *copy);
 /* Makes it; any thread. */
 enum err_code work_copy_make(struct work_copy *copy, struct err *err) MUST_USE;
+/* The agent has changed the copy in a way that it repeats for each attempt, so this
+ * does not prevent its reuse. Any thread. */
+void work_copy_accept(struct work_copy *copy);
 /* Nothing of the attempt runs any more. */
 void work_copy_release(struct work_copy *copy);
 

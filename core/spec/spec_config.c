@@ -26,7 +26,7 @@ static void entries_fini(struct config_entries *entries)
     vec_fini(&entries->list);
 }
 
-static bool entries_have(const struct config_entries *entries, const char *name)
+bool config_entries_have(const struct config_entries *entries, const char *name)
 {
     for (size_t i = 0; i < entries->list.len; i++) {
         if (strcmp(entries->list.ptr[i].name, name) == 0) {
@@ -49,7 +49,7 @@ static bool add_entry(struct config_entries *entries,
         return spec_fail(item, "the name '%.60s…' is longer than %d bytes", name,
                          CONFIG_NAME_BYTES_MAX);
     }
-    if (entries_have(entries, name)) {
+    if (config_entries_have(entries, name)) {
         return spec_fail(item, "'%s' is set twice", name);
     }
     struct config_entry entry = { .value =
@@ -165,7 +165,7 @@ static void read_new_name(struct spec_item item, struct sweep_spec *spec)
     if (!spec_text(item, &name)) {
         return;
     }
-    if (space_find(spec->space, name) >= 0 || entries_have(&config->set, name)) {
+    if (space_find(spec->space, name) >= 0 || config_entries_have(&config->set, name)) {
         vec_push(&config->new_names, mem_strdup(name));
         return;
     }

@@ -48,6 +48,7 @@ struct config_entries {
     VEC(struct config_entry) list;
 };
 
+bool config_entries_have(const struct config_entries *entries, const char *name);
 /* `param` is an index in the space. */
 bool config_entries_use_param(const struct config_entries *entries, size_t param);
 

@@ -65,7 +65,7 @@ ONLY_IN = {
     "archive_entry.h": r"^project/package/",
     "microhttpd.h": r"^http/",
     "jansson.h": r"^base/json\.h$",
-    "yaml.h": r"^base/yaml\.c$",
+    "yaml.h": r"^base/(yaml|document)\.c$",
     "pcre2.h": r"^base/pattern\.c$",
     "ncurses.h": r"^cli/top/screen\.c$",
 }

@@ -1,2 +1,3 @@
 # SPDX-License-Identifier: Apache-2.0
 add_unit_test(core_pool_spec test_pool_spec.c LIBS spec_rig)
+add_unit_test(core_config_merge test_config_merge.c LIBS core)

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* prepare_config.h – reads the base file of a sweep's `config`. */
+#ifndef AGENT_PREPARE_PREPARE_CONFIG_H
+#define AGENT_PREPARE_PREPARE_CONFIG_H
+
+#include "base/err.h"
+#include "base/strbuf.h"
+#include "project/package/blob.h"
+
+/* `path` is relative to the directory `project`, or absolute. Initialises `bytes`, also
+ * after an error. */
+enum err_code config_base_read(const char *project,
+                               const char *path,
+                               struct strbuf *bytes,
+                               struct blob_hash *hash_out,
+                               struct err *err) MUST_USE;
+
+#endif

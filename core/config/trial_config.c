@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* trial_config.c – turns a point into the changes of a config file, and into W&B's
+ * files. */
+#include "core/config/trial_config.h"
+
+#include <math.h>
+#include <string.h>
+
+#include "core/config/config_literal.h"
+
+void config_changes_fini(struct config_changes *changes)
+{
+    for (size_t i = 0; i < changes->list.len; i++) {
+        mem_free(changes->list.ptr[i].name);
+        mem_free(changes->list.ptr[i].value);
+    }
+    vec_fini(&changes->list);
+}
+
+static void add_change(struct config_changes *changes,
+                       const char *name,
+                       struct strbuf *value,
+                       enum config_missing missing)
+{
+    struct config_change change = { mem_strdup(name), strbuf_take(value), missing };
+    vec_push(&changes->list, change);
+}
+
+static void add_param(struct config_changes *changes,
+                      const struct space *space,
+                      size_t i,
+                      const double *x,
+                      enum config_missing missing)
+{
+    struct strbuf value = STRBUF_INIT(SIZE_MAX / 2);
+    if (!isnan(x[i])) {
+        value_print_config(space_value(space, i, x[i]), &value);
+        add_change(changes, space->params[i].name, &value, missing);
+    }
+}
+
+/* The sweep file passes the parameter on by its name, so it reaches the program even if
+ * the config file has no such key. */
+static bool is_named(const struct sweep_spec *spec, size_t param)
+{
+    return (spec->command != NULL && command_uses_param(spec->command, param))
+           || config_entries_use_param(&spec->config->set, param)
+           || (spec->wandb != NULL
+               && config_entries_use_param(&spec->wandb->config, param));
+}
+
+static enum config_missing
+missing_of(const struct config_spec *config, const char *name, bool optional)
+{
+    return config_spec_is_new(config, name) ? CONFIG_MISSING_ADDED
+           : optional                       ? CONFIG_MISSING_SKIPPED
+                                            : CONFIG_MISSING_FAILS;
+}
+
+void trial_config_changes(const struct sweep_spec *spec,
+                          const double *x,
+                          const struct command_setting *setting,
+                          struct config_changes *changes)
+{
+    const struct config_spec *config = spec->config;
+    for (size_t i = 0; i < spec->space->len; i++) {
+        const char *name = spec->space->params[i].name;
+        if (!config_entries_have(&config->set, name)) {
+            add_param(changes, spec->space, i, x,
+                      missing_of(config, name, is_named(spec, i)));
+        }
+    }
+    for (size_t i = 0; i < config->set.list.len; i++) {
+        const struct config_entry *entry = &config->set.list.ptr[i];
+        struct strbuf value = STRBUF_INIT(SIZE_MAX / 2);
+        if (value_template_expand(entry->value, spec->space, x, setting, &value)) {
+            add_change(changes, entry->name, &value,
+                       missing_of(config, entry->name, false));
+        }
+    }
+}
+
+enum err_code trial_config_merge(const char *path,
+                                 struct str base,
+                                 const struct config_changes *changes,
+                                 struct strbuf *out,
+                                 struct err *err)
+{
+    AUTO_CONFIG_FILE struct config_file file = { 0 };
+    enum err_code code = config_file_open(&file, path, base, err);
+    if (code == ERR_OK) {
+        code = config_merge(&file, changes->list.ptr, changes->list.len, err);
+    }
+    if (code == ERR_OK) {
+        config_file_encode(&file, out);
+    }
+    return code;
+}
+
+static void wandb_values(const struct sweep_spec *spec,
+                         const double *x,
+                         const struct command_setting *setting,
+                         struct config_changes *values)
+{
+    if (spec->wandb == NULL || !spec->wandb->has_config) {
+        for (size_t i = 0; i < spec->space->len; i++) {
+            add_param(values, spec->space, i, x, CONFIG_MISSING_ADDED);
+        }
+        return;
+    }
+    for (size_t i = 0; i < spec->wandb->config.list.len; i++) {
+        const struct config_entry *entry = &spec->wandb->config.list.ptr[i];
+        struct strbuf value = STRBUF_INIT(SIZE_MAX / 2);
+        if (value_template_expand(entry->value, spec->space, x, setting, &value)) {
+            add_change(values, entry->name, &value, CONFIG_MISSING_ADDED);
+        }
+    }
+}
+
+void trial_config_wandb(const struct sweep_spec *spec,
+                        const double *x,
+                        const struct command_setting *setting,
+                        struct strbuf *yaml,
+                        struct strbuf *json)
+{
+    AUTO_CONFIG_CHANGES struct config_changes values = { 0 };
+    wandb_values(spec, x, setting, &values);
+    strbuf_adds(yaml, "wandb_version: 1\n\n");
+    strbuf_addc(json, '{');
+    for (size_t i = 0; i < values.list.len; i++) {
+        struct str name = str_from(values.list.ptr[i].name);
+        struct str value = str_from(values.list.ptr[i].value);
+        config_literal_string(name, LITERAL_YAML_PLAIN, yaml);
+        strbuf_adds(yaml, ":\n  value: ");
+        config_literal(value, LITERAL_YAML_PLAIN, yaml);
+        strbuf_addc(yaml, '\n');
+        strbuf_adds(json, i > 0 ? ", " : "");
+        config_literal_string(name, LITERAL_JSON, json);
+        strbuf_adds(json, ": ");
+        config_literal(value, LITERAL_JSON, json);
+    }
+    strbuf_addc(json, '}');
+}
