@@ -122,6 +122,7 @@ static void on_upkeep(uv_timer_t *timer)
     work_dir_upkeep(agent);
     recovery_poll(agent);
     publisher_poll(agent->publisher);
+    outputs_poll(agent);
 }
 
 void agent_feed(struct agent *agent, struct agent_event *event)

@@ -185,13 +185,15 @@ struct agent {
     enum agent_results *results_out; /* as in its config */
 
     struct depot *depot;
-    uint64_t takings;       /* so far */
-    bool peer_counts_bytes; /* its coordinator is older: report_truncate.h */
-    bool spool_failed;      /* said once: the spool cannot be written */
-    bool idle_gpus_told;    /* trials leave the job's GPUs idle */
-    bool buffering_warned;  /* programs hold their output back */
-    bool leaving;           /* an end without waiting was asked for */
-    atomic_bool hurry;      /* what runs on the pool is to end soon */
+    uint64_t takings;         /* so far */
+    bool peer_counts_bytes;   /* its coordinator is older: report_truncate.h */
+    bool spool_failed;        /* said once: the spool cannot be written */
+    bool idle_gpus_told;      /* trials leave the job's GPUs idle */
+    bool buffering_warned;    /* programs hold their output back */
+    uint64_t notes_shown[32]; /* keys of the latest notes on metrics … */
+    size_t notes_shown_count; /* … and how many there were */
+    bool leaving;             /* an end without waiting was asked for */
+    atomic_bool hurry;        /* what runs on the pool is to end soon */
 
     struct transport *transport;
     uint64_t peer; /* 0: none */
@@ -363,6 +365,8 @@ void output_finish(struct output *output);
 void trial_tell_found(struct trial *trial);
 /* Both outputs have finished: tells the metrics that waited for a line to come. */
 void outputs_end(struct trial *trial);
+/* Reports the points of running trials that have waited long enough. */
+void outputs_poll(struct agent *agent);
 /* Closes without reading. */
 void output_fini(struct output *output);
 

@@ -101,10 +101,10 @@ static void line_read(struct output *output, struct str line, int64_t time_ms)
         output->skipping = false; /* the rest of a line that was too long */
         line = str_sub(line, str_chr(line, '\r'), line.len);
     }
-    size_t before = trial->points.items.len;
-    metric_line(trial->sweep->rules, trial->names, line, time_ms, &trial->points);
     if (trial->follow != NULL && is_wandb_summary(trial, line)) {
-        trial->points.items.len = before;
+        metric_line_log_only(trial->sweep->rules, trial->names, line, time_ms);
+    } else {
+        metric_line(trial->sweep->rules, trial->names, line, time_ms, &trial->points);
     }
 }
 
@@ -276,6 +276,26 @@ static void tell_points(struct trial *trial)
     tell_hits(trial);
 }
 
+/* In the log and a tag each time; to the agent's owner once for each sweep. */
+static void report_note(struct trial *trial, const struct metric_note *note)
+{
+    struct agent *agent = trial->agent;
+    struct agent_event event = { .kind = AGENT_EV_NOTE, .serial = trial->serial };
+    event.as.note =
+        (struct agent_ev_note){ NOTE_TAG, "winnow.metric_note", note->text };
+    log_say(trial, note->text);
+    agent_feed(agent, &event);
+    uint64_t key = note->key ^ str_hash64(str_from(trial->sweep->spec->name));
+    for (size_t i = 0; i < ARRAY_LEN(agent->notes_shown); i++) {
+        if (agent->notes_shown[i] == key) {
+            return;
+        }
+    }
+    agent->notes_shown[agent->notes_shown_count++ % ARRAY_LEN(agent->notes_shown)] =
+        key;
+    agent_tell(agent, AGENT_NOTICE_TRIALS, note->text);
+}
+
 /* Says in the log how the output is read. */
 static void tell_remarks(struct trial *trial)
 {
@@ -283,6 +303,11 @@ static void tell_remarks(struct trial *trial)
     while ((remark = metric_names_take_remark(trial->names)) != NULL) {
         log_say(trial, remark);
         mem_free(remark);
+    }
+    struct metric_note note;
+    while (metric_names_take_note(trial->names, &note)) {
+        report_note(trial, &note);
+        mem_free(note.text);
     }
 }
 
@@ -420,9 +445,32 @@ void outputs_end(struct trial *trial)
 {
     metric_line_end(trial->sweep->rules, trial->names, clock_wall().ms, &trial->points);
     hold_printed_points(trial);
-    tell_points(trial);
+    tell_found(trial, trial->log.size);
     tell_held_until_end(trial);
     tell_unsearched(trial);
+}
+
+void outputs_poll(struct agent *agent)
+{
+    /* Reporting may remove trials, so they are collected first. */
+    AUTO_VEC VEC(uint64_t) due = { 0 };
+    size_t pos = 0;
+    void *item = NULL;
+    int64_t time_ms = clock_wall().ms;
+    while (map_u64_next(&agent->trials, &pos, NULL, &item)) {
+        struct trial *trial = item;
+        metric_line_tick(trial->names, time_ms, &trial->points);
+        if (trial->points.items.len > 0) {
+            vec_push(&due, trial->serial);
+        }
+    }
+    for (size_t i = 0; i < due.len; i++) {
+        struct trial *trial = map_u64_get(&agent->trials, due.ptr[i]);
+        if (trial != NULL) {
+            hold_printed_points(trial);
+            trial_tell_found(trial);
+        }
+    }
 }
 
 void output_fini(struct output *output)

@@ -602,10 +602,7 @@ static struct trial *trial_create(struct agent *agent,
     trial->sweep = sweep;
     sweep->refs++;
     trial->name = attempt_name(&trial->run_id, trial->key.attempt);
-    trial->names = metric_names_create();
-    metric_names_want(trial->names, sweep->spec->objective.metric);
-    metric_names_want(trial->names, sweep->spec->stop_metric);
-    metric_names_want_groups(trial->names, sweep->rules);
+    trial->names = metric_names_for_sweep(sweep->spec, sweep->rules);
     trial_log_init(&trial->log, agent_path(agent, "logs", trial->name));
     trial->wait = (struct prepare_wait){ .sweep = sweep,
                                          .log = &trial->log,

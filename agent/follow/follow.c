@@ -532,7 +532,7 @@ static void follow_end(struct follow *follow)
         wandb_source_end(follow->wandb, &sink);
     }
     struct line_scan scan = scan_begin(sink.names, sink.points, sink.time_ms);
-    scan_flush_case_variants(&scan);
+    scan_finish(&scan);
     tell(follow);
     follow->over = true;
     claims_end(follow);

@@ -3,25 +3,64 @@
 #include "agent/metrics/line_pipeline.h"
 
 #include "agent/metrics/emit/emit.h"
+#include "agent/metrics/name/context.h"
 #include "agent/metrics/name/naming.h"
 #include "agent/metrics/name/shape_learn.h"
 #include "agent/metrics/shape_match.h"
 #include "agent/metrics/tokenize/columns.h"
 #include "agent/metrics/tokenize/tokenize.h"
+#include "base/text.h"
+
+static void take_pairs(struct line_scan *scan)
+{
+    struct metric_names *names = scan->names;
+    size_t from = scan->points->items.len;
+    if (names->section != DATA_PHASE_NONE && scan->printed && ends_section(scan)) {
+        names->section = DATA_PHASE_NONE;
+    }
+    scan->phase = scan->printed ? names->section : DATA_PHASE_NONE;
+    name_pairs(scan);
+    scan_settle(scan, from);
+}
+
+static void scan_unknown(struct line_scan *scan, struct str line)
+{
+    struct metric_names *names = scan->names;
+    shape_begin(names, line);
+    tokenize_line(scan, line);
+    if (names->pairs.len > 0) {
+        take_pairs(scan);
+    } else if (scan->partial) {
+        return;
+    } else {
+        bool has_headings = scan->printed && names->wanted.len > 0 && !names->legacy;
+        names->section = has_headings ? heading_phase(line) : names->section;
+        /* After a timestamp, matching many numbers costs more than the full parse. */
+        names->learning &= !ascii_is_digit(str_at(line, 0));
+    }
+    names->learned.printed = scan->printed;
+    shape_learn(names, line);
+}
 
 void scan_output(struct line_scan *scan, struct str line)
 {
-    size_t from = scan->points->items.len;
-    if (scan_shape(scan, line)) {
+    struct metric_names *names = scan->names;
+    scan->line = line;
+    const struct line_shape *shape = scan_shape(scan, line);
+    if (shape == NULL) {
+        scan_unknown(scan, line);
         return;
     }
-    shape_begin(scan->names, line);
-    tokenize_line(scan, line);
-    if (scan->names->pairs.len > 0) {
-        name_pairs(scan);
-        scan_settle(scan, from);
-    } else if (scan->drawn || !metric_is_header(line)) {
-        return; /* what it says depends on the line before */
+    if (!shape->has_pairs) {
+        if (scan->partial) {
+            return;
+        }
+        tokenize_columns(scan, line); /* it may be a header or a row */
+        if (names->pairs.len > 0) {
+            names->learning = false;
+            take_pairs(scan);
+            return;
+        }
     }
-    shape_learn(scan->names, line);
+    names->section = scan->printed ? shape->section_after : names->section;
 }

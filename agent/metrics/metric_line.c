@@ -6,14 +6,19 @@
  * wins. */
 #include "agent/metrics/metric_line.h"
 
+#include <string.h>
+
 #include "agent/metrics/emit/emit.h"
+#include "agent/metrics/emit/series_route.h"
 #include "agent/metrics/line_pipeline.h"
 #include "agent/metrics/log_rule.h"
 #include "agent/metrics/metric_pattern.h"
 #include "agent/metrics/metric_preset.h"
 #include "agent/metrics/preset_detect.h"
+#include "agent/metrics/tokenize/columns.h"
 #include "base/pattern.h"
 #include "core/spec/metric_presets.h"
+#include "core/spec/results.h"
 #include "core/spec/sweep_spec.h"
 
 #define ESC '\x1b'
@@ -39,7 +44,10 @@ static void scan_part(const struct metric_rules *rules,
                       bool drawn)
 {
     if (line.len == 0) {
-        strbuf_reset(&scan->names->header); /* a table ends */
+        if (!drawn || scan->names->legacy) {
+            tokenize_blank_line(scan->names);
+            scan->names->section = DATA_PHASE_NONE;
+        }
         return;
     }
     bool searched =
@@ -106,28 +114,34 @@ static struct str without_escapes(struct strbuf *plain, struct str line)
     return strbuf_str(plain);
 }
 
-static struct line_scan line_begin(const struct metric_rules *rules,
-                                   struct metric_names *names,
-                                   int64_t time_ms,
-                                   struct metric_points *points)
+static inline struct line_scan line_begin(const struct metric_rules *rules,
+                                          struct metric_names *names,
+                                          int64_t time_ms,
+                                          struct metric_points *points)
 {
-    if (rules->remembers) {
+    if (rules->remembers && names->presets_len == 0) {
         metric_names_remember(names, rules->len + metric_presets_len);
     }
-    return scan_begin(names, points, time_ms);
+    struct line_scan scan = scan_begin(names, points, time_ms);
+    scan.printed = true;
+    return scan;
 }
 
-/* Every drawing of a line for itself. */
-static void
-scan_drawings(const struct metric_rules *rules, struct line_scan *scan, struct str text)
+/* Every drawing of a line for itself. `ended`: no other follows the last one. */
+static void scan_drawings(const struct metric_rules *rules,
+                          struct line_scan *scan,
+                          struct str text,
+                          bool ended)
 {
     size_t start = 0;
+    scan->partial = true;
     for (size_t i = 0; i < text.len; i++) {
         if (text.ptr[i] == '\r' || text.ptr[i] == '\b') {
             scan_part(rules, scan, str_sub(text, start, i - start), true);
             start = i + 1;
         }
     }
+    scan->partial = !ended || scan->names->legacy;
     scan_part(rules, scan, str_sub(text, start, text.len), true);
 }
 
@@ -138,7 +152,7 @@ void metric_drawing(const struct metric_rules *rules,
                     struct metric_points *points)
 {
     struct line_scan scan = line_begin(rules, names, time_ms, points);
-    scan_drawings(rules, &scan, without_escapes(&names->plain, drawing));
+    scan_drawings(rules, &scan, without_escapes(&names->plain, drawing), false);
 }
 
 void metric_line(const struct metric_rules *rules,
@@ -149,12 +163,15 @@ void metric_line(const struct metric_rules *rules,
 {
     struct line_scan scan = line_begin(rules, names, time_ms, points);
     struct str text = without_escapes(&names->plain, line);
+    if (text.len > 0 && text.ptr[text.len - 1] == '\r' && !names->legacy) {
+        text.len--; /* CRLF is no redraw */
+    }
     if (names->held.len == 0 && str_chr(text, '\r') == text.len
         && str_chr(text, '\b') == text.len) {
         scan_part(rules, &scan, text, false);
         return;
     }
-    scan_drawings(rules, &scan, text);
+    scan_drawings(rules, &scan, text, true);
     scan_flush_held(&scan);
 }
 
@@ -173,7 +190,27 @@ void metric_line_end(const struct metric_rules *rules,
         scan_known_held(&scan, rules->known, names->presets + rules->len);
     }
     scan_flush_held(&scan);
-    scan_flush_case_variants(&scan);
+    scan_finish(&scan);
+}
+
+void metric_line_log_only(const struct metric_rules *rules,
+                          struct metric_names *names,
+                          struct str line,
+                          int64_t time_ms)
+{
+    if (rules->log_rules != NULL && metric_names_may_search(names, time_ms)) {
+        scan_log_rules(names, rules->log_rules, without_escapes(&names->plain, line));
+    }
+}
+
+void metric_line_tick(struct metric_names *names,
+                      int64_t time_ms,
+                      struct metric_points *points)
+{
+    if (names->has_queued) {
+        struct line_scan scan = scan_begin(names, points, time_ms);
+        series_release(&scan);
+    }
 }
 
 static enum err_code
@@ -243,6 +280,39 @@ void metric_names_want_groups(struct metric_names *names,
             metric_names_reserve(names, str_from(pattern_group_name(pattern, g)));
         }
     }
+}
+
+/* Other pruners, and `max`, have options in the program's own steps. */
+static bool splits_epochs(const struct sweep_spec *spec)
+{
+    const struct stop_rule *rule = sweep_spec_stops(spec) ? spec->stop.rules : NULL;
+    if (rule == NULL || strcmp(rule->ops->name, "auto") != 0) {
+        return false;
+    }
+    for (size_t i = 0; i < rule->ops->options_len; i++) {
+        if (strcmp(rule->ops->options[i].name, "max") == 0 && rule->options[i] > 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+struct metric_names *metric_names_for_sweep(const struct sweep_spec *spec,
+                                            const struct metric_rules *rules)
+{
+    struct metric_names *names = metric_names_create();
+    unsigned resumed = spec->run.checkpoint != CHECKPOINT_NONE ? USE_RESUMED : 0;
+    names->legacy = spec->rules < 4;
+    names->splits_epochs = !names->legacy && splits_epochs(spec);
+    for (size_t i = 0; i < (names->legacy ? 1 : results_len(spec)); i++) {
+        const struct objective *result = results_at(spec, i);
+        enum objective_read read = objective_reads(result);
+        unsigned use = read == READ_MIN ? USE_LEAST : read == READ_MAX ? USE_MOST : 0;
+        metric_names_use(names, result->metric, use | resumed);
+    }
+    metric_names_use(names, spec->stop_metric, sweep_spec_stops(spec) ? USE_PRUNED : 0);
+    metric_names_want_groups(names, rules);
+    return names;
 }
 
 enum err_code metric_rules_add_log(struct metric_rules *rules,

@@ -10,7 +10,8 @@
  *
  *   tokenize/   finds the pairs of a name and a number
  *   name/       chooses the metric name of each pair, and hands it to emit/
- *   emit/       gives points their steps, drops repeats and appends them
+ *   emit/       chooses among series, gives points their steps, drops repeats and
+ * appends them
  *
  * Patterns, presets and the file readers in formats/ find their own pairs and enter at
  * a later stage. */
@@ -28,6 +29,7 @@
 struct metric_rules;
 struct metric_source;
 struct log_rule;
+struct sweep_spec;
 
 /* Compiles the `metrics:` of a sweep; len 0 means `output`. Errors name the pattern. */
 enum err_code metric_rules_create(const struct metric_source *sources,
@@ -46,6 +48,10 @@ void metric_rules_destroy(struct metric_rules *rules);
 void metric_names_want_groups(struct metric_names *names,
                               const struct metric_rules *rules);
 
+/* The names of an attempt of this sweep, which `rules` were compiled from. */
+struct metric_names *metric_names_for_sweep(const struct sweep_spec *spec,
+                                            const struct metric_rules *rules) MUST_USE;
+
 /* Appends the points of one line (without its newline; CR and backspace inside end a
  * line too, colours are left out) to `points`, stamped with time_ms. */
 void metric_line(const struct metric_rules *rules,
@@ -61,6 +67,18 @@ void metric_drawing(const struct metric_rules *rules,
                     struct str drawing,
                     int64_t time_ms,
                     struct metric_points *points);
+
+/* For a line whose numbers are no metrics: applies only the rules of `on_log`. */
+void metric_line_log_only(const struct metric_rules *rules,
+                          struct metric_names *names,
+                          struct str line,
+                          int64_t time_ms);
+
+/* Call it about once a second: appends points that have waited long enough for a better
+ * series. */
+void metric_line_tick(struct metric_names *names,
+                      int64_t time_ms,
+                      struct metric_points *points);
 
 /* No line follows: the points of what was held back for a better one. */
 void metric_line_end(const struct metric_rules *rules,

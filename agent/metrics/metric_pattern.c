@@ -5,8 +5,28 @@
 
 #include "agent/metrics/emit/emit.h"
 #include "agent/metrics/state/wanted.h"
+#include "agent/metrics/tokenize/number.h"
 #include "base/num.h"
 #include "base/pattern.h"
+
+/* A group such as [0-9.]+ stops at an exponent, but 2.5 is not the value of "2.5e-05".
+ */
+static bool read_group(struct str line, struct str group, double *value_out)
+{
+    size_t at = (size_t)(group.ptr - line.ptr);
+    struct number number = { 0 };
+    char decimal = '.';
+    char next = at + group.len < line.len ? group.ptr[group.len] : ' ';
+    bool parsed = num_parse_f64_ext(group, value_out) == ERR_OK;
+    if ((!parsed || ascii_is_letter(next))
+        && metric_number(str_sub(line, at, line.len), &decimal, &number) == NUMBER_READ
+        && (parsed ? number.len > group.len
+                   : number.len == group.len && str_chr(group, ',') == group.len)) {
+        *value_out = number.value;
+        return true;
+    }
+    return parsed;
+}
 
 /* The points of one match of a sweep's own pattern: each group is a metric, `step` the
  * step. */
@@ -19,7 +39,7 @@ static void scan_match(struct line_scan *scan,
         struct str name = str_from(pattern_group_name(rule->pattern, i));
         double value = 0;
         if (match->groups[i].ptr == NULL
-            || num_parse_f64_ext(match->groups[i], &value) != ERR_OK) {
+            || !read_group(scan->line, match->groups[i], &value)) {
             continue;
         }
         int64_t step = 0;
@@ -40,6 +60,7 @@ void scan_pattern(struct line_scan *scan,
 {
     struct pattern_match match;
     size_t from = 0;
+    scan->line = line;
     while (from <= line.len) {
         enum err_code code = pattern_match(rule->pattern, line, from, &match);
         metric_names_charge(scan->names, pattern_steps(rule->pattern));

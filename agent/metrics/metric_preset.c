@@ -20,6 +20,7 @@ struct line_rule {
     struct pattern *pair; /* NULL: none */
     char joint;
     enum preset_hold hold;
+    bool fractional;
 };
 
 struct preset_rule {
@@ -182,7 +183,13 @@ static void take_match(struct reading *reading,
     for (size_t i = 0; i < pattern_groups_len(pattern); i++) {
         const char *group = pattern_group_name(pattern, i);
         if (match->groups[i].ptr != NULL && special(&said, group) == NULL) {
-            add_pair(reading, str_from(group), '_', said.name, match->groups[i]);
+            const char *set = reading->memory->set;
+            if (set != NULL && said.name.len == 0) {
+                add_pair(reading, str_from(set), reading->rule->joint, str_from(group),
+                         match->groups[i]);
+            } else {
+                add_pair(reading, str_from(group), '_', said.name, match->groups[i]);
+            }
             has_values = true;
         }
     }
@@ -245,7 +252,15 @@ static bool read_line(struct line_scan *scan,
     struct said said = group_text(rule->line, match);
     struct reading reading = { scan, rule, memory, said.of };
     size_t from = scan->points->items.len;
+    double epoch = 0;
+    scan->line = line;
+    scan->phase = DATA_PHASE_NONE;
     remember(memory, &said);
+    if (rule->fractional && scan->names->splits_epochs
+        && num_parse_f64(said.step, &epoch) == ERR_OK) {
+        memory->has_step =
+            epoch_clock_step(&scan->names->clock, scan->names, epoch, &memory->step);
+    }
     take_match(&reading, rule->line, match);
     if (rule->pair != NULL) {
         scan_pairs(&reading, line, match->end);
@@ -382,6 +397,7 @@ enum err_code preset_rule_create(const struct metric_preset *preset,
         rule->len = i + 1;
         to->hint = str_from(from->hint);
         to->hold = from->hold;
+        to->fractional = from->fractional;
         to->joint = '-';
         if (from->joint != '\0') {
             to->joint = from->joint;

@@ -3,8 +3,10 @@
  * their preset (core/spec/metric_presets.h).
  *
  * Most lines belong to no such program, so candidates are looked up by a line's first
- * byte. */
+ * byte that is no blank or digit. */
 #include "agent/metrics/preset_detect.h"
+
+#include <string.h>
 
 #include "agent/metrics/metric_preset.h"
 #include "base/ascii.h"
@@ -23,7 +25,11 @@ struct known_programs {
     struct preset_rule **presets; /* as in metric_presets; NULL: not needed yet */
     struct sort sorts[SORTS_MAX];
     size_t len;
-    uint64_t by_first[256]; /* bits of the sorts that begin with that byte */
+    /* The sorts that a line with this first_byte may be of. */
+    struct {
+        uint8_t sorts[SORTS_MAX];
+        size_t len;
+    } by_first[256];
 };
 
 static bool begins_with(struct str line, struct str begins)
@@ -51,17 +57,26 @@ static bool begins_with(struct str line, struct str begins)
     return true;
 }
 
-static void add_first(struct known_programs *known, struct str begins, uint64_t bit)
+/* The first byte that is neither a blank nor a digit; 0: there is none. */
+static unsigned char first_byte(struct str text)
 {
-    char first = begins.ptr[0];
-    if (first == '~') {
-        known->by_first[' '] |= bit;
-        first = begins.ptr[1];
+    size_t at = 0;
+    while (at < text.len && (text.ptr[at] == ' ' || ascii_is_digit(text.ptr[at]))) {
+        at++;
     }
-    for (char digit = '0'; first == '#' && digit <= '9'; digit++) {
-        known->by_first[(unsigned char)digit] |= bit;
+    return at < text.len ? (unsigned char)text.ptr[at] : 0;
+}
+
+static void add_first(struct known_programs *known, struct str begins, uint8_t sort)
+{
+    while (begins.len > 0 && strchr(" ~#", begins.ptr[0]) != NULL) {
+        begins = str_sub(begins, 1, begins.len);
     }
-    known->by_first[(unsigned char)first] |= bit;
+    for (size_t c = 0; c < ARRAY_LEN(known->by_first); c++) {
+        if (begins.len == 0 || c == first_byte(begins)) {
+            known->by_first[c].sorts[known->by_first[c].len++] = sort;
+        }
+    }
 }
 
 static void add_sorts(struct known_programs *known, size_t preset, size_t line)
@@ -70,7 +85,7 @@ static void add_sorts(struct known_programs *known, size_t preset, size_t line)
     struct str begins;
     while (str_split_next(&rest, '\n', &begins)) {
         ASSERT(known->len < SORTS_MAX);
-        add_first(known, begins, (uint64_t)1 << known->len);
+        add_first(known, begins, (uint8_t)known->len);
         known->sorts[known->len++] = (struct sort){ begins, preset, line };
     }
 }
@@ -125,11 +140,12 @@ bool scan_known(struct line_scan *scan,
                 struct preset_memory *memories,
                 struct str line)
 {
-    uint64_t sorts = known->by_first[(unsigned char)line.ptr[0]];
-    for (size_t i = 0; sorts >> i != 0; i++) {
-        const struct sort *sort = &known->sorts[i];
+    unsigned char first = first_byte(line);
+    for (size_t i = 0; i < known->by_first[first].len; i++) {
+        const struct sort *sort = &known->sorts[known->by_first[first].sorts[i]];
         struct preset_memory *memory = &memories[sort->preset];
-        if ((sorts >> i & 1) != 0 && begins_with(line, sort->begins)
+        if ((line.ptr[0] == ' ' || sort->begins.ptr[0] != ' ')
+            && begins_with(line, sort->begins)
             && metric_names_has_credit(scan->names, scan->time_ms)
             && scan_preset_sort(scan, preset_of(known, sort->preset), sort->line,
                                 memory, line)) {

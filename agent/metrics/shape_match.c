@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "agent/metrics/emit/emit.h"
-#include "agent/metrics/tokenize/columns.h"
 #include "agent/metrics/tokenize/number.h"
 #include "base/ascii.h"
 #include "base/num.h"
@@ -21,10 +20,15 @@ static bool read_slot(const struct line_scan *scan,
     if (slot->kind == SLOT_POINT || slot->kind == SLOT_STEP) {
         char dot = '.';
         int64_t whole = 0; /* the first fraction of a step changes what it is */
-        return metric_number(rest, slot->json ? &dot : decimal, out) == NUMBER_READ
+        return metric_number(rest, slot->syntax == SYNTAX_JSON ? &dot : decimal, out)
+                   == NUMBER_READ
+               && (slot->syntax != SYNTAX_WORD
+                   || number_is_word(str_sub(rest, 0, out->len)))
                && (slot->kind == SLOT_POINT
-                   || i64_from_f64(out->value, &whole) == ERR_OK
-                   || (scan->names->fractions & 1u << slot->rank) != 0);
+                   || (scan->names->fractions & 1u << slot->rank) != 0
+                   || (i64_from_f64(out->value, &whole) == ERR_OK
+                       && !(scan->names->splits_epochs
+                            && memchr(rest.ptr, '.', out->len) != NULL)));
     }
     int64_t value = 0;
     for (out->len = 0; out->len < rest.len && ascii_is_digit(rest.ptr[out->len]);
@@ -77,33 +81,39 @@ take_slots(struct line_scan *scan, const struct line_shape *shape, const double 
 {
     for (size_t i = 0; i < shape->len; i++) {
         const struct shape_slot *slot = &shape->slots[i];
-        if (slot->kind == SLOT_POINT) {
+        if (slot->series != NULL) {
+            struct observation seen = { .series = slot->series,
+                                        .layout = shape->layout,
+                                        .batch = -1 };
+            scan_observe(scan, seen, values[i]);
+        } else if (slot->kind == SLOT_POINT) {
             scan_entry(scan, slot->entry, values[i]);
         } else if (slot->kind == SLOT_STEP) {
-            scan_pair(scan, slot->name, values[i]);
+            scan_step_pair(scan, slot->name, slot->rank, values[i]);
         } else if (slot->kind == SLOT_STEP_BEFORE) {
             scan_step(scan, slot->rank, (int64_t)values[i]);
         }
     }
 }
 
-bool scan_shape(struct line_scan *scan, struct str line)
+const struct line_shape *scan_shape(struct line_scan *scan, struct str line)
 {
     struct metric_names *names = scan->names;
     for (size_t i = 0; i < names->shapes_len && line.len <= SHAPE_BYTES_MAX; i++) {
         const struct line_shape *shape = &names->shapes[i];
         double values[SHAPE_SLOTS_MAX];
-        if (shape->meant == names->meant && has_shape(scan, shape, line, values)) {
+        if (shape->meant != names->meant || shape->printed != scan->printed
+            || (shape->section_before != names->section && shape->has_pairs)
+            || !has_shape(scan, shape, line, values)) {
+            continue;
+        }
+        if (shape->has_pairs) {
             size_t from = scan->points->items.len;
-            if (!shape->has_pairs) {
-                tokenize_columns(scan, line); /* it may be a header */
-                return true;
-            }
             take_slots(scan, shape, values);
             scan_accumulate_step(scan);
             scan_settle(scan, from);
-            return true;
         }
+        return shape;
     }
-    return false;
+    return NULL;
 }

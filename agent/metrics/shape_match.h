@@ -5,7 +5,7 @@
 
 #include "agent/metrics/state/scan.h"
 
-/* Emits the points of the line; false: its shape is unknown. */
-bool scan_shape(struct line_scan *scan, struct str line);
+/* Emits the points of the line, and returns its shape; NULL: that is unknown. */
+const struct line_shape *scan_shape(struct line_scan *scan, struct str line);
 
 #endif

@@ -53,10 +53,7 @@ execution_get(struct chaos_record *record, uint64_t trial, uint64_t attempt)
         found = mem_alloc(sizeof *found);
         found->trial = trial;
         found->attempt = attempt;
-        found->names = metric_names_create();
-        metric_names_want(found->names, record->spec->objective.metric);
-        metric_names_want(found->names, record->spec->stop_metric);
-        metric_names_want_groups(found->names, record->rules);
+        found->names = metric_names_for_sweep(record->spec, record->rules);
         map_u64_set(&record->executions, key_of(trial, attempt), found);
     }
     return found;

@@ -181,10 +181,11 @@ static const struct preset_line sklearn[] = {
  * scripts end with "  eval_loss  =  0.3". */
 static const struct preset_line huggingface[] = {
     { .hint = "'epoch': ",
-      .line = "^\\s*\\{(?=.*'epoch': '?(?<step>[0-9.]+)'?[,}])",
+      .line = "^\\s*\\{(?=.*'epoch': '?(?<step>" NUM ")'?[,}])",
       .pair = "'(?!epoch')(?<name>[A-Za-z_][A-Za-z0-9_./@-]*)': '?" VALUE "'?(?=[,}])",
       .begins = "~{'",
-      .sign = "'(?:learning_rate|eval_runtime|train_runtime)': " },
+      .sign = "'(?:learning_rate|eval_runtime|train_runtime)': ",
+      .fractional = true },
     { .hint = " = ",
       .line = "^  (?!epoch )(?<name>[a-z_][A-Za-z0-9_./@-]*) += +" VALUE "$" },
 };
@@ -207,6 +208,35 @@ static const struct preset_line stable_baselines[] = {
       .hold = PRESET_HOLD_BLOCK },
     { .hint = "--------------------", .line = "^-{20,}$", .begins = "----------" },
 };
+
+/* The summary of pycocotools, once for each type of annotation:
+ * " Average Precision  (AP) @[ IoU=0.50:0.95 | area=   all | maxDets=100 ] = 0.372". */
+#define COCO_ROW(iou, area, dets, name)                                                \
+    "IoU=" iou " *\\| area= *" area " \\| maxDets= *" dets " \\] = (?<" name ">" NUM ")"
+#define COCO_ALL "0\\.50:0\\.95"
+#define COCO_ANY "[0-9]+"
+/* clang-format off */
+static const struct preset_line coco[] = {
+    { .hint = "(AP) @[",
+      .line = "^ ?Average Precision +\\(AP\\) @\\[ (?:"
+              COCO_ROW(COCO_ALL, "all", COCO_ANY, "AP") "|"
+              COCO_ROW("0\\.50", "all", COCO_ANY, "AP50") "|"
+              COCO_ROW("0\\.75", "all", COCO_ANY, "AP75") "|"
+              COCO_ROW(COCO_ALL, "small", COCO_ANY, "APs") "|"
+              COCO_ROW(COCO_ALL, "medium", COCO_ANY, "APm") "|"
+              COCO_ROW(COCO_ALL, "large", COCO_ANY, "APl") ")",
+      .joint = '/',
+      .begins = "~Average Precision" },
+    { .hint = "(AR) @[",
+      .line = "^ ?Average Recall +\\(AR\\) @\\[ (?:"
+              COCO_ROW(COCO_ALL, "all", "(?:20|100)", "AR") "|)",
+      .joint = '/',
+      .begins = "~Average Recall" },
+    { .hint = " ",
+      .line = "^(?:IoU metric: |Evaluate annotation type \\*)(?<set>[a-z]+)",
+      .begins = "IoU metric: \nEvaluate annotation" },
+};
+/* clang-format on */
 
 const struct metric_preset metric_presets[] = {
     { "xgboost",
@@ -234,6 +264,8 @@ const struct metric_preset metric_presets[] = {
       LINES(huggingface) },
     { "stable-baselines3", "`|    ep_rew_mean | 0.477 |`, in a table with its steps",
       LINES(stable_baselines) },
+    { "coco", "`Average Precision  (AP) @[ IoU=0.50:0.95 | area= all | … ] = 0.372`",
+      LINES(coco) },
 };
 const size_t metric_presets_len = ARRAY_LEN(metric_presets);
 

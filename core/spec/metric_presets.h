@@ -6,7 +6,8 @@
  * From the end of that match on, `pair` is searched again and again (each search starts
  * where the last match ended). What the named groups of both patterns mean:
  *
- *   step         the step of all points of the line; a fraction is rounded up
+ *   step         the step of all points of the line; a fraction is rounded up,
+ *                except for `pruner: auto` (agent/metrics/state/epoch_steps.h)
  *   name, value  a point of that name; where they stand on two lines, the name comes
  *                first
  *   set          what the value was measured on: goes before the name, with `joint`;
@@ -23,6 +24,7 @@
 #ifndef CORE_SPEC_METRIC_PRESETS_H
 #define CORE_SPEC_METRIC_PRESETS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 enum preset_hold {
@@ -48,6 +50,7 @@ struct preset_line {
     const char *sign; /* PCRE2 that must match as well then; NULL: nothing more */
     char joint;       /* NUL: '-' */
     enum preset_hold hold;
+    bool fractional; /* the step is an epoch that may have a fraction */
 };
 
 struct metric_preset {

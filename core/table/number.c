@@ -188,14 +188,16 @@ static size_t plain_digits(const struct digits *digits, size_t decimal_at, char 
 
 /* ---- numbers ---- */
 
-/* "e-3", also as Fortran writes it ("D-03"); *out ends in it. False: something else
- * stands there. */
+/* "e-3", also as Fortran ("D-03") and Julia ("f-3") write it; *out ends in it.
+ * False: something else stands there. */
 static bool add_exponent(struct str text, char *out, size_t *len)
 {
     if (text.len == 0) {
         return true;
     }
-    if (strchr("eEdD", text.ptr[0]) == NULL || *len + text.len > NUMBER_BYTES_MAX) {
+    /* Julia always writes a dot, unlike a hash such as "12f3". */
+    const char *letters = memchr(out, '.', *len) != NULL ? "eEdDf" : "eEdD";
+    if (strchr(letters, text.ptr[0]) == NULL || *len + text.len > NUMBER_BYTES_MAX) {
         return false;
     }
     out[(*len)++] = 'e';

@@ -93,10 +93,7 @@ enum err_code metric_source_lines(const struct sweep_spec *spec,
     if (code != ERR_OK) {
         return code;
     }
-    struct metric_names *names = metric_names_create();
-    metric_names_want(names, spec->objective.metric);
-    metric_names_want(names, spec->stop_metric);
-    metric_names_want_groups(names, rules);
+    struct metric_names *names = metric_names_for_sweep(spec, rules);
     *lines_out = json_object();
     read_lines(rules, names, output, *lines_out);
     metric_names_destroy(names);

@@ -6,6 +6,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "agent/metrics/emit/series_route.h"
 #include "base/num.h"
 
 /* So long a bar that is drawn again and again for one step says nothing. */
@@ -20,17 +21,6 @@ static struct name_entry *entry_of(const struct agent_point *point)
     struct name_entry *entry = NULL;
     memcpy(&entry, &base, sizeof(void *));
     return entry;
-}
-
-struct line_scan
-scan_begin(struct metric_names *names, struct metric_points *points, int64_t time_ms)
-{
-    return (struct line_scan){ .names = names,
-                               .points = points,
-                               .time_ms = time_ms,
-                               .first = points->items.len,
-                               .source_first = points->items.len,
-                               .step_rank = STEP_NONE };
 }
 
 /* An earlier source of this line gave this name already. */
@@ -57,6 +47,15 @@ void scan_entry(struct line_scan *scan, struct name_entry *entry, double value)
                                      .time_ms = scan->time_ms,
                                      .value = value };
         vec_push(&scan->points->items, point);
+    }
+}
+
+void scan_observe(struct line_scan *scan, struct observation seen, double value)
+{
+    seen.point = scan->points->items.len;
+    scan_entry(scan, seen.series->target, value);
+    if (scan->points->items.len > seen.point && !scan->muted) {
+        vec_push(&scan->names->observed, seen);
     }
 }
 
@@ -112,11 +111,19 @@ static void take_point(struct metric_names *names, const struct agent_point *poi
     }
 }
 
-void scan_flush_case_variants(struct line_scan *scan)
+void scan_append(struct line_scan *scan, const struct agent_point *point)
 {
+    scan_flush_held(scan); /* those are older */
+    take_point(scan->names, point);
+    vec_push(&scan->points->items, *point);
+}
+
+void scan_finish(struct line_scan *scan)
+{
+    series_finish(scan);
     for (size_t i = 0; i < scan->names->wanted.len; i++) {
         struct wanted_name *wanted = &scan->names->wanted.ptr[i];
-        struct name_entry *entry = map_str_get(&scan->names->entries, wanted->name);
+        const struct name_entry *entry = wanted->entry;
         size_t len = entry->count == 0 ? wanted->capital.len : 0;
         for (size_t p = 0; p < len; p++) {
             struct agent_point point = wanted->capital.ptr[p];
@@ -195,20 +202,17 @@ static void hold(struct line_scan *scan, size_t from)
     scan->drew = true;
 }
 
-void scan_settle(struct line_scan *scan, size_t from)
+static void number_points(struct line_scan *scan, size_t from)
 {
     bool stepped = scan->step_rank < STEP_NONE;
-    if (scan->drawn && stepped && scan->points->items.len > from) {
-        hold(scan, from);
-        scan->step_rank = STEP_NONE;
-        scan->has_epoch = false;
-        return;
-    }
     size_t len = from;
     for (size_t i = from; i < scan->points->items.len; i++) {
         struct agent_point point = scan->points->items.ptr[i];
         struct name_entry *entry = entry_of(&point);
         point.step = stepped ? scan->step : (int64_t)entry->count;
+        if (!stepped && scan->names->clock.begun && entry->last_step > point.step) {
+            point.step = entry->last_step; /* a count is far below thousandths */
+        }
         scan->settled++;
         if (is_new(scan, entry, &point, stepped)) {
             entry->counted |= !stepped || scan->numbered;
@@ -217,12 +221,52 @@ void scan_settle(struct line_scan *scan, size_t from)
         }
     }
     scan->points->items.len = len;
+}
+
+void scan_settle(struct line_scan *scan, size_t from)
+{
+    if (scan->names->observed.len > 0) {
+        series_route(scan);
+    }
+    if (scan->drawn && scan->step_rank < STEP_NONE && scan->points->items.len > from) {
+        hold(scan, from);
+    } else {
+        number_points(scan, from);
+    }
     scan->step_rank = STEP_NONE;
     scan->has_epoch = false;
+    if (scan->names->has_queued) {
+        series_release(scan);
+    }
+}
+
+void scan_fractional(struct metric_names *names, size_t rank)
+{
+    names->meant += (names->fractions & 1u << rank) == 0 ? 1u : 0u;
+    names->fractions |= 1u << rank;
+}
+
+void scan_split_epoch(struct line_scan *scan, double epoch)
+{
+    struct metric_names *names = scan->names;
+    if (scan->step_rank > STEP_EPOCH
+        && epoch_clock_step(&names->clock, names, epoch, &scan->step)) {
+        scan->step_rank = STEP_EPOCH;
+        /* After a resume, a whole epoch before the first fraction is not comparable. */
+        scan->numbered = names->had_whole_epochs;
+    }
 }
 
 void scan_step(struct line_scan *scan, size_t rank, int64_t step)
 {
+    struct metric_names *names = scan->names;
+    if (names->splits_epochs && rank == STEP_EPOCH) {
+        if ((names->fractions & 1u << rank) != 0) {
+            scan_split_epoch(scan, (double)step);
+            return;
+        }
+        names->had_whole_epochs |= step != 0;
+    }
     if (rank < scan->step_rank) {
         scan->step_rank = rank;
         scan->step = step;
@@ -233,23 +277,19 @@ void scan_step(struct line_scan *scan, size_t rank, int64_t step)
     }
 }
 
-void scan_pair(struct line_scan *scan, struct str name, double value)
+void scan_step_pair(struct line_scan *scan, struct str name, size_t rank, double value)
 {
     int64_t step = 0;
-    size_t rank = metric_step_rank(name);
-    if (rank == STEP_NONE) {
-        scan_point(scan, name, value);
+    if (i64_from_f64(value, &step) != ERR_OK) {
+        scan_fractional(scan->names, rank);
+    }
+    if ((scan->names->fractions & 1u << rank) == 0) {
+        scan_step(scan, rank, step);
         return;
     }
-    unsigned bit = 1u << rank;
-    if (i64_from_f64(value, &step) != ERR_OK && (scan->names->fractions & bit) == 0) {
-        scan->names->fractions |= bit;
-        scan->names->meant++;
-    }
-    if ((scan->names->fractions & bit) != 0) {
-        scan_point(scan, name, value); /* epoch=0.5, so epoch=1 is no step either */
-    } else {
-        scan_step(scan, rank, step);
+    scan_point(scan, name, value); /* epoch=0.5, so epoch=1 is a metric too */
+    if (rank == STEP_EPOCH && scan->names->splits_epochs) {
+        scan_split_epoch(scan, value);
     }
 }
 

@@ -90,8 +90,14 @@ static void add_cell(struct metric_json *json, const char *name, const json_t *v
     double number = 0;
     struct str text;
     enum cell_kind is = classify_value(value, &number, &text);
+    /* It matters whether an epoch is written as 1 or as 1.0. */
+    AUTO_FREE char *digits =
+        column != NULL && row_column_is_integer(column) && json_is_real(value)
+            ? mem_printf("%.17f", number)
+            : NULL;
     if (column != NULL) {
-        metric_rows_cell(json->rows, column, is, number, text);
+        metric_rows_cell(json->rows, column, is, number,
+                         digits != NULL ? str_from(digits) : text);
     }
 }
 

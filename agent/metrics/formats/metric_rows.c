@@ -39,6 +39,7 @@ struct row_column {
     bool whole;   /* by its name it is no metric */
     size_t rank;  /* COLUMN_STEP: the least is the best */
     bool numbers; /* it has had some */
+    bool decimal; /* COLUMN_STEP: it had a number like 1.0 */
     bool told;    /* why one is missing */
     /* Cells of rows in a row that had a number, up to 2; gaps are none of its habits
      * until one is filled again. */
@@ -71,6 +72,9 @@ struct metric_rows {
     size_t reasons;
     bool stepped;              /* rows have told steps */
     bool fractions;            /* … with fractions, so they are counted */
+    bool numbered;             /* the steps are not positions in the trial */
+    struct epoch_clock clock;  /* begun: steps are thousandths of epochs */
+    enum data_phase phase;     /* that a cell of the row names */
     bool rises;                /* within this lap */
     uint64_t lap;              /* steps began anew so often */
     double step;               /* the last one that a row told */
@@ -149,6 +153,16 @@ bool row_column_is_integer(const struct row_column *column)
 /* ---- cells ------------------------------------------------------------------------
  */
 
+static bool is_decimal(struct str text)
+{
+    size_t dot = 0;
+    while (dot < text.len && ascii_is_digit(text.ptr[dot])) {
+        dot++;
+    }
+    return dot > 0 && dot + 1 < text.len && text.ptr[dot] == '.'
+           && ascii_is_digit(text.ptr[dot + 1]);
+}
+
 void metric_rows_cell(struct metric_rows *rows,
                       struct row_column *column,
                       enum cell_kind is,
@@ -169,6 +183,10 @@ void metric_rows_cell(struct metric_rows *rows,
     } else if (column->kind != COLUMN_METRIC
                && is_one_of(text, sums, ARRAY_LEN(sums))) {
         cell.hash = SUM_HASH;
+    } else if (column->kind == COLUMN_STEP && is == CELL_NUMBER) {
+        column->decimal |= is_decimal(text);
+    } else if (is == CELL_TEXT && rows->phase == DATA_PHASE_NONE) {
+        rows->phase = word_kind_phase(word_kind_of(text));
     }
     vec_push(&rows->cells, cell);
 }
@@ -240,17 +258,17 @@ static void look_at_gaps(struct metric_rows *rows, int64_t step)
 /* ---- steps ------------------------------------------------------------------------
  */
 
-/* The best step that the row tells; NaN: none. */
-static double row_step(const struct metric_rows *rows)
+/* The cell with the row's best step; NULL: none. */
+static const struct row_cell *step_cell(const struct metric_rows *rows)
 {
     size_t best = STEP_NONE + 1;
-    double step = (double)NAN;
+    const struct row_cell *step = NULL;
     for (size_t i = 0; i < rows->cells.len; i++) {
         const struct row_cell *cell = &rows->cells.ptr[i];
         if (cell->column->kind == COLUMN_STEP && cell->column->rank < best
             && cell->is == CELL_NUMBER && isfinite(cell->value)) {
             best = cell->column->rank;
-            step = cell->value;
+            step = cell;
         }
     }
     return step;
@@ -273,10 +291,19 @@ static bool restarts(const struct metric_rows *rows, double step)
 
 /* The step that is stored for the one that a row tells: the curve goes on when steps
  * begin anew, and half epochs are counted. */
-static int64_t give_step(struct metric_rows *rows, double told)
+static int64_t give_step(struct metric_rows *rows,
+                         struct metric_names *names,
+                         const struct row_cell *cell)
 {
+    double told = cell->value;
     int64_t step = 0;
-    rows->fractions = rows->fractions || i64_from_f64(told, &step) != ERR_OK;
+    bool whole = i64_from_f64(told, &step) == ERR_OK;
+    if (names->splits_epochs && cell->column->rank == STEP_EPOCH
+        && (!whole || cell->column->decimal || rows->clock.begun)) {
+        rows->numbered |= !rows->clock.begun && rows->top > 0;
+        whole = epoch_clock_step(&rows->clock, names, told, &step);
+    }
+    rows->fractions = rows->fractions || !whole;
     bool restarted = restarts(rows, told);
     if (rows->fractions) {
         bool same =
@@ -411,11 +438,12 @@ static bool is_of_fold(struct metric_rows *rows, double step)
 /* The step that the row gets; false: its points are counted. */
 static bool find_step(struct metric_rows *rows,
                       struct row_place place,
-                      double told,
+                      struct metric_names *names,
                       int64_t *step_out)
 {
-    if (!isnan(told)) {
-        *step_out = give_step(rows, told);
+    const struct row_cell *cell = step_cell(rows);
+    if (cell != NULL) {
+        *step_out = give_step(rows, names, cell);
     } else if (rows->stepped) {
         *step_out = rows->top; /* behind the last epoch: what a test gave */
     } else {
@@ -452,7 +480,8 @@ static void read_row(struct metric_rows *rows,
                      struct row_place place,
                      const struct metric_sink *sink)
 {
-    double told = row_step(rows);
+    const struct row_cell *cell = step_cell(rows);
+    double told = cell != NULL ? cell->value : (double)NAN;
     struct row_past now = past_of(rows, told);
     struct row_past none = { 0 };
     bool old = false;
@@ -463,6 +492,7 @@ static void read_row(struct metric_rows *rows,
     }
     struct line_scan scan = scan_begin(sink->names, sink->points, sink->time_ms);
     bool stepped = true;
+    scan.phase = rows->phase;
     scan.rereads = old && past->first == now.first && !(isnan(told) && !place.counted);
     now.step = past->step;
     *past = now;
@@ -471,14 +501,15 @@ static void read_row(struct metric_rows *rows,
         return;
     }
     if (!scan.rereads) {
-        stepped = find_step(rows, place, told, &now.step);
+        stepped = find_step(rows, place, sink->names, &now.step);
         rows->top = stepped && now.step > rows->top ? now.step : rows->top;
         past->step = now.step;
         look_at_gaps(rows, now.step);
     }
     if (stepped) {
         scan_set_step(&scan, now.step);
-        scan.numbered = !rows->stepped || rows->fractions || rows->lap > 0;
+        scan.numbered =
+            !rows->stepped || rows->fractions || rows->numbered || rows->lap > 0;
     }
     emit_points(rows, &scan, sink);
     remember_numbers(rows, told);
@@ -490,6 +521,7 @@ void metric_rows_end(struct metric_rows *rows,
 {
     if (rows->cells.len > 0) {
         read_row(rows, place, sink);
+        rows->phase = DATA_PHASE_NONE;
         vec_reset(&rows->cells);
     }
 }

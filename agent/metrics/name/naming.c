@@ -1,17 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* naming.c – the second stage: chooses the metric name of each pair, and finds a step
- * that is printed without a separator. Pure.
+/* naming.c – the second stage: chooses the metric name of each pair. Pure.
  *
  * Words before a name become part of it when they qualify it ("val loss") or when the
- * line has the name twice. A name that matches one in the sweep file takes that
- * spelling. */
+ * line has the name twice. A name that matches one in the sweep file becomes a series
+ * of that metric (state/series.h). Sweeps from before SWEEP_RULES 4 use resolve_name
+ * instead, so that their new trials stay comparable with the old ones. */
 #include "agent/metrics/name/naming.h"
 
 #include <string.h>
 #include <strings.h>
 
 #include "agent/metrics/emit/emit.h"
+#include "agent/metrics/name/line_step.h"
 #include "agent/metrics/name/qualifier.h"
+#include "agent/metrics/name/running_mean.h"
+#include "agent/metrics/name/series_match.h"
 #include "agent/metrics/name/shape_learn.h"
 #include "agent/metrics/state/wanted.h"
 #include "base/ascii.h"
@@ -21,8 +24,6 @@
 #define WORDS_MAX 3
 /* Lines with more pairs are no sentences. */
 #define DUPLICATE_PAIRS_MAX 32u
-/* The step is named within the first bytes of a line. */
-#define STEP_WITHIN 256u
 
 /* ---- names that a line has twice --------------------------------------------------
  */
@@ -168,14 +169,6 @@ static bool is_wanted_entry(const struct metric_names *names, struct str name)
     return false;
 }
 
-/* A pair and its name, unless it matches a metric of the sweep file. */
-struct candidate {
-    const struct metric_pair *pair;
-    struct str name;
-    enum qualifier qualifier;
-    bool duplicated; /* the line has such a name twice */
-};
-
 /* How well it matches the wanted name; QUALIFIER_UNSEEN: not at all. */
 static enum qualifier match_rank(const struct candidate *candidate, struct str wanted)
 {
@@ -216,9 +209,9 @@ static struct str resolve_name(struct metric_names *names,
     return candidate->name;
 }
 
-/* The metric name of a pair on a free-form line. */
-static struct str
-resolve_pair(struct metric_names *names, size_t at, struct heading *heading)
+/* The pair with its own name on a free-form line. */
+static struct candidate
+candidate_of(struct metric_names *names, size_t at, struct heading *heading)
 {
     const struct metric_pair *pair = &names->pairs.ptr[at];
     struct candidate candidate = { .pair = pair,
@@ -226,65 +219,49 @@ resolve_pair(struct metric_names *names, size_t at, struct heading *heading)
     size_t words = 0;
     candidate.duplicated = candidate.name.ptr != pair->name.ptr;
     candidate.qualifier = pair_qualifier(pair, &words);
-    if (!candidate.duplicated && words > 0) {
+    if (pair->in_row) {
+        candidate.name = pair_with_prefix(pair);
+    } else if (!candidate.duplicated && words > 0) {
         struct str before = pair->before;
         candidate.name = joined(&names->phrase,
                                 str_sub(before, before.len - words, words), pair->name);
     }
-    return resolve_name(names, &candidate);
+    return candidate;
 }
 
-/* ---- the step ---------------------------------------------------------------------
- */
+/* ---- suffixes in parentheses ---- */
 
-/* The whole number behind a word: "Epoch 10/30", "Step [100/600]". *text_out is empty
- * where it has marks for thousands. */
-static bool
-integer_after(struct str text, size_t at, int64_t *out, struct str *text_out)
+static struct str with_suffix(const struct metric_pair *pair)
 {
-    while (at < text.len && strchr(" \t[(#:", text.ptr[at]) != NULL) {
-        at++;
-    }
-    size_t digits = 0;
-    size_t begin = at;
-    int64_t value = 0;
-    for (; at < text.len && digits < 18; at++) {
-        char c = text.ptr[at];
-        bool digit = c >= '0' && c <= '9';
-        if (digit) {
-            value = value * 10 + (c - '0');
-            digits++;
-        } else if (c != ',' || at + 1 >= text.len || text.ptr[at + 1] < '0'
-                   || text.ptr[at + 1] > '9') {
-            break;
-        }
-    }
-    *out = value;
-    *text_out = str_sub(text, begin, at - begin == digits ? digits : 0);
-    return digits > 0
-           && (at >= text.len
-               || (!metric_is_name_char(text.ptr[at]) || text.ptr[at] == '/'));
+    return str_from_n(pair->name.ptr, pair->name.len + pair->suffix_len);
 }
 
-/* Finds a step without a separator ("Epoch 3") before the first name. */
-static void step_before(struct line_scan *scan, struct str text)
+static bool needs_suffix(const struct metric_names *names,
+                         const struct metric_pair *pair)
 {
-    text = str_sub(text, 0, STEP_WITHIN);
-    for (size_t at = 0; at < text.len; at++) {
-        size_t begin = at;
-        while (at < text.len && ascii_lower(text.ptr[at]) >= 'a'
-               && ascii_lower(text.ptr[at]) <= 'z') {
-            at++;
+    struct metric_pair whole = { .name = with_suffix(pair), .before = pair->before };
+    for (size_t i = 0; i < names->pairs.len; i++) {
+        const struct metric_pair *other = &names->pairs.ptr[i];
+        if (str_eq(other->name, pair->name)
+            && !str_eq(with_suffix(other), whole.name)) {
+            return metric_step_rank(pair->name) == STEP_NONE;
         }
-        size_t rank = at - begin >= 4 && at - begin <= 9
-                          ? metric_step_rank(str_sub(text, begin, at - begin))
-                          : STEP_NONE;
-        int64_t step = 0;
-        struct str number = { 0 };
-        if (rank < STEP_NONE && integer_after(text, at, &step, &number)) {
-            scan_step(scan, rank, step);
-            shape_add(scan->names, number,
-                      (struct shape_slot){ .kind = SLOT_STEP_BEFORE, .rank = rank });
+    }
+    return metric_is_wanted(names, &whole) && whole.name.len > pair->name.len;
+}
+
+/* "AP (L)" keeps its suffix if the line also has "AP", or the sweep file names it. */
+static void keep_suffixes(struct metric_names *names)
+{
+    uint32_t keeps = 0;
+    for (size_t i = 0; i < names->pairs.len && i < DUPLICATE_PAIRS_MAX; i++) {
+        const struct metric_pair *pair = &names->pairs.ptr[i];
+        keeps |= pair->suffix_len > 0 && needs_suffix(names, pair) ? 1u << i : 0;
+    }
+    for (size_t i = 0; keeps != 0; i++, keeps >>= 1) {
+        if (keeps & 1) {
+            names->pairs.ptr[i].name = with_suffix(&names->pairs.ptr[i]);
+            names->pairs.ptr[i].suffix_len = 0;
         }
     }
 }
@@ -305,42 +282,128 @@ static bool has_own_numbers(struct str name)
     return false;
 }
 
-/* Lines of this shape have the same name at this place. */
-static void learn(struct line_scan *scan,
-                  const struct metric_pair *pair,
-                  struct str name,
-                  bool step)
+/* Lines of this shape have the same slot at this place. */
+static void
+learn(struct line_scan *scan, const struct metric_pair *pair, struct shape_slot slot)
+{
+    bool fixed =
+        pair->owned == NULL && !pair->unclear && !has_own_numbers(with_suffix(pair))
+        && (slot.kind == SLOT_STEP || slot.entry != NULL || slot.series != NULL);
+    slot.syntax = pair->syntax;
+    shape_add(scan->names, fixed ? pair->number : (struct str){ 0 }, slot);
+}
+
+static void
+take_step(struct line_scan *scan, const struct metric_pair *pair, size_t rank)
+{
+    /* "epoch=1.0" has to get the step that it would get after "epoch=0.5". */
+    if (rank == STEP_EPOCH && scan->names->splits_epochs
+        && str_chr(pair->digits, '.') < pair->digits.len) {
+        scan_fractional(scan->names, rank);
+    }
+    if (!pair->unclear) {
+        scan_step_pair(scan, pair->name, rank, pair->value);
+    }
+    if (scan->names->learning) {
+        learn(
+            scan, pair,
+            (struct shape_slot){ .kind = SLOT_STEP, .name = pair->name, .rank = rank });
+    }
+}
+
+static void add_doubts(const struct metric_names *names,
+                       const struct metric_pair *pair,
+                       struct series *series)
+{
+    series->doubts |= pair->has_second ? DOUBT_PARENTHESES : 0u;
+    for (size_t i = 0; i < names->observed.len && i < DUPLICATE_PAIRS_MAX; i++) {
+        series->doubts |=
+            names->observed.ptr[i].series == series ? DOUBT_SAME_LINE : 0u;
+    }
+}
+
+/* Gives the value to each metric of the sweep file that it matches. Returns the last
+ * such series, or NULL. */
+static struct series *observe(struct line_scan *scan,
+                              const struct candidate *candidate,
+                              struct observation seen)
 {
     struct metric_names *names = scan->names;
-    struct shape_slot slot = { .kind = step ? SLOT_STEP : SLOT_POINT,
-                               .json = pair->json,
-                               .entry = map_str_get(&names->entries, name) };
-    if (!names->learning) {
-        return;
+    struct series *last = NULL;
+    seen.batch = candidate->pair->running ? seen.batch : -1;
+    for (size_t w = 0; w < names->wanted.len; w++) {
+        struct wanted_name *wanted = &names->wanted.ptr[w];
+        seen.series =
+            series_match(scan, candidate, wanted, match_rank(candidate, wanted->name));
+        if (seen.series != NULL) {
+            add_doubts(names, candidate->pair, seen.series);
+            scan_observe(scan, seen, candidate->pair->value);
+            names->learning &= last == NULL; /* a slot has one series */
+            last = seen.series;
+        }
     }
-    bool fixed = pair->owned == NULL && !pair->unclear && !has_own_numbers(pair->name)
-                 && (step || slot.entry != NULL);
-    slot.name = step ? pair->name : (struct str){ 0 };
-    slot.rank = metric_step_rank(pair->name);
-    shape_add(names, fixed ? pair->number : (struct str){ 0 }, slot);
+    return last;
+}
+
+static void take_value(struct line_scan *scan,
+                       const struct candidate *candidate,
+                       struct observation seen)
+{
+    struct metric_names *names = scan->names;
+    const struct metric_pair *pair = candidate->pair;
+    struct str name = names->legacy ? resolve_name(names, candidate) : candidate->name;
+    struct series *series = names->legacy ? NULL : observe(scan, candidate, seen);
+    if (series == NULL && (!pair->unclear || is_wanted_entry(names, name))) {
+        scan_point(scan, name, pair->value);
+    }
+    if (names->learning) {
+        learn(scan, pair,
+              (struct shape_slot){ .kind = SLOT_POINT,
+                                   .series = series,
+                                   .entry = map_str_get(&names->entries, name) });
+    }
+}
+
+/* A hash of the line's names; never 0. */
+static uint32_t layout_of(const struct metric_names *names)
+{
+    uint32_t layout = 0;
+    for (size_t i = 0; i < names->pairs.len; i++) {
+        struct str name = names->pairs.ptr[i].name;
+        layout = layout * 31 + (uint32_t)name.len;
+        layout = layout * 31 + (unsigned char)str_at(name, 0);
+    }
+    return layout | 1;
 }
 
 void name_pairs(struct line_scan *scan)
 {
     struct metric_names *names = scan->names;
     struct heading heading = { 0 };
-    pair_rename_from_sentence(&names->pairs.ptr[0]);
-    find_exact(names);
-    for (size_t i = 0; i < names->pairs.len; i++) {
-        struct metric_pair *pair = &names->pairs.ptr[i];
-        bool is_step = metric_step_rank(pair->name) < STEP_NONE;
-        struct str name = is_step ? pair->name : resolve_pair(names, i, &heading);
-        if (!pair->unclear || is_wanted_entry(names, name)) {
-            scan_pair(scan, name, pair->value);
-        }
-        learn(scan, pair, name, is_step);
+    struct observation seen = { .batch = -1 };
+    if (!names->pairs.ptr[0].in_row) {
+        pair_rename_from_sentence(&names->pairs.ptr[0]);
     }
-    if (scan->step_rank == STEP_NONE) {
+    if (names->legacy) {
+        find_exact(names);
+    } else if (scan->line.len > 0) {
+        seen.layout = names->learned.layout = layout_of(names);
+        if (str_chr(scan->line, '(') < scan->line.len) {
+            keep_suffixes(names);
+            seen.batch = take_running_means(scan);
+        }
+    }
+    for (size_t i = 0; i < names->pairs.len; i++) {
+        const struct metric_pair *pair = &names->pairs.ptr[i];
+        size_t rank = metric_step_rank(pair->name);
+        if (rank < STEP_NONE && !pair_is_duration(scan, pair)) {
+            take_step(scan, pair, rank);
+        } else {
+            struct candidate candidate = candidate_of(names, i, &heading);
+            take_value(scan, &candidate, seen);
+        }
+    }
+    if (scan->step_rank == STEP_NONE && !names->pairs.ptr[0].in_row) {
         step_before(scan, names->pairs.ptr[0].before);
     }
     scan_accumulate_step(scan);
@@ -350,7 +413,10 @@ void name_pairs(struct line_scan *scan)
 void name_preset_pairs(struct line_scan *scan)
 {
     struct metric_names *names = scan->names;
-    find_exact(names);
+    names->learning = false;
+    if (names->legacy) {
+        find_exact(names);
+    }
     for (size_t i = 0; i < names->pairs.len; i++) {
         const struct metric_pair *pair = &names->pairs.ptr[i];
         size_t words = 0;
@@ -358,7 +424,7 @@ void name_preset_pairs(struct line_scan *scan)
                                        .name = pair_with_prefix(pair),
                                        .qualifier = pair_qualifier(pair, &words),
                                        .duplicated = has_duplicate(names, i, 0) };
-        scan_point(scan, resolve_name(names, &candidate), pair->value);
+        take_value(scan, &candidate, (struct observation){ .batch = -1 });
     }
     metric_pairs_reset(names);
 }

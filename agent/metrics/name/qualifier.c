@@ -45,7 +45,8 @@ static enum qualifier heading_of(struct str word)
         word.len--;
     }
     for (size_t i = 0; i < ARRAY_LEN(headings) && word.len > 2; i++) {
-        if (str_eq_nocase_c(word, headings[i].word)) {
+        if (ascii_lower(word.ptr[0]) == headings[i].word[0]
+            && str_eq_nocase_c(word, headings[i].word)) {
             return headings[i].qualifier;
         }
     }
@@ -69,7 +70,8 @@ static struct str last_word(struct str text)
 static bool is_of_fold(struct str before)
 {
     for (size_t i = 0; i + 5 < before.len; i++) {
-        bool starts = i == 0 || !metric_is_name_char(before.ptr[i - 1]);
+        bool starts = ascii_lower(before.ptr[i]) == 'f'
+                      && (i == 0 || !metric_is_name_char(before.ptr[i - 1]));
         if (starts && strncasecmp(before.ptr + i, "fold", 4) == 0
             && strchr(" =:#[", before.ptr[i + 4]) != NULL) {
             return true;
@@ -124,6 +126,7 @@ static void skip_verb(struct metric_pair *pair)
     if ((str_eq_nocase_c(pair->name, "is") || str_eq_nocase_c(pair->name, "was"))
         && word.len > 0) {
         pair->name = word;
+        pair->suffix_len = 0;
         pair->before = str_sub(pair->before, 0, (size_t)(word.ptr - pair->before.ptr));
     }
 }
@@ -145,6 +148,7 @@ void pair_rename_from_sentence(struct metric_pair *pair)
         struct str word = str_sub(text, begin, at - begin);
         if (last.len > 0 && is_preposition(word) && is_measure(last)) {
             pair->name = last;
+            pair->suffix_len = 0;
             pair->before = str_sub(text, 0, (size_t)(last.ptr - text.ptr));
             return;
         }

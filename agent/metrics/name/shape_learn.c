@@ -13,6 +13,7 @@
 void shape_begin(struct metric_names *names, struct str line)
 {
     names->learned.len = 0;
+    names->learned.section_before = names->section;
     names->learning = line.len < SHAPE_BYTES_MAX / 2 && !names->shapeless;
 }
 
@@ -108,6 +109,10 @@ void shape_learn(struct metric_names *names, struct str line)
     memcpy(shape->text, line.ptr, line.len);
     shape->text_len = line.len;
     shape->meant = names->meant;
+    shape->printed = names->learned.printed;
+    shape->layout = names->learned.layout;
+    shape->section_before = names->learned.section_before;
+    shape->section_after = names->section;
     shape->len = names->learned.len;
     shape->has_pairs = false;
     for (size_t i = 0; i < shape->len; i++) {

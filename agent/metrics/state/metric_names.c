@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "agent/metrics/state/scan.h"
+#include "agent/metrics/state/wanted.h"
 #include "base/limits.h"
 #include "base/owned.h"
 #include "core/entry.h"
@@ -22,6 +23,8 @@ struct metric_names *metric_names_create(void)
     strbuf_init(&names->plain, METRIC_TEXT_MAX);
     strbuf_init(&names->phrase, LINE_BYTES_MAX);
     strbuf_init(&names->header, LINE_BYTES_MAX);
+    strbuf_init(&names->table.header, LINE_BYTES_MAX);
+    strbuf_init(&names->series_name, LINE_BYTES_MAX);
     return names;
 }
 
@@ -119,7 +122,17 @@ void metric_names_destroy(struct metric_names *names)
     vec_fini(&names->pairs);
     for (size_t i = 0; i < names->wanted.len; i++) {
         vec_fini(&names->wanted.ptr[i].capital);
+        for (size_t origin = 0; origin < ORIGIN_NR; origin++) {
+            series_choice_fini(&names->wanted.ptr[i].choices[origin]);
+        }
     }
+    for (size_t i = 0; i < names->notes.len; i++) {
+        mem_free(names->notes.ptr[i].text);
+    }
+    vec_fini(&names->notes);
+    vec_fini(&names->observed);
+    strbuf_fini(&names->series_name);
+    strbuf_fini(&names->table.header);
     vec_fini(&names->wanted);
     strbuf_fini(&names->phrase);
     strbuf_fini(&names->header);
@@ -166,9 +179,20 @@ void metric_names_want(struct metric_names *names, const char *name)
     if (!metric_name_is_valid(text) || map_str_has(&names->entries, text)) {
         return;
     }
-    const struct name_entry *entry = entry_add(names, text);
-    struct wanted_name wanted = { .name = str_from(entry->text) };
+    struct name_entry *entry = entry_add(names, text);
+    struct wanted_name wanted = { .name = str_from(entry->text), .entry = entry };
+    entry->wanted = true;
+    wanted_find_base(&wanted);
     vec_push(&names->wanted, wanted);
+}
+
+void metric_names_use(struct metric_names *names, const char *name, unsigned use)
+{
+    metric_names_want(names, name);
+    for (size_t i = 0; i < names->wanted.len; i++) {
+        struct wanted_name *wanted = &names->wanted.ptr[i];
+        wanted->use |= str_eq(wanted->name, str_from(name)) ? use : 0;
+    }
 }
 
 /* 1 + the place of the wanted name that differs in capitals only; 0: there is none. */
@@ -238,6 +262,16 @@ void metric_names_remark(struct metric_names *names, char *text)
 {
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
     vec_push(&names->remarks, text);
+}
+
+bool metric_names_take_note(struct metric_names *names, struct metric_note *note_out)
+{
+    if (names->notes.len == 0) {
+        return false;
+    }
+    *note_out = names->notes.ptr[0];
+    vec_remove_at(&names->notes, 0);
+    return true;
 }
 
 char *metric_names_take_remark(struct metric_names *names)

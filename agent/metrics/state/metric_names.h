@@ -17,6 +17,15 @@ struct metric_names *metric_names_create(void) MUST_USE;
 /* A name that the sweep file has for a metric: it always has room, and is found on
  * lines as people write it. */
 void metric_names_want(struct metric_names *names, const char *name);
+/* How a sweep uses a metric. */
+enum metric_use {
+    USE_LEAST = 1u << 0, /* its least value is a result */
+    USE_MOST = 1u << 1,
+    USE_PRUNED = 1u << 2,
+    USE_RESUMED = 1u << 3 /* trials have checkpoints */
+};
+/* The same with its uses, which add up. Call it before the first line. */
+void metric_names_use(struct metric_names *names, const char *name, unsigned use);
 /* NULL allowed. Points made with these names are invalid afterwards. */
 void metric_names_destroy(struct metric_names *names);
 /* Distinct names that were refused because the attempt has enough. */
@@ -31,6 +40,15 @@ uint64_t metric_names_unsearched(const struct metric_names *names);
 /* Takes the oldest remark on how the output is read, for the trial's log (mem_free);
  * NULL: there is none. */
 char *metric_names_take_remark(struct metric_names *names);
+
+/* A report on which of several series a metric is read from. */
+struct metric_note {
+    char *text;
+    uint64_t
+        key; /* equal for notes of a sweep's trials that need to be shown only once */
+};
+/* Takes the oldest one (mem_free its text); false: there is none. */
+bool metric_names_take_note(struct metric_names *names, struct metric_note *note_out);
 
 /* What a line set off by a rule of `on_log`. */
 struct log_hit {

@@ -5,8 +5,10 @@
 #define AGENT_METRICS_STATE_SCAN_H
 
 #include "agent/metrics/state/chars.h"
+#include "agent/metrics/state/epoch_steps.h"
 #include "agent/metrics/state/fold_sums.h"
 #include "agent/metrics/state/metric_names.h"
+#include "agent/metrics/state/series.h"
 #include "agent/metrics/state/step_names.h"
 #include "base/map.h"
 #include "base/strbuf.h"
@@ -18,6 +20,7 @@ struct name_entry {
     int64_t top_step;  /* the greatest */
     double last_value;
     bool counted;      /* a step was not the program's, or below the one before */
+    bool wanted;       /* it is a name in the sweep file */
     size_t capital_of; /* 1 + the place of a wanted name; 0: of none */
     char text[];
 };
@@ -45,13 +48,22 @@ enum slot_kind {
     SLOT_NR
 };
 
+/* What decides where a number ends. */
+enum number_syntax {
+    SYNTAX_TEXT,
+    SYNTAX_JSON,
+    SYNTAX_WORD, /* it is a word of a line without separators */
+    SYNTAX_NR
+};
+
 /* A number on a line that may change. */
 struct shape_slot {
     enum slot_kind kind;
-    bool json;
+    enum number_syntax syntax;
     const char *text; /* on the line, while it is learned */
     size_t at, len;
-    struct name_entry *entry; /* SLOT_POINT */
+    struct name_entry *entry; /* SLOT_POINT … */
+    struct series *series;    /* … or this, if it matches the sweep file */
     struct str name;          /* SLOT_STEP */
     size_t rank;              /* … and SLOT_STEP_BEFORE */
 };
@@ -66,7 +78,10 @@ struct line_shape {
     size_t text_len;
     struct shape_slot slots[SHAPE_SLOTS_MAX]; /* in the order of the text */
     size_t len;
-    bool has_pairs; /* else it says nothing */
+    bool has_pairs;  /* else it says nothing */
+    bool printed;    /* as in line_scan: its series are of that origin */
+    uint32_t layout; /* as in struct observation */
+    enum data_phase section_before, section_after; /* metric_names.section */
     unsigned meant; /* the shape is valid while metric_names.meant equals it */
 };
 
@@ -76,9 +91,15 @@ struct metric_pair {
     struct str before; /* the line up to the name, right before it; or empty */
     char *owned;       /* the name's text, if it does not stand there like that */
     double value;
-    bool unclear;      /* the number may mean two things; the value is NaN */
-    bool json;         /* the number is one of JSON */
+    bool unclear; /* the number may mean two things; the value is NaN */
+    enum number_syntax syntax;
     struct str number; /* where it stands; empty: more than its digits may matter */
+    struct str digits; /* the number in line_scan.line; empty: it is not from there */
+    size_t suffix_len; /* bytes of " (L)" right after the name */
+    bool loose;        /* it was found in a line of no regular format */
+    bool in_row;       /* `before` is the label of a table row */
+    bool running;      /* the value is a running mean */
+    bool has_second;   /* a number of unknown meaning follows in parentheses */
 };
 
 /* How the words before a name qualify it. If the sweep file has the bare name, later
@@ -96,8 +117,15 @@ enum qualifier {
 
 /* A metric name in the sweep file. */
 struct wanted_name {
-    struct str name;          /* its entry's */
-    enum qualifier qualifier; /* the best printed so far; worse ones no longer match */
+    struct str name; /* its entry's */
+    struct name_entry *entry;
+    unsigned use;          /* enum metric_use */
+    enum data_phase phase; /* that the name contains */
+    struct str base;       /* "loss" of `val_loss` and `loss [epoch]`; else empty */
+    bool has_label;        /* it is the full name of a series */
+    struct series_choice choices[ORIGIN_NR];
+    enum qualifier
+        qualifier; /* legacy: the best printed so far; worse ones no longer match */
     /* Points of a name that differs only in case ("Loss"). They count at exit if
      * nothing else was found, since some programs use "Loss" and "loss" for different
      * things. */
@@ -112,7 +140,28 @@ struct epoch_steps {
     int64_t before; /* steps of earlier epochs */
 };
 
+/* The printed table whose rows were read last. */
+struct printed_table {
+    struct strbuf header; /* empty: none */
+    bool stepped;         /* it has a step column */
+    double first_cell;    /* of its last row … */
+    size_t width;         /* … and that row's bytes */
+};
+
 struct metric_names {
+    bool
+        legacy; /* the sweep began before SWEEP_RULES 4, so series are not told apart */
+    bool splits_epochs; /* fractional epochs are steps, see epoch_steps.h */
+    bool split_noted;
+    bool had_whole_epochs; /* as steps, before the first fraction */
+    struct epoch_clock clock;
+    VEC(struct observation) observed; /* of the line being looked at */
+    bool has_queued;                  /* some choice's queue may have points */
+    bool prints_means;                /* see name/running_mean.c */
+    enum data_phase section;          /* of the heading above the line */
+    struct strbuf series_name;
+    struct printed_table table;
+    VEC(struct metric_note) notes;
     VEC(struct metric_pair) pairs; /* of the line being looked at */
     struct strbuf phrase;          /* a name of several words */
     struct strbuf header;          /* the last line without pairs; names of columns? */
@@ -148,8 +197,11 @@ struct metric_names {
 struct line_scan {
     struct metric_names *names;
     struct metric_points *points;
-    size_t first;        /* of this line in points */
-    size_t source_first; /* of the running source */
+    struct str line;       /* empty for a row of a file */
+    bool printed;          /* it is from the program's output, not from a file */
+    enum data_phase phase; /* of its heading, or of a cell of the row */
+    size_t first;          /* of this line in points */
+    size_t source_first;   /* of the running source */
     int64_t time_ms;
     size_t step_rank; /* of the best step name found so far; STEP_NONE: none */
     int64_t step;
@@ -157,6 +209,7 @@ struct line_scan {
     bool has_epoch;
     int64_t epoch;
     bool drawn;     /* it is one of several drawings of a line */
+    bool partial;   /* … and another one follows */
     bool drew;      /* … and an earlier source's points of it are held */
     bool once;      /* a value repeated for the same step is no point */
     bool rereads;   /* only steps beyond the known ones are emitted */

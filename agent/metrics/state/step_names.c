@@ -2,6 +2,7 @@
 /* step_names.c – the names under which programs print their step. */
 #include "agent/metrics/state/step_names.h"
 
+#include "base/ascii.h"
 #include "base/assert.h"
 #include "base/compiler.h"
 
@@ -26,8 +27,13 @@ static bool eq_nocase(struct str text, const char *word)
 
 size_t metric_step_rank(struct str name)
 {
-    size_t rank = name.len < 4 || name.len > 9 ? STEP_NONE : 0; /* most are neither */
-    while (rank < STEP_NONE && !eq_nocase(name, step_names[rank])) {
+    if (name.len < 4 || name.len > 9) {
+        return STEP_NONE; /* most are neither */
+    }
+    char initial = ascii_lower(name.ptr[0]);
+    size_t rank = 0;
+    while (rank < STEP_NONE
+           && (initial != step_names[rank][0] || !eq_nocase(name, step_names[rank]))) {
         rank++;
     }
     return rank;

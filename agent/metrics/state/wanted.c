@@ -60,11 +60,43 @@ struct str wanted_spelling(const struct metric_names *names, struct str name)
     return name;
 }
 
+void wanted_find_base(struct wanted_name *wanted)
+{
+    struct str name = wanted->name;
+    size_t label = str_find(name, STR_LIT(" ["));
+    wanted->has_label = label < name.len && name.ptr[name.len - 1] == ']';
+    name.len = wanted->has_label ? label : name.len;
+    wanted->phase = name_phase(name);
+    size_t first = 0;
+    while (first < name.len && !is_separator(name.ptr[first])) {
+        first++;
+    }
+    size_t rest = first;
+    while (rest < name.len && is_separator(name.ptr[rest])) {
+        rest++;
+    }
+    if (rest < name.len && name_phase(str_sub(name, 0, first)) != DATA_PHASE_NONE) {
+        wanted->base = str_sub(name, rest, name.len);
+    } else if (wanted->has_label) {
+        wanted->base = name;
+    }
+}
+
+bool wanted_has_base(const struct wanted_name *wanted, const struct metric_pair *pair)
+{
+    if (wanted->has_label) {
+        return str_find(wanted->name, pair->name) < wanted->name.len;
+    }
+    return wanted->base.len > 0
+           && wanted_suffix_len(pair_with_prefix(pair), wanted->base) >= pair->name.len;
+}
+
 bool metric_is_wanted(const struct metric_names *names, const struct metric_pair *pair)
 {
     for (size_t w = 0; w < names->wanted.len; w++) {
-        struct str wanted = names->wanted.ptr[w].name;
-        if (wanted_suffix_len(pair_with_prefix(pair), wanted) >= pair->name.len) {
+        const struct wanted_name *wanted = &names->wanted.ptr[w];
+        if (wanted_suffix_len(pair_with_prefix(pair), wanted->name) >= pair->name.len
+            || (!names->legacy && wanted_has_base(wanted, pair))) {
             return true;
         }
     }

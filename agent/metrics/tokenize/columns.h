@@ -7,7 +7,7 @@
 
 /* Adds the pairs of a row to names->pairs, or remembers a possible header. */
 void tokenize_columns(struct line_scan *scan, struct str line);
-/* Whether the line may be a header: it does not start with a number. */
-bool metric_is_header(struct str line);
+/* An empty line ends a table, unless its rows are numbered by steps. */
+void tokenize_blank_line(struct metric_names *names);
 
 #endif

@@ -124,9 +124,11 @@ static bool json_value(struct json_scan *json,
 static void
 take_member(struct line_scan *scan, struct str key, double value, struct str number)
 {
-    struct metric_pair pair = {
-        .name = key, .value = value, .json = true, .number = number
-    };
+    struct metric_pair pair = { .name = key,
+                                .value = value,
+                                .syntax = SYNTAX_JSON,
+                                .number = number,
+                                .digits = number };
     if (str_chr(key, '\\') < key.len) {
         pair.owned = metric_json_name(key);
         pair.name = str_from(pair.owned);

@@ -74,7 +74,9 @@ static bool is_ratio(struct str text, size_t slash)
 static bool is_progress(struct str text, size_t at)
 {
     if (str_at(text, at) != '|') {
-        return false;
+        struct str rest = str_sub(text, at, 4); /* " ━" or " ─" */
+        return str_eq(rest, STR_LIT(" \xe2\x94\x81"))
+               || str_eq(rest, STR_LIT(" \xe2\x94\x80"));
     }
     do {
         at++;
@@ -115,6 +117,9 @@ static size_t unit_len(struct str text, size_t at)
         " s ms us ns sec secs second seconds m min mins minutes h hr "
         "hours B kB KB MB GB TB KiB MiB GiB TiB Hz kHz MHz GHz dB "
         "W J V C x px fps pts points percent ";
+    if (!ascii_is_letter(str_at(text, at))) {
+        return 0;
+    }
     size_t end = at;
     bool rate = false;
     while (ascii_is_letter(str_at(text, end)) || str_at(text, end) == '/') {
@@ -123,7 +128,7 @@ static size_t unit_len(struct str text, size_t at)
     }
     char word[16];
     size_t len = end - at;
-    if (len == 0 || len + 3 > sizeof word || str_at(text, at) == '/') {
+    if (len + 3 > sizeof word) {
         return 0;
     }
     word[0] = ' ';
@@ -146,10 +151,20 @@ static size_t digits_end(struct str text, size_t at)
     return at;
 }
 
+/* Julia writes the exponent of a Float32 with 'f', and Fortran that of a double with
+ * 'D'. Both always write a dot, unlike a hash such as "12f3". */
+static bool is_foreign_exponent(char c)
+{
+    return c == 'f' || c == 'd' || c == 'D';
+}
+
 static size_t exponent_end(struct str text, size_t at)
 {
-    size_t digits = at + 1;
-    if (str_at(text, at) != 'e' && str_at(text, at) != 'E') {
+    bool bare_dot = str_at(text, at) == '.'; /* NumPy's 1.e-05 */
+    size_t digits = at + (bare_dot ? 2 : 1);
+    char letter = str_at(text, digits - 1);
+    if (letter != 'e' && letter != 'E'
+        && !(is_foreign_exponent(letter) && str_chr(text, '.') < digits)) {
         return at;
     }
     digits += str_at(text, digits) == '-' || str_at(text, digits) == '+';
@@ -192,15 +207,17 @@ static enum number_is read_word(struct str text, size_t sign, struct number *out
     while (ascii_is_letter(str_at(text, end)) && end - sign <= 8) {
         end++;
     }
-    out->len = end;
-    bool read = end > sign && is_end(text, end)
+    /* Julia's NaN32 and Inf32 */
+    out->len = end + (str_eq(str_sub(text, end, 2), STR_LIT("32")) ? 2 : 0);
+    bool read = end > sign && is_end(text, out->len)
                 && num_parse_f64_ext(str_sub(text, 0, end), &out->value) == ERR_OK;
     return read ? NUMBER_READ : NUMBER_NONE;
 }
 
-/* Digits with at most one dot, and not so many that a division rounds twice; *end_out
- * is behind them. False: the long way is needed. */
-static bool read_plain(struct str text, size_t at, double *value_out, size_t *end_out)
+/* Digits with at most one dot, and not so many that a division rounds twice.
+ * False: the long way is needed. */
+static bool
+read_plain(struct str text, size_t at, struct number *out, bool *has_dot_out)
 {
     static const double scales[] = { 1,   1e1, 1e2,  1e3,  1e4,  1e5,  1e6,  1e7,
                                      1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15 };
@@ -218,9 +235,11 @@ static bool read_plain(struct str text, size_t at, double *value_out, size_t *en
         }
     }
     char c = str_at(text, at);
-    *end_out = at;
-    *value_out = (double)digits / scales[dot > 0 ? at - dot : 0];
+    *has_dot_out = dot > 0;
+    out->len = at;
+    out->value = (double)digits / scales[dot > 0 ? at - dot : 0];
     return at > from && !ascii_is_digit(c) && c != '.' && c != 'e' && c != 'E'
+           && !is_foreign_exponent(c)
            && (c != ',' || !ascii_is_digit(str_at(text, at + 1)));
 }
 
@@ -236,6 +255,12 @@ read_long(struct str text, size_t sign, char *decimal, struct number *out)
     if (out->len > NUMBER_BYTES_MAX
         || !is_end(text, out->len + unit_len(text, out->len))) {
         return NUMBER_NONE;
+    }
+    if (out->len > digits && ascii_lower(text.ptr[digits]) != 'e') {
+        return cell_parse(str_sub(text, 0, out->len), decimal, &out->value)
+                       == CELL_NUMBER
+                   ? NUMBER_READ
+                   : NUMBER_NONE;
     }
     struct str all = str_sub(text, sign, digits - sign);
     size_t dot = str_chr(all, '.');
@@ -283,13 +308,14 @@ enum number_is metric_number(struct str text, char *decimal, struct number *out)
 {
     char first = str_at(text, 0);
     size_t sign = first == '-' || first == '+';
-    if (!read_plain(text, sign, &out->value, &out->len)) {
+    bool has_dot = false;
+    if (!read_plain(text, sign, out, &has_dot)) {
         return read_long(text, sign, decimal, out);
     }
     if (!is_end(text, out->len + unit_len(text, out->len))) {
         return read_parted(text, sign, decimal, out);
     }
-    if (memchr(text.ptr, '.', out->len) != NULL) {
+    if (has_dot) {
         if (*decimal == ',') {
             return read_long(text, sign, decimal, out); /* thousands? */
         }
@@ -299,4 +325,15 @@ enum number_is metric_number(struct str text, char *decimal, struct number *out)
     }
     out->value = first == '-' ? -out->value : out->value;
     return NUMBER_READ;
+}
+
+bool number_is_word(struct str number)
+{
+    for (size_t i = 0; i < number.len; i++) {
+        char c = number.ptr[i];
+        if (!ascii_is_digit(c) && c != '.' && c != '-' && c != 'e') {
+            return false;
+        }
+    }
+    return true;
 }

@@ -22,4 +22,8 @@ struct number {
  * program's earlier numbers used, '\0' at first; it resolves ambiguous numbers. */
 enum number_is metric_number(struct str text, char *decimal, struct number *out);
 
+/* Whether a parsed number has only digits, a sign, a dot and an exponent. Such a number
+ * is read the same way as a word of its own and within its line. */
+bool number_is_word(struct str number);
+
 #endif

@@ -19,6 +19,7 @@
 struct place {
     struct str line;
     size_t begin, end; /* of the name */
+    size_t suffix_len; /* of " (L)" after it */
     bool quoted;
 };
 
@@ -116,7 +117,9 @@ static bool name_before(struct place *place, size_t sep)
     if (last == ')') { /* mAP50(B), but not Accuracy (%) */
         begin = opening(line, end);
         bool joined = begin > 0 && metric_is_name_char(line.ptr[begin - 1]);
-        end = joined ? end : skip_blanks_back(line, begin);
+        size_t name_end = joined ? end : skip_blanks_back(line, begin);
+        place->suffix_len = end - name_end;
+        end = name_end;
         begin = joined ? begin : end;
     }
     while (begin > 0 && metric_is_name_char(line.ptr[begin - 1])) {
@@ -132,7 +135,7 @@ static bool name_before(struct place *place, size_t sep)
     return begin < end && ascii_starts_name(line.ptr[begin])
            && (begin == 0 || (unsigned char)line.ptr[begin - 1] >= 0x80
                || ascii_is_blank(line.ptr[begin - 1])
-               || strchr(",;:|([{<>*\"'", line.ptr[begin - 1]) != NULL);
+               || strchr(",;:|([]{<>*\"'", line.ptr[begin - 1]) != NULL);
 }
 
 /* Of "NAME:NUMBER" without a blank: "train.py:42", "localhost:8080" and "cuda:0" are
@@ -168,8 +171,10 @@ static bool is_place(const struct place *place, size_t number)
 /* Bytes of what frameworks print around a number: "tensor(", "np.float64("; 0: none. */
 static size_t wrapper_len(struct str text)
 {
-    static const char *const wrappers[] = { "tensor",  "array",   "Array", "float64",
-                                            "float32", "float16", "int64", "int32" };
+    static const char *const wrappers[] = {
+        "tensor",  "Tensor",  "array",   "Array",   "DeviceArray", "float64", "float32",
+        "float16", "Float64", "Float32", "Float16", "int64",       "int32",   "Some"
+    };
     size_t word = 0;
     size_t at = 0;
     while (at < text.len && at < 32
@@ -206,6 +211,9 @@ static bool read_number(struct line_scan *scan,
     size_t wrapped = closed                           ? 1
                      : ascii_starts_name(text.ptr[0]) ? wrapper_len(text)
                                                       : 0;
+    while (wrapped > 1 && str_at(text, wrapped) == '[') { /* tensor([0.5]) */
+        wrapped++;
+    }
     struct str inner = wrapped > 0 ? str_sub(text, wrapped, text.len) : text;
     struct number number = { 0 };
     enum number_is is = metric_number(inner, &scan->names->decimal, &number);
@@ -219,8 +227,9 @@ static bool read_number(struct line_scan *scan,
                             .len = wrapped + number.len,
                             .text = str_sub(inner, 0, number.len),
                             .unclear = is == NUMBER_AMBIGUOUS };
-    if (closed) {
-        char close = text.ptr[0] == '[' ? ']' : '\'';
+    if (closed || (wrapped > 0 && text.ptr[wrapped - 1] == '[')) {
+        char close = text.ptr[0] == '\'' ? '\'' : ']';
+        out->len += str_at(text, out->len) == '.' ? 1u : 0u; /* NumPy's [20.] */
         return is != NUMBER_NONE && out->len < text.len && text.ptr[out->len] == close;
     }
     if (wrapped > 0) {
@@ -231,7 +240,7 @@ static bool read_number(struct line_scan *scan,
 
 static bool may_begin_number(char c)
 {
-    return (c >= '0' && c <= '9') || strchr("+-.nNiI'[taAfj", c) != NULL;
+    return (c >= '0' && c <= '9') || strchr("+-.nNiI'[tTaADfFjS", c) != NULL;
 }
 
 /* ---- pairs ------------------------------------------------------------------------
@@ -255,6 +264,8 @@ push(struct line_scan *scan, const struct place *place, const struct behind *is)
         .name = str_sub(place->line, place->begin, place->end - place->begin),
         .value = is->value,
         .unclear = is->unclear,
+        .digits = is->text,
+        .suffix_len = place->suffix_len,
         .number = is_place_with_digits(place, is->text) ? (struct str){ 0 } : is->text,
     };
     if (place->quoted && str_chr(pair.name, '\\') < pair.name.len) {

@@ -5,6 +5,7 @@
 
 #include "agent/metrics/tokenize/columns.h"
 #include "agent/metrics/tokenize/json_line.h"
+#include "agent/metrics/tokenize/mentions.h"
 #include "agent/metrics/tokenize/pairs.h"
 #include "agent/metrics/tokenize/words.h"
 
@@ -19,14 +20,15 @@ static bool has_only_steps(const struct metric_names *names)
 }
 
 /* Pairs without a sign between name and number. */
-static void tokenize_without_separators(struct line_scan *scan, struct str text)
+static void tokenize_without_separators(struct line_scan *scan, struct str line)
 {
+    struct str text = str_trim(line);
     char last = text.ptr[text.len - 1];
     if ((last >= '0' && last <= '9') || last == '%' || last == ')') {
         tokenize_words(scan, text);
     }
     if (scan->names->pairs.len == 0) {
-        tokenize_columns(scan, text);
+        tokenize_columns(scan, line);
     }
 }
 
@@ -41,7 +43,14 @@ void tokenize_line(struct line_scan *scan, struct str line)
     /* With other numbers it might be an object. */
     scan->names->learning &= !str_starts(text, STR_LIT("{\""));
     tokenize_pairs(scan, line);
-    if (has_only_steps(scan->names) && !scan->drawn) {
-        tokenize_without_separators(scan, text);
+    bool only_steps = has_only_steps(scan->names);
+    if (scan->partial) {
+        /* As a complete line it may have more pairs. */
+        scan->names->learning &= !only_steps;
+    } else if (only_steps) {
+        tokenize_without_separators(scan, line);
+    }
+    if (!scan->names->legacy && scan->printed) {
+        tokenize_mentions(scan, line);
     }
 }

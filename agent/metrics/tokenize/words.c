@@ -28,11 +28,21 @@ static struct str next_token(struct str line, size_t *at)
     return str_sub(line, begin, *at - begin);
 }
 
+static bool is_listed(struct str word, const char *const *words, size_t len)
+{
+    for (size_t i = 0; i < len; i++) {
+        if (word.ptr[0] == words[i][0] && str_eq_c(word, words[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* "accuracy is 0.9" */
 static bool is_verb(struct str word)
 {
     static const char *const words[] = { "is", "was", "at" };
-    return str_is_one_of(word, words, ARRAY_LEN(words));
+    return is_listed(word, words, ARRAY_LEN(words));
 }
 
 /* "epoch 3 of 10", "after 5" name nothing. */
@@ -40,7 +50,7 @@ static bool names_nothing(struct str word)
 {
     static const char *const words[] = { "of",   "in",    "to",   "and", "for", "on",
                                          "with", "after", "from", "by",  "the", "a" };
-    return str_is_one_of(word, words, ARRAY_LEN(words));
+    return is_listed(word, words, ARRAY_LEN(words));
 }
 
 static bool is_word(struct str token)
@@ -55,16 +65,19 @@ static bool is_word(struct str token)
 
 /* The number that a token is, maybe with a unit and a sign of the sentence behind it.
  */
-static bool is_number(struct line_scan *scan, struct str token, double *out)
+static bool is_number(struct line_scan *scan, struct str token, struct metric_pair *out)
 {
     struct number number = { 0 };
-    if (token.len > 0 && strchr(":|", token.ptr[token.len - 1]) != NULL) {
-        token.len--; /* "step 250: loss 1.9" */
-    }
+    bool punctuated = token.len > 0 && strchr(":|", token.ptr[token.len - 1]) != NULL;
+    token.len -= punctuated ? 1 : 0; /* "step 250: loss 1.9" */
     if (metric_number(token, &scan->names->decimal, &number) != NUMBER_READ) {
         return false;
     }
-    *out = number.value;
+    out->value = number.value;
+    out->digits = str_sub(token, 0, number.len);
+    out->syntax = SYNTAX_WORD;
+    out->number =
+        !punctuated && number_is_word(out->digits) ? out->digits : (struct str){ 0 };
     for (size_t i = number.len; i < token.len; i++) {
         if (token.ptr[i] >= '0' && token.ptr[i] <= '9') {
             return false;
@@ -86,14 +99,12 @@ static void skip_mean(struct str line, size_t *at)
     }
 }
 
-static void push(struct line_scan *scan, struct str line, struct str name, double value)
+static void
+push(struct line_scan *scan, struct str line, struct str name, struct metric_pair pair)
 {
     if (!names_nothing(name)) {
-        struct metric_pair pair = {
-            .name = name,
-            .before = str_sub(line, 0, (size_t)(name.ptr - line.ptr)),
-            .value = value,
-        };
+        pair.name = name;
+        pair.before = str_sub(line, 0, (size_t)(name.ptr - line.ptr));
         vec_push(&scan->names->pairs, pair);
     }
 }
@@ -117,12 +128,12 @@ void tokenize_words(struct line_scan *scan, struct str line)
     size_t words = 0; /* since the last number */
     for (size_t at = 0; at < line.len;) {
         struct str token = next_token(line, &at);
-        double value = 0;
+        struct metric_pair pair = { .value = 0 };
         if (is_word(token)) {
             name = words > 0 && is_verb(token) ? name : token;
             words++;
-        } else if (words > 0 && words <= WORDS_MAX && is_number(scan, token, &value)) {
-            push(scan, line, name, value);
+        } else if (words > 0 && words <= WORDS_MAX && is_number(scan, token, &pair)) {
+            push(scan, line, name, pair);
             words = 0;
             skip_mean(line, &at);
         } else if (token.len > 0) {

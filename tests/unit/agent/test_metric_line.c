@@ -183,7 +183,7 @@ static void test_names(void **state)
           "5%",
           "train loss#250=1.5 val loss#250=1.25 loss#9=3 time#9=12.5 mfu#9=5" },
         { "Epoch: [3][ 10/391]\tLoss 1.5e+00 (1.25e+00)\tAcc@1  56.25 ( 50.12)",
-          "Loss#3=1.5 Acc@1#3=56.25" },
+          "Loss#3=1.25 Acc@1#3=50.12" },
         { "the score is: 0.5", "score#0=0.5" },
         { "{\"epoch\": \"2\", \"loss\": \"0.5\", \"at\": \"12:30\"}", "loss#2=0.5" },
         { "Train: loss=1 acc=2 | Val: loss=3 acc=4",

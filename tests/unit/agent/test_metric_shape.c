@@ -59,6 +59,18 @@ static const char *const words[] = {
     "1e-",
     "'",
     "top-",
+    " (",
+    "ms",
+    "Validation:",
+    " baseline ",
+    "(val) ",
+    " per ",
+    " (L)",
+    "  ",
+    " ",
+    " loss ",
+    " acc ",
+    "step ",
 };
 
 static void add_number(struct strbuf *out)
@@ -92,8 +104,10 @@ static void add_number(struct strbuf *out)
 /* A sentence of words, where 0 is a number. */
 static void make_sentence(size_t *sentence)
 {
+    bool alternates = draw(2) == 0; /* as real lines do */
     for (size_t i = 0; i < PIECES; i++) {
-        sentence[i] = draw(2) == 0 ? 0 : 1 + draw(ARRAY_LEN(words));
+        bool is_number = alternates ? i % 2 == 0 && i > 0 : draw(2) == 0;
+        sentence[i] = is_number ? 0 : 1 + draw(ARRAY_LEN(words));
     }
 }
 
@@ -108,7 +122,7 @@ static void add_line(const size_t *sentence, struct strbuf *out)
     }
 }
 
-static void read_all(struct str text, bool shapeless, struct strbuf *out)
+static void read_all(struct str text, size_t round, bool shapeless, struct strbuf *out)
 {
     struct metric_rules *rules = NULL;
     struct err err = { 0 };
@@ -116,7 +130,9 @@ static void read_all(struct str text, bool shapeless, struct strbuf *out)
     struct metric_names *names = metric_names_create();
     struct metric_points points = { 0 };
     names->shapeless = shapeless;
-    metric_names_want(names, "loss");
+    names->legacy = round % 4 == 1;
+    names->splits_epochs = round % 4 == 2;
+    metric_names_use(names, "loss", round % 4 == 3 ? USE_LEAST | USE_PRUNED : 0);
     struct str line;
     while (str_split_next(&text, '\n', &line)) {
         metric_line(rules, names, line, 0, &points);
@@ -161,8 +177,8 @@ static void known_shapes_are_read_alike(void **unused)
             add_line(sentences[draw(SENTENCES)], &text);
             strbuf_addc(&text, '\n');
         }
-        read_all(strbuf_str(&text), false, &quick);
-        read_all(strbuf_str(&text), true, &slow);
+        read_all(strbuf_str(&text), round, false, &quick);
+        read_all(strbuf_str(&text), round, true, &slow);
         check_alike(strbuf_str(&quick), strbuf_str(&slow));
         points += strchr(strbuf_cstr(&slow), '#') != NULL;
     }

@@ -1,0 +1,353 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* series_route.c – chooses among the series of a metric, and names their points. Pure.
+ *
+ * A reported point cannot be withdrawn, and training lines usually precede the first
+ * validation line. That does not affect the last value, but it can affect the best one.
+ * So if the sweep reads the best value, the first points wait in a queue for a better
+ * series. series_note.c warns if they were released too early. */
+#include "agent/metrics/emit/series_route.h"
+
+#include <math.h>
+
+#include "agent/metrics/emit/emit.h"
+#include "agent/metrics/emit/series_note.h"
+
+/* How long points wait if they look like training values, and if nothing suggests so.
+ * Progress is invisible meanwhile. */
+#define WAIT_TRAINING_MS 60000
+#define WAIT_OTHER_MS    1000
+#define QUEUE_MAX        10000u
+/* A short trial gets one note at its exit; a long one gets it after this time. */
+#define NOTE_AFTER_MS 30000
+/* A value that is printed again may be rounded differently. */
+#define ECHO_TOLERANCE 1e-3
+/* A field that appears in some lines only changes the layout twice. */
+#define LAYOUT_CHANGES_MAX 2u
+
+/* ---- the choice ---- */
+
+static bool is_echo(double value, double earlier)
+{
+    return fabs(value - earlier) <= ECHO_TOLERANCE * fabs(earlier)
+           || (isnan(value) && isnan(earlier));
+}
+
+/* Between equals the later series wins once it recurs, because summaries follow what
+ * they summarise. */
+static bool displaces(const struct series *series, const struct series *chosen)
+{
+    int order = series_compare(series, chosen);
+    if (order != 0) {
+        return order > 0;
+    }
+    if (series->traits.best != chosen->traits.best) {
+        return chosen->traits.best;
+    }
+    if (series->order < chosen->order) {
+        return chosen->count == 1 && series->count >= 2;
+    }
+    bool may_be_result = series->traits.unlabelled || chosen->count > 1;
+    return series->differs && (series->count >= 1 || !may_be_result);
+}
+
+static int64_t wait_ms_for(const struct series *series)
+{
+    const struct series_choice *choice = series->choice;
+    const struct wanted_name *wanted = choice->wanted;
+    const struct series_traits *traits = &series->traits;
+    bool evaluated =
+        traits->phase > DATA_PHASE_TRAIN || wanted->phase != DATA_PHASE_NONE;
+    if (!(wanted->use & (USE_LEAST | USE_MOST)) || choice->emitted
+        || choice->origin == ORIGIN_OTHER_CASE) {
+        return 0;
+    }
+    bool of_batch =
+        traits->has_epoch && traits->has_batch && wanted->phase == DATA_PHASE_NONE;
+    if (traits->reference || traits->part || of_batch
+        || (traits->training && !evaluated)) {
+        return WAIT_TRAINING_MS;
+    }
+    bool may_wait = choice->origin == ORIGIN_OUTPUT && !(wanted->use & USE_RESUMED);
+    return may_wait && !evaluated ? WAIT_OTHER_MS : 0;
+}
+
+static void choose(struct series *series, int64_t time_ms)
+{
+    struct series_choice *choice = series->choice;
+    struct series *previous = choice->chosen;
+    if (previous != NULL) {
+        previous->differs = true;
+        choice->step_source = previous->stepped ? previous : choice->step_source;
+    }
+    if (choice->origin == ORIGIN_OTHER_CASE) {
+        vec_reset(&choice->wanted->capital);
+    }
+    choice->chosen = series;
+    choice->chosen_ms = time_ms;
+    choice->wait_ms = wait_ms_for(series);
+    choice->note_due = true;
+}
+
+static void consider(struct series *series, double value, int64_t time_ms)
+{
+    const struct series *chosen = series->choice->chosen;
+    if (series->traits.rank == RANK_NEVER) {
+        series->differs = true;
+        return;
+    }
+    series->differs |= chosen != NULL && !is_echo(value, chosen->last_value);
+    if (chosen == NULL || displaces(series, chosen)) {
+        choose(series, time_ms);
+    }
+}
+
+/* ---- points ---- */
+
+/* Looks for signs that lines with the same wording are different series. */
+static void
+check_mixing(const struct line_scan *scan, const struct observation *seen, double value)
+{
+    struct series *series = seen->series;
+    bool stepped = scan->step_rank < STEP_NONE;
+    if (series->count == 0 || (stepped && scan->step != series->last_step) || scan->once
+        || value == series->last_value) {
+        return;
+    }
+    if (seen->layout != series->layout && seen->layout != 0 && series->layout != 0
+        && !scan->drawn && (stepped || ++series->layout_changes > LAYOUT_CHANGES_MAX)) {
+        series->doubts |= DOUBT_LAYOUTS;
+    } else if (stepped != scan->drawn && seen->batch < 0) {
+        series->doubts |= DOUBT_PER_BATCH;
+    }
+}
+
+static void record_emitted(struct series *series, double value)
+{
+    series->emitted++;
+    series->least = value < series->least ? value : series->least;
+    series->most = value > series->most ? value : series->most;
+    series->choice->emitted = true;
+}
+
+/* NULL: its points are dropped. */
+static struct name_entry *own_entry(struct metric_names *names, struct series *series)
+{
+    struct str name =
+        series->entry == NULL ? str_from(series_name(series)) : STR_LIT("");
+    if (name.len > 0 && metric_name_is_valid(name)) {
+        series->entry = metric_names_intern(names, name);
+    }
+    /* A name in the sweep file gets the point through its own choice. */
+    return series->entry != NULL && !series->entry->wanted ? series->entry : NULL;
+}
+
+/* The point replaces the last queued one: a later batch of a running mean, or a later
+ * drawing of a progress bar. */
+static bool replaces(const struct line_scan *scan,
+                     const struct queued_point *point,
+                     const struct queued_point *last)
+{
+    if (last->series != point->series) {
+        return false;
+    }
+    if (last->batch >= 0) {
+        return point->batch >= last->batch + (scan->drawn ? 0 : 1)
+               && (!point->stepped || point->step == last->step);
+    }
+    bool same_step = point->stepped && last->stepped && point->step == last->step;
+    bool same_value = point->value == last->value;
+    return scan->drawn ? same_step || (!point->stepped && same_value)
+                       : scan->once && same_step && same_value;
+}
+
+static void
+enqueue(struct line_scan *scan, const struct observation *seen, double value)
+{
+    struct series *series = seen->series;
+    struct series_choice *choice = series->choice;
+    const struct series *source = choice->step_source;
+    bool stepped = scan->step_rank < STEP_NONE;
+    bool inherited = !stepped && source != NULL && source != series;
+    struct queued_point point = {
+        .series = series,
+        .step = inherited ? source->last_step : scan->step,
+        .time_ms = scan->time_ms,
+        .value = value,
+        .stepped = stepped,
+        .inherited = inherited,
+        .batch = !stepped || scan->step_rank == STEP_EPOCH ? seen->batch : -1,
+    };
+    struct queued_point *last =
+        choice->queue.len > 0 ? &choice->queue.ptr[choice->queue.len - 1] : NULL;
+    if (last != NULL && replaces(scan, &point, last)) {
+        *last = point;
+        return;
+    }
+    if (last != NULL) {
+        last->batch = -1;
+    }
+    /* A pruner must get its steps, and the same ones however fast the trial runs. */
+    if ((choice->wanted->use & USE_PRUNED)
+        && (!stepped || (last != NULL && last->step != point.step))) {
+        choice->wait_ms = 0;
+    }
+    vec_push(&choice->queue, point);
+    scan->names->has_queued = true;
+}
+
+/* The entry for the point; NULL: it was queued, or is dropped. */
+static struct name_entry *
+route(struct line_scan *scan, const struct observation *seen, double value)
+{
+    struct series *series = seen->series;
+    struct series_choice *choice = series->choice;
+    bool stepped = scan->step_rank < STEP_NONE;
+    if (series != choice->chosen && !series_is_used(series)) {
+        if (choice->queue.len > 0) {
+            choice->queue.ptr[choice->queue.len - 1].batch = -1; /* its pass is over */
+        }
+        return own_entry(scan->names, series);
+    }
+    if (choice->wait_ms > 0 || choice->queue.len > 0 || seen->batch >= 0
+        || (!stepped && choice->step_source != NULL)) {
+        enqueue(scan, seen, value);
+        return NULL;
+    }
+    record_emitted(series, value);
+    return series->target;
+}
+
+/* False: an earlier reading of the file had this point. */
+static bool
+record(const struct line_scan *scan, const struct observation *seen, double value)
+{
+    struct series *series = seen->series;
+    bool stepped = scan->step_rank < STEP_NONE;
+    if (scan->rereads && series->count > 0 && scan->step <= series->last_step) {
+        return false;
+    }
+    check_mixing(scan, seen, value);
+    series->count++;
+    series->stepped = stepped;
+    series->last_step = stepped ? scan->step : series->last_step;
+    series->last_value = value;
+    series->layout = seen->layout;
+    return true;
+}
+
+static void remove_unnamed(struct line_scan *scan, size_t from)
+{
+    struct metric_points *points = scan->points;
+    size_t len = from;
+    for (size_t i = from; i < points->items.len; i++) {
+        if (points->items.ptr[i].name != NULL) {
+            points->items.ptr[len++] = points->items.ptr[i];
+        }
+    }
+    scan->settled += points->items.len - len;
+    points->items.len = len;
+}
+
+void series_route(struct line_scan *scan)
+{
+    struct metric_names *names = scan->names;
+    struct agent_point *points = scan->points->items.ptr;
+    const struct observation *first = names->observed.ptr;
+    const struct observation *end = first + names->observed.len;
+    bool removes = false;
+    /* The whole line first: it may have the better series further right. */
+    for (const struct observation *seen = first; seen < end; seen++) {
+        if (seen->series != seen->series->choice->chosen) {
+            consider(seen->series, points[seen->point].value, scan->time_ms);
+        }
+    }
+    for (const struct observation *seen = first; seen < end; seen++) {
+        struct series_choice *choice = seen->series->choice;
+        double value = points[seen->point].value;
+        const struct name_entry *entry =
+            record(scan, seen, value) ? route(scan, seen, value) : NULL;
+        points[seen->point].name = entry != NULL ? entry->text : NULL;
+        removes |= entry == NULL;
+        if (choice->note_due && scan->time_ms - choice->chosen_ms >= NOTE_AFTER_MS) {
+            series_note(names, choice, false);
+        }
+    }
+    if (removes) {
+        remove_unnamed(scan, first->point);
+    }
+    names->observed.len = 0;
+}
+
+/* ---- the queue ---- */
+
+static void release_point(struct line_scan *scan, const struct queued_point *queued)
+{
+    struct series *series = queued->series;
+    bool used = series_is_used(series);
+    struct name_entry *entry = used ? series->target : own_entry(scan->names, series);
+    if (entry == NULL) {
+        return;
+    }
+    struct agent_point point = { .name = entry->text,
+                                 .step = queued->step,
+                                 .time_ms = queued->time_ms,
+                                 .value = queued->value };
+    if (!queued->stepped && !queued->inherited) {
+        point.step = (int64_t)entry->count;
+    } else if (queued->inherited && series->emitted > 0
+               && point.step <= entry->last_step) {
+        point.step = entry->last_step + (entry->last_step < INT64_MAX ? 1 : 0);
+    }
+    entry->counted |= !queued->stepped;
+    if (used) {
+        record_emitted(series, point.value);
+    }
+    scan_append(scan, &point);
+}
+
+static void
+release_queue(struct line_scan *scan, struct series_choice *choice, bool all)
+{
+    int64_t waited_ms = scan->time_ms - choice->chosen_ms;
+    size_t len = choice->queue.len;
+    if (all || len >= QUEUE_MAX || waited_ms < 0 || waited_ms >= choice->wait_ms) {
+        choice->wait_ms = 0;
+    }
+    if (len == 0 || choice->wait_ms > 0) {
+        return;
+    }
+    struct queued_point last = choice->queue.ptr[len - 1];
+    bool keeps_last = last.batch >= 0 && !all;
+    for (size_t i = 0; i < len - (keeps_last ? 1 : 0); i++) {
+        release_point(scan, &choice->queue.ptr[i]);
+    }
+    choice->queue.ptr[0] = last;
+    choice->queue.len = keeps_last ? 1 : 0;
+}
+
+void series_release(struct line_scan *scan)
+{
+    struct metric_names *names = scan->names;
+    names->has_queued = false;
+    for (size_t w = 0; w < names->wanted.len; w++) {
+        for (size_t origin = 0; origin < ORIGIN_NR; origin++) {
+            struct series_choice *choice = &names->wanted.ptr[w].choices[origin];
+            release_queue(scan, choice, false);
+            names->has_queued |= choice->queue.len > 0;
+        }
+    }
+}
+
+void series_finish(struct line_scan *scan)
+{
+    struct metric_names *names = scan->names;
+    for (size_t w = 0; w < names->wanted.len; w++) {
+        struct wanted_name *wanted = &names->wanted.ptr[w];
+        struct series_choice *choice =
+            &wanted->choices[scan->printed ? ORIGIN_OUTPUT : ORIGIN_FILES];
+        struct series_choice *other_case = &wanted->choices[ORIGIN_OTHER_CASE];
+        release_queue(scan, choice, true);
+        release_queue(scan, other_case, true);
+        series_note(names, wanted->entry->count > 0 ? choice : other_case, true);
+    }
+}

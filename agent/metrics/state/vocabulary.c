@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* vocabulary.c – classifies the words around a metric. Pure. */
+#include "agent/metrics/state/vocabulary.h"
+
+#include "agent/metrics/state/chars.h"
+#include "base/text.h"
+
+/* Longer words are in no list. */
+#define WORD_BYTES_MAX 16u
+
+/* In alphabetical order, for a binary search. */
+/* clang-format off */
+static const struct {
+    char word[WORD_BYTES_MAX + 1];
+    enum word_kind kind;
+} words[] = {
+    { "a", WORD_FILLER }, { "after", WORD_FILLER }, { "all", WORD_FILLER },
+    { "am", WORD_NOISE }, { "and", WORD_FILLER }, { "apr", WORD_NOISE },
+    { "at", WORD_FILLER }, { "aug", WORD_NOISE }, { "baseline", WORD_REFERENCE },
+    { "batch", WORD_BATCH }, { "batches", WORD_BATCH }, { "before", WORD_REFERENCE },
+    { "best", WORD_BEST }, { "category", WORD_PART }, { "chance", WORD_REFERENCE },
+    { "class", WORD_PART }, { "complete", WORD_FILLER }, { "completed", WORD_FILLER },
+    { "constant", WORD_REFERENCE }, { "constant's", WORD_REFERENCE },
+    { "cross-validation", WORD_VALIDATION }, { "current", WORD_FILLER },
+    { "cv", WORD_VALIDATION }, { "data", WORD_FILLER }, { "dataset", WORD_FILLER },
+    { "debug", WORD_NOISE }, { "dec", WORD_NOISE }, { "dev", WORD_VALIDATION },
+    { "done", WORD_FILLER }, { "dummy", WORD_REFERENCE }, { "end", WORD_FILLER },
+    { "epoch", WORD_EPOCH }, { "epochs", WORD_EPOCH }, { "error", WORD_FILLER },
+    { "eval", WORD_VALIDATION }, { "evaluate", WORD_VALIDATION },
+    { "evaluating", WORD_VALIDATION }, { "evaluation", WORD_VALIDATION },
+    { "feb", WORD_NOISE }, { "finished", WORD_FILLER }, { "fold", WORD_PART },
+    { "for", WORD_FILLER }, { "fri", WORD_NOISE }, { "highest", WORD_BEST },
+    { "holdout", WORD_VALIDATION }, { "in", WORD_FILLER }, { "inf", WORD_NOISE },
+    { "infinity", WORD_NOISE }, { "info", WORD_NOISE }, { "initial", WORD_REFERENCE },
+    { "is", WORD_FILLER }, { "it", WORD_BATCH }, { "iter", WORD_BATCH },
+    { "iteration", WORD_BATCH }, { "iters", WORD_BATCH }, { "jan", WORD_NOISE },
+    { "jul", WORD_NOISE }, { "jun", WORD_NOISE }, { "learn", WORD_TRAIN },
+    { "lowest", WORD_BEST }, { "majority", WORD_REFERENCE }, { "mar", WORD_NOISE },
+    { "may", WORD_NOISE }, { "metrics", WORD_FILLER }, { "minibatch", WORD_BATCH },
+    { "model", WORD_FILLER }, { "mon", WORD_NOISE }, { "ms", WORD_NOISE },
+    { "naive", WORD_REFERENCE }, { "nan", WORD_NOISE }, { "nov", WORD_NOISE },
+    { "oct", WORD_NOISE }, { "of", WORD_FILLER }, { "on", WORD_FILLER },
+    { "overall", WORD_FILLER }, { "performance", WORD_FILLER },
+    { "phase", WORD_FILLER }, { "pm", WORD_NOISE }, { "result", WORD_FILLER },
+    { "results", WORD_FILLER }, { "running", WORD_FILLER }, { "s", WORD_NOISE },
+    { "samples", WORD_FILLER }, { "sanity", WORD_REFERENCE }, { "sat", WORD_NOISE },
+    { "sec", WORD_NOISE }, { "seconds", WORD_NOISE }, { "sep", WORD_NOISE },
+    { "set", WORD_FILLER }, { "split", WORD_FILLER }, { "start", WORD_FILLER },
+    { "starting", WORD_FILLER }, { "stats", WORD_FILLER }, { "step", WORD_BATCH },
+    { "steps", WORD_BATCH }, { "subset", WORD_FILLER }, { "summary", WORD_FILLER },
+    { "sun", WORD_NOISE }, { "task", WORD_PART }, { "test", WORD_TEST },
+    { "testing", WORD_TEST }, { "the", WORD_FILLER }, { "thu", WORD_NOISE },
+    { "total", WORD_FILLER }, { "train", WORD_TRAIN }, { "training", WORD_TRAIN },
+    { "trn", WORD_TRAIN }, { "tue", WORD_NOISE }, { "untrained", WORD_REFERENCE },
+    { "update", WORD_BATCH }, { "utc", WORD_NOISE }, { "val", WORD_VALIDATION },
+    { "valid", WORD_VALIDATION }, { "validate", WORD_VALIDATION },
+    { "validating", WORD_VALIDATION }, { "validation", WORD_VALIDATION },
+    { "warn", WORD_NOISE }, { "warning", WORD_NOISE }, { "was", WORD_FILLER },
+    { "wed", WORD_NOISE }, { "with", WORD_FILLER },
+};
+/* clang-format on */
+
+static int compare_word(struct str word, const char *known)
+{
+    size_t i = 0;
+    while (i < word.len && known[i] != '\0' && ascii_lower(word.ptr[i]) == known[i]) {
+        i++;
+    }
+    if (i == word.len || known[i] == '\0') {
+        return (i < word.len) - (known[i] != '\0');
+    }
+    return ascii_lower(word.ptr[i]) - known[i];
+}
+
+enum word_kind word_kind_of(struct str word)
+{
+    while (word.len > 0 && !ascii_is_letter(word.ptr[word.len - 1])) {
+        word.len--;
+    }
+    size_t low = 0;
+    size_t high = word.len > 0 && word.len <= WORD_BYTES_MAX ? ARRAY_LEN(words) : 0;
+    char initial = ascii_lower(str_at(word, 0));
+    while (low < high) {
+        size_t middle = (low + high) / 2;
+        int order = initial - words[middle].word[0];
+        order = order != 0 ? order : compare_word(word, words[middle].word);
+        if (order == 0) {
+            return words[middle].kind;
+        }
+        low = order > 0 ? middle + 1 : low;
+        high = order < 0 ? middle : high;
+    }
+    return WORD_OTHER;
+}
+
+enum data_phase word_kind_phase(enum word_kind kind)
+{
+    return kind == WORD_TRAIN        ? DATA_PHASE_TRAIN
+           : kind == WORD_TEST       ? DATA_PHASE_TEST
+           : kind == WORD_VALIDATION ? DATA_PHASE_VALIDATION
+                                     : DATA_PHASE_NONE;
+}
+
+enum data_phase name_phase(struct str name)
+{
+    enum data_phase phase = DATA_PHASE_NONE;
+    for (size_t at = 0; at < name.len && phase == DATA_PHASE_NONE; at++) {
+        size_t begin = at;
+        while (at < name.len && ascii_is_letter(name.ptr[at])) {
+            at++;
+        }
+        phase = word_kind_phase(word_kind_of(str_sub(name, begin, at - begin)));
+    }
+    return phase;
+}
+
+/* An apostrophe counts only inside a word: "constant's". */
+static inline bool is_in_word(struct str text, size_t at)
+{
+    if (ascii_is_lower(text.ptr[at])) {
+        return true;
+    }
+    if (text.ptr[at] == '\'') {
+        return at > 0 && at + 1 < text.len && ascii_is_letter(text.ptr[at - 1])
+               && ascii_is_letter(text.ptr[at + 1]);
+    }
+    return (unsigned char)text.ptr[at] < 0x80 && metric_is_name_char(text.ptr[at]);
+}
+
+bool next_word(struct str text, size_t *at, struct str *word_out)
+{
+    for (size_t i = *at; i < text.len; i++) {
+        size_t begin = i;
+        while (i < text.len && is_in_word(text, i)) {
+            i++;
+        }
+        if (i > begin && ascii_is_letter(text.ptr[begin])) {
+            *word_out = str_from_n(text.ptr + begin, i - begin);
+            *at = i;
+            return true;
+        }
+    }
+    return false;
+}
+
+struct str trailing_word(struct str text)
+{
+    while (text.len > 0 && ascii_is_blank(text.ptr[text.len - 1])) {
+        text.len--;
+    }
+    size_t begin = text.len;
+    while (begin > 0 && is_in_word(text, begin - 1)) {
+        begin--;
+    }
+    bool is_word = begin < text.len && ascii_is_letter(text.ptr[begin]);
+    return is_word ? str_from_n(text.ptr + begin, text.len - begin) : STR_LIT("");
+}
