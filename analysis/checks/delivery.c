@@ -42,7 +42,7 @@ struct tally {
 struct expected {
     struct delivery_param param;
     char *given, *fallback; /* as text; the latter may be NULL */
-    char *names[2];         /* normalized: its own, and that of its option */
+    char *name, *option;    /* normalized; the latter may be empty */
     struct command_usage usage;
     bool fractional;            /* schedules change only such values */
     struct tally exact, nested; /* of the current source */
@@ -104,8 +104,8 @@ void delivery_cleanup(struct delivery **delivery)
         struct expected *e = &d->params.ptr[i];
         mem_free(e->given);
         mem_free(e->fallback);
-        mem_free(e->names[0]);
-        mem_free(e->names[1]);
+        mem_free(e->name);
+        mem_free(e->option);
         json_decref(e->match);
         json_decref(e->renamed);
         json_decref(e->unclear);
@@ -126,8 +126,8 @@ void delivery_expect(struct delivery *delivery, const struct delivery_param *par
     double number = json_number_value(param->given);
     e.fallback = param->fallback != NULL ? echo_value_text(param->fallback) : NULL;
     e.fractional = number != floor(number);
-    e.names[0] = normalized(str_from(param->name));
-    e.names[1] = normalized(e.usage.option.len > 1 ? e.usage.option : STR_LIT(""));
+    e.name = normalized(str_from(param->name));
+    e.option = normalized(e.usage.option.len > 1 ? e.usage.option : STR_LIT(""));
     vec_push(&delivery->params, e);
 }
 
@@ -217,12 +217,27 @@ static void count_echo(const struct delivery *d,
     }
 }
 
+/* If the command has an option for the parameter, that is the program's name for it. */
 static enum name_match match_name(const struct delivery *d, const struct expected *e)
 {
-    enum name_match own = echo_match_name(strbuf_str(&d->key), str_from(e->names[0]));
-    enum name_match option =
-        echo_match_name(strbuf_str(&d->key), str_from(e->names[1]));
-    return own > option ? own : option;
+    struct str key = strbuf_str(&d->key);
+    enum name_match own = echo_match_name(key, str_from(e->name));
+    if (e->option[0] == '\0') {
+        return own;
+    }
+    enum name_match option = echo_match_name(key, str_from(e->option));
+    if (option != NAME_OTHER) {
+        return option;
+    }
+    return own == NAME_SAME ? NAME_SHORTER : own;
+}
+
+/* With `--train_batch_size {batch_size}`, a plain "batch size" may be that of
+ * evaluation. */
+static bool lacks_qualifier(const struct expected *e, struct str key)
+{
+    struct str option = str_from(e->option);
+    return str_ends(option, key) && str_at(option, option.len - key.len - 1) == '_';
 }
 
 static bool is_on_command_line(const struct delivery *d, struct str text)
@@ -283,6 +298,7 @@ static void weigh_echo(struct delivery *d, const struct echo *echo)
         } else if (best != NAME_SAME) {
             count_echo(d, e, echo, &e->nested,
                        trusted && named == 1 && !has_common_leaf(strbuf_str(&d->key))
+                           && !lacks_qualifier(e, strbuf_str(&d->key))
                            && !(d->partial && match == NAME_LONGER));
         }
     }
@@ -347,7 +363,9 @@ static void judge_source(struct expected *e, bool complete)
     }
     if (differs) {
         keep_mismatch(exact ? &e->by_name : &e->by_leaf, settings);
-        e->overridden |= tally->match != NULL && settings->is_default;
+        /* A name in prose, such as "Batch size", may be that of another setting. */
+        bool in_prose = strchr(json_text(settings->first, "key"), ' ') != NULL;
+        e->overridden |= tally->match != NULL && settings->is_default && !in_prose;
     } else if (constant && exact && tally->progress.is_default) {
         keep_mismatch(&e->by_name, &tally->progress);
         e->overridden |= tally->match != NULL;

@@ -378,8 +378,12 @@ static size_t scan_after_phrase(struct scanner *s, struct str phrase, size_t at)
         return scan_string(s, at);
     }
     if (is_one_of(c, "[({")) {
+        /* Transformers prints a pretrained model's own settings as `BertConfig {`. */
+        struct str word = last_word(phrase);
+        bool is_model =
+            word.len > strlen("Config") && str_ends(word, STR_LIT("Config"));
         push_parent(s, STR_LIT(""), true,
-                    c == '(' && touches && is_loose_call(last_word(phrase)));
+                    c == '{' ? is_model : c == '(' && touches && is_loose_call(word));
     } else if (is_one_of(c, "])}")) {
         close_bracket(s);
     }

@@ -87,6 +87,13 @@ static const struct echo_case echo_cases[] = {
     { "a.lr", "0.037", NO, "a:\n  init_args:\n    lr: 0.1", NULL, NULL, NULL },
     { "a.lr", "0.037", NO, "lr=0.1", NULL, NULL, NULL },
     { "lr", "0.037", YES, "a:\n  lr: 0.037\nb:\n  lr: 0.1", NULL, NULL, NULL },
+    { "batch_size", "4", YES, "train_batch_size=4,\n  Batch size = 8", "8",
+      "t --train_batch_size {batch_size}", NULL },
+    { "batch_size", "4", UNKNOWN, "Batch size = 8", "8", "t --train_batch_size {batch_size}", NULL },
+    { "batch_size", "4", CONFLICT, "batch_size=4,\n  Batch size = 8", "8", NULL, NULL },
+    { "lr", "0.037", NO, "lr=0.1", NULL, "t --learning_rate {lr}", NULL },
+    { "lr", "0.037", YES, "optim:\n  lr: 0.037\nlr: 0.1", "0.1", "t optim.lr={lr}", NULL },
+    { "dropout", "0.2", YES, "dropout=0.2\nBertConfig {\n  \"dropout\": 0.1\n}", "0.1", NULL, NULL },
     /* order */
     { "lr", "0.037", YES, "lr: 0.1\nlr: 0.037", "0.1", NULL, NULL },
     { "lr", "0.037", NO, "Namespace(lr=0.037)\nlr: 0.1", "0.1", NULL, NULL },
