@@ -9,6 +9,7 @@
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
+#include "cli/option_rules.h"
 #include "project/follow_up/follow_up.h"
 #include "project/infer/draft.h"
 #include "project/infer/infer.h"
@@ -53,7 +54,11 @@ static enum err_code read_from_options(const struct opts *raw,
             words[len++] = raw->raw_argv[i];
         }
     }
-    return opt_parse(&verb, len, words, opts, err);
+    enum err_code code = opt_parse(&verb, len, words, opts, err);
+    if (code == ERR_OK) {
+        option_rules_warn(&verb, opts);
+    }
+    return code;
 }
 
 static int init_from(const struct opts *raw)
@@ -99,6 +104,7 @@ struct init {
 /* Reads -o FILE and --force; the first other argument begins the command. */
 static enum err_code read_words(struct init *init, char **words, struct err *err)
 {
+    bool has_output = false;
     for (; *words != NULL && (*words)[0] == '-'; words++) {
         if (strcmp(*words, "--") == 0) {
             words++;
@@ -108,6 +114,11 @@ static enum err_code read_words(struct init *init, char **words, struct err *err
             init->force = true;
         } else if ((strcmp(*words, "-o") == 0 || strcmp(*words, "--output") == 0)
                    && words[1] != NULL) {
+            if (has_output) {
+                output_say(
+                    "--output is given more than once; only the last value is used");
+            }
+            has_output = true;
             init->file = *++words;
         } else {
             return err_set(err, ERR_USAGE,

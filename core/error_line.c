@@ -15,6 +15,10 @@ static const char *const beginnings[] = {
     "Stacktrace:",                /* Julia */
     "in expression starting at ", /* Julia */
     "Set the environment variable HYDRA_FULL_ERROR",
+    "To append to your config use ", /* Hydra */
+    "full_key: ",                    /* OmegaConf */
+    "reference_type=",
+    "object_type=",
     "wandb: ",
 };
 /* Likewise, where blanks stand before them: places in the source. */
@@ -62,11 +66,31 @@ static void add_beginning(struct str line, struct strbuf *out)
     strbuf_adds(out, len < line.len ? "…" : "");
 }
 
+/* Hydra follows an error with lists: a heading, and items that are indented. Returns
+ * the text before those that end it. */
+static struct str without_lists(struct str text)
+{
+    static const char *const headings[] = { "Available options in '",
+                                            "Config search path:" };
+    struct str rest = text;
+    struct str line = { 0 };
+    size_t end = text.len;
+    while (str_split_next(&rest, '\n', &line)) {
+        struct str trimmed = str_trim(line);
+        if (begins_with_one(line, headings, ARRAY_LEN(headings))) {
+            end = end < text.len ? end : (size_t)(line.ptr - text.ptr);
+        } else if (trimmed.ptr == line.ptr && is_reason(line)) {
+            end = text.len;
+        }
+    }
+    return str_sub(text, 0, end);
+}
+
 void error_line(struct str output, struct strbuf *out)
 {
     AUTO_STRBUF struct strbuf plain = STRBUF_INIT(output.len * 4 + 64);
     printable_add_plain(output, &plain);
-    struct str rest = strbuf_str(&plain);
+    struct str rest = without_lists(strbuf_str(&plain));
     while (rest.len > 0) {
         size_t begin = rest.len;
         while (begin > 0 && rest.ptr[begin - 1] != '\n') {

@@ -1,30 +1,152 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* command_draft.c – drafts the command and the search space: replaces the values of
  * hyperparameters in the user's command with placeholders, and adds the options that
- * it omits. search_range.h chooses the ranges. */
+ * it omits. search_range.h chooses the ranges.
+ *
+ * Most parsers let the last occurrence win, and some read a config file where it
+ * stands. So added options follow the user's, and precede the positional arguments
+ * after those. */
 #include "project/infer/command_draft.h"
 
+#include <math.h>
 #include <string.h>
 
+#include "base/limits.h"
 #include "base/num.h"
+#include "base/text.h"
 #include "project/infer/default_guess.h"
 #include "project/infer/find.h"
+#include "project/infer/meaning.h"
 #include "project/infer/search_range.h"
 
 enum {
-    PARTS_MAX = 8,    /* of an option that takes several values */
-    SEARCHED_MAX = 12 /* a sweep of usual length cannot resolve more */
+    PARTS_MAX = 8,         /* of an option that takes several values */
+    SEARCHED_MAX = 10,     /* a sweep of usual length cannot resolve more */
+    LISTED_CHARS_MAX = 24, /* of a default in the list of skipped settings */
+};
+
+struct decision {
+    struct range_choice choice;
+    const char *range; /* YAML */
 };
 
 struct writer {
+    struct inference *init;
     struct settings *settings;
     struct draft *draft;
-    struct str
-        positionals[USAGE_WORDS_MAX]; /* positional arguments of the usage line */
-    size_t positionals_len;
-    bool only_known;    /* search only well-known hyperparameters */
-    size_t plain_words; /* positional arguments that the user gave, so far */
+    struct decision *decisions; /* parallel to the settings */
 };
+
+/* ---- deciding ---- */
+
+/* A layer's width must divide among the attention heads, and match pretrained weights.
+ */
+static void constrain_widths(struct writer *w)
+{
+    struct str source = strbuf_str(&w->init->source);
+    double heads =
+        contains_any(source, "nhead|n_head|num_heads|MultiheadAttention") ? 8 : 0;
+    bool is_pretrained = contains_any(source, "from_pretrained(|GloVe|glove");
+    for (size_t i = 0; i < w->settings->list.len; i++) {
+        const struct setting *setting = &w->settings->list.ptr[i];
+        if (meaning_has_name(setting, "*heads nhead n_head")) {
+            IGNORE_ERR(num_parse_f64(str_from(setting->default_value), &heads),
+                       "unknown");
+        }
+    }
+    for (size_t i = 0; i < w->settings->list.len; i++) {
+        struct setting *setting = &w->settings->list.ptr[i];
+        const struct meaning *meaning = meaning_find(setting);
+        setting->multiple_of = fmax(0, heads);
+        if (is_pretrained && meaning != NULL
+            && (meaning->shape == SHAPE_WIDTH || meaning->shape == SHAPE_LAYERS)) {
+            setting->doubt = "may have to match pretrained weights";
+        }
+    }
+}
+
+/* Scripts with a choice of optimizers pass --momentum only to SGD. */
+static void doubt_momentum(struct writer *w)
+{
+    bool uses_adam = false;
+    for (size_t i = 0; i < w->settings->list.len; i++) {
+        const struct setting *setting = &w->settings->list.ptr[i];
+        uses_adam |= meaning_has_name(setting, "opt optim optimi[sz]er optimizer_name")
+                     && setting->choices_len == 0
+                     && contains_any(str_from(setting->default_value), "adam|Adam");
+    }
+    for (size_t i = 0; uses_adam && i < w->settings->list.len; i++) {
+        if (meaning_has_name(&w->settings->list.ptr[i], "momentum nesterov")) {
+            w->settings->list.ptr[i].doubt =
+                "the optimizer is Adam, which does not use it";
+        }
+    }
+}
+
+static struct decision decide(struct writer *w, const struct setting *setting)
+{
+    struct strbuf AUTO_STRBUF range = STRBUF_INIT(YAML_BYTES_MAX);
+    struct decision decision = { .choice = search_range_choose(setting, &range) };
+    decision.range = draft_keep(w->draft, "%s", strbuf_cstr(&range));
+    bool is_fixed_switch = setting->given && setting->form == FORM_SWITCH;
+    if (setting->assigned != NULL || is_fixed_switch) {
+        decision.choice.kind = RANGE_HIDE;
+    }
+    return decision;
+}
+
+static size_t count_searched(const struct writer *w)
+{
+    size_t searched = 0;
+    for (size_t i = 0; i < w->settings->list.len; i++) {
+        searched += w->decisions[i].choice.kind == RANGE_SEARCH ? 1 : 0;
+    }
+    return searched;
+}
+
+/* Turns the least important parameter that the user did not give into an offer. */
+static bool drop_one(struct writer *w)
+{
+    struct range_choice *least = NULL;
+    for (size_t i = 0; i < w->settings->list.len; i++) {
+        const struct setting *setting = &w->settings->list.ptr[i];
+        struct range_choice *choice = &w->decisions[i].choice;
+        if (choice->kind == RANGE_SEARCH && !setting->given && !setting->required
+            && !setting->many
+            && (least == NULL || choice->priority <= least->priority)) {
+            least = choice;
+        }
+    }
+    if (least != NULL) {
+        *least = (struct range_choice){ .kind = RANGE_OFFER,
+                                        .why = "too many options to search all" };
+    }
+    return least != NULL;
+}
+
+static void decide_all(struct writer *w)
+{
+    double number = 0;
+    constrain_widths(w);
+    doubt_momentum(w);
+    for (size_t i = 0; i < w->settings->list.len; i++) {
+        w->decisions[i] = decide(w, &w->settings->list.ptr[i]);
+    }
+    size_t searched = count_searched(w);
+    /* With nothing else to search, the numbers that the user gave must be meant. */
+    for (size_t i = 0; searched == 0 && i < w->settings->list.len; i++) {
+        const struct setting *setting = &w->settings->list.ptr[i];
+        if (w->decisions[i].choice.kind == RANGE_OFFER && setting->given
+            && num_parse_f64(str_from(setting->default_value), &number) == ERR_OK) {
+            w->decisions[i].choice.kind = RANGE_SEARCH;
+        }
+    }
+    while (searched > SEARCHED_MAX && drop_one(w)) {
+        searched--;
+    }
+}
+
+/* ---- parameters ---- */
 
 /* "0.1; initial learning rate", for the line of a parameter. */
 static const char *note_of(struct writer *w, const struct setting *setting)
@@ -40,8 +162,13 @@ static const char *note_of(struct writer *w, const struct setting *setting)
 /* The name of the parameter for a setting. Owned. */
 static char *param_name(const struct setting *setting, const char *suffix)
 {
-    char *name = mem_printf("%s%s", setting->flag + strspn(setting->flag, "-"), suffix);
-    replace_char(name, '-', '_'); /* it would be a minus in expressions */
+    char *name = mem_printf(
+        "%s%s", text_or(setting->key, setting->flag + strspn(setting->flag, "-")),
+        suffix);
+    /* A hyphen would be a minus in expressions, but keys are found by their names. */
+    if (setting->key == NULL && setting->form != FORM_ENTRY) {
+        replace_char(name, '-', '_');
+    }
     return name;
 }
 
@@ -67,6 +194,7 @@ static struct str default_of(const struct setting *setting)
     return STR_LIT("");
 }
 
+/* Returns the parameter's placeholder. */
 static const char *add_param(struct writer *w,
                              const struct setting *setting,
                              const char *suffix,
@@ -76,27 +204,70 @@ static const char *add_param(struct writer *w,
     char *AUTO_FREE name = param_name(setting, suffix);
     struct strbuf AUTO_STRBUF value = STRBUF_INIT(YAML_BYTES_MAX);
     default_guess_add(range, default_value, &value);
-    return draft_add_param(w->draft, str_from(name), strbuf_cstr(&value),
-                           note_of(w, setting));
+    return draft_keep(w->draft, "{%s}",
+                      draft_add_param(w->draft, str_from(name), strbuf_cstr(&value),
+                                      note_of(w, setting)));
+}
+
+/* ---- arguments ---- */
+
+/* How an argument begins, and whether its value is a word of its own. */
+struct spelling {
+    struct str flag; /* empty for a positional argument */
+    bool joined;
+};
+
+static struct spelling spelling_of(const struct setting *setting, const char *typed)
+{
+    struct str word = str_from(text_or(typed, setting->flag));
+    size_t equals = str_chr(word, '=');
+    if (setting->form == FORM_POSITIONAL) {
+        return (struct spelling){ .joined = false };
+    }
+    return (struct spelling){
+        .flag = str_sub(word, 0, equals),
+        .joined = typed != NULL ? equals < word.len : setting->form != FORM_APART,
+    };
+}
+
+/* `value` may have placeholders. */
+static void write_value(struct writer *w,
+                        const struct setting *setting,
+                        struct spelling spelling,
+                        const char *value)
+{
+    struct draft *draft = w->draft;
+    if (setting->form == FORM_ENTRY) {
+        return;
+    }
+    if (spelling.joined && setting->form != FORM_SWITCH) {
+        draft_add_pattern(draft,
+                          draft_keep(draft, "%.*s=%s", STR_ARG(spelling.flag), value));
+        return;
+    }
+    if (spelling.flag.len > 0) {
+        draft_add_word(draft, spelling.flag);
+    }
+    if (setting->form != FORM_SWITCH) {
+        draft_add_pattern(draft, value);
+    }
 }
 
 /* Adds a parameter for each value of --hidden 64 32. Returns false if their number
  * is unknown. */
-static bool write_many(struct writer *w, const struct setting *setting)
+static bool write_many(struct writer *w, const struct setting *setting, struct str flag)
 {
     struct str parts[PARTS_MAX];
     size_t len =
-        setting->default_value == NULL
-            ? 0
-            : setting_parts(str_from(setting->default_value), parts, PARTS_MAX);
+        setting_parts(str_from(text_or(setting->default_value, "")), parts, PARTS_MAX);
     double number = 0;
     for (size_t i = 0; i < len; i++) {
-        if (num_parse_f64(parts[i], &number) != ERR_OK) {
+        if (num_parse_f64(parts[i], &number) != ERR_OK || len == PARTS_MAX) {
             return false;
         }
     }
     if (len > 0) {
-        draft_add_word(w->draft, str_from(setting->flag));
+        draft_add_word(w->draft, flag);
     }
     for (size_t i = 0; i < len; i++) {
         struct strbuf AUTO_STRBUF value = STRBUF_INIT(YAML_BYTES_MAX);
@@ -104,338 +275,267 @@ static bool write_many(struct writer *w, const struct setting *setting)
         num_format_i64((int64_t)i + 1, suffix + 1);
         search_range_for_number(setting, parts[i], &value);
         draft_add_template(
-            w->draft,
-            draft_keep(w->draft, "{%s}",
-                       add_param(w, setting, suffix, strbuf_cstr(&value), parts[i])));
+            w->draft, add_param(w, setting, suffix, strbuf_cstr(&value), parts[i]));
     }
     return len > 0;
 }
 
-static void
-write_one(struct writer *w, const struct setting *setting, const char *value)
+/* Writes the argument and the parameter of a searched setting. Returns why it cannot,
+ * or NULL. */
+static const char *write_searched(struct writer *w,
+                                  const struct setting *setting,
+                                  struct spelling spelling,
+                                  const char *range)
 {
-    struct draft *draft = w->draft;
-    const char *name = add_param(w, setting, "", value, default_of(setting));
-    switch (setting->form) {
-    case FORM_SWITCH:
-        draft_add_template(draft, setting->off != NULL
-                                      ? draft_keep(draft, "{%s}", name)
-                                      : draft_keep(draft, "{%s}", setting->flag));
-        return;
-    case FORM_APART:
-        draft_add_word(draft, str_from(setting->flag));
-        draft_add_template(draft, draft_keep(draft, "{%s}", name));
-        return;
-    case FORM_JOINED:
-    case FORM_PLAIN:
-        draft_add_template(draft, draft_keep(draft, "%s={%s}", setting->flag, name));
-        return;
-    case FORM_ENTRY:
-        return;
+    char *AUTO_FREE name = param_name(setting, "");
+    bool is_lone_switch = setting->form == FORM_SWITCH && setting->off == NULL;
+    if (setting->many) {
+        return write_many(w, setting, spelling.flag) ? NULL : "takes several values";
     }
-    UNREACHABLE();
+    if ((is_lone_switch || setting->key != NULL || setting->form == FORM_ENTRY)
+        && draft_is_taken(w->draft, name)) {
+        /* These find their parameters by name. */
+        return "its name collides with another parameter";
+    }
+    const char *placeholder = add_param(w, setting, "", range, default_of(setting));
+    if (setting->form == FORM_SWITCH) {
+        draft_add_template(w->draft, is_lone_switch
+                                         ? draft_keep(w->draft, "{%s}", setting->flag)
+                                         : placeholder);
+    } else {
+        write_value(w, setting, spelling, placeholder);
+    }
+    return NULL;
 }
 
-/* Writes a setting that is not searched, with a fixed value. */
-static void
-write_fixed(struct writer *w, const struct setting *setting, const char *value)
+static void write_required(struct writer *w, const struct setting *setting)
 {
-    struct draft *draft = w->draft;
-    switch (setting->form) {
-    case FORM_SWITCH:
-        draft_add_word(draft, str_from(setting->flag));
-        return;
-    case FORM_APART:
-        draft_add_word(draft, str_from(setting->flag));
-        draft_add_word(draft, str_from(value));
-        return;
-    case FORM_JOINED:
-    case FORM_PLAIN:
-        draft_add_word(draft,
-                       str_from(draft_keep(draft, "%s=%s", setting->flag, value)));
-        return;
-    case FORM_ENTRY:
-        draft_add_param(draft, str_from(setting->flag),
-                        draft_keep(draft, "[%s]", draft_text(draft, value)), "");
+    /* argparse allows a default for a required option; it serves as an example. */
+    if (setting_is_option(setting) && !setting->many && setting->default_value != NULL
+        && !contains_any(str_from(setting->default_value), "{|}")) {
+        write_value(w, setting, spelling_of(setting, NULL), setting->default_value);
         return;
     }
-    UNREACHABLE();
+    if (setting->form == FORM_ENTRY) {
+        draft_add_param(w->draft, str_from(setting->flag), "[FILL_IN]", "");
+    }
+    write_value(w, setting, spelling_of(setting, NULL), "FILL_IN");
+    vec_push(&w->draft->command_notes,
+             draft_keep(w->draft,
+                        DRAFT_CHECK "the program needs %s%s%s. Replace FILL_IN.",
+                        setting->flag, setting->description[0] != '\0' ? ": " : "",
+                        setting->description));
+}
+
+/* Writes a setting that is searched or assigned; `typed` is the user's spelling, or
+ * NULL. Returns false for other settings. */
+static bool write_changed(struct writer *w, size_t index, const char *typed)
+{
+    const struct setting *setting = &w->settings->list.ptr[index];
+    struct decision *decision = &w->decisions[index];
+    struct spelling spelling = spelling_of(setting, typed);
+    if (setting->assigned != NULL) {
+        write_value(w, setting, spelling, setting->assigned);
+        return true;
+    }
+    if (decision->choice.kind != RANGE_SEARCH) {
+        return false;
+    }
+    const char *why = write_searched(w, setting, spelling, decision->range);
+    if (why != NULL) {
+        decision->choice = (struct range_choice){ .kind = RANGE_SKIP, .why = why };
+    }
+    return why == NULL;
+}
+
+static void write_given(struct writer *w, const struct given_argument *argument)
+{
+    if (argument->setting != GIVEN_NO_SETTING && argument->value != NULL
+        && !argument->overridden) {
+        struct setting *setting = &w->settings->list.ptr[argument->setting];
+        if (setting->appends) { /* each occurrence has its own value */
+            setting->default_value = argument->value;
+            w->decisions[argument->setting] = decide(w, setting);
+        }
+        if (write_changed(w, argument->setting, argument->words[0])) {
+            return;
+        }
+    }
+    for (size_t i = 0; i < argument->len; i++) {
+        draft_add_word(w->draft, str_from(argument->words[i]));
+    }
+}
+
+/* Where the settings that the user did not give are written. */
+enum place {
+    PLACE_OPTIONS,     /* after the user's options */
+    PLACE_POSITIONALS, /* after all of the user's arguments */
+    PLACE_END          /* `key=value`, and options that would consume later arguments */
+};
+
+static void write_added(struct writer *w, enum place place)
+{
+    for (size_t i = 0; i < w->settings->list.len; i++) {
+        const struct setting *setting = &w->settings->list.ptr[i];
+        enum place own = setting->form == FORM_POSITIONAL ? PLACE_POSITIONALS
+                         : setting->form == FORM_PLAIN || setting->many ? PLACE_END
+                                                                        : PLACE_OPTIONS;
+        if (own == place && !setting->given && !write_changed(w, i, NULL)
+            && setting->required && w->decisions[i].choice.kind != RANGE_HIDE) {
+            write_required(w, setting);
+            w->decisions[i].choice.kind = RANGE_HIDE;
+        }
+    }
+}
+
+/* ---- settings that are not searched ---- */
+
+static void
+add_offered(struct writer *w, const struct setting *setting, struct decision decision)
+{
+    struct draft *draft = w->draft;
+    char *AUTO_FREE name = param_name(setting, "");
+    struct strbuf AUTO_STRBUF range = STRBUF_INIT(YAML_BYTES_MAX);
+    default_guess_add(decision.range, default_of(setting), &range);
+    const char *argument = "";
+    if (setting->form == FORM_SWITCH || setting->form == FORM_POSITIONAL) {
+        bool by_flag = setting->form == FORM_SWITCH && setting->off == NULL;
+        argument = draft_keep(draft, "{%s}; ", by_flag ? setting->flag : name);
+    } else if (setting->form != FORM_ENTRY) {
+        argument = draft_keep(draft, "%s%s{%s}; ", setting->flag,
+                              setting->form == FORM_APART ? " " : "=", name);
+    }
+    struct draft_row row = {
+        .name = draft_keep(draft, "%s", name),
+        .value = draft_keep(draft, "%s", strbuf_cstr(&range)),
+        .note = draft_keep(draft, "%s%s", argument, decision.choice.why),
+    };
+    vec_push(&draft->offered, row);
 }
 
 static void
 add_skipped(struct writer *w, const struct setting *setting, const char *why)
 {
-    struct draft_row row = { .value = "" };
-    bool has_default = setting->default_value != NULL && setting->form != FORM_SWITCH;
-    row.name = draft_keep(w->draft, "%s%s%s", setting->flag,
-                          !has_default                  ? ""
-                          : setting->form == FORM_APART ? " "
-                                                        : "=",
-                          has_default ? setting->default_value : "");
-    row.note = draft_keep(w->draft, "%s", why);
+    const char *value = text_or(setting->default_value, "");
+    bool has_value = value[0] != '\0' && strlen(value) <= LISTED_CHARS_MAX
+                     && setting->form != FORM_SWITCH;
+    struct draft_row row = { .value = "", .note = why };
+    row.name = draft_keep(w->draft, "%s%s%s", setting->flag, has_value ? "=" : "",
+                          has_value ? value : "");
     vec_push(&w->draft->skipped, row);
 }
 
-/* Adds a CHECK comment for a value that the user must supply. */
-static void
-add_fill_in_note(struct writer *w, const char *what, const char *description)
+static void list_unsearched(struct writer *w)
 {
-    vec_push(&w->draft->command_notes,
-             draft_keep(w->draft,
-                        DRAFT_CHECK "the program needs %s%s%s. Replace FILL_IN.", what,
-                        description[0] != '\0' ? ": " : "", description));
-}
-
-static void write_setting(struct writer *w, const struct setting *setting)
-{
-    struct strbuf AUTO_STRBUF value = STRBUF_INIT(YAML_BYTES_MAX);
-    struct range_choice choice = search_range_choose(setting, &value);
-    if (choice.kind == RANGE_SEARCH && w->only_known && !choice.known
-        && !setting->given) {
-        const char *range = value.len > 0 ? strbuf_cstr(&value) : "";
-        choice = (struct range_choice){
-            .kind = RANGE_SKIP,
-            .why = draft_keep(w->draft, "too many options to search all %s", range)
-        };
-    }
-    if (choice.kind == RANGE_SEARCH && setting->many) {
-        if (write_many(w, setting)) {
-            return;
+    for (size_t i = 0; i < w->settings->list.len; i++) {
+        const struct setting *setting = &w->settings->list.ptr[i];
+        struct decision decision = w->decisions[i];
+        if (decision.choice.kind == RANGE_OFFER) {
+            add_offered(w, setting, decision);
+        } else if (decision.choice.kind == RANGE_SKIP && !setting->given) {
+            add_skipped(w, setting, decision.choice.why);
         }
-        choice =
-            (struct range_choice){ .kind = RANGE_SKIP, .why = "takes several values" };
-    }
-    char *AUTO_FREE name = param_name(setting, "");
-    if (choice.kind == RANGE_SEARCH && setting->form == FORM_SWITCH
-        && setting->off == NULL && draft_is_taken(w->draft, name)) {
-        /* {--name} finds its parameter by name. */
-        choice =
-            (struct range_choice){ .kind = RANGE_SKIP,
-                                   .why = "its name collides with another parameter" };
-    }
-    if (choice.kind == RANGE_SEARCH) {
-        write_one(w, setting, strbuf_cstr(&value));
-    } else if (setting->given) {
-        write_fixed(w, setting,
-                    setting->default_value != NULL ? setting->default_value : "");
-    } else if (setting->required && choice.kind == RANGE_SKIP) {
-        write_fixed(w, setting, "FILL_IN");
-        add_fill_in_note(w, setting->flag, setting->description);
-    } else if (choice.kind == RANGE_SKIP) {
-        add_skipped(w, setting, choice.why);
-    }
-}
-
-/* ---- the user's own words ---- */
-
-static bool is_number(const char *word)
-{
-    double number = 0;
-    return num_parse_f64(str_from(word), &number) == ERR_OK;
-}
-
-static bool is_flag(const char *word)
-{
-    return word[0] == '-' && word[1] != '\0' && !is_number(word);
-}
-
-/* Finds the setting that an argument names, and adds it if it is unknown. */
-static struct setting *
-name_setting(struct writer *w, const char *word, const char *next)
-{
-    struct str flag = str_from(word);
-    flag.len = str_chr(flag, '=');
-    struct setting *setting = settings_resolve(w->settings, flag);
-    if (setting == NULL) {
-        struct setting fresh = setting_named(w->settings, flag);
-        bool takes_next = next != NULL && !is_flag(next);
-        fresh.form = !is_flag(word)            ? FORM_PLAIN
-                     : flag.len < strlen(word) ? FORM_JOINED
-                     : takes_next              ? FORM_APART
-                                               : FORM_SWITCH;
-        setting = settings_add(w->settings, &fresh);
-    }
-    return setting;
-}
-
-static bool names_setting(const char *word)
-{
-    return is_flag(word) || finds("^[A-Za-z_][\\w.]*=", str_from(word));
-}
-
-/* The name of the next positional argument in the usage line ("lr" for "<lr>"), or
- * else "arg1". */
-static char *plain_name(const struct writer *w)
-{
-    size_t at = w->plain_words - 1;
-    struct pattern_match match;
-    return at < w->positionals_len
-                   && find("[A-Za-z][\\w-]*", w->positionals[at], &match)
-               ? mem_strndup(match.whole.ptr, match.whole.len)
-               : mem_printf("arg%zu", w->plain_words);
-}
-
-/* A positional argument: a number is searched around if its name allows it. */
-static void write_plain(struct writer *w, const char *word)
-{
-    struct strbuf AUTO_STRBUF range = STRBUF_INIT(YAML_BYTES_MAX);
-    w->plain_words++;
-    char *AUTO_FREE name = plain_name(w);
-    struct setting number = setting_named(w->settings, str_from(name));
-    number.default_value = word;
-    if (is_number(word) && search_range_choose(&number, &range).kind == RANGE_SEARCH) {
-        const char *param =
-            add_param(w, &number, "", strbuf_cstr(&range), str_from(word));
-        draft_add_template(w->draft, draft_keep(w->draft, "{%s}", param));
-    } else {
-        draft_add_word(w->draft, str_from(word));
-    }
-}
-
-/* Counts a flag and its values: "--hidden 64 32" extends to the next flag. */
-static size_t value_words(const struct setting *setting, char *const *words)
-{
-    size_t len = 1;
-    if (strchr(words[0], '=') == NULL && setting->form != FORM_SWITCH) {
-        while (words[len] != NULL && !is_flag(words[len])
-               && (len == 1 || setting->many)) {
-            len++;
-        }
-    }
-    return len;
-}
-
-/* Writes the argument at words[0] and its values; returns their number. */
-static size_t write_given(struct writer *w, char *const *words)
-{
-    if (!names_setting(words[0])) {
-        write_plain(w, words[0]);
-        return 1;
-    }
-    struct strbuf AUTO_STRBUF value = STRBUF_INIT(YAML_BYTES_MAX);
-    struct setting given = *name_setting(w, words[0], words[1]);
-    size_t len = value_words(&given, words);
-    const char *equals = strchr(words[0], '=');
-    strbuf_adds(&value, equals != NULL ? equals + 1 : "");
-    for (size_t i = 1; i < len; i++) {
-        strbuf_addf(&value, "%s%s", i > 1 ? " " : "", words[i]);
-    }
-    if (given.form == FORM_SWITCH) {
-        draft_add_word(w->draft, str_from(words[0])); /* a given switch stays fixed */
-        return 1;
-    }
-    if (given.last_given != words && !given.appends) {
-        /* A later occurrence overrides it, so a parameter here would have no effect. */
-        for (size_t i = 0; i < len; i++) {
-            draft_add_word(w->draft, str_from(words[i]));
-        }
-        return len;
-    }
-    given.default_value = settings_keep(w->settings, strbuf_str(&value));
-    write_setting(w, &given);
-    return len;
-}
-
-/* Marks the settings in the user's command, so that they are not written twice. */
-static void mark_given(struct writer *w, char *const *words)
-{
-    while (*words != NULL) {
-        size_t len = 1;
-        if (names_setting(words[0])) {
-            struct setting *setting = name_setting(w, words[0], words[1]);
-            setting->given = true;
-            setting->last_given = words;
-            len = value_words(setting, words);
-        }
-        words += len;
     }
 }
 
 /* ---- the whole command ---- */
 
-/* `train.py fit --lr 1`: the usage line names the command that options belong to. */
-static bool is_command(const struct usage *usage, const char *word)
+static const struct setting *setting_of(const struct writer *w, size_t argument)
 {
-    for (size_t i = 0; i < usage->words_len; i++) {
-        if (str_eq_c(usage->words[i], word)) {
+    size_t index = w->init->given.list.ptr[argument].setting;
+    return index != GIVEN_NO_SETTING ? &w->settings->list.ptr[index] : NULL;
+}
+
+/* The number of arguments up to the last option or subcommand. */
+static size_t count_leading(const struct writer *w)
+{
+    size_t leading = 0;
+    for (size_t i = 0; i < w->init->given.list.len; i++) {
+        const struct setting *setting = setting_of(w, i);
+        const char *word = w->init->given.list.ptr[i].words[0];
+        if (strcmp(word, "--") == 0 || (setting != NULL && setting->takes_rest)) {
+            break;
+        }
+        leading = setting == NULL || setting_is_option(setting) ? i + 1 : leading;
+    }
+    return leading;
+}
+
+static bool loads_config(const struct writer *w, size_t argument)
+{
+    return config_is_path(w->init->given.list.ptr[argument].value)
+           || meaning_has_name(setting_of(w, argument),
+                               "config cfg conf config_file flagfile");
+}
+
+/* Whether the argument gets a new value, which a later config file could override. */
+static bool must_move(const struct writer *w, size_t argument, size_t leading)
+{
+    const struct given_argument *list = w->init->given.list.ptr;
+    const struct setting *setting = setting_of(w, argument);
+    if (setting == NULL || !setting_is_option(setting) || loads_config(w, argument)
+        || (setting->assigned == NULL
+            && w->decisions[list[argument].setting].choice.kind != RANGE_SEARCH)) {
+        return false;
+    }
+    for (size_t i = argument + 1; i < leading && list[i].setting != GIVEN_NO_SETTING;
+         i++) {
+        if (loads_config(w, i)) {
             return true;
         }
     }
     return false;
 }
 
-/* The usage line begins with the program and perhaps its command. */
-static void find_positionals(struct writer *w,
-                             const struct program *program,
-                             const struct usage *usage)
+static void write_command(struct writer *w)
 {
-    for (size_t i = 0; i < usage->words_len; i++) {
-        bool ours = false;
-        for (char *const *word = program->words; *word != NULL; word++) {
-            ours = ours || str_ends(str_from(*word), usage->words[i]);
-        }
-        if (!ours) {
-            w->positionals[w->positionals_len++] = usage->words[i];
-        }
+    const struct given *given = &w->init->given;
+    size_t leading = count_leading(w);
+    AUTO_VEC VEC(size_t) moved = { 0 };
+    for (size_t i = 0; i < w->init->program.len; i++) {
+        draft_add_word(w->draft, str_from(w->init->program.words[i]));
     }
-}
-
-/* Frameworks have a hundred options; then only well-known hyperparameters are searched.
- */
-static bool are_many(const struct settings *settings)
-{
-    size_t searched = 0;
-    for (size_t i = 0; i < settings->list.len; i++) {
-        struct strbuf AUTO_STRBUF value = STRBUF_INIT(YAML_BYTES_MAX);
-        struct range_choice choice =
-            search_range_choose(&settings->list.ptr[i], &value);
-        searched += choice.kind == RANGE_SEARCH ? 1 : 0;
-    }
-    return searched > SEARCHED_MAX;
-}
-
-/* Writes the settings that the user did not give. Options with several values come
- * last, as they would consume the arguments after them. */
-static void write_settings(struct writer *w, bool many)
-{
-    for (size_t i = 0; i < w->settings->list.len; i++) {
-        const struct setting setting = w->settings->list.ptr[i];
-        if (!setting.given && setting.many == many) {
-            write_setting(w, &setting);
+    for (size_t i = 0; i < leading; i++) {
+        if (must_move(w, i, leading)) {
+            vec_push(&moved, i);
+        } else {
+            write_given(w, &given->list.ptr[i]);
         }
     }
+    for (size_t i = 0; i < moved.len; i++) {
+        write_given(w, &given->list.ptr[moved.ptr[i]]);
+    }
+    write_added(w, PLACE_OPTIONS);
+    for (size_t i = leading; i < given->list.len; i++) {
+        write_given(w, &given->list.ptr[i]);
+    }
+    write_added(w, PLACE_POSITIONALS);
+    write_added(w, PLACE_END);
 }
 
-void command_draft(const struct program *program,
-                   struct settings *settings,
-                   const struct usage *usage,
-                   struct draft *draft)
+static void write_draft(struct inference *init, bool has_command)
 {
-    struct writer writer = { .settings = settings, .draft = draft };
-    char *const *words = program->words;
-    size_t at = 0;
-    while (at < program->len || (words[at] != NULL && is_command(usage, words[at]))) {
-        draft_add_word(draft, str_from(words[at++]));
+    struct decision *AUTO_FREE decisions =
+        mem_alloc_array(init->settings.list.len, sizeof *decisions);
+    struct writer writer = { .init = init,
+                             .settings = &init->settings,
+                             .draft = &init->draft,
+                             .decisions = decisions };
+    decide_all(&writer);
+    if (has_command) {
+        write_command(&writer);
+    } else {
+        write_added(&writer, PLACE_OPTIONS);
     }
-    find_positionals(&writer, program, usage);
-    mark_given(&writer, words + at);
-    writer.only_known = are_many(settings);
-    write_settings(&writer, false);
-    while (words[at] != NULL) {
-        at += write_given(&writer, words + at);
-    }
-    for (size_t i = writer.plain_words; i < writer.positionals_len; i++) {
-        draft_add_word(draft, STR_LIT("FILL_IN"));
-        add_fill_in_note(&writer,
-                         draft_keep(draft, "%.*s", STR_ARG(writer.positionals[i])), "");
-    }
-    write_settings(&writer, true);
+    list_unsearched(&writer);
 }
 
-void entry_draft(struct settings *settings, struct draft *draft)
+void command_draft(struct inference *init)
 {
-    struct writer writer = { .settings = settings, .draft = draft };
-    for (size_t i = 0; i < settings->list.len; i++) {
-        write_setting(&writer, &settings->list.ptr[i]);
-    }
+    write_draft(init, true);
+}
+
+void entry_draft(struct inference *init)
+{
+    write_draft(init, false);
 }

@@ -4,20 +4,14 @@
 #ifndef PROJECT_INFER_COMMAND_DRAFT_H
 #define PROJECT_INFER_COMMAND_DRAFT_H
 
-#include "project/infer/draft.h"
-#include "project/infer/help_text.h"
-#include "project/infer/program.h"
-#include "project/infer/settings.h"
+#include "project/infer/inference.h"
 
-/* Fills in the command, the space and the list of skipped settings. Settings that
- * the user gave keep their position; hyperparameters among them are searched around
- * the given value. */
-void command_draft(const struct program *program,
-                   struct settings *settings,
-                   const struct usage *usage,
-                   struct draft *draft);
+/* Fills in the command, the space and the lists of settings that are not searched. The
+ * user's arguments keep their order and spelling; hyperparameters among them are
+ * searched around the given value. */
+void command_draft(struct inference *init);
 
 /* The same for an entry point of an MLproject file, which has the command. */
-void entry_draft(struct settings *settings, struct draft *draft);
+void entry_draft(struct inference *init);
 
 #endif

@@ -35,6 +35,7 @@ void draft_fini(struct draft *draft)
     vec_fini(&draft->words);
     vec_fini(&draft->objective_notes);
     vec_fini(&draft->space);
+    vec_fini(&draft->offered);
     vec_fini(&draft->skipped);
     vec_fini(&draft->after_space);
     vec_fini(&draft->before_command);
@@ -155,7 +156,7 @@ void draft_add_template(struct draft *draft, const char *word)
     vec_push(&draft->words, draft_keep(draft, "%s", word));
 }
 
-void draft_add_word(struct draft *draft, struct str word)
+static void add_quoted(struct draft *draft, struct str word, bool placeholders)
 {
     static const char plain[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
                                 "0123456789_-./:=,+@%^";
@@ -163,19 +164,30 @@ void draft_add_word(struct draft *draft, struct str word)
     bool bare = word.len > 0;
     for (size_t i = 0; i < word.len; i++) {
         char c = word.ptr[i];
-        bare = bare && c != '\0' && strchr(plain, c) != NULL;
+        bool brace = c == '{' || c == '}';
+        bare = bare && (brace ? placeholders : c != '\0' && strchr(plain, c) != NULL);
         if (c == '\'') {
             strbuf_adds(&quoted, "'\\''");
         } else {
             strbuf_addc(&quoted, c);
         }
-        if (c == '{' || c == '}') {
+        if (brace && !placeholders) {
             strbuf_addc(&quoted, c); /* a single brace begins a placeholder */
         }
     }
     const char *mark = bare ? "" : "'";
     vec_push(&draft->words,
              draft_keep(draft, "%s%s%s", mark, strbuf_cstr(&quoted), mark));
+}
+
+void draft_add_word(struct draft *draft, struct str word)
+{
+    add_quoted(draft, word, false);
+}
+
+void draft_add_pattern(struct draft *draft, const char *word)
+{
+    add_quoted(draft, str_from(word), true);
 }
 
 /* Prints a folded scalar, or a quoted one if the command has control characters. */
@@ -213,14 +225,16 @@ static void print_comment(struct str text, struct strbuf *out)
 {
     struct str word = { 0 };
     size_t column = 0;
+    bool is_item = str_starts(text, STR_LIT("- "));
     while (str_split_next(&text, ' ', &word)) {
         size_t len = str_chars(word);
         if (word.len == 0) {
             continue;
         }
         if (column == 0 || column + 1 + len > LINE_MAX_CHARS) {
-            strbuf_adds(out, column == 0 ? "#" : "\n#");
-            column = 1;
+            bool hangs = is_item && column > 0;
+            strbuf_adds(out, column == 0 ? "#" : hangs ? "\n#  " : "\n#");
+            column = hangs ? 3 : 1;
         }
         strbuf_addc(out, ' ');
         for (size_t i = 0; i < word.len; i++) {
@@ -260,19 +274,56 @@ static void print_rows(const struct draft_row *rows,
     }
     for (size_t i = 0; i < len; i++) {
         const struct draft_row *row = &rows[i];
-        bool comment = indent[0] == '#';
         size_t used = row_len(row);
         strbuf_addf(out, "%s%s%s%s", indent, row->name,
                     row->value[0] != '\0' ? ": " : "", row->value);
         if (row->note[0] != '\0') {
             size_t gap = used < column ? column - used : 0;
-            strbuf_addf(out, "%*s%s", (int)gap, "", comment ? "   " : "  # ");
+            strbuf_addf(out, "%*s  # ", (int)gap, "");
             size_t left = used + gap + NOTE_CHARS_MIN < LINE_MAX_CHARS
                               ? LINE_MAX_CHARS - used - gap
                               : NOTE_CHARS_MIN;
             print_note(row->note, left, out);
         }
         strbuf_addc(out, '\n');
+    }
+}
+
+/* Each is valid YAML once its first `# ` is removed. */
+static void print_offered(const struct draft *draft, struct strbuf *out)
+{
+    if (draft->offered.len > 0) {
+        strbuf_adds(out,
+                    "  ## To search one of these, uncomment it and put its argument, "
+                    "if any, in the command:\n");
+    }
+    for (size_t i = 0; i < draft->offered.len; i++) {
+        const struct draft_row *row = &draft->offered.ptr[i];
+        strbuf_addf(out, "  # %s: %s  # ", row->name, row->value);
+        print_note(row->note, SIZE_MAX, out);
+        strbuf_addc(out, '\n');
+    }
+}
+
+/* One paragraph for each reason, as frameworks have a hundred options. */
+static void print_skipped(const struct draft *draft, struct strbuf *out)
+{
+    const struct draft_row *rows = draft->skipped.ptr;
+    bool *AUTO_FREE printed = mem_alloc_array(draft->skipped.len, sizeof *printed);
+    strbuf_adds(out, draft->skipped.len > 0 ? "\n# Not searched:\n" : "");
+    for (size_t i = 0; i < draft->skipped.len; i++) {
+        if (printed[i]) {
+            continue;
+        }
+        struct strbuf AUTO_STRBUF text = STRBUF_INIT(YAML_BYTES_MAX);
+        for (size_t k = i; k < draft->skipped.len; k++) {
+            if (strcmp(rows[k].note, rows[i].note) == 0) {
+                strbuf_addf(&text, "%s%s", k > i ? ", " : "- ", rows[k].name);
+                printed[k] = true;
+            }
+        }
+        strbuf_addf(&text, ": %s", rows[i].note);
+        print_comment(strbuf_str(&text), out);
     }
 }
 
@@ -304,10 +355,8 @@ void draft_print(const struct draft *draft, struct strbuf *out)
     }
     strbuf_adds(out, "space:\n");
     print_rows(draft->space.ptr, draft->space.len, "  ", out);
-    if (draft->skipped.len > 0) {
-        strbuf_adds(out, "\n# Not searched:\n");
-        print_rows(draft->skipped.ptr, draft->skipped.len, "#   ", out);
-    }
+    print_offered(draft, out);
+    print_skipped(draft, out);
     strbuf_addc(out, '\n');
     print_rows(draft->after_space.ptr, draft->after_space.len, "", out);
 }

@@ -32,6 +32,7 @@ struct draft {
     VEC(const char *) words; /* of the command, quoted; none: it has no command */
     VEC(const char *) objective_notes; /* paragraphs above the objective */
     VEC(struct draft_row) space;
+    VEC(struct draft_row) offered;        /* parameters that are commented out */
     VEC(struct draft_row) skipped;        /* settings: flag, "", and the reason */
     VEC(struct draft_row) after_space;    /* other top-level keys */
     VEC(struct draft_row) before_command; /* likewise */
@@ -52,6 +53,8 @@ void draft_set_name(struct draft *draft, const char *text);
 
 /* Appends a literal argument to the command. */
 void draft_add_word(struct draft *draft, struct str word);
+/* The same, but its braces are placeholders. */
+void draft_add_pattern(struct draft *draft, const char *word);
 /* Appends an argument with placeholders in braces; it is not quoted. */
 void draft_add_template(struct draft *draft, const char *word);
 

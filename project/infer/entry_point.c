@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "base/yaml.h"
 #include "core/metric_name.h"
 #include "project/infer/distribution.h"
@@ -45,6 +46,9 @@ add_parameter(const char *name, const struct yaml_node *node, struct settings *o
     if (description != NULL && description->kind == YAML_SCALAR) {
         setting.description = settings_keep(out, str_from(description->text));
     }
+    if (setting.type == SETTING_FLOAT) {
+        setting.untyped = true; /* MLflow documents no other type for integers */
+    }
     setting.required = default_value == NULL;
     settings_add(out, &setting);
 }
@@ -75,6 +79,12 @@ enum err_code mlproject_read(struct str text,
     if (line != NULL && line->kind == YAML_SCALAR) {
         strbuf_adds(command, line->text);
     }
+    for (size_t i = 0; i < out->list.len; i++) {
+        char *AUTO_FREE placeholder = mem_printf("{%s", out->list.ptr[i].flag);
+        if (!str_contains(strbuf_str(command), placeholder)) {
+            out->list.ptr[i].excluded = "the entry point's command does not use it";
+        }
+    }
     return ERR_OK;
 }
 
@@ -86,13 +96,14 @@ static const struct {
     const char *default_value;
     double low, high;
     enum setting_type type;
+    const char *description;
 } xgboost_params[] = {
-    { "eta", "0.3", 0.01, 1, SETTING_FLOAT },
-    { "max_depth", "6", 2, 10, SETTING_INT },
-    { "min_child_weight", "1", 0.1, 20, SETTING_FLOAT },
-    { "subsample", "1", 0.5, 1, SETTING_FLOAT },
-    { "colsample_bytree", "1", 0.3, 1, SETTING_FLOAT },
-    { "lambda", "1", 0.01, 20, SETTING_FLOAT },
+    { "eta", "0.3", 0.01, 1, SETTING_FLOAT, "learning rate" },
+    { "max_depth", "6", 2, 10, SETTING_INT, "" },
+    { "min_child_weight", "1", 0.1, 20, SETTING_FLOAT, "" },
+    { "subsample", "1", 0.5, 1, SETTING_FLOAT, "" },
+    { "colsample_bytree", "1", 0.3, 1, SETTING_FLOAT, "" },
+    { "lambda", "1", 0.01, 20, SETTING_FLOAT, "L2 penalty" },
 };
 
 /* Without eval_metric the objective decides. */
@@ -113,6 +124,7 @@ static void set_param(struct settings *out, struct str name, struct str value)
         if (str_eq_c(name, xgboost_params[i].name)) {
             struct setting setting = setting_named(out, name);
             setting.form = FORM_PLAIN;
+            setting.description = xgboost_params[i].description;
             setting.type = xgboost_params[i].type;
             setting.low = xgboost_params[i].low;
             setting.high = xgboost_params[i].high;

@@ -5,18 +5,36 @@
 
 #include <string.h>
 
+#include "base/ascii.h"
 #include "base/assert.h"
+#include "base/text.h"
+
+struct pattern *find_compile(const char *pattern)
+{
+    struct pattern *compiled = NULL;
+    struct err err = { 0 };
+    enum err_code code = pattern_create(str_from(pattern), &compiled, &err);
+    ASSERT(code == ERR_OK);
+    return compiled;
+}
+
+void find_cleanup(struct pattern **pattern)
+{
+    pattern_destroy(*pattern);
+}
+
+bool find_next(struct pattern *pattern, struct str text, struct pattern_match *match)
+{
+    return pattern_match(pattern, text, match->end, match) == ERR_OK;
+}
 
 bool find_from(const char *pattern,
                struct str text,
                size_t from,
                struct pattern_match *out)
 {
-    struct pattern *compiled = NULL;
+    struct pattern *compiled = find_compile(pattern);
     struct pattern_match match;
-    struct err err = { 0 };
-    enum err_code code = pattern_create(str_from(pattern), &compiled, &err);
-    ASSERT(code == ERR_OK);
     bool found = pattern_match(compiled, text, from, &match) == ERR_OK;
     pattern_destroy(compiled);
     if (found) {
@@ -34,6 +52,31 @@ bool finds(const char *pattern, struct str text)
 {
     struct pattern_match match;
     return find(pattern, text, &match);
+}
+
+bool contains_any(struct str text, const char *parts)
+{
+    struct str rest = str_from(parts);
+    struct str part = { 0 };
+    while (str_split_next(&rest, '|', &part)) {
+        if (str_find(text, part) < text.len) {
+            return true;
+        }
+    }
+    return false;
+}
+
+size_t find_word(struct str text, struct str word, size_t from)
+{
+    while (word.len > 0 && from < text.len) {
+        size_t at = from + str_find(str_sub(text, from, SIZE_MAX), word);
+        if (at < text.len && (at == 0 || !ascii_is_word(text.ptr[at - 1]))
+            && !ascii_is_word(str_at(text, at + word.len))) {
+            return at;
+        }
+        from = at + word.len;
+    }
+    return text.len;
 }
 
 void replace_char(char *text, char from, char to)

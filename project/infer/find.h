@@ -20,6 +20,19 @@ bool find(const char *pattern, struct str text, struct pattern_match *out);
 /* Whether the pattern matches. */
 bool finds(const char *pattern, struct str text);
 
+/* For a pattern that is applied to many lines: compiling costs far more than a search.
+ */
+struct pattern *find_compile(const char *pattern) MUST_USE;
+void find_cleanup(struct pattern **pattern);
+#define AUTO_COMPILED CLEANUP(find_cleanup)
+/* Moves *match to the next match; start with a zeroed one. */
+bool find_next(struct pattern *pattern, struct str text, struct pattern_match *match);
+
+/* Whether the text contains one of the strings that `|` separates in `parts`. */
+bool contains_any(struct str text, const char *parts);
+/* The first occurrence of a whole identifier from byte `from` on, or text.len. */
+size_t find_word(struct str text, struct str word, size_t from);
+
 /* Replaces each `from` with `to`. */
 void replace_char(char *text, char from, char to);
 

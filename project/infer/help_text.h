@@ -27,6 +27,10 @@ void help_describe(struct settings *owner, struct setting *setting, bool takes_v
  * Hydra. */
 bool help_read_hydra(struct str text, struct settings *out);
 
+/* Reads the next line such as "model: cnn, mlp" of Hydra's configuration groups, and
+ * advances *rest. */
+bool help_next_hydra_group(struct str *rest, struct str *name, struct str *options);
+
 /* The text after "usage:" up to the next empty line or heading; may be empty. */
 struct str help_usage_line(struct str text);
 
@@ -35,7 +39,8 @@ struct str help_usage_line(struct str text);
 struct usage {
     struct str words[USAGE_WORDS_MAX]; /* positional arguments, as "data" */
     size_t words_len;
-    bool command; /* a subcommand is required: `train.py fit` */
+    struct str program; /* the program's name or title, and its subcommands */
+    bool command;       /* a subcommand is required: `train.py fit` */
 };
 /* Marks required options and returns the other arguments, as views into the text. */
 struct usage help_usage(struct str text, const struct settings *settings);

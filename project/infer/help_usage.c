@@ -58,19 +58,36 @@ static bool is_command(struct str word)
     return str_eq_c(word, "COMMAND") || word.ptr[0] == '{';
 }
 
+/* argparse and click print positional arguments after the options. The words before
+ * these are subcommands, or a title that the author passed as the program's name. */
+static struct str take_program(struct str *rest)
+{
+    struct pattern_match match;
+    if (!find("\\[(?:-h|OPTIONS)\\]", *rest, &match)) {
+        return (struct str){ 0 };
+    }
+    struct str program = str_sub(*rest, 0, (size_t)(match.whole.ptr - rest->ptr));
+    *rest = str_sub(*rest, program.len, SIZE_MAX);
+    return program;
+}
+
 struct usage help_usage(struct str text, const struct settings *settings)
 {
     struct usage usage = { .words_len = 0 };
     struct str rest = help_usage_line(text);
     struct str word = { 0 };
+    struct str metavar = { 0 }; /* of the last option, which may take several values */
     bool value = false;
     next_word(&rest, &word); /* the program itself */
+    usage.program = take_program(&rest);
     while (next_word(&rest, &word) && usage.words_len < ARRAY_LEN(usage.words)) {
         struct setting *setting = settings_find(settings, word);
         if (setting != NULL) {
             setting->required = true;
             value = setting->form != FORM_SWITCH;
-        } else if (value) {
+            metavar = str_from(setting->metavar);
+        } else if (value || str_eq_c(word, "|")
+                   || find_word(metavar, word, 0) < metavar.len) {
             value = false;
         } else if (is_command(word)) {
             usage.command = true;

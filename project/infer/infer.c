@@ -11,149 +11,22 @@
 #include "base/text.h"
 #include "project/infer/command_draft.h"
 #include "project/infer/entry_point.h"
+#include "project/infer/find.h"
+#include "project/infer/meaning.h"
 #include "project/infer/sweep_check.h"
 
-struct init {
-    const char *file; /* "-": standard output */
-    warn_fn *warn;
-    struct program program;
-    struct settings settings;
-    struct usage usage;
-    struct strbuf help; /* `usage` points into it */
-    struct strbuf source;
-    struct strbuf mlproject;
-    struct inferred_objective objective;
-    struct draft draft;
-};
-
-static void init_fini(struct init *init)
+static void init_fini(struct inference *init)
 {
     settings_fini(&init->settings);
     draft_fini(&init->draft);
     strbuf_fini(&init->help);
     strbuf_fini(&init->source);
     strbuf_fini(&init->mlproject);
-}
-
-/* The command as it was typed, for comments. */
-static const char *typed(struct init *init)
-{
-    struct strbuf AUTO_STRBUF text = STRBUF_INIT(YAML_BYTES_MAX);
-    for (char *const *word = init->program.words; *word != NULL; word++) {
-        strbuf_addf(&text, "%s%s", text.len > 0 ? " " : "", *word);
-    }
-    return draft_keep(&init->draft, "%s", strbuf_cstr(&text));
+    vec_fini(&init->given.list);
+    vec_fini(&init->metrics);
 }
 
 /* ---- programs ---- */
-
-/* Training output may also have lines that begin with dashes, but not these words. */
-static bool is_help(struct str text)
-{
-    return str_contains(text, "sage:") || str_contains(text, "ptions")
-           || str_contains(text, "--help") || str_contains(text, "lags from")
-           || str_contains(text, "Hydra");
-}
-
-static struct str last_line(struct str text)
-{
-    text = str_trim(text);
-    struct str line = { 0 };
-    while (str_split_next(&text, '\n', &line)) {
-    }
-    return str_trim(line);
-}
-
-/* Warns that --help listed no options, and names the fallback. */
-static void warn_no_help(struct init *init, enum err_code code)
-{
-    const char *command = typed(init);
-    const char *instead = init->settings.list.len > 0
-                              ? "; the options were read from its source instead"
-                          : init->program.words[init->program.len] != NULL
-                              ? "; searching around the values in your command"
-                              : "";
-    struct str line = str_head(last_line(strbuf_str(&init->help)), 200);
-    if (code == ERR_TIMEOUT) {
-        init->warn("'%s --help' printed no help and was killed after 30 s, probably "
-                   "because it started training%s",
-                   command, instead);
-    } else if (code != ERR_OK) {
-        init->warn("'%s --help' failed%s%.*s%s", command, line.len > 0 ? ": " : "",
-                   STR_ARG(line), instead);
-    } else {
-        init->warn("'%s --help' printed no options%s", command, instead);
-    }
-}
-
-/* Hydra's help includes the configuration, unless the program replaces the help. */
-static void read_hydra(struct init *init)
-{
-    struct err ignored = { 0 };
-    if (help_read_hydra(strbuf_str(&init->help), &init->settings)) {
-        return;
-    }
-    strbuf_reset(&init->help);
-    strbuf_adds(&init->help, "== Config ==\n");
-    if (program_help(&init->program, true, "--cfg=job", &init->help, &ignored)
-        == ERR_OK) {
-        help_read_hydra(strbuf_str(&init->help), &init->settings);
-    }
-}
-
-static void read_help(struct init *init, enum err_code code)
-{
-    struct str text = strbuf_str(&init->help);
-    if (code == ERR_TIMEOUT || !is_help(text)) {
-        return;
-    }
-    if (str_contains(text, "owered by Hydra")
-        || str_contains(strbuf_str(&init->source), "hydra.main(")) {
-        read_hydra(init);
-    } else {
-        help_read(text, &init->settings);
-        init->usage = help_usage(text, &init->settings);
-    }
-}
-
-static enum err_code inspect_program(struct init *init, struct err *err)
-{
-    struct str source = strbuf_str(&init->source);
-    init->objective = source_objective(source);
-    if (program_is_script(&init->program) && !source_takes_options(source)) {
-        init->warn("'%s' does not read its command line, so it was not started: change "
-                   "it to read its hyperparameters from options or from the "
-                   "WINNOW_PARAM_… environment variables",
-                   typed(init));
-        return ERR_OK;
-    }
-    enum err_code code =
-        program_help(&init->program, false, "--help", &init->help, err);
-    if (code == ERR_NOTFOUND || code == ERR_DENIED) {
-        return code;
-    }
-    read_help(init, code);
-    if (init->settings.list.len == 0 && code != ERR_TIMEOUT
-        && init->program.words[init->program.len] != NULL) {
-        /* The user's arguments may have kept it from printing its help. */
-        strbuf_reset(&init->help);
-        code = program_help(&init->program, true, "--help", &init->help, err);
-        read_help(init, code);
-    }
-    if (init->usage.command && init->usage.words_len == 0) {
-        return err_set(
-            err, ERR_USAGE,
-            "'%s' has subcommands: add one to the command (its --help lists them)",
-            typed(init));
-    }
-    if (init->settings.list.len == 0) {
-        source_read(source, &init->settings);
-        warn_no_help(init, code);
-    } else {
-        source_describe(source, &init->settings);
-    }
-    return ERR_OK;
-}
 
 static bool is_xgboost(const struct program *program)
 {
@@ -161,41 +34,139 @@ static bool is_xgboost(const struct program *program)
            && program->words[1] != NULL;
 }
 
-static enum err_code draft_program(struct init *init, struct err *err)
+static enum err_code read_program(struct inference *init, struct err *err)
+{
+    if (!is_xgboost(&init->program)) {
+        program_source(&init->program, &init->source);
+        return inspect_program(init, err);
+    }
+    struct strbuf AUTO_STRBUF config = STRBUF_INIT(YAML_BYTES_MAX);
+    enum err_code code = fsx_read_text(init->program.words[1], &config, err);
+    xgboost_read(strbuf_str(&config), &init->settings, &init->objective);
+    init->program.len = 2; /* the configuration file precedes the overrides */
+    return code;
+}
+
+/* Adds the settings that do not arrive as options. */
+static void read_indirect_settings(struct inference *init)
+{
+    if (init->is_hydra || frameworks_read_jsonargparse(init)) {
+        frameworks_read_classes(init);
+        return;
+    }
+    config_draft_read(init);
+    struct str source = strbuf_str(&init->source);
+    if (source_reads_wandb(source)) {
+        struct draft_row row = { .name = "wandb",
+                                 .value = "true",
+                                 .note = "parameters arrive in wandb.config" };
+        vec_push(&init->draft.before_command, row);
+        if (init->config == NULL) {
+            source_read_wandb(source, &init->settings);
+        }
+    }
+}
+
+/* Arguments that the program never reads cannot be searched. */
+static void exclude_given(struct inference *init)
+{
+    for (size_t i = 0; i < init->settings.list.len; i++) {
+        struct setting *setting = &init->settings.list.ptr[i];
+        if (setting->given && setting->key == NULL) {
+            setting->excluded = "the program does not read its command line";
+        }
+    }
+}
+
+static bool searches_nothing(const struct draft *draft)
+{
+    for (size_t i = 0; i < draft->space.len; i++) {
+        if (strcmp(draft->space.ptr[i].value, "[FILL_IN]") != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static enum err_code report_nothing_found(struct inference *init, struct err *err)
+{
+    struct strbuf AUTO_STRBUF names = STRBUF_INIT(YAML_BYTES_MAX);
+    const char *command = inference_command(init);
+    if (init->ignores_arguments) {
+        return err_set(
+            err, ERR_INVALID,
+            "'%s' does not read its command line, so it was not started: change "
+            "it to read its hyperparameters from options, a config file or the "
+            "WINNOW_PARAM_… environment variables",
+            command);
+    }
+    for (size_t i = 0; i < init->settings.list.len; i++) {
+        const struct setting *setting = &init->settings.list.ptr[i];
+        if (setting->excluded != NULL && meaning_find(setting) != NULL) {
+            init->warn("%s is not searched: %s", setting->flag, setting->excluded);
+        }
+    }
+    for (size_t i = 0; i < init->draft.offered.len && names.len < 60; i++) {
+        strbuf_addf(&names, "%s%s", i > 0 ? ", " : " among ",
+                    init->draft.offered.ptr[i].name);
+    }
+    for (size_t i = 0; i < init->usage.words_len && init->draft.offered.len == 0; i++) {
+        strbuf_addf(&names, "%s%.*s", i == 0 ? ", which takes " : " ",
+                    STR_ARG(init->usage.words[i]));
+    }
+    return err_set(
+        err, ERR_INVALID,
+        "found no hyperparameter of '%s'%s: add the ones to search to the command "
+        "with typical values, such as %s",
+        command, strbuf_cstr(&names),
+        init->usage.words_len > 0 ? "0.1"
+        : init->is_hydra          ? "NAME=0.1"
+                                  : "--NAME=0.1");
+}
+
+static void name_sweep(struct inference *init)
 {
     char *const *words = init->program.words;
-    enum err_code code = ERR_OK;
-    if (is_xgboost(&init->program)) {
-        struct strbuf AUTO_STRBUF config = STRBUF_INIT(YAML_BYTES_MAX);
-        code = fsx_read_text(words[1], &config, err);
-        xgboost_read(strbuf_str(&config), &init->settings, &init->objective);
-        init->program.len = 2; /* the configuration file precedes the overrides */
-    } else {
-        program_source(&init->program, &init->source);
-        code = inspect_program(init, err);
-    }
-    if (code != ERR_OK) {
-        return code;
-    }
-    command_draft(&init->program, &init->settings, &init->usage, &init->draft);
     const char *name = words[init->program.len - 1];
     const char *point = strrchr(name, '.');
     bool module =
         init->program.len > 2 && strcmp(words[init->program.len - 2], "-m") == 0;
     draft_set_name(&init->draft, module && point != NULL ? point + 1 : name);
-    if (init->draft.space.len > 0) {
-        return ERR_OK;
+}
+
+static enum err_code draft_program(struct inference *init, struct err *err)
+{
+    enum err_code code = read_program(init, err);
+    if (code != ERR_OK) {
+        return code;
     }
-    struct strbuf AUTO_STRBUF positionals = STRBUF_INIT(ERR_MSG_SIZE);
-    for (size_t i = 0; i < init->usage.words_len; i++) {
-        strbuf_addf(&positionals, "%s%.*s", i == 0 ? ", which takes " : " ",
-                    STR_ARG(init->usage.words[i]));
+    given_read(&init->program, &init->usage, &init->settings, &init->given);
+    if (init->usage.command && !init->given.has_command) {
+        return err_set(
+            err, ERR_USAGE,
+            "'%s' has subcommands: add one to the command (its --help lists them)",
+            inference_command(init));
     }
-    return err_set(err, ERR_INVALID,
-                   "found no hyperparameter of '%s'%s: add the ones to search with "
-                   "typical values, as in winnow init %s %s",
-                   typed(init), strbuf_cstr(&positionals), typed(init),
-                   positionals.len > 0 ? "0.1" : "--lr 0.1");
+    read_indirect_settings(init);
+    struct str source = strbuf_str(&init->source);
+    if (init->ignores_arguments) {
+        exclude_given(init);
+    }
+    if (!is_xgboost(&init->program)) {
+        init->objective = source_objective(source);
+    }
+    if (contains_any(source, "wandb.agent(|create_study(|tune.Tuner(")) {
+        vec_push(&init->draft.command_notes, DRAFT_CHECK
+                 "the program may run a search of its own. Each trial should "
+                 "train only once.");
+    }
+    source_find_uses(source, &init->settings);
+    frameworks_prepare(init);
+    outputs_separate(init);
+    config_draft_write(init);
+    command_draft(init);
+    name_sweep(init);
+    return searches_nothing(&init->draft) ? report_nothing_found(init, err) : ERR_OK;
 }
 
 /* ---- MLproject ---- */
@@ -213,7 +184,7 @@ static char *find_mlproject(const char *word)
 
 /* Infers the objective from the script that the entry point runs. */
 static void
-read_entry_source(struct init *init, const char *directory, struct str command)
+read_entry_source(struct inference *init, const char *directory, struct str command)
 {
     struct str word = { 0 };
     while (str_split_next(&command, ' ', &word)) {
@@ -229,7 +200,7 @@ read_entry_source(struct init *init, const char *directory, struct str command)
 }
 
 static enum err_code
-draft_mlproject(struct init *init, const char *path, struct err *err)
+draft_mlproject(struct inference *init, const char *path, struct err *err)
 {
     struct strbuf AUTO_STRBUF command = STRBUF_INIT(YAML_BYTES_MAX);
     const char *entry =
@@ -245,7 +216,8 @@ draft_mlproject(struct init *init, const char *path, struct err *err)
     }
     read_entry_source(init, directory, strbuf_str(&command));
     source_describe(strbuf_str(&init->source), &init->settings);
-    entry_draft(&init->settings, &init->draft);
+    source_find_uses(strbuf_str(&init->source), &init->settings);
+    entry_draft(init);
     char *AUTO_FREE real = NULL;
     if (fsx_real_path(directory, &real, err) != ERR_OK) {
         return err->code;
@@ -264,30 +236,7 @@ draft_mlproject(struct init *init, const char *path, struct err *err)
 
 /* ---- the rest of the file ---- */
 
-static void draft_objective(struct init *init)
-{
-    const struct inferred_objective *objective = &init->objective;
-    struct draft *draft = &init->draft;
-    const char *note = NULL;
-    if (objective->metric[0] == '\0') {
-        note = DRAFT_CHECK
-            "set the metric to optimise and its goal (min or max). `winnow plan FILE "
-            "--try` runs one trial and shows all metrics that it prints.";
-    } else {
-        draft->metric = draft_keep(draft, "%s", objective->metric);
-        draft->goal = objective->max ? "max" : "min";
-        note = draft_keep(
-            draft, "%s%s%s%s",
-            objective->sure ? "" : DRAFT_CHECK "is this the metric to optimise? ",
-            objective->others[0] != '\0' ? "The program also prints " : "",
-            objective->others, objective->others[0] != '\0' ? "." : "");
-    }
-    if (note[0] != '\0') {
-        vec_push(&draft->objective_notes, note);
-    }
-}
-
-static void draft_rest(struct init *init)
+static void draft_rest(struct inference *init)
 {
     struct draft *draft = &init->draft;
     const struct draft_row rest[] = {
@@ -300,41 +249,47 @@ static void draft_rest(struct init *init)
     };
     const char *file = strcmp(init->file, "-") == 0 ? "FILE" : init->file;
     vec_push(&draft->title,
-             draft_keep(draft, "Made by `winnow init %s`.", typed(init)));
+             draft_keep(draft, "Made by `winnow init %s`.", inference_command(init)));
     vec_push(&draft->title, draft_keep(draft,
                                        "Check this file with `winnow plan %s`, and "
                                        "start the sweep with `winnow run %s`.",
                                        file, file));
-    draft_objective(init);
+    objective_draft(init);
     for (size_t i = 0; i < ARRAY_LEN(rest); i++) {
         vec_push(&draft->after_space, rest[i]);
     }
 }
 
 /* Trials run in the current directory, wherever the file is written. */
-static enum err_code draft_directory(struct init *init, struct err *err)
+static enum err_code draft_project(struct inference *init, struct err *err)
 {
+    struct draft *draft = &init->draft;
     char *AUTO_FREE here = NULL;
-    if (strchr(init->file, '/') == NULL || init->draft.before_command.len > 0) {
-        return ERR_OK;
+    const char *path = "";
+    const char *copy = init->copy_project && !init->config_in_place ? "copy: true" : "";
+    if (strchr(init->file, '/') != NULL) {
+        if (fsx_real_path(".", &here, err) != ERR_OK) {
+            return err->code;
+        }
+        path = draft_keep(draft, "path: %s%s", draft_text(draft, here),
+                          copy[0] != '\0' ? ", " : "");
     }
-    if (fsx_real_path(".", &here, err) != ERR_OK) {
-        return err->code;
+    if (path[0] != '\0' || copy[0] != '\0') {
+        struct draft_row project = { .name = "project", .note = "" };
+        project.value = draft_keep(draft, "{%s%s}", path, copy);
+        vec_push(&draft->before_command, project);
     }
-    struct draft_row project = { .name = "project", .note = "" };
-    project.value =
-        draft_keep(&init->draft, "{path: %s}", draft_text(&init->draft, here));
-    vec_push(&init->draft.before_command, project);
     return ERR_OK;
 }
 
-static enum err_code draft_file(struct init *init, struct strbuf *text, struct err *err)
+static enum err_code
+draft_file(struct inference *init, struct strbuf *text, struct err *err)
 {
     char *AUTO_FREE mlproject = find_mlproject(init->program.words[0]);
     enum err_code code = mlproject != NULL ? draft_mlproject(init, mlproject, err)
                                            : draft_program(init, err);
-    if (code == ERR_OK) {
-        code = draft_directory(init, err);
+    if (code == ERR_OK && mlproject == NULL) {
+        code = draft_project(init, err);
     }
     if (code != ERR_OK) {
         return code;
@@ -351,12 +306,13 @@ enum err_code infer_sweep_file(char *const *command,
                                struct strbuf *names,
                                struct err *err)
 {
-    struct init init = { .file = file,
-                         .warn = warn,
-                         .program = { .words = command, .len = program_len(command) },
-                         .help = STRBUF_INIT(2 * HELP_BYTES_MAX),
-                         .source = STRBUF_INIT(SOURCE_BYTES_MAX),
-                         .mlproject = STRBUF_INIT(YAML_BYTES_MAX) };
+    struct inference init = { .file = file,
+                              .warn = warn,
+                              .program = { .words = command,
+                                           .len = program_len(command) },
+                              .help = STRBUF_INIT(2 * HELP_BYTES_MAX),
+                              .source = STRBUF_INIT(SOURCE_BYTES_MAX),
+                              .mlproject = STRBUF_INIT(YAML_BYTES_MAX) };
     settings_init(&init.settings);
     draft_init(&init.draft);
     enum err_code code = draft_file(&init, text, err);

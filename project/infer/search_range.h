@@ -3,13 +3,12 @@
 #ifndef PROJECT_INFER_SEARCH_RANGE_H
 #define PROJECT_INFER_SEARCH_RANGE_H
 
-#include <stdbool.h>
-
 #include "base/strbuf.h"
 #include "project/infer/settings.h"
 
 enum range_action {
     RANGE_SEARCH, /* `value` is its range as YAML; empty if it takes several values */
+    RANGE_OFFER,  /* `value` is a range for the user to enable; `why` has the reason */
     RANGE_SKIP,   /* `why` has the reason */
     RANGE_HIDE    /* not listed either, such as --help */
 };
@@ -17,7 +16,7 @@ enum range_action {
 struct range_choice {
     enum range_action kind;
     const char *why; /* borrowed */
-    bool known;      /* its name is that of a common hyperparameter */
+    int priority;    /* if there are too many, higher ones are searched */
 };
 
 /* Decides from the setting's name, type, default, choices and bounds. `value` must

@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/text.h"
+#include "project/infer/find.h"
 
 void settings_init(struct settings *settings)
 {
@@ -34,6 +35,7 @@ struct setting setting_named(struct settings *settings, struct str flag)
         .flag = settings_keep(settings, flag),
         .metavar = "",
         .description = "",
+        .uses = "",
         .low = (double)NAN,
         .high = (double)NAN,
     };
@@ -83,6 +85,26 @@ struct setting *settings_add(struct settings *settings, const struct setting *se
         known = &settings->list.ptr[settings->list.len - 1];
     }
     return known;
+}
+
+struct str setting_leaf(const struct setting *setting)
+{
+    const char *point = strrchr(setting->flag, '.');
+    return str_from(point != NULL ? point + 1
+                                  : setting->flag + strspn(setting->flag, "-"));
+}
+
+char *setting_identifier(const struct setting *setting)
+{
+    char *name = mem_strdup(text_or(setting->dest, setting_leaf(setting).ptr));
+    replace_char(name, '-', '_');
+    return name;
+}
+
+bool setting_is_option(const struct setting *setting)
+{
+    return setting->form == FORM_JOINED || setting->form == FORM_APART
+           || setting->form == FORM_SWITCH;
 }
 
 static struct str without_quotes(struct str text)

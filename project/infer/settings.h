@@ -30,28 +30,37 @@ enum setting_form {
     FORM_APART,  /* -c 1 */
     FORM_SWITCH, /* --nesterov, or nothing */
     FORM_PLAIN,  /* lr=0.1 */
-    FORM_ENTRY   /* not at all: an MLproject file passes it */
+    FORM_ENTRY, /* not at all: it arrives by MLproject, a config file or wandb.config */
+    FORM_POSITIONAL /* 0.1 */
 };
 
 /* Strings are owned by the `struct settings`, and not NULL unless noted. */
 struct setting {
-    const char *flag;    /* "--lr"; FORM_PLAIN and FORM_ENTRY: "lr" */
+    const char *flag;    /* "--lr", or "lr" if it is not an option */
     const char *off;     /* "--no-bias", which undoes a switch; NULL: there is none */
     const char *metavar; /* placeholder for the value: "LR" */
     const char *description;   /* from --help */
     const char *default_value; /* NULL: unknown, or none */
     const char *aliases; /* all its flags, quoted: "-b", "--batch"; NULL: not known */
-    char *const *last_given; /* its last place in the user's command; NULL: none */
+    const char *dest; /* the attribute that the source declares for it; may be NULL */
+    const char *uses; /* lines of the source that mention it */
+    const char *key;  /* its key in the config file; NULL: none */
+    const char *excluded; /* why it must not be searched; NULL: its name decides */
+    const char *doubt;    /* why it is at most offered; NULL: its name decides */
+    const char *assigned; /* a value, with placeholders, that trials get; NULL: none */
     const char *choices[SETTING_CHOICES_MAX];
     size_t choices_len;
     enum setting_type type;
     enum setting_form form;
-    double low, high; /* bounds; NAN: unknown */
-    bool always_true; /* parses "False" as true, so it cannot be searched */
-    bool many;        /* several values, each a word of its own */
-    bool appends;     /* every occurrence counts, not only the last */
-    bool abbreviates; /* a unique prefix of its flag is accepted */
-    bool no_effect;   /* a switch that sets what is the default anyway */
+    double low, high;   /* bounds; NAN: unknown */
+    double multiple_of; /* a layer's width must be a multiple of this; 0: any */
+    bool untyped;       /* `type` only describes the default: 0 may stand for 0.0 */
+    bool takes_rest;    /* consumes all arguments after it */
+    bool always_true;   /* parses "False" as true, so it cannot be searched */
+    bool many;          /* several values, each a word of its own */
+    bool appends;       /* every occurrence counts, not only the last */
+    bool abbreviates;   /* a unique prefix of its flag is accepted */
+    bool no_effect;     /* a switch that sets what is the default anyway */
     bool required;
     bool given; /* is in the user's command; `default_value` is the value */
 };
@@ -76,6 +85,13 @@ struct setting *settings_add(struct settings *settings, const struct setting *se
 struct setting *settings_find(const struct settings *settings, struct str flag);
 /* The same, or else by an alias or an abbreviation, as the program would. */
 struct setting *settings_resolve(const struct settings *settings, struct str flag);
+
+/* The last part of a dotted name, without leading dashes: "lr" for "--optim.lr". */
+struct str setting_leaf(const struct setting *setting);
+/* The name that the source uses for it: "batch_size" for "--batch-size". Owned. */
+char *setting_identifier(const struct setting *setting) MUST_USE;
+/* Whether it is written with a flag. */
+bool setting_is_option(const struct setting *setting);
 
 /* Splits "[64, 32]", "(0.9, 0.999)", "64,32" or "a b" into trimmed, unquoted parts.
  * Returns their number, at most `max`. */

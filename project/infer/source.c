@@ -8,6 +8,7 @@
 #include "base/num.h"
 #include "base/text.h"
 #include "project/infer/find.h"
+#include "project/infer/python.h"
 
 enum {
     HEAD_BYTES = 200, /* within which a declaration names its flags */
@@ -66,21 +67,42 @@ static enum setting_type read_type(struct str word)
     return SETTING_ANY;
 }
 
-static void
-read_choices(struct settings *owner, struct setting *setting, struct str list)
+void source_read_choices(struct settings *owner,
+                         struct setting *setting,
+                         struct str list)
 {
     struct str parts[SETTING_CHOICES_MAX];
-    size_t len = setting_parts(list, parts, SETTING_CHOICES_MAX);
+    bool computed = contains_any(list, " for |*|.keys(");
+    size_t len = computed ? 0 : setting_parts(list, parts, SETTING_CHOICES_MAX);
     for (size_t i = 0; i < len; i++) {
         setting->choices[i] = settings_keep(owner, parts[i]);
     }
     setting->choices_len = len;
 }
 
-/* Python's `type=bool` parses every non-empty string as true, including "False". */
-static bool is_always_true(struct str args)
+/* argparse passes a value on as a string unless `type` converts it. `type=bool` makes
+ * every non-empty string true, including "False", and so does a test of the string. */
+static void
+check_conversion(struct setting *setting, struct str source, struct str args)
 {
-    return finds("\\btype *= *bool\\b", args);
+    struct str type = python_argument(args, "type", -1);
+    struct str value = python_argument(args, "default", -1);
+    bool is_string = type.len == 0 && !contains_any(args, "action|**");
+    char *AUTO_FREE converted =
+        mem_printf("(?:float|int|eval)\\(\\w+\\.\\Q%s\\E\\)", setting->dest);
+    double number = 0;
+    if (str_eq_c(type, "bool")
+        || (is_string && (str_eq_c(value, "True") || str_eq_c(value, "False")))) {
+        setting->type = SETTING_BOOL;
+        setting->always_true = true;
+    } else if (is_string && num_parse_f64(value, &number) == ERR_OK
+               && !finds(converted, source)) {
+        setting->excluded =
+            "declared without type=, so a value would arrive as a string";
+    } else if (str_at(value, 0) == '[' && python_inside(value, 0).len + 2 == value.len
+               && !contains_any(args, "nargs|action|ist[")) {
+        setting->excluded = "declared without nargs=, so it cannot be given a list";
+    }
 }
 
 /* A default in a help string is often outdated. In that case the call contains both
@@ -185,6 +207,8 @@ static void describe(struct settings *owner,
 {
     struct pattern_match match;
     struct str default_value = find_default(source, setting, args);
+    struct str constant = python_literal(source, default_value);
+    default_value = constant.len > 0 ? constant : default_value;
     if (setting->default_value == NULL
         || help_is_outdated(setting->default_value, args, default_value)) {
         setting_set_default(owner, setting, default_value);
@@ -203,12 +227,20 @@ static void describe(struct settings *owner,
     if (setting->choices_len == 0
         && find("(?:\\bchoices *= *|Choice\\( *)(?<list>[\\[(][^\\])]*[\\])])", args,
                 &match)) {
-        read_choices(owner, setting, match.groups[0]);
+        source_read_choices(owner, setting, match.groups[0]);
     }
     setting->required = setting->required || finds("\\brequired *= *True", args);
-    if (is_always_true(args)) {
-        setting->type = SETTING_BOOL;
-        setting->always_true = true;
+    setting->takes_rest = str_contains(args, "REMAINDER");
+    if (setting->description[0] == '\0') {
+        setting->description =
+            settings_keep(owner, python_string(python_argument(args, "help", -1)));
+    }
+    if (str_contains(line_before(source, (size_t)(args.ptr - source.ptr)),
+                     "add_argument(")) {
+        char *AUTO_FREE dest = dest_of(setting, args);
+        setting->dest = settings_keep(
+            owner, strchr(dest, '.') != NULL ? setting_leaf(setting) : str_from(dest));
+        check_conversion(setting, source, args);
     }
 }
 
@@ -227,6 +259,22 @@ static bool find_declared(struct str source, const char *flag, struct str *args_
     return false;
 }
 
+static void describe_field(struct settings *owner,
+                           struct setting *setting,
+                           const struct setting *field)
+{
+    if (setting->type == SETTING_ANY) {
+        setting->type = field->type;
+    }
+    if (field->dest == NULL) {
+        return;
+    }
+    setting->dest = settings_keep(owner, str_from(field->dest));
+    if (field->default_value != NULL) {
+        setting_set_default(owner, setting, str_from(field->default_value));
+    }
+}
+
 void source_describe(struct str source, struct settings *settings)
 {
     /* An option that the help hides may look like an abbreviation of another. */
@@ -234,11 +282,17 @@ void source_describe(struct str source, struct settings *settings)
                        && !str_contains(source, "allow_abbrev=False")
                        && !str_contains(source, "help=argparse.SUPPRESS")
                        && !str_contains(source, "help=SUPPRESS");
+    struct settings AUTO_SETTINGS fields;
+    settings_init(&fields);
+    source_read_fields(source, &fields);
     for (size_t i = 0; i < settings->list.len; i++) {
         struct setting *setting = &settings->list.ptr[i];
+        const struct setting *field = settings_find(&fields, str_from(setting->flag));
         struct str args = { 0 };
-        if (setting->form != FORM_PLAIN
-            && find_declared(source, setting->flag, &args)) {
+        if (field != NULL) {
+            describe_field(settings, setting, field);
+        } else if (setting->form != FORM_PLAIN
+                   && find_declared(source, setting->flag, &args)) {
             describe(settings, setting, source, args);
             setting->abbreviates = abbreviates;
         }
@@ -249,45 +303,73 @@ void source_describe(struct str source, struct settings *settings)
 static void read_call(struct str args, struct settings *out)
 {
     struct pattern_match match;
-    if (!find("^\\s*(?:c\\( *)?(?:[\"']-\\w[\"'], "
-              "*)?[\"'](?<flag>--?[A-Za-z][\\w-]*)[\"']",
+    if (!find("^\\s*(?:c\\( *)?(?:[\"']-\\w+[\"'], *)?"
+              "[\"'](?<flag>--?[A-Za-z][\\w.-]*)[\"']",
               str_sub(args, 0, HEAD_BYTES), &match)) {
         return;
     }
     struct setting setting = setting_named(out, match.groups[0]);
     args = str_sub(rest_of_call(args, match.end), 0, CALL_BYTES);
-    bool is_switch = finds("store_(?:true|false)|is_flag *= *True", args);
+    bool is_switch = contains_any(args, "store_true|store_false|store_const|is_flag|"
+                                        "BooleanOptionalAction|\"count\"|'count'");
     bool is_long = strncmp(setting.flag, "--", 2) == 0;
     setting.form = is_switch ? FORM_SWITCH : is_long ? FORM_JOINED : FORM_APART;
     setting.many = finds("nargs *= *(?:[\"'][+*]|[2-9])", args);
+    if (str_contains(args, "BooleanOptionalAction")) {
+        char *AUTO_FREE off = mem_printf("--no-%s", setting.flag + 2);
+        setting.off = settings_keep(out, str_from(off));
+    }
     settings_add(out, &setting);
 }
 
-void source_read(struct str source, struct settings *out)
+/* Notes a positional argument of argparse that cannot be omitted. */
+static void read_positional(struct str args, struct usage *usage)
+{
+    args = rest_of_call(args, 0);
+    struct str name = python_string(python_argument(args, "", 0));
+    struct str count = python_argument(args, "nargs", -1);
+    if (name.len > 0 && name.ptr[0] != '-' && usage->words_len < USAGE_WORDS_MAX
+        && !contains_any(count, "?|*|REMAINDER")) {
+        usage->words[usage->words_len++] = name;
+    }
+}
+
+/* The variable that holds the parser of a subcommand; empty if there is none. */
+static struct str subparser_of(struct str source, const char *word)
+{
+    struct str line = { 0 };
+    while (word != NULL && str_split_next(&source, '\n', &line)) {
+        struct str name = python_argument(python_call(line, ".add_parser("), "name", 0);
+        if (name.len > 0 && str_eq_c(python_string(name), word)) {
+            return str_trim(str_sub(line, 0, str_chr(line, '=')));
+        }
+    }
+    return (struct str){ 0 };
+}
+
+struct usage source_read(struct str source, const char *word, struct settings *out)
 {
     static const char *const calls[] = { "add_argument(", "add_option(", "make_option(",
                                          "click.option(", "typer.Option(" };
+    struct usage usage = { .command =
+                               contains_any(source, ".add_subparsers(|click.group(") };
+    struct str parser = subparser_of(source, word);
     for (size_t i = 0; i < ARRAY_LEN(calls); i++) {
         struct str rest = source;
         for (size_t at = 0; (at = str_find(rest, str_from(calls[i]))) < rest.len;) {
+            struct str before =
+                line_before(source, (size_t)(rest.ptr - source.ptr) + at);
             rest = str_sub(rest, at + strlen(calls[i]), SIZE_MAX);
+            if (parser.len > 0 && find_word(before, parser, 0) == before.len) {
+                continue; /* it belongs to another subcommand */
+            }
             read_call(rest, out);
+            if (i == 0) {
+                read_positional(rest, &usage);
+            }
         }
     }
+    source_read_fields(source, out);
     source_describe(source, out);
-}
-
-bool source_takes_options(struct str source)
-{
-    static const char *const words[] = {
-        "argv",   "parse",  "Parse", "rgument", "ommandArgs", "click",
-        "typer",  "fire",   "hydra", "flags",   "FLAGS",      "absl",
-        "getopt", "docopt", "tyro",  "CLI",     "Args",       "$1",
-    };
-    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
-        if (str_contains(source, words[i])) {
-            return true;
-        }
-    }
-    return source.len == 0; /* then nothing is known of it */
+    return usage;
 }

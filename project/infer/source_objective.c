@@ -5,22 +5,26 @@
 #include "project/infer/source.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "base/text.h"
 #include "core/metric_name.h"
 #include "project/infer/find.h"
+#include "project/infer/python.h"
 
 enum {
-    CANDIDATES_MAX = 32,
-    SOURCE_LINE_MAX = 1000 /* longer ones hold data */
+    CANDIDATES_MAX = 128,
+    SOURCE_LINE_MAX = 2000 /* longer ones hold data */
 };
 
 /* How good a name is as an objective; a higher rank wins, and the first of equals. */
 enum rank {
     RANK_NONE,
-    RANK_TRAIN, /* a training metric */
-    RANK_LOSS,  /* a plain loss is mostly the training's */
+    RANK_TRAIN,    /* a training metric */
+    RANK_LOSS,     /* a plain loss is mostly the training's */
+    RANK_UNLOGGED, /* a validation or test metric that may never be reported */
     RANK_OTHER,
+    RANK_HELD_OUT, /* on a line about validation or testing */
     RANK_TEST,
     RANK_VALID_MAX,
     RANK_VALID
@@ -29,65 +33,209 @@ enum rank {
 struct candidate {
     struct str name;
     enum rank rank;
+    enum metric_origin origin;
 };
-struct candidates {
+
+struct scan {
+    struct str source;
+    struct pattern *labels; /* "Val Loss: {x:.4f}", "loss=%f", print("loss:", x) */
+    struct pattern *keys;   /* {"val_loss": x}, log("val_loss", x), dict(val_loss=x) */
+    struct pattern *held_out;
+    struct pattern *training;
     struct candidate list[CANDIDATES_MAX];
     size_t len;
 };
 
-static enum rank rank_of(struct str name)
+static bool matches(struct pattern *pattern, struct str text)
+{
+    struct pattern_match match = { .end = 0 };
+    return find_next(pattern, text, &match);
+}
+
+/* `before` is the part of the line that precedes the name. */
+static enum rank rank_of(const struct scan *scan, struct str name, struct str before)
 {
     bool known = false;
     bool max = metric_is_max(name, &known);
-    if (!known) {
+    enum metric_role role = metric_role_of(name);
+    if (!known || role == METRIC_ROLE_AUXILIARY) {
         return RANK_NONE;
     }
-    if (finds("(?i)(?:^|[^a-z])(?:train|training|batch|running)", name)) {
+    if (role == METRIC_ROLE_TRAINING) {
         return RANK_TRAIN;
     }
-    if (finds("(?i)(?:^|[^a-z])(?:val|valid|validation|eval|dev|holdout|cv|oob)(?:[^a-"
-              "z]|$)",
-              name)) {
+    if (role == METRIC_ROLE_VALIDATION || contains_any(name, "Vali |vali_")) {
         return max ? RANK_VALID_MAX : RANK_VALID;
     }
-    if (finds("(?i)(?:^|[^a-z])test", name)) {
+    if (role == METRIC_ROLE_TEST) {
         return RANK_TEST;
     }
-    return finds("(?i)^(?:average |mean |total )?loss$", name) ? RANK_LOSS : RANK_OTHER;
+    if (role != METRIC_ROLE_LOSS && matches(scan->held_out, before)) {
+        return RANK_HELD_OUT;
+    }
+    if (matches(scan->training, before)) {
+        return RANK_TRAIN;
+    }
+    return contains_any(name, "loss|Loss") ? RANK_LOSS : RANK_OTHER;
 }
 
-static void add_candidate(struct candidates *found, struct str name)
+/* A running best hides the curve that early stopping needs; a mean beats one sample. */
+static int score_of(const struct candidate *candidate)
 {
-    name = str_trim(name);
-    enum rank rank = rank_of(name);
-    for (size_t i = 0; i < found->len; i++) {
-        if (str_eq(found->list[i].name, name)) {
+    bool is_best = contains_any(candidate->name, "best|Best|last|Last");
+    return ((int)candidate->rank * 2 + (is_best ? 0 : 1)) * ORIGIN_NR
+           + (int)candidate->origin;
+}
+
+static void add_candidate(struct scan *scan,
+                          struct str line,
+                          struct str name,
+                          enum metric_origin origin)
+{
+    struct candidate next = { .name = str_trim(name), .origin = origin };
+    next.rank =
+        rank_of(scan, next.name, str_sub(line, 0, (size_t)(name.ptr - line.ptr)));
+    if (origin == ORIGIN_UNKNOWN && next.rank != RANK_NONE) {
+        next.rank = next.rank >= RANK_TEST ? RANK_UNLOGGED : RANK_TRAIN;
+    }
+    for (size_t i = 0; i < scan->len; i++) {
+        if (str_eq(scan->list[i].name, next.name)) {
+            if (score_of(&next) > score_of(&scan->list[i])) {
+                scan->list[i] = next;
+            }
             return;
         }
     }
-    if (rank != RANK_NONE && found->len < CANDIDATES_MAX) {
-        found->list[found->len++] = (struct candidate){ .name = name, .rank = rank };
+    if (next.rank != RANK_NONE && scan->len < CANDIDATES_MAX) {
+        scan->list[scan->len++] = next;
     }
 }
 
-/* In one line of source. */
-static void find_names(struct str line, struct candidates *out)
+static const struct {
+    const char *calls;
+    enum metric_origin origin;
+} logging_calls[] = {
+    { "wandb.log(|run.log(", ORIGIN_WANDB },
+    { "self.log(|self.log_dict(", ORIGIN_LIGHTNING },
+    { ".add_scalar(|summary.scalar(", ORIGIN_TENSORBOARD },
+    { ".writerow(|DictWriter(", ORIGIN_CSV },
+    { "print(|printf(|println(|.info(|.echo(|.log_metric(|.log_metrics(|.set_postfix(|"
+      ".set_description(|tqdm.write(|stdout.write(|cat(\"|message(|<<|dumps(",
+      ORIGIN_OUTPUT },
+};
+
+/* The origin for `metrics = {…}` if the source also has `wandb.log(metrics)`. */
+static enum metric_origin origin_of_variable(struct str source, struct str line)
+{
+    struct str code = str_trim(line);
+    struct str name = str_sub(code, 0, strcspn(code.ptr, " =[.:(\n"));
+    for (size_t i = 0; i < ARRAY_LEN(logging_calls) && name.len > 0; i++) {
+        struct str calls = str_from(logging_calls[i].calls);
+        struct str call = { 0 };
+        while (str_split_next(&calls, '|', &call)) {
+            char *AUTO_FREE use = mem_printf("%.*s%.*s", STR_ARG(call), STR_ARG(name));
+            char after = str_at(source, str_find(source, str_from(use)) + strlen(use));
+            if (after == ')' || after == ',') {
+                return logging_calls[i].origin;
+            }
+        }
+    }
+    return ORIGIN_UNKNOWN;
+}
+
+static enum metric_origin origin_of(struct str source, struct str line)
+{
+    enum metric_origin origin = ORIGIN_UNKNOWN;
+    for (size_t i = 0; i < ARRAY_LEN(logging_calls) && origin == ORIGIN_UNKNOWN; i++) {
+        if (contains_any(line, logging_calls[i].calls)) {
+            origin = logging_calls[i].origin;
+        }
+    }
+    if (origin == ORIGIN_UNKNOWN) {
+        origin = origin_of_variable(source, line);
+    }
+    /* Logging that an option enables is usually off. */
+    bool optional =
+        origin != ORIGIN_OUTPUT
+        && python_is_guarded(source, line,
+                             ".track|.wandb|_wandb|.tensorboard|_tensorboard|"
+                             "wandb_log|.save_model",
+                             NULL);
+    return optional ? ORIGIN_UNKNOWN : origin;
+}
+
+static bool is_metric(struct str name)
+{
+    bool known = false;
+    (void)metric_is_max(str_trim(name), &known);
+    return known;
+}
+
+/* The first group that took part in the match. */
+static struct str name_in(const struct pattern_match *match)
+{
+    return match->groups[match->groups[0].ptr != NULL ? 0 : 1];
+}
+
+static bool has_metric(struct pattern *pattern, struct str line)
+{
+    struct pattern_match match = { .end = 0 };
+    while (find_next(pattern, line, &match)) {
+        if (is_metric(name_in(&match))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void scan_line(struct scan *scan, struct str line)
+{
+    if (str_at(str_trim(line), 0) == '#'
+        || !contains_any(line, "\"|'|.log|.set_postfix(")
+        || contains_any(line, "add_argument(|.option(|DEFINE_|raise |assert |def ")
+        || !(has_metric(scan->labels, line) || has_metric(scan->keys, line))) {
+        return;
+    }
+    enum metric_origin origin = origin_of(scan->source, line);
+    bool is_path = contains_any(line, "save|path|filename|.pt|.ckpt|.h5");
+    struct pattern_match match = { .end = 0 };
+    while (find_next(scan->labels, line, &match)) {
+        /* A format string is usually printed, if not by this statement. */
+        bool formats = !contains_any(match.whole, "\"|'") && !is_path;
+        if (origin == ORIGIN_OUTPUT || (origin == ORIGIN_UNKNOWN && formats)) {
+            add_candidate(scan, line, name_in(&match), ORIGIN_OUTPUT);
+        }
+    }
+    bool takes_keywords = contains_any(line, "dict(|.set_postfix(");
+    for (match.end = 0; find_next(scan->keys, line, &match);) {
+        bool is_lookup = str_ends(match.whole, STR_LIT("]")) && origin != ORIGIN_CSV
+                         && str_at(line, match.end + 1) != '=';
+        if (match.groups[0].ptr != NULL ? !is_lookup : takes_keywords) {
+            add_candidate(scan, line, name_in(&match), origin);
+        }
+    }
+}
+
+static void scan_source(struct scan *scan)
 {
 #define WORD "[A-Za-z][\\w./@^-]*"
-    static const char *const forms[] = {
-        /* "Val Loss: {x:.4f}", "loss=%f", print("loss:", x), cout << "loss: " << x */
-        "(?<!\\\\)(?<name>" WORD "(?: " WORD
-        "){0,2}) *[:=]? *(?:\\{|%[-+0-9.]*l?[dfgeEG]|"
-        "[\"'] *(?:,|<<|\\+|%))",
-        /* {"val_loss": x}, log("val_loss", x), add_scalar("loss/val", x) */
-        "[\"'](?<name>" WORD ")[\"'] *(?::|,)",
-    };
-    for (size_t i = 0; i < ARRAY_LEN(forms); i++) {
-        struct pattern_match match = { .end = 0 };
-        for (size_t from = 0; find_from(forms[i], line, from, &match);
-             from = match.end) {
-            add_candidate(out, match.groups[0]);
-        }
+    struct pattern *AUTO_COMPILED labels =
+        find_compile("(?<!\\\\)(?<name>" WORD "(?: " WORD "){0,2}) *[:=]? *"
+                     "(?:\\{|%[-+0-9.]*l?[dfgeEGs]|[\"'] *(?:,|<<|\\+|%))");
+    struct pattern *AUTO_COMPILED keys = find_compile(
+        "[\"'](?<name>" WORD "(?: " WORD ")?)[\"'] *[:,\\]]|[(,] *(?<keyword>\\w+)=");
+    struct pattern *AUTO_COMPILED held_out =
+        find_compile("(?i)(?:[^a-z]|\\\\n)(?:val|valid|validation|eval|test)[^a-z_]");
+    struct pattern *AUTO_COMPILED training =
+        find_compile("(?i)(?:[^a-z]|\\\\n)train(?:ing)?[^a-z_]");
+    struct str rest = scan->source;
+    struct str line = { 0 };
+    scan->labels = labels;
+    scan->keys = keys;
+    scan->held_out = held_out;
+    scan->training = training;
+    while (str_split_next(&rest, '\n', &line)) {
+        scan_line(scan, str_sub(line, 0, SOURCE_LINE_MAX));
     }
 }
 
@@ -128,6 +276,9 @@ static bool find_xgboost(struct str source, struct inferred_objective *out)
     bool uses = str_contains(source, "xgboost");
     while (uses && str_split_next(&source, '\n', &line)) {
         line = str_sub(line, 0, SOURCE_LINE_MAX);
+        if (!str_contains(line, "eval")) {
+            continue;
+        }
         if (find("\\bevals *= *\\[.*[\"'](?<name>[\\w-]+)[\"'] *\\) *\\]", line,
                  &match)) {
             data = match.groups[0];
@@ -149,49 +300,70 @@ static bool find_xgboost(struct str source, struct inferred_objective *out)
     return data.len > 0 && metric.len > 0;
 }
 
-static const struct candidate *best_of(const struct candidates *found)
+static const struct candidate *best_of(const struct scan *scan)
 {
     const struct candidate *best = NULL;
-    for (size_t i = 0; i < found->len; i++) {
-        const struct candidate *next = &found->list[i];
-        best = best == NULL || next->rank > best->rank ? next : best;
+    for (size_t i = 0; i < scan->len; i++) {
+        const struct candidate *next = &scan->list[i];
+        best = best == NULL || score_of(next) > score_of(best) ? next : best;
     }
     return best;
 }
 
-/* Lists the other candidates, as many as fit. */
-static void list_others(const struct candidates *found,
+/* Lists the other metrics of the same origin, as many as fit. */
+static void list_others(const struct scan *scan,
                         const struct candidate *best,
                         struct inferred_objective *out)
 {
     size_t used = 0;
-    for (size_t i = 0; i < found->len; i++) {
-        struct str name = found->list[i].name;
-        if (&found->list[i] != best && used + name.len + 3 < sizeof out->others) {
+    for (size_t i = 0; i < scan->len; i++) {
+        struct str name = scan->list[i].name;
+        if (&scan->list[i] != best && scan->list[i].origin == best->origin
+            && used + name.len + 3 < sizeof out->others) {
             used += (size_t)snprintf(out->others + used, sizeof out->others - used,
                                      "%s%.*s", used > 0 ? ", " : "", STR_ARG(name));
         }
     }
 }
 
+/* A LightningModule often logs f"{stage}_loss" in a step that all stages share. */
+static bool find_staged(struct str source, struct inferred_objective *out)
+{
+    struct pattern_match match;
+    struct str call = str_sub(source, str_find(source, STR_LIT("self.log(f")), 200);
+    if (!find("^self\\.log\\(f[\"']\\{\\w+\\}(?<rest>[/_]\\w+)[\"']", call, &match)
+        || !is_metric(match.groups[0])) {
+        return false;
+    }
+    bool known = false;
+    (void)snprintf(out->metric, sizeof out->metric, "%s%.*s",
+                   contains_any(source, "\"valid\"|'valid'") ? "valid" : "val",
+                   STR_ARG(match.groups[0]));
+    out->origin = ORIGIN_LIGHTNING;
+    out->max = metric_is_max(match.groups[0], &known);
+    return true;
+}
+
 struct inferred_objective source_objective(struct str source)
 {
-    struct inferred_objective guess = { .metric = "" };
-    struct candidates found = { .len = 0 };
-    struct str line = { 0 };
+    struct inferred_objective guess = { .origin = ORIGIN_OUTPUT };
+    struct scan scan = { .source = source };
     if (find_framework(source, &guess) || find_xgboost(source, &guess)) {
         return guess;
     }
-    while (str_split_next(&source, '\n', &line)) {
-        find_names(str_sub(line, 0, SOURCE_LINE_MAX), &found);
+    scan_source(&scan);
+    const struct candidate *best = best_of(&scan);
+    if (((best == NULL || best->rank < RANK_VALID_MAX) && find_staged(source, &guess))
+        || best == NULL) {
+        return guess;
     }
-    const struct candidate *best = best_of(&found);
-    if (best != NULL) {
-        bool known = false;
-        (void)snprintf(guess.metric, sizeof guess.metric, "%.*s", STR_ARG(best->name));
-        guess.max = metric_is_max(best->name, &known);
-        guess.sure = best->rank >= RANK_TEST || found.len == 1;
-        list_others(&found, best, &guess);
-    }
+    bool known = false;
+    (void)snprintf(guess.metric, sizeof guess.metric, "%.*s", STR_ARG(best->name));
+    guess.origin = best->origin;
+    guess.max = metric_is_max(best->name, &known);
+    guess.sure = best->rank >= RANK_TEST
+                 || (scan.len == 1 && best->rank != RANK_TRAIN
+                     && best->origin != ORIGIN_UNKNOWN);
+    list_others(&scan, best, &guess);
     return guess;
 }

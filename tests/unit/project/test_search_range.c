@@ -11,7 +11,8 @@
 #include "project/infer/search_range.h"
 #include "project/infer/source.h"
 
-/* What is guessed for `flag` with that type and default: a range, "- why", or "". */
+/* What is guessed for `flag` with that type and default: a range, "- why", "? why" for
+ * an offer, or "". */
 static void expect(const char *flag,
                    enum setting_type type,
                    const char *default_value,
@@ -27,6 +28,10 @@ static void expect(const char *flag,
     if (choice.kind == RANGE_SKIP) {
         strbuf_addf(&value, "- %s", choice.why);
     }
+    if (choice.kind == RANGE_OFFER) {
+        strbuf_reset(&value);
+        strbuf_addf(&value, "? %s", choice.why);
+    }
     assert_string_equal(strbuf_cstr(&value), want);
 }
 
@@ -40,7 +45,7 @@ static void rates_go_by_magnitudes(void **state)
     expect("--lr", SETTING_FLOAT, "1.0", "{float: [0.01, 10], scale: log}");
     expect("--weight-decay", SETTING_FLOAT, "0", "[0, 1e-5, 1e-4, 1e-3, 1e-2]");
     expect("-C", SETTING_FLOAT, "1", "{float: [0.01, 100], scale: log}");
-    expect("--temperature", SETTING_FLOAT, "0.07", "{float: [0.0007, 7], scale: log}");
+    expect("--wd", SETTING_FLOAT, "0.05", "{float: [0.0005, 1], scale: log}");
 }
 
 static void shares_stay_between_0_and_1(void **state)
@@ -48,9 +53,8 @@ static void shares_stay_between_0_and_1(void **state)
     UNUSED(state);
     expect("--dropout", SETTING_FLOAT, "0.1", "{float: [0, 0.5]}");
     expect("--momentum", SETTING_FLOAT, "0.9", "{float: [0.5, 0.99]}");
-    expect("--beta2", SETTING_FLOAT, "0.999", "{float: [0.995, 0.9999]}");
-    expect("--gamma", SETTING_FLOAT, "0.7", "{float: [0, 0.97]}");
-    expect("--flip-prob", SETTING_FLOAT, "0.5", "{float: [0, 1]}");
+    expect("--discount", SETTING_FLOAT, "0.999", "{float: [0.995, 0.9999]}");
+    expect("--l1-ratio", SETTING_FLOAT, "0.5", "{float: [0, 1]}");
 }
 
 static void sizes_are_powers_of_two(void **state)
@@ -80,8 +84,8 @@ static void what_is_no_hyperparameter_stays(void **state)
     expect("--epochs", SETTING_INT, "14", long_);
     expect("--max_steps", SETTING_INT, "1000", long_);
     expect("--seed", SETTING_INT, "1", "- fixed, so that trials are comparable");
-    expect("--activation", SETTING_ANY, "relu", "- a string with unknown choices");
-    expect("--solver", SETTING_INT, "2", "- no range can be inferred from its default");
+    expect("--activation", SETTING_ANY, "relu", "- its choices are unknown");
+    expect("--solver", SETTING_INT, "2", "- not a known hyperparameter");
     expect("--help", SETTING_ANY, NULL, "");
 }
 
@@ -95,7 +99,31 @@ static void the_evaluation_is_not_searched(void **state)
     expect("--cv", SETTING_INT, "5", why);
     expect("--train-on-val", SETTING_BOOL, NULL, why);
     expect("--num-classes", SETTING_INT, "10", "- determined by the data");
-    expect("--min-samples-split", SETTING_INT, "2", "{int: [1, 4]}");
+    expect("--min-samples-split", SETTING_INT, "2", "{int: [2, 8]}");
+}
+
+static void only_known_meanings_are_searched(void **state)
+{
+    UNUSED(state);
+    static const char misfit[] = "? its type or default does not fit its name";
+    static const char stable[] = "? its default is rarely worth changing";
+    expect("--flip-prob", SETTING_FLOAT, "0.5", "? not a known hyperparameter");
+    expect("--gamma", SETTING_FLOAT, "0.7", "? this name has several meanings");
+    expect("--beta2", SETTING_FLOAT, "0.999", stable);
+    expect("--eps", SETTING_FLOAT, "1e-8", stable);
+    expect("--temperature", SETTING_FLOAT, "0.07",
+           "? changes the loss itself, so losses would not be comparable");
+    expect("--min-lr", SETTING_FLOAT, "1e-6", "? part of the learning rate schedule");
+    expect("--lr_scheduler", SETTING_ANY, NULL, "- part of the learning rate schedule");
+    expect("--lr_scheduler.help", SETTING_ANY, NULL, "");
+    expect("--num-heads", SETTING_INT, "8", "? must divide the layer width");
+    expect("--dropout", SETTING_INT, "1", misfit);
+    expect("--layers", SETTING_INT, "28", misfit);
+    expect("--batch-size", SETTING_INT, "-1",
+           "- its type or default does not fit its name");
+    expect("--net.input_size", SETTING_INT, "784", "- determined by the data");
+    expect("--ngpu", SETTING_INT, "1", "- a hardware or runtime setting");
+    expect("test.batch_size", SETTING_INT, "64", "- a logging, output or mode setting");
 }
 
 static void goals_follow_the_metric(void **state)
@@ -134,7 +162,7 @@ int main(void)
         TEST(rates_go_by_magnitudes),           TEST(shares_stay_between_0_and_1),
         TEST(sizes_are_powers_of_two),          TEST(what_is_no_hyperparameter_stays),
         TEST(the_evaluation_is_not_searched),   TEST(goals_follow_the_metric),
-        TEST(defaults_are_read_from_sentences),
+        TEST(defaults_are_read_from_sentences), TEST(only_known_meanings_are_searched),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

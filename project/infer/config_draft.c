@@ -1,0 +1,362 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* config_draft.c – finds the YAML or JSON file that configures a program, and turns its
+ * keys into settings. A key and an option of the same name become one parameter that
+ * sets both, as it is not known which of them the program prefers. */
+#include "project/infer/inference.h"
+
+#include <string.h>
+
+#include "base/limits.h"
+#include "base/sys/fsx.h"
+#include "base/text.h"
+#include "project/infer/find.h"
+#include "project/infer/meaning.h"
+#include "project/infer/search_range.h"
+#include "project/infer/settings_tree.h"
+
+enum {
+    CANDIDATES_MAX = 16
+};
+
+struct candidate {
+    const char *path;
+    size_t setting; /* that names it; GIVEN_NO_SETTING: the source does */
+    bool given;     /* in the user's command */
+    struct settings keys;
+    size_t searched; /* number of hyperparameters in it */
+};
+
+struct candidates {
+    struct candidate list[CANDIDATES_MAX];
+    size_t len;
+};
+
+bool config_is_path(const char *text)
+{
+    struct str path = str_from(text);
+    return str_ends(path, STR_LIT(".yaml")) || str_ends(path, STR_LIT(".yml"))
+           || str_ends(path, STR_LIT(".json"));
+}
+
+/* ---- finding the file ---- */
+
+/* The path relative to the current directory, or NULL if it is outside. */
+static const char *inner_path(struct inference *init, const char *path)
+{
+    char *AUTO_FREE here = NULL;
+    char *AUTO_FREE real = NULL;
+    if (str_is_inner_path(str_from(path))) {
+        return draft_keep(&init->draft, "%s", path);
+    }
+    if (fsx_real_path(".", &here, NULL) != ERR_OK
+        || fsx_real_path(path, &real, NULL) != ERR_OK
+        || !text_has_head(real, here, '/')) {
+        return NULL;
+    }
+    return draft_keep(&init->draft, "%s", real + strlen(here) + 1);
+}
+
+static void add_candidate(struct inference *init,
+                          struct candidates *found,
+                          const char *path,
+                          size_t setting)
+{
+    if (found->len == CANDIDATES_MAX || !config_is_path(path) || !fsx_exists(path)) {
+        return;
+    }
+    struct candidate *next = &found->list[found->len++];
+    struct err err = { 0 };
+    *next = (struct candidate){ .path = inner_path(init, path), .setting = setting };
+    next->given = setting != GIVEN_NO_SETTING && init->settings.list.ptr[setting].given;
+    settings_init(&next->keys);
+    if (settings_tree_load(path, &next->keys, &err) != ERR_OK) {
+        if (next->given) {
+            init->warn("the keys of '%s' are not searched: %s", path, err.msg);
+        }
+        vec_reset(&next->keys.list);
+    }
+    for (size_t i = 0; i < next->keys.list.len; i++) {
+        struct strbuf AUTO_STRBUF range = STRBUF_INIT(YAML_BYTES_MAX);
+        next->searched +=
+            search_range_choose(&next->keys.list.ptr[i], &range).kind == RANGE_SEARCH;
+    }
+    if (next->path == NULL && next->searched > 0) {
+        init->warn(
+            "the keys of '%s' are not searched, because it is outside the current "
+            "directory: run winnow init in a directory that contains it",
+            path);
+        next->searched = 0;
+    }
+}
+
+static bool may_name_config(const struct setting *setting)
+{
+    return !meaning_has_name(setting,
+                             "*deepspeed* ds_config *fsdp* accelerat* train_file "
+                             "valid*_file test_file *vocab* *annot* out* save* "
+                             "log* result*");
+}
+
+static void find_named(struct inference *init, struct candidates *found)
+{
+    for (size_t i = 0; i < init->given.list.len; i++) {
+        const struct given_argument *argument = &init->given.list.ptr[i];
+        if (argument->value != NULL
+            && may_name_config(&init->settings.list.ptr[argument->setting])) {
+            add_candidate(init, found, argument->value, argument->setting);
+        }
+    }
+    for (size_t i = 0; i < init->settings.list.len; i++) {
+        const struct setting *setting = &init->settings.list.ptr[i];
+        if (!setting->given && may_name_config(setting)) {
+            add_candidate(init, found, setting->default_value, i);
+        }
+    }
+}
+
+/* Files that the source names, in the current directory or next to the script. */
+static void find_fixed(struct inference *init, struct candidates *found)
+{
+    struct pattern *AUTO_COMPILED literal =
+        find_compile("(?:[\"'](?<directory>[\\w./-]+)[\"'] *[,/] *)?"
+                     "[\"'](?<path>[\\w./-]+\\.(?:ya?ml|json))[\"']");
+    const char *script = init->program.words[init->program.len - 1];
+    int above = (int)(text_base_name(script) - script);
+    struct str rest = strbuf_str(&init->source);
+    struct str line = { 0 };
+    while (str_split_next(&rest, '\n', &line)) {
+        struct pattern_match match = { .end = 0 };
+        if (!contains_any(line, ".yaml|.yml|.json")
+            || contains_any(line, "add_argument(|\"w\"|'w'|dump(|save|write")
+            || !find_next(literal, line, &match)) {
+            continue;
+        }
+        char *AUTO_FREE path =
+            mem_printf("%.*s%.*s%s%.*s", above, script, STR_ARG(match.groups[0]),
+                       match.groups[0].len > 0 ? "/" : "", STR_ARG(match.groups[1]));
+        bool is_beside = str_contains(line, "__file__") || !fsx_exists(path + above);
+        add_candidate(init, found, is_beside ? path : path + above, GIVEN_NO_SETTING);
+    }
+}
+
+/* The file with the most hyperparameters, preferably one that the user named. */
+static const struct candidate *best_of(const struct candidates *found)
+{
+    const struct candidate *best = NULL;
+    for (size_t i = 0; i < found->len; i++) {
+        const struct candidate *next = &found->list[i];
+        if (next->searched > 0
+            && (best == NULL
+                || (next->given == best->given && next->searched >= best->searched))) {
+            best = next;
+        }
+    }
+    return best;
+}
+
+/* ---- its keys ---- */
+
+static size_t count_same(const struct settings *list, const struct setting *setting)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < list->list.len; i++) {
+        count += meaning_is_same(&list->list.ptr[i], setting) ? 1 : 0;
+    }
+    return count;
+}
+
+/* The option or `key=value` argument that sets the same as a key; NULL if none does. */
+static struct setting *find_twin(struct inference *init,
+                                 const struct settings *keys,
+                                 const struct setting *key)
+{
+    struct setting *similar = NULL;
+    for (size_t i = 0; i < init->settings.list.len; i++) {
+        struct setting *setting = &init->settings.list.ptr[i];
+        if (setting->key != NULL || setting->form == FORM_POSITIONAL) {
+            continue;
+        }
+        if (strcmp(setting->flag + strspn(setting->flag, "-"), key->flag) == 0) {
+            return setting;
+        }
+        similar = meaning_is_same(setting, key) ? setting : similar;
+    }
+    return similar != NULL && count_same(keys, key) == 1 ? similar : NULL;
+}
+
+/* Whether another file or the command may override the key. */
+static bool is_set_elsewhere(const struct inference *init,
+                             const struct candidates *found,
+                             const struct candidate *chosen,
+                             const char *key)
+{
+    for (const struct candidate *other = chosen + 1; other < found->list + found->len;
+         other++) {
+        if (other->given && settings_find(&other->keys, str_from(key)) != NULL) {
+            return true;
+        }
+    }
+    for (char *const *word = init->program.words; *word != NULL; word++) {
+        if (strcmp(*word, key) == 0 && strchr(key, '.') != NULL) {
+            return true; /* yacs: SOLVER.BASE_LR 0.1 */
+        }
+    }
+    return false;
+}
+
+static struct setting *
+add_key(struct inference *init, const struct settings *keys, const struct setting *key)
+{
+    struct settings *settings = &init->settings;
+    struct setting *setting = find_twin(init, keys, key);
+    if (setting == NULL) {
+        struct setting fresh = setting_named(settings, str_from(key->flag));
+        fresh.form = FORM_ENTRY;
+        vec_push(&settings->list, fresh);
+        setting = &settings->list.ptr[settings->list.len - 1];
+    }
+    setting->key = settings_keep(settings, str_from(key->flag));
+    if (setting->type == SETTING_ANY) {
+        setting->type = key->type;
+        setting->untyped = true;
+    }
+    if (!setting->given) {
+        setting_set_default(settings, setting, str_from(key->default_value));
+    }
+    setting->excluded = text_or(setting->excluded, key->excluded);
+    if (setting->form == FORM_SWITCH || setting->many) {
+        setting->excluded = "both the command and the config file can set it";
+    }
+    return setting;
+}
+
+static void add_keys(struct inference *init,
+                     const struct candidates *found,
+                     const struct candidate *chosen)
+{
+    size_t options = init->settings.list.len;
+    for (size_t i = 0; i < chosen->keys.list.len; i++) {
+        const struct setting *key = &chosen->keys.list.ptr[i];
+        struct setting *setting = add_key(init, &chosen->keys, key);
+        if (is_set_elsewhere(init, found, chosen, key->flag)) {
+            setting->excluded = "a later argument overrides it";
+        }
+    }
+    for (size_t i = 0; i < options; i++) {
+        struct setting *option = &init->settings.list.ptr[i];
+        if (option->key == NULL && !option->given
+            && count_same(&chosen->keys, option) > 0) {
+            option->excluded = "the config file has several keys of this name";
+        }
+    }
+}
+
+/* A copy in another directory would not find the files that it includes. */
+static bool includes_files(const struct settings *keys)
+{
+    for (size_t i = 0; i < keys->list.len; i++) {
+        if (meaning_has_name(&keys->list.ptr[i],
+                             "base base_config include includes extends "
+                             "inherit* parent defaults import imports")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void use_config(struct inference *init,
+                       const struct candidates *found,
+                       const struct candidate *chosen)
+{
+    init->config = chosen->path;
+    init->config_in_place =
+        chosen->setting == GIVEN_NO_SETTING || includes_files(&chosen->keys);
+    size_t occurrences = 0;
+    for (size_t i = 0; i < found->len; i++) {
+        occurrences += found->list[i].setting == chosen->setting ? 1 : 0;
+    }
+    init->config_in_place |= occurrences > 1;
+    if (chosen->setting != GIVEN_NO_SETTING && occurrences == 1) {
+        init->settings.list.ptr[chosen->setting].assigned =
+            init->config_in_place ? chosen->path : "{config}";
+    }
+    add_keys(init, found, chosen);
+}
+
+/* Hugging Face's examples read a file only if it is their sole argument. */
+static void drop_options(struct inference *init)
+{
+    for (size_t i = 0; i < init->settings.list.len; i++) {
+        struct setting *setting = &init->settings.list.ptr[i];
+        if (setting_is_option(setting)) {
+            setting->form = FORM_ENTRY;
+            setting->required = false;
+            if (setting->key == NULL) {
+                setting->excluded = "the config file does not set it";
+            }
+        }
+    }
+}
+
+void config_draft_read(struct inference *init)
+{
+    struct candidates found = { .len = 0 };
+    find_named(init, &found);
+    if (best_of(&found) == NULL) {
+        find_fixed(init, &found);
+    }
+    const struct candidate *chosen = best_of(&found);
+    if (chosen != NULL) {
+        use_config(init, &found, chosen);
+    }
+    if (chosen != NULL && chosen->given && init->given.list.len == 1
+        && contains_any(strbuf_str(&init->source),
+                        ".parse_json_file(|.parse_yaml_file(")
+        && init->settings.list.ptr[chosen->setting].form == FORM_POSITIONAL) {
+        drop_options(init);
+    }
+    for (size_t i = 0; i < found.len; i++) {
+        settings_fini(&found.list[i].keys);
+    }
+}
+
+/* ---- writing ---- */
+
+void config_draft_write(struct inference *init)
+{
+    struct strbuf AUTO_STRBUF set = STRBUF_INIT(YAML_BYTES_MAX);
+    struct strbuf AUTO_STRBUF added = STRBUF_INIT(YAML_BYTES_MAX);
+    struct draft *draft = &init->draft;
+    if (init->config == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < init->settings.list.len; i++) {
+        const struct setting *setting = &init->settings.list.ptr[i];
+        const char *key =
+            text_or(setting->key, setting->flag + strspn(setting->flag, "-"));
+        if (setting->assigned == NULL
+            || (setting->key == NULL && setting->form != FORM_ENTRY)) {
+            continue;
+        }
+        strbuf_addf(&set, "%s%s: %s", set.len > 0 ? ", " : "", draft_text(draft, key),
+                    finds("^(?:true|[0-9.]+)$", str_from(setting->assigned))
+                        ? setting->assigned
+                        : draft_text(draft, setting->assigned));
+        if (setting->key == NULL) {
+            strbuf_addf(&added, "%s%s", added.len > 0 ? ", " : "", key);
+        }
+    }
+    struct draft_row row = {
+        .name = "config",
+        .value = draft_text(draft, init->config),
+        .note = init->config_in_place ? "replaced in each trial's copy of the project"
+                                      : "each trial gets a copy with its values",
+    };
+    if (set.len > 0) {
+        row.value = draft_keep(draft, "{path: %s, %s%s%sset: {%s}}", row.value,
+                               added.len > 0 ? "new: [" : "", strbuf_cstr(&added),
+                               added.len > 0 ? "], " : "", strbuf_cstr(&set));
+        row.note = "";
+    }
+    vec_push(&draft->before_command, row);
+}

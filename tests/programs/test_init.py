@@ -1,0 +1,325 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`winnow init` on programs as people write them: what it searches, how the values arrive, and
+what it must not start."""
+
+import json
+import os
+import re
+import sys
+
+from lab import equal, main, repo
+
+ATTEMPT = "{trial}-{run_id}-{attempt}"
+# Appends the values that a trial trained with to $USED.
+RECORD = """import json, os
+def record(**values):
+    with open(os.environ["USED"], "a") as used:
+        print(json.dumps({"trial": int(os.environ["WINNOW_TRIAL"]), **values}), file=used)
+"""
+
+
+class Draft:
+    def __init__(self, lab, *words):
+        self.err = lab.winnow("init", "--force", sys.executable, "train.py", *words).err
+        self.text = lab.read("sweep.yaml")
+        folded = re.search(r"(?s)\ncommand: >-\n(.*?)\n\n", self.text)[1]
+        self.arguments = " ".join(folded.split()[2:])
+        space = self.text.partition("\nspace:\n")[2].partition("\n\n")[0]
+        self.searched = re.findall(r"(?m)^  ([\w.-]+):", space)
+        self.offered = re.findall(r"(?m)^  # ([\w.-]+):", space)
+
+    def has(self, *parts):
+        flat = re.sub(r"\s*\n#? *", " ", self.text)
+        for part in parts:
+            assert part in flat, f"expected {part!r} in\n{self.text}"
+
+
+def script(lab, text):
+    lab.write("record.py", RECORD)
+    lab.write("train.py", text)
+
+
+def run_and_compare(lab):
+    """Runs three trials; each must have trained with the values that winnow recorded."""
+    lab.write("used", "")
+    lab.winnow("run", "sweep.yaml", "-q", "--http", "none", "--slots", "2",
+               "--set", "budget.trials=3", env={"USED": lab.path("used")})
+    used = {row.pop("trial"): row for row in map(json.loads, lab.lines("used"))}
+    trials = lab.json("trials", "last")
+    equal([trial["state"] for trial in trials], ["finished"] * 3, "states")
+    for trial in trials:
+        equal(used[trial["number"]], trial["params"], "values")
+    return trials
+
+
+def fixture(name):
+    with open(repo("tests", "fixtures", "help", name), encoding="utf-8") as file:
+        return file.read()
+
+
+def only_hyperparameters_are_searched(lab):
+    script(lab, """import argparse
+p = argparse.ArgumentParser("Training of my agent")
+p.add_argument("--lr", type=float, default=0.01)
+p.add_argument("--gamma", type=float, default=0.99, help="discount factor")
+p.add_argument("--hidden", type=int, default=24)
+p.add_argument("--heads", type=int, default=4)
+p.add_argument("--act", choices=["025", "1.50", "7"], default="025")
+p.add_argument("--beta", type=float, default=0.5)
+p.add_argument("--dropout", type=float, default=0.1)
+p.add_argument("--momentum", default=0.9)
+p.add_argument("--batch-size", type=int, default=32)
+p.add_argument("--bias", type=bool, default=True)
+p.add_argument("--dummy", action="store_true")
+args = p.parse_args()
+args.batch_size = 64
+print(args.gamma, args.hidden, args.heads, args.act, args.momentum, args.bias, args.dummy)
+print(f"val_loss={args.lr + args.beta}")
+""")
+    draft = Draft(lab)
+    equal(draft.searched, ["lr", "gamma", "hidden", "act"])
+    equal(draft.offered, ["heads", "beta"])
+    draft.has("[12, 24, 48, 96]", '["025", "1.50", 7]', "--dropout=0.1: the source never reads it",
+              "--momentum=0.9: declared without type=", "--batch-size=32: the program overwrites",
+              "--bias=True: every value is parsed as true", "--dummy: a logging, output or mode")
+    assert "FILL_IN" not in draft.text, draft.text
+    lab.write("sweep.yaml", draft.text.replace("  # beta:", "  beta:")
+              .replace("train.py --lr", "train.py --beta={beta} --lr"))
+    sample = lab.json("plan", "sweep.yaml")["samples"][0]
+    equal(float(sample["argv"][2].partition("--beta=")[2]), sample["params"]["beta"])
+
+
+def nothing_is_trained(lab):
+    start = "open('started', 'w')\n"
+    option = "p.add_argument('--lr', type=float, default=0.1)\n"
+    parser = "import argparse\np = argparse.ArgumentParser(%s)\n" + option
+    lab.write("eager.py", start)
+    for text, says in ((parser % "add_help=False" + "p.parse_known_args()\n" + start, "no --help"),
+                       (parser % "" + start + "p.parse_args()\n", "before it parses"),
+                       ("import eager\n" + parser % "" + "p.parse_args()\n", "before it parses"),
+                       ("import sys\nlr = sys.argv[-1]\n" + start, "no --help"),
+                       ("def main(lr=0.1):\n    " + start + "fire.Fire(main)\n", "searches lr")):
+        script(lab, text)
+        draft = Draft(lab, "--lr", "0.3")
+        equal(draft.arguments, "--lr {lr}")
+        assert says in draft.err and not os.path.exists(lab.path("started")), draft.err
+    script(lab, parser % "" + "p.parse_args([])\n" + start)
+    lab.fails("init", "--force", sys.executable, "train.py", says="ignores its command line")
+    assert not os.path.exists(lab.path("started"))
+
+
+def the_real_error_is_shown(lab):
+    script(lab, """import sys
+if "--help" in sys.argv:
+    sys.exit('''In 'config': Could not find 'model/big'
+
+Available options in 'model':
+\tsmall
+Config search path:
+\tprovider=schema, path=structured://
+
+Set the environment variable HYDRA_FULL_ERROR=1 for a complete stack trace.''')
+""")
+    result = lab.winnow("init", sys.executable, "train.py", status=2)
+    assert "failed: In 'config': Could not find 'model/big'" in result.err, result
+
+
+def declarations_without_help(lab):
+    """The packages are missing, so the source must do."""
+    for text, words, arguments in (
+            ("@dataclass\nclass Args:\n    learning_rate: float = 3e-4\n    seed: int = 1\n"
+             "a = tyro.cli(Args)\n", (), "--learning-rate={learning_rate}"),
+            ("def fit(data, batch_size=8):\n    pass\nfire.Fire()\n", ("fit", "x"),
+             "fit --batch_size={batch_size} x"),
+            ("flags.DEFINE_float('lr', 0.1, 'rate')\napp.run(main)\n", (), "--lr={lr}"),
+            ("s = p.add_subparsers()\nt = s.add_parser('fit')\ne = s.add_parser('eval')\n"
+             "t.add_argument('--lr', type=float, default=0.1)\n"
+             "e.add_argument('--batch-size', type=int, default=8)\np.parse_args()\n",
+             ("fit",), "fit --lr={lr}")):
+        script(lab, "import no_such_module\n" + text)
+        equal(Draft(lab, *words).arguments, arguments)
+    assert "has subcommands" in lab.winnow("init", "--force", sys.executable, "train.py",
+                                           status=2).err
+
+
+TRAIN = """cfg = json.load(open(path))
+out = cfg["out_dir"]
+os.makedirs(out, exist_ok=True)
+open(os.path.join(out, "best.txt"), "x").write(str(cfg["optim"]["lr"]))
+record(**{"optim.lr": cfg["optim"]["lr"], "batch-size": cfg["batch-size"]})
+print(f"val_loss={open(os.path.join(out, 'best.txt')).read()} epochs={cfg['epochs']}")
+"""
+
+
+def config_files(lab):
+    config = '{"optim": {"lr": 0.003}, "batch-size": 32, "epochs": 2, "out_dir": "out"}'
+    lab.write("base.json", config)
+    option = ("p = argparse.ArgumentParser()\np.add_argument('--config', default='base.json')\n"
+              "p.add_argument('--lr', type=float)\npath = p.parse_args().config\n")
+    for name, head, words, arguments in (
+            ("option", option, ("--lr", "0.1", "--config", "base.json"),
+             "--config {config} --lr {optim.lr}"),
+            ("default", option, (), "--config={config} --lr={optim.lr}"),
+            ("positional", "path = sys.argv[1]\n", ("base.json",), "{config}"),
+            ("fixed", "path = 'base.json'\n", (), "")):
+        script(lab, "import argparse, json, os, sys\nfrom record import record\n" + head + TRAIN)
+        draft = Draft(lab, *words)
+        equal((draft.arguments, draft.searched), (arguments, ["optim.lr", "batch-size"]), name)
+        draft.has("out/" + ATTEMPT)
+        lab.write("sweep.yaml", draft.text.replace("name: train", f"name: {name}"))
+        for trial in run_and_compare(lab):
+            equal(trial["value"], trial["params"]["optim.lr"], name)
+    equal(lab.read("base.json"), config)
+
+
+def files_that_are_read_back(lab):
+    text = """import argparse, os
+from record import record
+p = argparse.ArgumentParser()
+p.add_argument("--lr", type=float, default=0.1)
+p.add_argument("--save", default="model.pt")
+args = p.parse_args()
+assert not os.path.exists(PATH), "another trial was here"
+with open(PATH, "w") as file:
+    file.write(str(args.lr))
+record(lr=args.lr)
+print(f"val_loss={open(PATH).read()}")
+"""
+    for name, path, part in (("option", "args.save", f"--save=model-{ATTEMPT}.pt"),
+                             ("fixed", "'best.pt'", "project: {copy: true}")):
+        script(lab, text.replace("PATH", path))
+        draft = Draft(lab)
+        draft.has(part)
+        lab.write("sweep.yaml", draft.text.replace("name: train", f"name: {name}"))
+        run_and_compare(lab)
+    script(lab, text.replace("PATH", "'../best.pt'"))
+    Draft(lab).has("run: {parallel: 1}", "CHECK: the program writes and reads back '../best.pt'")
+
+
+def metric_sources(lab):
+    head = """import argparse
+p = argparse.ArgumentParser()
+p.add_argument("--lr", type=float, default=0.1)
+p.add_argument("--log-dir", default="logs")
+args = p.parse_args()
+"""
+    for text, part in (
+            ("w = SummaryWriter(args.log_dir)\nw.add_scalar('Loss/val', args.lr)\n",
+             f"logs/{ATTEMPT}"),
+            ("w = SummaryWriter()\nw.add_scalar('Loss/val', args.lr)\n", "[{tensorboard: runs}]"),
+            ("w = SummaryWriter(where())\nw.add_scalar('Loss/val', args.lr)\n",
+             "CHECK: the metric goes to TensorBoard")):
+        script(lab, head + text)
+        Draft(lab).has("Loss/val", part)
+    script(lab, head + """import csv, os
+from record import record
+os.makedirs(args.log_dir)
+record(lr=args.lr)
+with open(os.path.join(args.log_dir, "log.csv"), "w") as file:
+    writer = csv.writer(file)
+    writer.writerow(["epoch", "val_acc"])
+    writer.writerow([1, args.lr])
+""")
+    Draft(lab).has("{metric: val_acc, goal: max}")
+    for trial in run_and_compare(lab):
+        equal(trial["value"], trial["params"]["lr"])
+
+
+def wandb_config(lab):
+    script(lab, """import wandb
+wandb.init(config={"learning_rate": 0.01, "dropout": 0.3, "momentum": 0.9, "epochs": 3})
+config = wandb.config
+fit(config.learning_rate, config["dropout"], config.epochs, config.get("batch_size", 16))
+wandb.log({"train/loss": a, "val/loss": b})
+""")
+    draft = Draft(lab)
+    equal((draft.arguments, draft.searched), ("", ["learning_rate", "dropout", "batch_size"]))
+    draft.has("wandb: true", "metrics: [wandb]", "val/loss", "momentum=0.9: the source never reads")
+
+
+def prints_help(lab, text, config="", more=""):
+    lab.write("help.txt", text)
+    lab.write("printed.txt", config)
+    script(lab, "import sys\nprint(open('help.txt' if '--help' in sys.argv else 'printed.txt')"
+           ".read())\n" + more)
+
+
+def lightning_cli(lab):
+    lab.write("net.py", "def validation_step(self):\n    self.log('val/acc', x)\n")
+    config = """/lib/torch/cuda.py:12: UserWarning: no driver
+  warnings.warn(text)
+trainer:
+  logger: null
+model:
+  class_path: net.Net
+  init_args: {lr: 0.0003, input_size: 4, dropout: 0.1}
+"""
+    prints_help(lab, fixture("lightning-cli.txt"), config)
+    draft = Draft(lab, "fit", "--model.dropout=0.2", "--config", "c.yaml")
+    equal(draft.arguments, "fit --config c.yaml --model.dropout={model.dropout} "
+          f"--trainer.default_root_dir=outputs/{ATTEMPT} "
+          "--model.init_args.lr={model.init_args.lr}")
+    draft.has("guess: 0.0003", "{metric: val/acc, goal: max}", f"outputs/{ATTEMPT}/*/*/metrics.csv")
+    assert "CHECK" not in draft.text, draft.text
+    prints_help(lab, fixture("lightning-cli.txt"),
+                config + "optimizer:\n  class_path: torch.optim.SGD\n  init_args: {lr: 0.1}\n")
+    equal(Draft(lab, "fit").searched, ["model.init_args.dropout", "optimizer.init_args.lr"])
+
+
+def hydra(lab):
+    prints_help(lab, """train is powered by Hydra.
+
+== Configuration groups ==
+Compose your configuration from those groups (group=option)
+
+logger: csv, wandb
+optimizer: adam, sgd
+
+== Config ==
+Override anything in the config (foo.bar=value)
+
+optimizer: {_target_: torch.optim.Adam, lr: 0.001, weight_decay: 0}
+head: {lr: '${optimizer.lr}'}
+extra: {dropout: 0.1}
+trainer: {_target_: lightning.pytorch.trainer.Trainer, max_epochs: 10}
+
+Powered by Hydra (https://hydra.cc)
+""")
+    draft = Draft(lab, "+extra.dropout=0.1", "~callbacks", "--config-name", "big")
+    equal(draft.arguments, "--config-name big +extra.dropout={extra.dropout} '~callbacks' "
+          "optimizer.lr={optimizer.lr} optimizer.weight_decay={optimizer.weight_decay} "
+          f"logger=csv hydra.run.dir=outputs/{ATTEMPT}")
+    equal(draft.offered, ["optimizer"])
+    draft.has("computed from other settings", "metrics.csv")
+
+
+def hugging_face(lab):
+    prints_help(lab, fixture("hugging-face.txt"),
+                more="def main(args):\n    Trainer(eval_dataset=data if args.do_eval else None)\n")
+    draft = Draft(lab, "--output_dir", "out", "--num_train_epochs", "1")
+    equal(draft.searched, ["per_device_train_batch_size", "learning_rate", "weight_decay"])
+    draft.has(f"--output_dir out/{ATTEMPT}", "--eval_strategy=steps --eval_steps=0.1",
+              "--do_eval=true", "{metric: eval_loss, goal: min}")
+    Draft(lab).has(f"--output_dir=outputs/{ATTEMPT}", "--eval_strategy=epoch")
+
+
+def mlproject_names(lab):
+    lab.write("MLproject", """entry_points:
+  main:
+    parameters:
+      max-depth: int
+      learning-rate: {type: float, default: 0.05}
+      batch_size: {type: float, default: 32}
+      dropout: {type: float, default: 0.1}
+    command: "python train.py {max-depth} {learning-rate} {batch_size}"
+""")
+    lab.write("train.py", "print('loss=1')\n")
+    lab.winnow("init", "MLproject")
+    for sample in lab.json("plan", "sweep.yaml")["samples"]:
+        equal(list(sample["params"]), ["max-depth", "learning-rate", "batch_size"])
+        equal([float(word) for word in sample["argv"][2:]], list(sample["params"].values()))
+
+
+main(only_hyperparameters_are_searched, nothing_is_trained, the_real_error_is_shown,
+     declarations_without_help, config_files, files_that_are_read_back, metric_sources,
+     wandb_config, lightning_cli, hydra, hugging_face, mlproject_names)
