@@ -289,23 +289,23 @@ static bool read_config_keys(struct spec_item item, struct sweep_spec *spec)
     return spec_map_end(&map);
 }
 
-void spec_read_config(struct spec_map *file, struct sweep_spec *spec)
+void spec_read_config(struct spec_item file, struct sweep_spec *spec)
 {
-    struct spec_item item = spec_key(file, "config");
+    struct spec_item item = spec_get(file, "config");
     const char *hash = NULL;
     bool passed =
         spec->command != NULL && command_uses(spec->command, PLACEHOLDER_CONFIG);
-    spec_text(spec_key(file, CONFIG_HASH_KEY), &hash);
+    spec_text(spec_get(file, CONFIG_HASH_KEY), &hash);
     if (item.node == NULL && passed) {
-        struct spec_item command = spec_get(file->item, "command");
-        spec_fail(command.node != NULL ? command : file->item,
+        struct spec_item command = spec_get(file, "command");
+        spec_fail(command.node != NULL ? command : file,
                   "'{config}' needs a base file; add one, such as 'config: base.yaml'");
     }
     if (item.node == NULL || spec->space == NULL) {
         return;
     }
     spec->config = mem_alloc(sizeof *spec->config);
-    spec->config->sha256 = spec_config_hash(file->item.node);
+    spec->config->sha256 = spec_config_hash(file.node);
     if (!read_config_keys(item, spec) || spec->command == NULL) {
         return;
     }

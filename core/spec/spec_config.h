@@ -84,7 +84,7 @@ const char *spec_config_path(const struct yaml_node *root);
 char *spec_config_hash(const struct yaml_node *root) MUST_USE;
 
 /* Both after the space, the project and the command. */
-void spec_read_config(struct spec_map *file, struct sweep_spec *spec);
+void spec_read_config(struct spec_item file, struct sweep_spec *spec);
 void spec_read_wandb(struct spec_item item, struct sweep_spec *spec);
 /* Replaces placeholders in the paths of `metrics` by the trial's variables. */
 void spec_expand_metric_paths(struct spec_item item, struct sweep_spec *spec);

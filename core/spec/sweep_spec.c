@@ -195,8 +195,8 @@ static void read_all(struct spec_item root,
         spec_need(&file, "space", ", such as 'space: {lr: {float: [0.001, 1]}}'");
     spec->space = spec_read_space(space, &file);
     read_program(root, input, spec);
-    spec_read_config(&file, spec);
-    spec_read_wandb(spec_key(&file, "wandb"), spec);
+    spec_read_config(root, spec);
+    spec_read_wandb(spec_get(root, "wandb"), spec);
     spec_read_search(spec_key(&file, "search"), input->samplers, spec);
     struct spec_item stop = spec_key(&file, "stop");
     spec_read_stop(stop, input->pruners, spec);
@@ -219,6 +219,9 @@ static void read_all(struct spec_item root,
     spec_read_notify(spec_key(&file, "notify"), spec);
     spec_read_pools(spec_key(&file, "pools"), spec);
     spec_read_tags(spec_key(&file, "tags"), spec);
+    spec_key(&file, "config"); /* read above; errors list the common keys first */
+    spec_key(&file, "wandb");
+    spec_key(&file, CONFIG_HASH_KEY);
     spec_read_guess(space, spec);
     if (spec_map_end(&file)) {
         check_bound(root, input, spec);
