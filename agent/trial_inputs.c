@@ -74,8 +74,8 @@ static void link_large_directories(const struct trial *trial)
         }
         bool is_large = has_entry(path, "pyvenv.cfg") || has_entry(path, "conda-meta")
                         || ignore_matches(ignore, dir.name, true);
-        if ((implied && is_large) || has_entry(path, "store.db")
-            || holds_work_dir(trial->agent, path)) {
+        bool is_home = has_entry(path, "store.db") && has_entry(path, "lock");
+        if ((implied && is_large) || is_home || holds_work_dir(trial->agent, path)) {
             work_copies_link(prepared->copies, dir.name);
         }
     }
@@ -99,7 +99,7 @@ trial_work_dir_take(struct trial *trial, const char **dir_out, struct err *err)
         if (prepared->copies == NULL) {
             return err->code;
         }
-        if (project->needs_copy && !packaged) {
+        if (!packaged) {
             link_large_directories(trial);
         }
     }

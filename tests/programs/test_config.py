@@ -107,7 +107,8 @@ def test_set_new_conditions_and_repeats(lab):
   new: [extra.kind]
   set: {seed: "{seed}", dir: "${root}/{trial}.{repeat}", lr: "{rate}", name: "{artifacts}"}"""
     space = "rate: [1.0], extra.kind: ['no', x], wd: {choice: [0.5], when: extra.kind == x}"
-    run(lab, project(lab, config=config, space=space, more="repeats: 2"))
+    printed = lab.winnow("plan", project(lab, config=config, space=space, more="repeats: 2")).out
+    run(lab, lab.write("p q/printed.yaml", printed))
     files = {name: json.loads(lab.read("out/" + name)) for name in os.listdir(lab.path("out"))}
     equal(len({file["seed"] for file in files.values()}), 4)
     for name, file in files.items():
