@@ -97,7 +97,7 @@ def wandb_macros(lab):
             words = agent_arguments(config)
             equal(trial["argv"][:len(words)], words)
             text, file, *rest = trial["argv"][len(words):]
-            equal((text, json.loads(file), rest), (json.dumps(config), config, tail))
+            equal((json.loads(text), json.loads(file), rest), (config, config, tail))
             assert "layer sizes" in trial["config"] and "opt.lr" not in trial["config"], trial
 
 
