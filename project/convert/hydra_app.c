@@ -190,6 +190,7 @@ struct search {
     const char *best; /* the script that fits best */
     int score;
     bool tied;
+    size_t scripts; /* Hydra applications of any score */
     size_t directories;
 };
 
@@ -201,29 +202,42 @@ static void read_script(struct conversion *c, const char *path, struct hydra_app
     hydra_app_read(c, command, out);
 }
 
-/* 2: the file is the script's primary config, or in a group that this config names;
- * 1: it is in the script's config directory; 0: neither. */
-static int score_script(struct conversion *c, const char *path)
+/* Whether the config is the primary one, or in a group that the primary one lists. */
+static bool is_listed(const struct hydra_app *app, const char *name)
+{
+    if (app->config_name == NULL || strcmp(name, app->config_name) == 0) {
+        return app->config_name != NULL;
+    }
+    struct strbuf AUTO_STRBUF text = STRBUF_INIT(YAML_BYTES_MAX);
+    int group_len = (int)(text_base_name(name) - name) - 1;
+    char *AUTO_FREE primary =
+        mem_printf("%s/%s.yaml", app->config_root, app->config_name);
+    char *AUTO_FREE entry = mem_printf("%.*s:", group_len, name);
+    return group_len > 0 && fsx_read_text(primary, &text, NULL) == ERR_OK
+           && str_contains(strbuf_str(&text), entry);
+}
+
+/* 0 if the request's file is not in the script's config directory. Scripts for training
+ * and evaluation often share their configs, so the name counts too. */
+static int score_script(struct search *search, const char *path)
 {
     struct hydra_app CLEANUP(hydra_app_fini) app = { .name_given = false };
     struct strbuf AUTO_STRBUF text = STRBUF_INIT(YAML_BYTES_MAX);
     if (fsx_read_text(path, &text, NULL) != ERR_OK
-        || !str_contains(strbuf_str(&text), "@hydra.main")) {
+        || !str_contains(strbuf_str(&text), "\n@hydra.main")) {
         return 0;
     }
-    read_script(c, path, &app);
-    const char *name = hydra_app_locate(c, &app);
-    if (name == NULL || app.config_name == NULL || strcmp(name, app.config_name) == 0) {
-        return name == NULL ? 0 : app.config_name == NULL ? 1 : 2;
+    search->scripts++;
+    read_script(search->c, path, &app);
+    if (app.config_name != NULL) {
+        hydra_app_infer_root(search->c, &app);
     }
-    int group_len = (int)(text_base_name(name) - name) - 1;
-    char *AUTO_FREE primary =
-        mem_printf("%s/%s.yaml", app.config_root, app.config_name);
-    strbuf_reset(&text);
-    bool listed = group_len > 0 && fsx_read_text(primary, &text, NULL) == ERR_OK
-                  && str_contains(strbuf_str(&text),
-                                  draft_keep(&c->draft, "%.*s:", group_len, name));
-    return listed ? 2 : 1;
+    const char *name = hydra_app_locate(search->c, &app);
+    if (name == NULL) {
+        return 0;
+    }
+    return (is_listed(&app, name) ? 3 : 1)
+           + (strcmp(text_base_name(path), "train.py") == 0);
 }
 
 /* `prefix` is empty or ends in a slash. */
@@ -235,9 +249,8 @@ static void search_directory(struct search *search, const char *prefix, int dept
     AUTO_DIR struct dir dir = dir_open(depth > 1 ? prefix : ".");
     for (size_t i = 0; i < SEARCH_ENTRIES_MAX && dir_next(&dir); i++) {
         char *AUTO_FREE path = mem_printf("%s%s", prefix, dir.name);
-        int score = str_ends(str_from(path), STR_LIT(".py"))
-                        ? score_script(search->c, path)
-                        : 0;
+        int score =
+            str_ends(str_from(path), STR_LIT(".py")) ? score_script(search, path) : 0;
         if (score > 0 && score >= search->score) {
             search->tied = score == search->score;
             search->score = score;
@@ -256,7 +269,8 @@ bool hydra_app_find(struct conversion *c, struct hydra_app *out)
 {
     struct search search = { .c = c };
     search_directory(&search, "", 1);
-    if (search.best == NULL || search.tied) {
+    if (search.best == NULL || search.tied
+        || (search.score == 1 && search.scripts > 1)) {
         return false;
     }
     read_script(c, search.best, out);
