@@ -258,7 +258,7 @@ hydra:
 
 
 def hydra_project(lab, returned="val_acc", search=SEARCH):
-    write(lab, {"src/train.py": APP.replace('"../conf"', 'root / "conf"') % returned,
+    write(lab, {"src/train.py": APP % returned,
                 "src/eval.py": APP.replace("train.yaml", "eval.yaml") % 0,
                 "conf/train.yaml": "defaults: [{model: big}, {search: null}]\ntrials: 12\n",
                 "conf/eval.yaml": "a: 1", "conf/search/optuna.yaml": search,
@@ -272,8 +272,6 @@ def command_of(out):
 
 def hydra_sweeper_config(lab):
     hydra_project(lab)
-    assert "python src/train.py" in convert(lab, "conf/search/optuna.yaml").out
-    lab.write("src/train.py", APP % "val_acc")
     lab.fails("plan", "conf/search/optuna.yaml", says=["a Hydra sweeper config", "winnow convert"])
     for args in (["conf/search/optuna.yaml"], ["python", "src/train.py", "-m", "search=optuna"]):
         result = convert(lab, *args)
@@ -289,6 +287,8 @@ def hydra_sweeper_config(lab):
     out = convert(lab, "conf/search/optuna.yaml", "python", "src/train.py", "depth=2", "trials=5",
                   "hydra/sweeper/sampler=grid").out
     assert "+depth=2" in out and "[16, 48]" in out and "{trials: 5}" in out, out
+    lab.write("src/train.py", APP.replace('"../conf"', 'root / "conf"') % 0)
+    assert "python src/train.py" in convert(lab, "conf/search/optuna.yaml").out
     # Trials need a config that also has settings for the program.
     hydra_project(lab, search=SEARCH + "epochs: 3\noptimized_metric: val/f1\n")
     out = convert(lab, "conf/search/optuna.yaml").out
