@@ -234,8 +234,13 @@ static enum err_code ask(const struct opts *opts,
     AUTO_JSON json_t *answer = NULL;
     struct where where;
     where_resolve(opts, &where);
-    if (look_open(&where, &look, err) != ERR_OK
-        || look_query(look, question->verb, question->args, &answer, err) != ERR_OK) {
+    if (look_open(&where, &look, err) != ERR_OK) {
+        return err->code;
+    }
+    if (format != OUTPUT_JSON) {
+        look_keep_spelling(look);
+    }
+    if (look_query(look, question->verb, question->args, &answer, err) != ERR_OK) {
         return err->code;
     }
     if (json_is_array(answer)) {

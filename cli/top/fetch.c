@@ -339,6 +339,7 @@ static enum err_code fetch_home(struct top_fetch *fetch,
         code = look_open(fetch->where, &fetch->look, &out->error);
     }
     if (code == ERR_OK) {
+        look_keep_spelling(fetch->look);
         code = find_change(fetch, &changed, &out->error);
     }
     if (code == ERR_OK && (changed || request->force)) {
