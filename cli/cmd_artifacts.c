@@ -181,6 +181,10 @@ int cmd_artifacts(const struct opts *opts)
                 json_array_size(files));
         return output_fail(&err);
     }
+    if (dir != NULL && json_array_size(files) == 0) {
+        output_say("'%s' has no artifacts; nothing was written to '%s'", opts->args[0],
+                   dir);
+    }
     if (dir != NULL) {
         return fetch(look, files, dir, is_sweep);
     }

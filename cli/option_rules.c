@@ -89,6 +89,8 @@ static const struct option_rule rules[] = {
       .with = OPTS(OPT_MLFLOW), .why = "with --mlflow, which copies a store into the home" },
     { "best", OPTS(OPT_TOP), .with = OPTS(OPT_PREFER),
       .why = "with --prefer, which selects one trial" },
+    { "trials", OPTS(OPT_ALL_METRICS), .with = OPTS(OPT_COLUMNS),
+      .why = "with --columns, which can name metrics itself" },
     { "importance", OPTS(OPT_FAST), .when = names_parameter,
       .why = "on the effect of a parameter" },
     { "runs", OPTS(OPT_DEPTH), .with = OPTS(OPT_TREE), .when = prints_for_programs,
