@@ -12,7 +12,7 @@ from slurm_site import Slurm, missing
 
 WAITS = "echo {x} >>starts; until [ -e go ]; do sleep 0.05; done; echo value={x}"
 RUN = ("run", "s.yaml", "--http", "none", "--pool", "slurm", "--max-jobs", "1", "--detach",
-       "--", "--cpus-per-task", "2", "--comment=lab")
+       "--set", "space.x.int=[1, 2]", "--", "--cpus-per-task", "2", "--comment=lab")
 
 
 def coordinator_jobs(slurm, column="%i"):
@@ -78,7 +78,7 @@ def check_crash_loop_is_bounded(lab, slurm):
 def test_jobs(lab):
     slurm = Slurm(lab.path("slurm"))
     lab.env.update(slurm.env)
-    lab.write("s.yaml", grid("s", 2, 1, WAITS))
+    lab.write("s.yaml", grid("s", 5, 1, WAITS))
     try:
         check_start_and_attach(lab, slurm)
         check_crash(lab, slurm)

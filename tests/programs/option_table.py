@@ -1,0 +1,345 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What shows that each option of each command is applied; see option_checks.py.
+
+The home has the sweeps g (a grid, whose trial 1 failed), two (two objectives) and one (paused,
+with a queued trial), the logged run `study`, and the models m and n."""
+
+import os
+import re
+import urllib.error
+import urllib.request
+
+from lab import process_alive, wait_for
+from option_checks import Effect, Error, ReadIn, TestedIn
+
+JSON = r'^[\[{]\s*["{\]]'
+NO_WEB = "--http none"
+SLOW = "progress is printed only after seconds"
+NEW_COORDINATOR = "coordinator --listen tcp://127.0.0.1:*"
+
+
+def files(world, output):
+    return "files: " + " ".join(sorted(os.listdir(world.lab.folder))) + "\n"
+
+
+def exit_of_background(world, output):
+    for pid in re.findall(r"in the background as process (\d+)", output):
+        wait_for("the coordinator to exit", lambda: not process_alive(pid))
+    return ""
+
+
+def http_status(path):
+    def request(world, output):
+        try:
+            with urllib.request.urlopen(re.search(r"http://[0-9.:]+", output)[0] + path) as reply:
+                return f"HTTP {reply.status}\n"
+        except urllib.error.HTTPError as error:
+            return f"HTTP {error.code}\n"
+    return request
+
+
+# ---- options that many commands share ----
+
+# A command line of each command that works on a home or through a coordinator.
+CLIENTS = ["plan g.yaml --from g", "ls", "best", "trials", "runs", "compare g/0 g/2", "importance",
+           "plot history", "report", "export", "explain", "failures", "logs g/0", "show",
+           "metrics g/0", "artifacts g/0", "project g", "top", "pause one", "resume one",
+           "stop one", "edit one --set budget.trials=9", "enqueue g x=1 y=1",
+           "import one results.csv", "retry g", "confirm g", "reproduce g/0", "submit g.yaml",
+           "pool", "agents", "drain a", "models", "serve m/1 --http 127.0.0.1:0",
+           "score m/1 rows.csv", "rm g", "gc", "init --from g"]
+HOME_ONLY = ["run g.yaml", "replay", "coordinator", "invite", "keygen k", "ask-tell g.yaml",
+             "backup copy", "move-home", "offload --undo", "chaos g.yaml"]
+# The parent of this home is a file, so it can be neither opened nor created.
+TARGETS = [Error(f"{line} [--home token/home]", "token") for line in CLIENTS + HOME_ONLY]
+TARGETS += [Effect("doctor [--home other]", "other", may_fail=True)]
+TARGETS += [Error(f"{line} [--connect no-endpoint]", "no-endpoint") for line in CLIENTS + ["agent"]]
+TARGETS += [Error(f"{line} --connect tcp://<taken> [--key no-key]", "no-key")
+            for line in CLIENTS + ["agent"]]
+
+FORMATS = [Effect(f"{line} [--output json]", JSON) for line in [
+    "plan g.yaml", "ls", "best g", "trials g", "runs", "compare g/0 g/2", "importance study",
+    "plot history g", "explain g", "failures g", "show g", "metrics g/0", "artifacts g/0",
+    "project g", "replay g", "pause one", "stop one", "edit one --set budget.trials=9",
+    "enqueue g x=1 y=1", "import one results.csv", "retry g", "models", "gc", "doctor", "version",
+    f"reproduce g/0 {NO_WEB}", f"confirm g -k 1 --repeats 2 {NO_WEB}"]]
+FORMATS += [Effect(f"{line} [--output json]", JSON, cluster="")
+            for line in ["resume one", "pool", "agents"]]
+
+PAGERS = [Effect(f"{line} [--quiet]", "!^paged:", terminal=True)
+          for line in ["ls", "best g -k 3", "trials g", "runs", "compare g/0 g/2",
+                       "show study --descendants"]]
+
+
+def agent_options(line, **how):
+    """For a command that starts an agent. Its trials report what that agent offers."""
+    return [
+        Effect(f"{line} [--slots 7] [--cpus 13] [--memory 3GiB] [--gpus 5,6] [--cache own-cache]",
+               '"slots": 7', '"cpus": 13', '"memory": 3221225472', '"gpus": 2',
+               "files:.* own-cache", then=files, probe="home", **how),
+        Error(f"{line} [--cache-size 0]", "--cache-size is '0'"),
+        Error(f"{line} [--sample 1ms]", "--sample is '1ms'")]
+
+
+def no_bind(line, **how):
+    if len(os.sched_getaffinity(0)) == 1:
+        return ReadIn(f"{line} [--no-bind]", "cli/offer.c", "there is only one CPU")
+    return Effect(f"{line} [--no-bind]", r"Cpus_allowed_list:\s*\d+[-,]", probe="home", **how)
+
+
+def trial_on_agent(world, output):
+    return world.run("submit new.yaml --follow")
+
+
+STARTERS = ["run new.yaml", "resume one", "confirm g -k 1 --repeats 2", "reproduce g/0",
+            "score ./model rows.csv --replicas 1"]
+LOCAL_AGENTS = [entry for line in STARTERS for entry in agent_options(f"{line} {NO_WEB}")]
+LOCAL_AGENTS += agent_options("serve ./model --http 127.0.0.1:0 --web none", until="Cpus_allowed")
+LOCAL_AGENTS += [no_bind(f"{line} {NO_WEB}") for line in STARTERS[:-1]]
+LOCAL_AGENTS += [ReadIn(f"{command} [--no-bind]", "cli/offer.c", "workers are never pinned")
+                 for command in ["serve", "score"]]
+LOCAL_AGENTS += [Error(f"{line} [--http <taken>]", "in use")
+                 for line in STARTERS + ["plan g.yaml --try", "models check m/1 --data rows.csv",
+                                         NEW_COORDINATOR, "serve ./model"]]
+
+# ---- starting and controlling sweeps ----
+
+SIMULATE = "plan g.yaml --simulate curves.csv"
+STARTING = [
+    Effect("init --from g [--output next.yaml] [--name sequel]", "wrote next.yaml", "sweep sequel"),
+    TestedIn("init [--force]", "integration/t1015_init.py:files_are_kept"),
+    TestedIn("convert [--metric] [--goal]", "programs/test_convert.py:wandb_settings"),
+    Effect("init [--from g]", "wrote .* for sweep"),
+    Effect("plan g.yaml [--set budget.trials=4]", "# trials: 4"),
+    Effect(f"plan g.yaml [--try] {NO_WEB}", "second line"),
+    Effect("plan g.yaml [--simulate curves.csv]", "# 4 curves"),
+    Effect("plan g.yaml [--from g]", "# 5 curves"),
+    Effect(f"{SIMULATE} [--rules median] [--trials 3] [--parallel 3] [--seeds 2]",
+           "!^asha", "; 3 trials", " 3 in parallel", " 2 seeds"),
+    Effect(f"run new.yaml {NO_WEB} [--set name=other]", "^other$", then="ls --columns name"),
+    Effect(f"run new.yaml {NO_WEB} [--quiet]", "!sweep fresh .*, home"),
+    Effect(f"run two.yaml {NO_WEB} [--new]", r"sweep two \("),
+    Effect(f"run new.yaml {NO_WEB} [--detach]", "in the background", then=exit_of_background),
+    Effect(f"resume one {NO_WEB} [--detach]", "in the background", then=exit_of_background),
+    Effect(f"resume one {NO_WEB} [--quiet]", "!sweep one .*, home"),
+    *[Error(f"{line} --detach [--coordinator job]", "--coordinator job needs a pool")
+      for line in ["run new.yaml", "resume one"]],
+    *[Error(f"{line} --detach [--coordinator-args=-x]", "needs a coordinator that runs as a job")
+      for line in ["run new.yaml", "resume one"]],
+    TestedIn("run [--artifacts]", "answers/test_bucket.py:run_and_look"),
+    Effect(f"run new.yaml {NO_WEB} [--artifact-quota 1B]", "refused", then="artifacts fresh/0"),
+    TestedIn("run [--log-limit]", "integration/t1145_logs_sweep.py:long"),
+    Error("run new.yaml [--log-age 0s]", "--log-age is '0s'"),
+    Effect("submit new.yaml [--set name=other]", "^other$", then="ls --columns name", cluster=""),
+    Effect("submit g.yaml [--new]", r"^g +running", then="ls --columns name,state", cluster=""),
+    Effect("submit new.yaml [--follow]", "best trial", cluster="", agent=True),
+    Effect("submit new.yaml --follow [--quiet]", "!winnow explain|winnow trials|next", cluster="",
+           agent=True),
+    Effect("ask-tell g.yaml --home home [--new]", r"^g +interrupted|^g +running",
+           then="ls --columns name,state"),
+]
+
+CONTROLLING = [
+    TestedIn("stop [--drain]", "integration/t1130_steer.py:stop_drain"),
+    Effect("edit one --resume [--set run.parallel=3] [--unset search]", "changed.*run.parallel",
+           "changed.*search"),
+    Effect("edit one --set budget.trials=9 [--resume]", "^one running"),
+    Effect("edit one --set budget.trials=9 [--dry-run]", "!trials: 9", then="show one"),
+    Effect("enqueue g [--file points.jsonl]", "^g/6"),
+    Effect("import one [--from g]", "^one: .*5"),
+    Effect("import one results.csv [--related]", "beyond budget.trials", may_fail=True),
+    Effect("import one results.csv [--metric other]", "1 without a value"),
+    Error("import one results.csv [--goal min]", "goal applies only"),
+    Effect("import --home other [--mlflow mlruns]", "^runs_new +14"),
+    Effect("import --mlflow mlruns --home other [--dry-run]", "!child1",
+           then="runs --home other"),
+    ReadIn("import [--quiet]", "cli/mlflow/cmd_import_mlflow.c", SLOW),
+    TestedIn("import [--experiment]", "integration/t7400_import.py:chosen"),
+    TestedIn("import [--artifacts]", "mlflow/test_left_out.py:artifacts"),
+    Effect("retry g [--state cancelled]", "no trial to retry"),
+    Effect("retry g [--where 'x > 1']", "no trial to retry"),
+    Effect("retry g [--dry-run]", " 1 +failed", then="trials g --columns trial,state"),
+    Effect(f"confirm g {NO_WEB} [--top 1] [--repeats 2] [--quiet] -o csv", "!^4,", "^5,32,2,32",
+           "!sweep g .*, home"),
+    Effect(f"reproduce g/0 {NO_WEB} [--quiet]", "!sweep .*, home"),
+    TestedIn("reproduce [--current]", "integration/t6600_reproduce.py:edited_file"),
+]
+
+# ---- results ----
+
+RESULTS = [
+    Effect("ls [--internal]", "serve-model"),
+    Effect("ls [--columns name,goal]", "^name +goal$"),
+    Effect("best g [--top 3]", "distance"),
+    Effect("best g -k 3 [--columns x,other]", "other"),
+    Effect("best two [--prefer 'value < 25']", "^number +3$"),
+    TestedIn("best [--expected]", "integration/t6600_reproduce.py:lucky"),
+    Effect("best study --goal min [--metric size]", "^value +100$"),
+    Effect("best study --metric loss [--goal max]", "^name +child12$"),
+    Effect("trials g [--columns trial,y]", "^trial +y$"),
+    Effect("trials g [--all-metrics]", "other"),
+    Effect("trials g [--state failed]", "!finished"),
+    Effect("trials g [--limit 2]", "!^ +5 "),
+    Effect("trials g [--filter 'params.x = 1']", "!^ +5 "),
+    Effect("trials g -n 1 -o csv [--order-by 'value desc']", "^5,"),
+    Effect("trials study [--metric size]", " 101 "),
+    Effect("trials study --metric loss [--goal max]", "^name +child12$", then="best study"),
+    Effect("runs [--tree]", "children"),
+    Effect("runs --tree study [--depth 2]", "fold"),
+    Effect("runs [--parent study]", "!fold"),
+    Effect("runs --parent study [--descendants]", "fold"),
+    Effect("runs [--internal]", "serve-model"),
+    Effect("runs [--columns name,status]", "^name +status$"),
+    Effect("runs [--limit 1]", "!study"),
+    Effect("runs [--filter 'metrics.loss > 2']", "!fold"),
+    Effect("runs -n 1 -o csv [--order-by 'metrics.loss desc']", "child12"),
+    Effect("runs [--experiment logged]", "!g/0"),
+    Effect("trials g -n 1 -o csv [--page <trials_page>]", "^1,"),
+    Effect("runs --order-by 'metrics.loss desc' -n 1 -o csv [--page <runs_page>]", "child11"),
+    Effect("compare g/0 g/2 [--columns x]", "!other"),
+    Effect("compare child1 child2 --goal max [--metric size]", r"102 ?\*"),
+    Effect("compare child1 child2 --metric loss [--goal max]", r"1\.25 ?\*"),
+    Effect("importance study [--fast]", "best tenth of the trials"),
+    Effect("importance study --goal min [--metric size]", "^depth +100 %"),
+    *[Effect(f"{line} study --goal max [--metric size]", "^value +102$", then="best study")
+      for line in ["failures", "report", "plot history"]],
+    *[Effect(f"{line} study --metric loss [--goal max]", "^name +child12$", then="best study")
+      for line in ["importance", "failures", "report", "plot history"]],
+    Effect("report g [--output g.html]", "files:.* g.html", then=files),
+    Effect("export study [--descendants]", "fold"),
+    Effect("export study --descendants [--depth 1]", "!fold"),
+    Effect("export g [--filter 'params.x = 1']", "!g/5"),
+    Effect("export g [--order-by 'value desc']", r"\A.*\n.*g/5"),
+    Effect("export g [--format jsonl]", JSON),
+    Effect("export g [--points]", "^run_id,name,key,step,"),
+    Effect("export g [--mlflow out]", "files:.* out ", then=files),
+    ReadIn("export [--quiet]", "cli/cmd_export.c", SLOW),
+    Effect("logs g/0 [--grep second]", "!first"),
+    Effect("logs g/0 --grep second [--context 1]", "first"),
+    Effect("logs g/0 [--tail 1]", "!first"),
+    Error("logs g/0 [--attempt 7]", "no attempt 7"),
+    TestedIn("logs [--follow]", "integration/t1140_logs.py:follow"),
+    Effect("show g [--revisions]", "!^state"),
+    Effect("show study [--descendants]", "fold"),
+    Effect("show study --descendants [--depth 1]", "!fold"),
+    Effect("metrics g/0 value [--attempt all]", "attempt"),
+    Effect("artifacts g/0 [--to out]", "files:.* out ", then=files),
+    Effect("project g [--to out]", "files:.* out ", then=files),
+    Effect("replay g [--check]", "differen"),
+]
+
+# ---- clusters ----
+
+AGENT = "agent --connect <endpoint>"
+ADD_POOL = "pool add slurm --dry-run"
+RUN_POOL = f"run new.yaml {NO_WEB} --pool slurm"
+CLUSTERS = [
+    Error(f"coordinator {NO_WEB} [--listen tcp://<taken>]", "in use"),
+    Error(f"{NEW_COORDINATOR} {NO_WEB} [--invite]", "other machines cannot reach"),
+    Effect(f"{NEW_COORDINATOR} {NO_WEB} [--share .]", "keys yes", until="ready: "),
+    Effect(f"{NEW_COORDINATOR} --http 127.0.0.1:0 [--http-token-file token]", "HTTP 401",
+           until="ready: ", then=http_status("/api/2.0/mlflow/experiments/get?experiment_id=0")),
+    Effect(f"{NEW_COORDINATOR} --http 127.0.0.1:0 [--http-prefix lab]", "HTTP 200",
+           until="ready: ",
+           then=http_status("/lab/api/2.0/mlflow/experiments/get?experiment_id=0")),
+    TestedIn("coordinator [--lease]", "integration/t3700_away.py:agent_frozen"),
+    TestedIn("coordinator [--artifacts]", "answers/test_bucket.py:over_http"),
+    TestedIn("coordinator [--artifact-quota]", "integration/t7300_artifacts.py:quota"),
+    *[Error(f"{NEW_COORDINATOR} [{option} 0]", f"{option} is '0'")
+      for option in ["--user-slots", "--log-age", "--log-limit"]],
+    Effect("invite --address 127.0.0.1 [--for 3d] [--uses 17]", "3 ?d", "17 ", cluster="--share ."),
+    Effect("invite [--address 127.0.0.1]", "winnow agent --join", cluster="--share ."),
+    Effect(f"{AGENT} [--slots 7] [--cpus 13] [--memory 3GiB] [--gpus 5,6] [--cache own-cache] "
+           "[--work-dir own-dir]", "7 slots", "13 cpus", "3 ?GiB", "2 gpus", "files:.* own-cache",
+           "files:.* own-dir", until="connected to", then=files, cluster=""),
+    Effect(f"{AGENT} --time 1h [--lead-time 50min]", "using half", until="connected to",
+           cluster=""),
+    Effect(f"{AGENT} --lead-time 50min [--time 1h]", "using half", until="connected to",
+           cluster=""),
+    TestedIn("agent [--idle-exit]", "answers/test_jobs.py:idle"),
+    TestedIn("agent [--join]", "answers/test_join.py:refused"),
+    TestedIn("agent [--nodes]", "integration/t6400_resources.py:machines"),
+    no_bind(AGENT, until="connected to", cluster="", then=trial_on_agent),
+    Error("agent --connect tcp://<taken> [--sample 1ms]", "--sample is '1ms'"),
+    Error("agent --connect tcp://<taken> [--cache-size 0]", "--cache-size is '0'"),
+    TestedIn("run [--sample]", "integration/t6410_usage.py:while_it_runs"),
+    TestedIn("run [--cache-size]", "integration/t6020_environments.py:old_ones_go"),
+    Error("drain a [--output none]", "--output is 'none'"),
+    TestedIn("drain [--undo]", "answers/test_drain.py:drained"),
+    Effect("pool add slurm [--dry-run]", "SBATCH"),
+    Effect(f"{ADD_POOL} [--slots 7] [--idle-exit 77s] [--time 3h] [--partition short] "
+           "[--before 'module load x'] [--set lead_time=99s]", "--slots 7", "--idle-exit 77",
+           "time=(180|3:00|03:00)", "partition='short'", "module load x", "--lead-time 99"),
+    Effect("pool add slurm [--name mine] [--max-jobs 17] [--max-waiting 13]", '"name": "mine"',
+           r"max_jobs\W+17", r"max_waiting\W+13", cluster="--share .", then="pool -o json"),
+    *[Error(f"{line} [--{key} a]", f"unknown key '{key}'")
+      for line in [ADD_POOL, RUN_POOL] for key in ["image", "hosts"]],
+    Error("run new.yaml --pool pbs [--partition a]", "unknown key 'partition'"),
+    Error(f"{RUN_POOL} [--max-jobs 0]", "max_jobs"),
+    Error(f"{RUN_POOL} [--max-waiting 0]", "max_waiting"),
+    Effect(f"run new.yaml {NO_WEB} --pool ./site --listen tcp://127.0.0.1:* [--time 3h] "
+           "[--slots 7] [--before 'module load x'] [--set idle=77s]", "TIME_S=10800", "SLOTS=7",
+           "BEFORE=module load x", "IDLE_S=77", until="\nend", probe="home"),
+    Error(f"{RUN_POOL} [--listen tcp://<taken>]", "in use"),
+    TestedIn("run [--pool]", "programs/test_set.py:with_a_pool"),
+    TestedIn("chaos [--seed] [--kills] [--partitions] [--lease]",
+             "integration/t3000_chaos.py:partitions"),
+    Effect("chaos new.yaml --home own --kills 0 --partitions 0 --agents 1 [--slots 7]",
+           '"slots": 7', probe="own"),
+    Error("chaos new.yaml [--agents 100000]", "--agents is 100000, expected at most"),
+    TestedIn("chaos [--quiet]", "integration/t3000_chaos.py:clean"),
+    Error("chaos g.yaml [--full-disk 1MiB]", "--full-disk"),
+    Error("chaos g.yaml [--output none]", "--output is 'none'"),
+]
+
+# ---- models ----
+
+CHECK = f"models check m/2 {NO_WEB}"
+SERVE = "serve ./model --http 127.0.0.1:0"
+SCORE = f"score ./model {NO_WEB}"
+MODELS = [
+    Effect("models -n 1 -o csv [--page <models_page>]", "^n,"),
+    Effect("models [--limit 1]", "!^n "),
+    Effect("models [--filter \"name = 'm'\"]", "!^n "),
+    Effect("models -n 1 [--order-by 'name desc']", "^n "),
+    Effect("models alias m [--unset champion]", "!@champion", then="models"),
+    Effect("models stage m/2 Production [--archive]", "Archived", then="models versions m"),
+    Effect("models add m ./model [--message 'more trees']", "more trees", then="models show m/3"),
+    Effect(f"{CHECK} [--data rows.csv]", "accuracy|rmse"),
+    Effect(f"{CHECK} --data labels.csv [--label z]", "accuracy|rmse"),
+    Effect(f"{CHECK} --data rows.csv [--against champion] [--require 'accuracy > 0'] [--quiet]",
+           "^metric .*m/1", "^passed", "!^check: "),
+    Effect(f"{CHECK} --data rows.csv --require 'accuracy > 0' [--alias best]", "is now m@best"),
+    *[Error(f"{line} [--env no-env]", "no-env")
+      for line in [f"{CHECK} --data rows.csv", f"{SERVE} --web none", f"{SCORE} rows.csv"]],
+    *[Error(f"{line} [--address 127.0.0.1:no-port]", "no-port")
+      for line in [f"{SERVE} --web none", f"{SCORE} rows.csv"]],
+    Effect(f"{SERVE} --web none [--replicas 2] [--http-token-file token]", r"replica: .*\b2\]",
+           "Authorization", until="/invocations", then="show serve-model"),
+    Effect(f"{SERVE} --web 127.0.0.1:0 [--quiet]", "!watch it at", until="/invocations"),
+    Error(f"{SERVE} [--web <taken>]", "in use"),
+    TestedIn("serve [--timeout]", "serving/test_serve.py:folder"),
+    Effect(f"{SCORE} rows.csv [--output out.csv] [--quiet]", "files:.* out.csv", "!scored 2 rows",
+           then=files),
+    Effect(f"{SCORE} rows.csv [--format jsonl]", JSON),
+    Effect(f"{SCORE} rows.csv --slots 2 --cpus 2 [--replicas 1]", r"!replica: .*\b2\]",
+           then="show serve-model"),
+    Effect(f"{SCORE} bad.csv [--keep-going]", "1 of 2 rows failed"),
+    Error(f"{SCORE} rows.csv [--timeout 0s]", "--timeout is '0s'"),
+]
+
+# ---- the home ----
+
+MAINTENANCE = [
+    Effect("rm two [--dry-run]", "^two$", then="ls --columns name"),
+    Effect("gc [--deleted 1ms]", "removed run deleted"),
+    TestedIn("gc [--dry-run]", "integration/t6200_packages.py:collected"),
+    TestedIn("backup [--keep-going]", "answers/test_backup.py:damaged_files"),
+    TestedIn("offload [--undo]", "answers/test_bucket.py:copies"),
+    ReadIn("offload [--quiet]", "cli/cmd_offload.c", SLOW),
+    Error("log param a 1 [--step 1]", "--step is for metrics only"),
+    Error("log param a 1 [--as b]", "--as is for artifacts only"),
+]
+
+ENTRIES = (TARGETS + FORMATS + PAGERS + LOCAL_AGENTS + STARTING + CONTROLLING + RESULTS + CLUSTERS
+           + MODELS + MAINTENANCE)
