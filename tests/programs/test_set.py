@@ -109,6 +109,16 @@ def submitted_with_another_project(lab):
     equal([t["value"] for t in lab.json("trials")], [7, 7])
 
 
+def with_a_config_file(lab):
+    lab.write("s.yaml", SWEEP)
+    lab.write("base.yaml", "x: 0\nmodel: {depth: 1}\nloss: 7\n")
+    given = sets("config=base.yaml", "command=cat {config}", "budget.trials=1")
+    run(lab, *given)
+    run(lab, *given)
+    equal(([t["value"] for t in lab.json("trials")], len(lab.json("ls"))), ([7], 1))
+    lab.fails("run", "s.yaml", *given, *sets("budget.trails=2"), says="--set budget.trails: ")
+
+
 def planned(lab):
     lab.write("s.yaml", SWEEP + "pools:\n  - {kind: pbs}\n  - {kind: slurm}\n")
     plan = lab.winnow("plan", "s.yaml", *sets("budget.trials=5", "space.x.scale=log",
@@ -150,4 +160,4 @@ def mistakes(lab):
 
 
 main(overrides_and_resumes, files_as_saved, detached, with_a_pool,
-     submitted_with_another_project, planned, mistakes)
+     submitted_with_another_project, with_a_config_file, planned, mistakes)
