@@ -684,8 +684,9 @@ int local_run(const struct local_run_config *config)
     log_set_level(LOG_LEVEL_WARN); /* the agent's own lines too */
     local.keep.ctx = &local;
     progress_init(&local.progress, config->quiet);
-    if (!local.has_pool) { /* the agent in this process prints that itself */
+    if (!local.has_pool) { /* the agent in this process prints these itself */
         live_warnings_skip(&local.warnings, "series");
+        live_warnings_skip(&local.warnings, "config");
     }
     make_handles(&local);
     int status = local_open(&local, home);

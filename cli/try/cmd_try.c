@@ -111,15 +111,16 @@ static int run_trial(struct try_run *run, struct err *err)
     return local_run(&config);
 }
 
-static bool has_contradiction(const json_t *delivery)
+static bool has_contradiction(const json_t *report)
 {
+    const json_t *delivery = json_object_get(report, "delivery");
     for (size_t i = 0; i < json_array_size(delivery); i++) {
         if (strcmp(json_text(json_array_get(delivery, i), "status"), "contradicted")
             == 0) {
             return true;
         }
     }
-    return false;
+    return json_object_get(json_object_get(report, "warnings"), "config") != NULL;
 }
 
 static int print_report(struct try_run *run, enum output_format format, int status)
@@ -144,7 +145,7 @@ static int print_report(struct try_run *run, enum output_format format, int stat
     const json_t *objective = json_object_get(report, "objective");
     bool good = json_flag(objective, "found")
                 && strcmp(json_text(report, "end"), "failed") != 0
-                && !has_contradiction(json_object_get(report, "delivery"));
+                && !has_contradiction(report);
     int written = output_flush_as(&out, format);
     return status > 1 ? status : good ? written : 1;
 }

@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* saved_files.c – compares a trial's directories before and after its program ran. That
  * needs no clock, and leaves out what winnow itself prepared. A copy of an input file
- * is left out too, because it shows nothing about the values that the program used. */
+ * is left out too, because it shows nothing about the values that the program used.
+ *
+ * _GNU_SOURCE for O_NOATIME. */
+#define _GNU_SOURCE
 #include "project/plan/saved_files.h"
 
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "analysis/checks/command_usage.h"
 #include "analysis/checks/words.h"
@@ -68,8 +72,14 @@ bool input_file_read(const char *directory, const char *path, struct strbuf *out
 {
     AUTO_FREE char *full = fsx_path_join(directory, path);
     struct stat status;
-    return stat(full, &status) == 0 && S_ISREG(status.st_mode)
-           && fsx_read_text(full, out, NULL) == ERR_OK;
+    if (stat(full, &status) != 0 || !S_ISREG(status.st_mode)) {
+        return false;
+    }
+    /* The agent detects by the access time whether the program reads its config file.
+     */
+    int flags = O_RDONLY | O_CLOEXEC | (status.st_uid == geteuid() ? O_NOATIME : 0);
+    AUTO_FD int fd = open(full, flags);
+    return fd >= 0 && fsx_read_text_fd(fd, full, out, NULL) == ERR_OK;
 }
 
 static void

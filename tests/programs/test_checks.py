@@ -106,6 +106,26 @@ def the_merged_config_is_no_evidence(lab):
         equal((report["params"], verdicts(report)), ({"opt": "sgd"}, {"opt": ("unverified", None)}))
 
 
+def an_unread_config_fails_the_trial_run(lab):
+    """The check reads the merged file too, which must not count as a read by the program."""
+    lab.write("c.yaml", "lr: 0.1\nopt: sgd\n")
+    file = sweep(lab, "sh -c 'echo loss=1' '{config}'", more="config: c.yaml", trials=1)
+    lab.winnow("run", file, *RUN)
+    # Some file systems do not record reads.
+    detected = "config" in lab.json("show", "s").get("warnings", {})
+    equal("config" in tried(lab, file, status=int(detected)).get("warnings", {}), detected)
+
+
+def the_choice_of_a_series_is_shown_once(lab):
+    lab.write("t.sh", 'echo "train epoch 1 loss=1"; echo "valid epoch 1 loss=$1"')
+    file = sweep(lab, "sh t.sh {lr}")
+    result = lab.winnow("run", file, *RUN)
+    note = lab.json("show", "s")["warnings"]["series"]
+    equal(one_line(result.out + result.err).count(one_line(note)), 1, result)
+    assert note in lab.winnow("explain", "s").out
+    assert "series" in tried(lab, file)["warnings"]
+
+
 # Autologging ignores the error that MLflow returns for a changed parameter.
 LOGS_BATCH = """
 import json, os, sys, urllib.error, urllib.request
@@ -202,4 +222,5 @@ main(echoes_are_compared_away_from_the_defaults, the_command_line_is_no_evidence
      a_refused_batch_is_evidence, a_running_sweep_warns,
      a_submitted_sweep_warns_until_it_is_corrected, rounding_and_other_parents_draw_no_warning,
      a_pasted_pattern_reads_the_values_shown, plan_warns_of_a_command_without_parameters,
-     the_merged_config_is_no_evidence)
+     the_merged_config_is_no_evidence, an_unread_config_fails_the_trial_run,
+     the_choice_of_a_series_is_shown_once)
