@@ -186,12 +186,12 @@ struct agent {
 
     struct depot *depot;
     uint64_t takings;         /* so far */
+    uint64_t notes_shown[32]; /* keys of the latest notes on metrics … */
+    size_t notes_shown_count; /* … and how many there were */
     bool peer_counts_bytes;   /* its coordinator is older: report_truncate.h */
     bool spool_failed;        /* said once: the spool cannot be written */
     bool idle_gpus_told;      /* trials leave the job's GPUs idle */
     bool buffering_warned;    /* programs hold their output back */
-    uint64_t notes_shown[32]; /* keys of the latest notes on metrics … */
-    size_t notes_shown_count; /* … and how many there were */
     bool leaving;             /* an end without waiting was asked for */
     atomic_bool hurry;        /* what runs on the pool is to end soon */
 

@@ -50,7 +50,10 @@ put_points(struct str output, size_t end, struct metric_points *points, json_t *
         struct str line = trace(output, end, name);
         AUTO_STRBUF struct strbuf text = STRBUF_INIT(METRIC_TEXT_MAX);
         printable_add_plain(line, &text);
-        json_put_str(lines, name, strbuf_cstr(&text));
+        json_t *source = json_object();
+        json_put_str(source, "line", strbuf_cstr(&text));
+        json_put_f64(source, "value", points->items.ptr[i].value);
+        json_put(lines, name, source);
     }
     vec_reset(&points->items);
 }

@@ -10,7 +10,8 @@
 
 struct sweep_spec;
 
-/* Returns an owned object that maps each metric to its last source line. */
+/* Returns an owned object that maps each metric to {line, value}: its last
+ * source line, and the value there. */
 enum err_code metric_source_lines(const struct sweep_spec *spec,
                                   struct str output,
                                   json_t **lines_out,

@@ -183,9 +183,37 @@ static void put_last_lines(const struct strbuf *log, json_t *report)
     json_put_str(report, "last_lines", text);
 }
 
+static bool reads_wandb(const struct sweep_spec *spec)
+{
+    for (size_t i = 0; i < spec->metrics_len; i++) {
+        if (spec->metrics[i].kind == METRIC_WANDB) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* What a program passes to wandb.log replaces the rounded value that it prints. */
+static const char *describe_source(const struct sweep_spec *spec,
+                                   const json_t *metric,
+                                   const json_t *lines)
+{
+    const json_t *source = json_object_get(lines, json_text(metric, "key"));
+    if (reads_wandb(spec)
+        && !json_equal(json_object_get(source, "value"),
+                       json_object_get(metric, "value"))) {
+        return "wandb.log, a file or an MLflow client";
+    }
+    return source != NULL ? json_text(source, "line")
+                          : "a file, `winnow log` or an MLflow client";
+}
+
 /* Adds the program's metrics with their source lines. Returns their names as an owned
  * object. */
-static json_t *put_metrics(const json_t *found, const json_t *lines, json_t *report)
+static json_t *put_metrics(const struct sweep_spec *spec,
+                           const json_t *found,
+                           const json_t *lines,
+                           json_t *report)
 {
     json_t *names = json_object();
     json_t *metrics = json_array();
@@ -196,26 +224,27 @@ static json_t *put_metrics(const json_t *found, const json_t *lines, json_t *rep
         if (str_starts(str_from(key), STR_LIT("system/"))) {
             continue;
         }
-        const char *line = json_text(lines, key);
-        json_put_str(metric, "line",
-                     line[0] != '\0' ? line
-                                     : "a file, `winnow log` or an MLflow client");
+        json_put_str(metric, "line", describe_source(spec, metric, lines));
         json_push(metrics, json_incref(metric));
         json_put_bool(names, key, true);
     }
     return names;
 }
 
-static char *make_general_advice(const char *metric, const json_t *names, bool stopped)
+static char *
+make_general_advice(const struct sweep_spec *spec, const json_t *names, bool stopped)
 {
     if (stopped && json_object_size(names) == 0) {
         return mem_strdup(
             "the trial may have been stopped before it reported the metric");
     }
-    return mem_printf("print it as `%s=0.5`%s", metric,
-                      json_object_size(names) > 0
-                          ? ", or set `objective.metric` to one of the metrics above"
-                          : "");
+    return mem_printf(
+        "%sprint it as `%s=0.5`%s",
+        reads_wandb(spec) ? "pass it to wandb.log under exactly this name, or " : "",
+        spec->objective.metric,
+        json_object_size(names) > 0
+            ? ", or set `objective.metric` to one of the metrics above"
+            : "");
 }
 
 /* Suggests a fix for a missing objective. A tested pattern is better than a name that
@@ -239,7 +268,7 @@ static void put_advice(const struct sweep_spec *spec,
     } else if (advice != NULL) {
         IGNORE_ERR(json_object_update(objective, advice), "both are objects");
     } else if (text == NULL) {
-        text = make_general_advice(metric, names, stopped);
+        text = make_general_advice(spec, names, stopped);
     }
     json_put_optional(objective, "advice", text);
 }
@@ -377,7 +406,7 @@ enum err_code try_report(const struct try_source *run, json_t *report, struct er
     put_end(trial, report);
     json_put(report, "params", json_incref(json_object_get(trial, "params")));
     put_last_lines(&log, report);
-    AUTO_JSON json_t *names = put_metrics(found, lines, report);
+    AUTO_JSON json_t *names = put_metrics(run->spec, found, lines, report);
     put_objective(run->original, strbuf_str(&log), names, report);
     put_stop_warning(run, report);
     put_delivery(run, json_object_get(listed, "params"), trial, strbuf_str(&log),
