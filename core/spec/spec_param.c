@@ -293,13 +293,35 @@ void spec_read_param(struct spec_item item,
 
 /* ---- spelling ---- */
 
+bool spec_lists_counts(const struct yaml_node *list)
+{
+    for (size_t k = 0; k < list->len; k++) {
+        const struct yaml_node *node = list->items[k];
+        double number = 0.0;
+        bool is_float =
+            node->kind == YAML_SCALAR && yaml_scalar_kind(node) == YAML_FLOAT;
+        if (is_float
+            && (node->text_len >= HASH_CHARS_MIN || strpbrk(node->text, ".-") != NULL
+                || yaml_as_f64(node, &number) != ERR_OK || number > EXACT_MAX)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void spell_choices(struct spec_item list, struct param *param)
 {
+    bool counts = spec_lists_counts(list.node);
     for (size_t k = 0; k < param->items_len; k++) {
         struct value *value = &param->items[k];
         struct strbuf AUTO_STRBUF canonical = STRBUF_INIT(PARAM_VALUE_BYTES_MAX);
         struct strbuf AUTO_STRBUF typed = STRBUF_INIT(PARAM_VALUE_BYTES_MAX);
         if (value->kind == VALUE_STR) {
+            continue;
+        }
+        if (counts && value->kind == VALUE_FLOAT) {
+            int64_t count = (int64_t)value->as.real;
+            *value = (struct value){ .kind = VALUE_INT, .as.integer = count };
             continue;
         }
         struct spec_item item = spec_at(list, list.node->items[k]);

@@ -9,12 +9,12 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/yaml.h"
+#include "core/spec/spec_param.h"
 
 #include <string.h>
 
 enum {
-    QUOTE_BYTES_MAX = 40,
-    HASH_CHARS_MIN = 6 /* 12345e6 is probably a commit, 100e6 a number */
+    QUOTE_BYTES_MAX = 40
 };
 
 /* A command that is read character by character. */
@@ -284,12 +284,31 @@ static void look_at_choice(struct spec_item slips, struct spec_item hints, size_
     }
 }
 
+/* One hint for the first number of the list that has an exponent. */
+static void look_at_counts(struct spec_item list)
+{
+    for (size_t k = 0; k < list.node->len; k++) {
+        struct spec_item item = spec_at(list, list.node->items[k]);
+        struct value value = { 0 };
+        if (read_plain(item, &value) && value.kind == VALUE_FLOAT) {
+            spec_fail(item,
+                      "'%s' is passed as the integer %.0f; write it with a decimal "
+                      "point to pass a float",
+                      item.node->text, value.as.real);
+            return;
+        }
+    }
+}
+
 static void look_at_space(struct spec_item slip, struct spec_item hint, bool python)
 {
     for (size_t i = 0; slip.node != NULL && i < slip.node->len; i++) {
         const struct yaml_node *param = slip.node->items[i];
         const struct yaml_node *list =
             param->kind == YAML_SEQ ? param : yaml_get(param, "choice");
+        if (list != NULL && spec_lists_counts(list)) {
+            look_at_counts(spec_at(hint, list));
+        }
         for (size_t k = 0; list != NULL && k < list->len; k++) {
             if (list->items[k]->kind == YAML_SEQ) {
                 look_at_list_choice(spec_at(hint, list->items[k]), python);

@@ -54,6 +54,13 @@ def commands(lab, path):
     return [sample["argv"][-1] for sample in lab.json("plan", path)["samples"]]
 
 
+def counts_with_an_exponent(lab):
+    done = run(lab, sweep(lab, "[5000, 1e5, 25e4]"))
+    equal(take_arguments(lab), ["5000", "100000", "250000"])
+    assert "'1e5' is passed as the integer 100000" in done.err, done
+    equal(commands(lab, sweep(lab, "[1e-2, 1e0, 1e2]")), ["1e-2", "1e0", "1e2"])
+
+
 def choices(lab):
     typed = ["1.0", "12345e6", "007", "1e-3", "True", "0x10", "3.10", "[1.0,1e-3]", "3f2a1c0"]
     values = [1.0, 12345e6, 7, 0.001, True, 16, 3.1, [1.0, 0.001], "3f2a1c0"]
@@ -185,5 +192,5 @@ def python_spelling(lab):
     equal(take_arguments(lab), [str(value) for value in values])
 
 
-main(choices, ranges, named_bounds, other_spellings_select_a_choice, editing_a_spelling,
-     follow_up, stored_sweeps_keep_their_spelling, mlproject, python_spelling)
+main(choices, counts_with_an_exponent, ranges, named_bounds, other_spellings_select_a_choice,
+     editing_a_spelling, follow_up, stored_sweeps_keep_their_spelling, mlproject, python_spelling)
