@@ -74,7 +74,7 @@ struct reader {
     size_t chars;           /* a position in the text, in characters … */
     uint32_t bytes;         /* … and in bytes */
     uint32_t last_end;      /* of the latest complete node */
-    struct map_str anchors; /* to node index + 1 */
+    struct map_str anchors; /* to the index of their node, owned */
     size_t documents;
 };
 
@@ -129,8 +129,9 @@ static void read_properties(struct reader *r,
     }
     node->body = node->kind == DOC_SCALAR && at > node->end ? node->end : at;
     if (anchor != NULL) {
-        void *index = (void *)(uintptr_t)(r->doc->nodes.len + 1);
-        void *earlier = map_str_set(&r->anchors, str_from((const char *)anchor), index);
+        uint32_t index = (uint32_t)r->doc->nodes.len;
+        AUTO_FREE uint32_t *earlier = map_str_set(
+            &r->anchors, str_from((const char *)anchor), mem_dup(&index, sizeof index));
         r->doc->anchors_repeat = r->doc->anchors_repeat || earlier != NULL;
     }
 }
@@ -169,13 +170,13 @@ static enum err_code
 read_alias(struct reader *r, const yaml_event_t *event, struct doc_node *node)
 {
     const char *name = (const char *)event->data.alias.anchor;
-    uintptr_t index = (uintptr_t)map_str_get(&r->anchors, str_from(name));
-    if (index == 0) {
+    const uint32_t *index = map_str_get(&r->anchors, str_from(name));
+    if (index == NULL) {
         return err_set(r->err, ERR_INVALID, "%s:%u: undefined anchor '&%.100s'",
                        r->source, node->line, name);
     }
     node->kind = DOC_ALIAS;
-    node->target = (uint32_t)index - 1;
+    node->target = *index;
     r->doc->nodes.ptr[node->target].aliases++;
     return ERR_OK;
 }
@@ -290,7 +291,7 @@ enum err_code document_parse_yaml(struct str text,
         done = event.type == YAML_STREAM_END_EVENT;
         yaml_event_delete(&event);
     }
-    map_str_fini(&r.anchors);
+    map_str_destroy_all(&r.anchors, mem_free);
     yaml_parser_delete(&parser);
     return code;
 }

@@ -74,12 +74,27 @@ static enum err_code fail_size(const struct config_file *file, struct err *err)
                    YAML_BYTES_MAX);
 }
 
+/* Leftovers of pasting from a web page, which a syntax error does not name. */
+static void add_hint(struct str text, struct err *err)
+{
+    const char *hint = str_contains(text, "```") ? "remove the Markdown code fences"
+                       : str_contains(text, "\xc2\xa0") ? "the file has no-break spaces"
+                                                        : NULL;
+    if (err != NULL && hint != NULL) {
+        struct err cause = *err;
+        err_set(err, cause.code, "%s; %s", cause.msg, hint);
+    }
+}
+
 static enum err_code parse(struct config_file *file, struct err *err)
 {
     struct str text = strbuf_str(&file->text);
     enum err_code code = file->is_json
                              ? document_parse_json(text, file->name, &file->doc, err)
                              : document_parse_yaml(text, file->name, &file->doc, err);
+    if (code != ERR_OK) {
+        add_hint(text, err);
+    }
     return code == ERR_OK && !config_file_is_empty(file)
                    && file->doc.nodes.ptr[0].kind == DOC_SCALAR
                ? fail_format(file, err)

@@ -213,8 +213,8 @@ void config_path_fini(struct config_path *path)
 /* ---- all names ---- */
 
 struct listing {
-    uint32_t collection, next, index;
     size_t prefix_len;
+    uint32_t collection, next, index;
     bool merged; /* its items are maps after `<<`, and add nothing to the name */
 };
 

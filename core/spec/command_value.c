@@ -51,16 +51,15 @@ const struct command_template *value_template_words(const struct value_template 
 
 void value_print_config(struct value value, struct strbuf *out)
 {
-    if (value.kind != VALUE_FLOAT) {
-        value_print_json(value, out);
-    } else if (!isfinite(value.as.real)) {
+    bool is_float = value.kind == VALUE_FLOAT;
+    if (is_float && !isfinite(value.as.real)) {
         strbuf_adds(out, isnan(value.as.real) ? ".nan"
                          : value.as.real > 0  ? ".inf"
                                               : "-.inf");
-    } else if (value.decimal_point) {
-        value_print_json(value, out);
-    } else {
+    } else if (is_float && !value.decimal_point) {
         value_print(value, out); /* 16 of {float: [16, 128], step: 16} */
+    } else {
+        value_print_json(value, out);
     }
 }
 

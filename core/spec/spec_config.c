@@ -180,7 +180,10 @@ static void read_new_name(struct spec_item item, struct sweep_spec *spec)
 
 static void read_new(struct spec_item item, struct sweep_spec *spec)
 {
-    if (item.node != NULL && item.node->kind == YAML_SCALAR) {
+    if (item.node == NULL) {
+        return;
+    }
+    if (item.node->kind == YAML_SCALAR) {
         read_new_name(item, spec);
         return;
     }
@@ -386,7 +389,8 @@ static void read_wandb_config(struct spec_item item, struct sweep_spec *spec)
 
 void spec_read_wandb(struct spec_item item, struct sweep_spec *spec)
 {
-    bool on = item.node != NULL && item.node->kind == YAML_MAP;
+    bool is_map = item.node != NULL && item.node->kind == YAML_MAP;
+    bool on = is_map;
     if (!on) {
         spec_bool(item, &on);
     }
@@ -395,7 +399,7 @@ void spec_read_wandb(struct spec_item item, struct sweep_spec *spec)
     }
     spec->wandb = mem_alloc(sizeof *spec->wandb);
     spec->space->python_spelling = true;
-    if (item.node->kind == YAML_MAP) {
+    if (is_map) {
         struct spec_map map = spec_map(item);
         read_wandb_config(spec_key(&map, "config"), spec);
         spec_map_end(&map);

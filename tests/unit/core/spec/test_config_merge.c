@@ -110,6 +110,8 @@ static void test_json(void **state)
           "1.0e-05,\n}" },
         { "{\"a\": 1\n\"b\": 2}", "a=1",
           "f.json:2: invalid JSON: expected ',' or '}'" },
+        { "```json\n{}\n```", "a=1",
+          "f.json:1: invalid JSON: expected a value; remove the Markdown code fences" },
     };
     check("f.json", table, ARRAY_LEN(table));
 }
