@@ -104,6 +104,9 @@ static bool add_file(const char *path, struct strbuf *out)
     if (memchr(strbuf_cstr(&text), '\0', text.len) != NULL) {
         return false;
     }
+    if (text.len > 0 && strchr(text.ptr, '\n') == NULL) {
+        replace_char(text.ptr, '\r', '\n');
+    }
     help_clean(strbuf_str(&text), out);
     strbuf_addc(out, '\n');
     return true;

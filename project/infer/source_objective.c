@@ -34,6 +34,7 @@ struct candidate {
     struct str name;
     enum rank rank;
     enum metric_origin origin;
+    bool max;
 };
 
 struct scan {
@@ -87,14 +88,30 @@ static int score_of(const struct candidate *candidate)
            + (int)candidate->origin;
 }
 
+/* In f"Val: {val_acc:.4f}" only the variable shows what the number is. */
+static struct str meaning_of(struct str line, struct str name)
+{
+    struct str after =
+        str_sub(line, (size_t)(name.ptr - line.ptr) + name.len, SIZE_MAX);
+    if (!str_starts(after, STR_LIT(": {"))
+        || !(str_eq_nocase_c(name, "val") || str_eq_nocase_c(name, "valid"))) {
+        return name;
+    }
+    struct str field = python_inside(after, 2);
+    return str_sub(field, 0, str_chr(field, ':'));
+}
+
 static void add_candidate(struct scan *scan,
                           struct str line,
                           struct str name,
                           enum metric_origin origin)
 {
-    struct candidate next = { .name = str_trim(name), .origin = origin };
-    next.rank =
-        rank_of(scan, next.name, str_sub(line, 0, (size_t)(name.ptr - line.ptr)));
+    bool known = false;
+    struct str meaning = meaning_of(line, name);
+    struct candidate next = { .name = name,
+                              .origin = origin,
+                              .max = metric_is_max(meaning, &known) };
+    next.rank = rank_of(scan, meaning, str_sub(line, 0, (size_t)(name.ptr - line.ptr)));
     if (origin == ORIGIN_UNKNOWN && next.rank != RANK_NONE) {
         next.rank = next.rank >= RANK_TEST ? RANK_UNLOGGED : RANK_TRAIN;
     }
@@ -181,7 +198,7 @@ static bool has_metric(struct pattern *pattern, struct str line)
 {
     struct pattern_match match = { .end = 0 };
     while (find_next(pattern, line, &match)) {
-        if (is_metric(name_in(&match))) {
+        if (is_metric(meaning_of(line, name_in(&match)))) {
             return true;
         }
     }
@@ -221,7 +238,8 @@ static void scan_source(struct scan *scan)
 #define WORD "[A-Za-z][\\w./@^-]*"
     struct pattern *AUTO_COMPILED labels =
         find_compile("(?<!\\\\)(?<name>" WORD "(?: " WORD "){0,2}) *[:=]? *"
-                     "(?:\\{|%[-+0-9.]*l?[dfgeEGs]|[\"'] *(?:,|<<|\\+|%))");
+                     "(?:\\{|%[-+0-9.]*l?[dfgeEGs]|[\"'] *(?:,|<<|\\+|%))"
+                     "|(?<sentence>Accuracy) of [^:\"']*: *[{%]");
     struct pattern *AUTO_COMPILED keys = find_compile(
         "[\"'](?<name>" WORD "(?: " WORD ")?)[\"'] *[:,\\]]|[(,] *(?<keyword>\\w+)=");
     struct pattern *AUTO_COMPILED held_out =
@@ -357,13 +375,15 @@ struct inferred_objective source_objective(struct str source)
         || best == NULL) {
         return guess;
     }
-    bool known = false;
     (void)snprintf(guess.metric, sizeof guess.metric, "%.*s", STR_ARG(best->name));
     guess.origin = best->origin;
-    guess.max = metric_is_max(best->name, &known);
+    guess.max = best->max;
+    /* The only loss of a neural network is most likely that of its training data. */
+    bool is_training =
+        best->rank == RANK_TRAIN
+        || (best->rank == RANK_LOSS && str_contains(source, ".backward("));
     guess.sure = best->rank >= RANK_TEST
-                 || (scan.len == 1 && best->rank != RANK_TRAIN
-                     && best->origin != ORIGIN_UNKNOWN);
+                 || (scan.len == 1 && !is_training && best->origin != ORIGIN_UNKNOWN);
     list_others(&scan, best, &guess);
     return guess;
 }

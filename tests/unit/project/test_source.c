@@ -83,6 +83,11 @@ static void validation_comes_first(void **state)
     expect_metric("import xgboost\np = {'eval_metric': ['logloss', 'auc']}\n"
                   "xgboost.train(p, d, evals=[(d, 'train'), (v, 'eval')])",
                   "eval-auc", true, true);
+    expect_metric("print(f'Loss: {loss}, Train: {train_acc}, Val: {val_acc:.4f}')",
+                  "Val", true, true);
+    expect_metric("print('Accuracy of the network on 100 images: %d' % a)", "Accuracy",
+                  true, true);
+    expect_metric("loss.backward()\nprint(f'loss={loss}')", "loss", false, false);
     expect_metric("print(\"done\")", "", false, false);
 }
 
