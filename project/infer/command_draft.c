@@ -22,6 +22,7 @@
 enum {
     PARTS_MAX = 8,         /* of an option that takes several values */
     SEARCHED_MAX = 10,     /* a sweep of usual length cannot resolve more */
+    OFFERED_MAX = 60,      /* further ones are listed without a range */
     LISTED_CHARS_MAX = 24, /* of a default in the list of skipped settings */
 };
 
@@ -430,9 +431,11 @@ static void list_unsearched(struct writer *w)
     for (size_t i = 0; i < w->settings->list.len; i++) {
         const struct setting *setting = &w->settings->list.ptr[i];
         struct decision decision = w->decisions[i];
-        if (decision.choice.kind == RANGE_OFFER) {
+        bool is_offer = decision.choice.kind == RANGE_OFFER;
+        if (is_offer && w->draft->offered.len < OFFERED_MAX) {
             add_offered(w, setting, decision);
-        } else if (decision.choice.kind == RANGE_SKIP && !setting->given) {
+        } else if ((is_offer || decision.choice.kind == RANGE_SKIP)
+                   && !setting->given) {
             add_skipped(w, setting, decision.choice.why);
         }
     }

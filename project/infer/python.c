@@ -167,6 +167,20 @@ struct str python_block(struct str source, struct str line)
     return block;
 }
 
+struct str python_defined_name(struct str line)
+{
+    struct str code = str_trim(line);
+    if (!str_starts(code, STR_LIT("def ")) && !str_starts(code, STR_LIT("class "))) {
+        return (struct str){ 0 };
+    }
+    code = str_trim(str_sub(code, str_chr(code, ' '), SIZE_MAX));
+    size_t len = 0;
+    while (ascii_is_word(str_at(code, len))) {
+        len++;
+    }
+    return str_sub(code, 0, len);
+}
+
 struct str python_definition(struct str source, struct str name)
 {
     for (size_t at = 0; (at = find_word(source, name, at)) < source.len; at++) {

@@ -28,6 +28,8 @@ bool python_is_guarded(struct str source,
                        const char *unless);
 /* The indented lines below `line`, a view into `source`. */
 struct str python_block(struct str source, struct str line);
+/* The name that a `def` or `class` statement defines. */
+struct str python_defined_name(struct str line);
 /* The line `def NAME(…` or `class NAME…`. */
 struct str python_definition(struct str source, struct str name);
 /* The right side of the first assignment to `name`. */

@@ -5,8 +5,9 @@
 #include "project/infer/source.h"
 
 #include <stdio.h>
-#include <string.h>
 
+#include "base/ascii.h"
+#include "base/map.h"
 #include "base/text.h"
 #include "core/metric_name.h"
 #include "project/infer/find.h"
@@ -43,6 +44,7 @@ struct scan {
     struct pattern *keys;   /* {"val_loss": x}, log("val_loss", x), dict(val_loss=x) */
     struct pattern *held_out;
     struct pattern *training;
+    struct map_str logged[ORIGIN_NR]; /* variables that are passed to logging calls */
     struct candidate list[CANDIDATES_MAX];
     size_t len;
 };
@@ -141,18 +143,15 @@ static const struct {
       ORIGIN_OUTPUT },
 };
 
-/* The origin for `metrics = {…}` if the source also has `wandb.log(metrics)`. */
-static enum metric_origin origin_of_variable(struct str source, struct str line)
+static enum metric_origin origin_of_call(struct str line, struct str *arguments_out)
 {
-    struct str code = str_trim(line);
-    struct str name = str_sub(code, 0, strcspn(code.ptr, " =[.:(\n"));
-    for (size_t i = 0; i < ARRAY_LEN(logging_calls) && name.len > 0; i++) {
+    for (size_t i = 0; i < ARRAY_LEN(logging_calls); i++) {
         struct str calls = str_from(logging_calls[i].calls);
         struct str call = { 0 };
         while (str_split_next(&calls, '|', &call)) {
-            char *AUTO_FREE use = mem_printf("%.*s%.*s", STR_ARG(call), STR_ARG(name));
-            char after = str_at(source, str_find(source, str_from(use)) + strlen(use));
-            if (after == ')' || after == ',') {
+            size_t at = str_find(line, call);
+            if (at < line.len) {
+                *arguments_out = str_sub(line, at + call.len, SIZE_MAX);
                 return logging_calls[i].origin;
             }
         }
@@ -160,16 +159,41 @@ static enum metric_origin origin_of_variable(struct str source, struct str line)
     return ORIGIN_UNKNOWN;
 }
 
-static enum metric_origin origin_of(struct str source, struct str line)
+static struct str leading_name(struct str text)
 {
-    enum metric_origin origin = ORIGIN_UNKNOWN;
-    for (size_t i = 0; i < ARRAY_LEN(logging_calls) && origin == ORIGIN_UNKNOWN; i++) {
-        if (contains_any(line, logging_calls[i].calls)) {
-            origin = logging_calls[i].origin;
+    size_t len = 0;
+    while (ascii_is_word(str_at(text, len))) {
+        len++;
+    }
+    return str_sub(text, 0, len);
+}
+
+/* Notes `metrics` for `wandb.log(metrics)`, so that `metrics = {…}` counts as logged.
+ */
+static void find_logged_variables(struct scan *scan)
+{
+    struct str rest = scan->source;
+    struct str line = { 0 };
+    while (str_split_next(&rest, '\n', &line)) {
+        struct str arguments = { 0 };
+        enum metric_origin origin = origin_of_call(line, &arguments);
+        struct str name = leading_name(arguments);
+        char after = str_at(arguments, name.len);
+        if (name.len > 0 && (after == ')' || after == ',')) {
+            map_str_set(&scan->logged[origin], name, NULL);
         }
     }
-    if (origin == ORIGIN_UNKNOWN) {
-        origin = origin_of_variable(source, line);
+}
+
+static enum metric_origin origin_of(const struct scan *scan, struct str line)
+{
+    struct str source = scan->source;
+    struct str arguments = { 0 };
+    enum metric_origin origin = origin_of_call(line, &arguments);
+    for (int i = ORIGIN_NR - 1; i > ORIGIN_UNKNOWN && origin == ORIGIN_UNKNOWN; i--) {
+        if (map_str_has(&scan->logged[i], leading_name(str_trim(line)))) {
+            origin = (enum metric_origin)i;
+        }
     }
     /* Logging that an option enables is usually off. */
     bool optional =
@@ -213,7 +237,7 @@ static void scan_line(struct scan *scan, struct str line)
         || !(has_metric(scan->labels, line) || has_metric(scan->keys, line))) {
         return;
     }
-    enum metric_origin origin = origin_of(scan->source, line);
+    enum metric_origin origin = origin_of(scan, line);
     bool is_path = contains_any(line, "save|path|filename|.pt|.ckpt|.h5");
     struct pattern_match match = { .end = 0 };
     while (find_next(scan->labels, line, &match)) {
@@ -252,8 +276,12 @@ static void scan_source(struct scan *scan)
     scan->keys = keys;
     scan->held_out = held_out;
     scan->training = training;
+    find_logged_variables(scan);
     while (str_split_next(&rest, '\n', &line)) {
         scan_line(scan, str_sub(line, 0, SOURCE_LINE_MAX));
+    }
+    for (size_t i = 0; i < ARRAY_LEN(scan->logged); i++) {
+        map_str_fini(&scan->logged[i]);
     }
 }
 

@@ -56,21 +56,6 @@ static size_t count_parts(struct str text, const char *part)
     return count;
 }
 
-/* The name that a `def` or `class` statement defines; empty for other statements. */
-static struct str defined_name(struct str line)
-{
-    struct str code = str_trim(line);
-    if (!str_starts(code, STR_LIT("def ")) && !str_starts(code, STR_LIT("class "))) {
-        return (struct str){ 0 };
-    }
-    code = str_trim(str_sub(code, str_chr(code, ' '), SIZE_MAX));
-    size_t len = 0;
-    while (ascii_is_word(str_at(code, len))) {
-        len++;
-    }
-    return str_sub(code, 0, len);
-}
-
 static bool is_decorator(struct str line)
 {
     return str_at(str_trim(line), 0) == '@';
@@ -143,7 +128,7 @@ static bool walk_definition(struct walk *walk, size_t at, int depth)
     }
     for (size_t i = at + 1; i < walk->lines.len && python_indent(lines[i]) > indent;
          i++) {
-        if (str_eq_c(defined_name(lines[i]), "__init__")) {
+        if (str_eq_c(python_defined_name(lines[i]), "__init__")) {
             return walk_definition(walk, i, depth);
         }
     }
@@ -201,7 +186,7 @@ static bool walk_block(struct walk *walk, size_t first, size_t indent, int depth
         if (own > skipped) {
             continue;
         }
-        skipped = defined_name(line).len > 0 ? own : SIZE_MAX;
+        skipped = python_defined_name(line).len > 0 ? own : SIZE_MAX;
         /* Only Sacred's decorator runs the function as soon as it is defined. */
         bool runs =
             is_decorator(line) ? str_contains(line, ".automain") : own != skipped;
@@ -234,7 +219,7 @@ static void index_lines(struct walk *walk, struct str source)
 {
     struct str line = { 0 };
     while (str_split_next(&source, '\n', &line)) {
-        struct definition definition = { .name = defined_name(line),
+        struct definition definition = { .name = python_defined_name(line),
                                          .line = walk->lines.len };
         vec_push(&walk->lines, line);
         if (definition.name.len > 0) {

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "base/map.h"
 #include "base/num.h"
 #include "base/text.h"
 #include "project/infer/find.h"
@@ -78,7 +79,11 @@ static bool has_unnamed_uses(struct str source)
         find_compile("\\b(?<function>\\w+)\\((?:[^()]*[,=] *)?" NAMESPACE " *[,)]");
     struct str rest = source;
     struct str line = { 0 };
+    struct map_str CLEANUP(map_str_fini) defined = { .table = { 0 } };
     while (str_split_next(&rest, '\n', &line)) {
+        map_str_set(&defined, python_defined_name(line), NULL);
+    }
+    for (rest = source; str_split_next(&rest, '\n', &line);) {
         struct pattern_match match = { .end = 0 };
         if (str_starts(str_trim(line), STR_LIT("def "))) {
             continue;
@@ -89,7 +94,7 @@ static bool has_unnamed_uses(struct str source)
         while (find_next(passed, line, &match)) {
             struct str function = match.groups[0];
             if (find_word(str_from(reports), function, 0) == strlen(reports)
-                && python_definition(source, function).len == 0) {
+                && !map_str_has(&defined, function)) {
                 return true;
             }
         }
