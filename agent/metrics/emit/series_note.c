@@ -18,6 +18,7 @@ struct findings {
     uint64_t early;    /* points reported before the chosen series appeared … */
     bool early_counts; /* … one of which is the result */
     uint64_t parts;    /* values of single folds or classes */
+    bool stale;        /* its only value precedes a whole other series */
     unsigned doubts;
 };
 
@@ -48,6 +49,8 @@ static void add_alternative(struct findings *found, const struct series *series)
     }
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
     vec_push(&found->unused, series);
+    found->stale |= rival && chosen->count == 1 && series->count > 1
+                    && series->order > chosen->order && !series->traits.part;
     if (rival && series->choice->origin != ORIGIN_OTHER_CASE) {
         found->early += series->emitted;
         found->early_counts |= ((use & USE_LEAST) && series->least < chosen->least)
@@ -77,16 +80,20 @@ static void gather(struct findings *found, bool complete)
         add_alternatives(found, &choice->wanted->choices[ORIGIN_OTHER_CASE]);
     }
     found->early_counts &= complete;
+    found->stale &= complete;
     found->parts = chosen->traits.part && complete ? found->parts + chosen->count : 0;
     found->doubts = chosen->doubts;
-    if (!(choice->wanted->use & (USE_LEAST | USE_MOST))) {
+    /* The last of many batches is a common result, but pairs suggest two series. */
+    bool in_pairs = chosen->repeats > 1 && chosen->count == 2 * chosen->repeats;
+    if (!(choice->wanted->use & (USE_LEAST | USE_MOST)) && !in_pairs) {
         found->doubts &= ~(unsigned)DOUBT_PER_BATCH;
     }
 }
 
 static bool is_warning(const struct findings *found)
 {
-    return found->tied || found->early_counts || found->parts > 1 || found->doubts != 0;
+    return found->tied || found->stale || found->early_counts || found->parts > 1
+           || found->doubts != 0;
 }
 
 static void add_list(const char *title,
@@ -114,8 +121,8 @@ static void add_findings(const struct findings *found, struct strbuf *out)
         "It appears several times on one line, and all these values count",
         "It appears on alternating lines with different fields, and all these values "
         "count",
-        "It has several values for one step, so the best value may be that of a single "
-        "batch",
+        "It has several values for one step, which may be those of single batches or "
+        "of different series",
         "The number in parentheses after it is not used",
     };
     const struct series_choice *choice = found->choice;
@@ -123,6 +130,10 @@ static void add_findings(const struct findings *found, struct strbuf *out)
         if (found->doubts & 1u << i) {
             strbuf_addf(out, ". %s", doubts[i]);
         }
+    }
+    if (found->stale) {
+        strbuf_adds(out,
+                    ". The chosen series has only one value, from before the others");
     }
     if (found->parts > 1) {
         strbuf_adds(out, ". Each value is that of one fold or class, not their mean");

@@ -118,6 +118,7 @@ check_mixing(const struct line_scan *scan, const struct observation *seen, doubl
         series->doubts |= DOUBT_LAYOUTS;
     } else if (stepped != scan->drawn && seen->batch < 0) {
         series->doubts |= DOUBT_PER_BATCH;
+        series->repeats += stepped ? 1u : 0u;
     }
 }
 
@@ -139,6 +140,19 @@ static struct name_entry *own_entry(struct metric_names *names, struct series *s
     }
     /* A name in the sweep file gets the point through its own choice. */
     return series->entry != NULL && !series->entry->wanted ? series->entry : NULL;
+}
+
+/* A series without steps continues those of the series that it displaced. So does one
+ * that counts epochs, if a pruner would ignore epoch 1 after step 500. */
+static bool inherits_step(const struct line_scan *scan, const struct series *series)
+{
+    const struct series *source = series->choice->step_source;
+    if (source == NULL || source == series) {
+        return false;
+    }
+    return scan->step_rank == STEP_NONE
+           || (source->counts_steps && scan->step_rank == STEP_EPOCH
+               && (series->choice->wanted->use & USE_PRUNED) != 0);
 }
 
 /* The point replaces the last queued one: a later batch of a running mean, or a later
@@ -167,13 +181,13 @@ enqueue(struct line_scan *scan, const struct observation *seen, double value)
     struct series_choice *choice = series->choice;
     const struct series *source = choice->step_source;
     bool stepped = scan->step_rank < STEP_NONE;
-    bool inherited = !stepped && source != NULL && source != series;
+    bool inherited = inherits_step(scan, series);
     struct queued_point point = {
         .series = series,
         .step = inherited ? source->last_step : scan->step,
         .time_ms = scan->time_ms,
         .value = value,
-        .stepped = stepped,
+        .stepped = stepped && !inherited,
         .inherited = inherited,
         .batch = !stepped || scan->step_rank == STEP_EPOCH ? seen->batch : -1,
     };
@@ -201,7 +215,6 @@ route(struct line_scan *scan, const struct observation *seen, double value)
 {
     struct series *series = seen->series;
     struct series_choice *choice = series->choice;
-    bool stepped = scan->step_rank < STEP_NONE;
     if (series != choice->chosen && !series_is_used(series)) {
         if (choice->queue.len > 0) {
             choice->queue.ptr[choice->queue.len - 1].batch = -1; /* its pass is over */
@@ -209,7 +222,7 @@ route(struct line_scan *scan, const struct observation *seen, double value)
         return own_entry(scan->names, series);
     }
     if (choice->wait_ms > 0 || choice->queue.len > 0 || seen->batch >= 0
-        || (!stepped && choice->step_source != NULL)) {
+        || (choice->step_source != NULL && inherits_step(scan, series))) {
         enqueue(scan, seen, value);
         return NULL;
     }
@@ -229,6 +242,7 @@ record(const struct line_scan *scan, const struct observation *seen, double valu
     check_mixing(scan, seen, value);
     series->count++;
     series->stepped = stepped;
+    series->counts_steps = scan->step_rank == 0;
     series->last_step = stepped ? scan->step : series->last_step;
     series->last_value = value;
     series->layout = seen->layout;

@@ -165,7 +165,11 @@ static size_t print_name(const struct match *match, struct strbuf *out)
     strbuf_add_str(out, candidate->name);
     strbuf_add_str(out, variant_suffix(pair));
     size_t len = out->len;
+    bool shows_phase = context->phase == DATA_PHASE_NONE
+                       || name_phase(strbuf_str(out)) != DATA_PHASE_NONE
+                       || name_phase(str_from(context->label)) == context->phase;
     strbuf_adds(out, " [");
+    strbuf_adds(out, shows_phase ? "" : phases[context->phase]);
     strbuf_adds(out, context->label[0] != '\0' ? context->label : "plain");
     strbuf_addc(out, ']');
     return len;

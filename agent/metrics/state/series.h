@@ -73,7 +73,9 @@ struct series {
     uint64_t count;
     bool differs; /* it does not just repeat values of the chosen series */
     bool stepped;
+    bool counts_steps; /* its step is named `step`, not `epoch` */
     int64_t last_step;
+    uint64_t repeats; /* values that differ from the previous one of their step */
     double last_value;
     uint32_t layout;
     unsigned layout_changes;

@@ -24,7 +24,9 @@ static void tokenize_without_separators(struct line_scan *scan, struct str line)
 {
     struct str text = str_trim(line);
     char last = text.ptr[text.len - 1];
-    if ((last >= '0' && last <= '9') || last == '%' || last == ')') {
+    if ((last >= '0' && last <= '9') || last == '%' || last == ')'
+        || (text.len > 4
+            && word_is_not_finite(str_from_n(text.ptr + text.len - 3, 3)))) {
         tokenize_words(scan, text);
     }
     if (scan->names->pairs.len == 0) {

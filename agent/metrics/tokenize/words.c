@@ -53,6 +53,13 @@ static bool names_nothing(struct str word)
     return is_listed(word, words, ARRAY_LEN(words));
 }
 
+bool word_is_not_finite(struct str word)
+{
+    char first = ascii_lower(str_at(word, 0));
+    return word.len == 3 && (first == 'n' || first == 'i')
+           && str_eq_nocase_c(word, first == 'n' ? "nan" : "inf");
+}
+
 static bool is_word(struct str token)
 {
     for (size_t i = 0; i < token.len; i++) {
@@ -129,7 +136,7 @@ void tokenize_words(struct line_scan *scan, struct str line)
     for (size_t at = 0; at < line.len;) {
         struct str token = next_token(line, &at);
         struct metric_pair pair = { .value = 0 };
-        if (is_word(token)) {
+        if (is_word(token) && !(words > 0 && word_is_not_finite(token))) {
             name = words > 0 && is_verb(token) ? name : token;
             words++;
         } else if (words > 0 && words <= WORDS_MAX && is_number(scan, token, &pair)) {

@@ -7,5 +7,7 @@
 
 /* Adds them to names->pairs. */
 void tokenize_words(struct line_scan *scan, struct str line);
+/* Whether the word is "nan" or "inf". */
+bool word_is_not_finite(struct str word);
 
 #endif

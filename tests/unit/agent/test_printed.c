@@ -168,6 +168,7 @@ static bool check_expectation(struct str title, const char *log, struct str line
     unsigned use = str_eq_c(read, " min")   ? USE_LEAST
                    : str_eq_c(read, " max") ? USE_MOST
                                             : 0;
+    use |= str_eq_c(read, " pruned") ? USE_PRUNED : 0u;
     AUTO_FREE char *name = mem_printf("%.*s", STR_ARG(metric));
     AUTO_STRBUF struct strbuf got = STRBUF_INIT(BYTES_MAX);
     AUTO_FREE char *note = read_series(log, name, use, &got);
