@@ -15,7 +15,9 @@ static void take_pairs(struct line_scan *scan)
 {
     struct metric_names *names = scan->names;
     size_t from = scan->points->items.len;
-    if (names->section != DATA_PHASE_NONE && scan->printed && ends_section(scan)) {
+    /* A heading does not apply to lines with a step or phase of their own. */
+    if (names->section != DATA_PHASE_NONE && scan->printed
+        && names_phase_or_step(scan->line)) {
         names->section = DATA_PHASE_NONE;
     }
     scan->phase = scan->printed ? names->section : DATA_PHASE_NONE;

@@ -162,7 +162,7 @@ static enum data_phase phase_after(struct str text)
         while (is_blank_or(str_at(text, end), "'\"")) {
             end++;
         }
-        char before = begin > 0 ? text.ptr[begin - 1] : 'x';
+        char before = str_at(text, begin > 0 ? begin - 1 : text.len);
         bool closed = end == text.len || is_blank_or(text.ptr[end], ")]},;|");
         if (before == '=' || (closed && is_blank_or(before, ":(["))) {
             enum data_phase phase = word_kind_phase(word_kind_of(word));
@@ -254,17 +254,4 @@ enum data_phase heading_phase(struct str line)
     }
     /* After "Start training" only the first lines would get the phase. */
     return phase == DATA_PHASE_TRAIN ? DATA_PHASE_NONE : phase;
-}
-
-bool ends_section(const struct line_scan *scan)
-{
-    struct str word;
-    for (size_t at = 0; next_word(scan->line, &at, &word);) {
-        enum word_kind kind = word_kind_of(word);
-        if (kind == WORD_EPOCH || kind == WORD_BATCH
-            || word_kind_phase(kind) != DATA_PHASE_NONE) {
-            return true;
-        }
-    }
-    return false;
 }

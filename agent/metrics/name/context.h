@@ -24,7 +24,5 @@ struct str modifier_before(struct str text);
 
 /* The phase that a line without metrics announces: "Validation results:". */
 enum data_phase heading_phase(struct str line);
-/* Whether the line has a step or phase of its own, so that no heading applies. */
-bool ends_section(const struct line_scan *scan);
 
 #endif

@@ -14,7 +14,7 @@
 /* Beyond this, a new series joins one of equal rank. */
 #define SERIES_MAX 16u
 /* Of an example line, this much is shown, and at least this much after the name. */
-#define EXAMPLE_BYTES       140u
+#define EXAMPLE_BYTES       ((size_t)140)
 #define EXAMPLE_AFTER_BYTES 40u
 
 enum match_kind {

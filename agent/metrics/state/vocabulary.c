@@ -155,3 +155,16 @@ struct str trailing_word(struct str text)
     bool is_word = begin < text.len && ascii_is_letter(text.ptr[begin]);
     return is_word ? str_from_n(text.ptr + begin, text.len - begin) : STR_LIT("");
 }
+
+bool names_phase_or_step(struct str text)
+{
+    struct str word;
+    for (size_t at = 0; next_word(text, &at, &word);) {
+        enum word_kind kind = word_kind_of(word);
+        if (kind == WORD_EPOCH || kind == WORD_BATCH
+            || word_kind_phase(kind) != DATA_PHASE_NONE) {
+            return true;
+        }
+    }
+    return false;
+}

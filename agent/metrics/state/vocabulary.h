@@ -39,5 +39,7 @@ enum data_phase name_phase(struct str name);
 bool next_word(struct str text, size_t *at, struct str *word_out);
 /* The last word of the text, if only blanks follow it; else empty. */
 struct str trailing_word(struct str text);
+/* Whether one of its words is a phase, or counts epochs or batches. */
+bool names_phase_or_step(struct str text);
 
 #endif

@@ -244,6 +244,9 @@ static bool take_numbered_row(struct line_scan *scan, struct str row)
     struct str header = without_bar(strbuf_str(&scan->names->header));
     struct cells cells;
     split(row, 1, &cells);
+    if (cells.len == 0) {
+        return false;
+    }
     if (scan->names->table.header.len > 0 && is_prose(header)) {
         return continues_table(scan, row, &cells)
                || take_row(scan, header, row, &cells);

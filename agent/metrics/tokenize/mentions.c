@@ -25,19 +25,6 @@ static bool has_pair_ending(const struct metric_names *names, const char *end)
     return false;
 }
 
-static bool names_phase_or_step(struct str text)
-{
-    struct str word;
-    for (size_t at = 0; next_word(text, &at, &word);) {
-        enum word_kind kind = word_kind_of(word);
-        if (kind == WORD_EPOCH || kind == WORD_BATCH
-            || word_kind_phase(kind) != DATA_PHASE_NONE) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void
 take_mention(struct line_scan *scan, struct str line, size_t begin, size_t end)
 {
