@@ -15,14 +15,26 @@ static void take_pairs(struct line_scan *scan)
 {
     struct metric_names *names = scan->names;
     size_t from = scan->points->items.len;
-    /* A heading does not apply to lines with a step or phase of their own. */
-    if (names->section != DATA_PHASE_NONE && scan->printed
-        && names_phase_or_step(scan->line)) {
+    scan->phase = scan->printed ? names->section : DATA_PHASE_NONE;
+    /* A line with a step may be where training continues, unless that has a heading
+     * too. */
+    if (scan->phase != DATA_PHASE_NONE && names_phase_or_step(scan->line)) {
+        scan->phase = names->has_training_heading ? scan->phase : DATA_PHASE_NONE;
         names->section = DATA_PHASE_NONE;
     }
-    scan->phase = scan->printed ? names->section : DATA_PHASE_NONE;
     name_pairs(scan);
     scan_settle(scan, from);
+}
+
+static void take_heading(struct metric_names *names, struct str line)
+{
+    names->section = heading_phase(line);
+    if (names->section == DATA_PHASE_TRAIN) {
+        /* After "Start training" only the first lines would get the phase. */
+        names->section = DATA_PHASE_NONE;
+        names->meant += names->has_training_heading ? 0u : 1u;
+        names->has_training_heading = true;
+    }
 }
 
 static void scan_unknown(struct line_scan *scan, struct str line)
@@ -35,8 +47,9 @@ static void scan_unknown(struct line_scan *scan, struct str line)
     } else if (scan->partial) {
         return;
     } else {
-        bool has_headings = scan->printed && names->wanted.len > 0 && !names->legacy;
-        names->section = has_headings ? heading_phase(line) : names->section;
+        if (scan->printed && names->wanted.len > 0 && !names->legacy) {
+            take_heading(names, line);
+        }
         /* After a timestamp, matching many numbers costs more than the full parse. */
         names->learning &= !ascii_is_digit(str_at(line, 0));
     }

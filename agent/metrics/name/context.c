@@ -252,6 +252,5 @@ enum data_phase heading_phase(struct str line)
         }
         line.len -= word.len;
     }
-    /* After "Start training" only the first lines would get the phase. */
-    return phase == DATA_PHASE_TRAIN ? DATA_PHASE_NONE : phase;
+    return phase;
 }

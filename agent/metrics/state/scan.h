@@ -159,6 +159,7 @@ struct metric_names {
     bool has_queued;                  /* some choice's queue may have points */
     bool prints_means;                /* see name/running_mean.c */
     enum data_phase section;          /* of the heading above the line */
+    bool has_training_heading;
     struct strbuf series_name;
     struct printed_table table;
     VEC(struct metric_note) notes;

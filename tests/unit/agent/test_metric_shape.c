@@ -62,6 +62,7 @@ static const char *const words[] = {
     " (",
     "ms",
     "Validation:",
+    "Training",
     " baseline ",
     "(val) ",
     " per ",
