@@ -76,7 +76,7 @@ static bool is_parameter_name(const char *name)
 /* Replaces an earlier value of that name, as Python's parsers do. */
 static void add_leaf(struct walk *walk, const char *name, uint32_t index)
 {
-    struct strbuf AUTO_STRBUF list = STRBUF_INIT(PARAM_VALUE_BYTES_MAX);
+    struct strbuf AUTO_STRBUF list = STRBUF_INIT((size_t)PARAM_VALUE_BYTES_MAX);
     const struct doc_node *node = node_at(walk, index);
     struct str text = str_from_n(node->text, node->text_len);
     struct setting setting = setting_named(walk->out, str_from(name));
@@ -100,31 +100,40 @@ static void add_leaf(struct walk *walk, const char *name, uint32_t index)
 
 static void add_node(struct walk *walk, const char *name, uint32_t index, int depth);
 
-/* Adds the keys that `<<` brings in if `merged`, and otherwise the map's own. */
+/* Adds the value of `<<`. Of several maps, the first has precedence, so it comes last.
+ */
 /* NOLINTNEXTLINE(misc-no-recursion): bounded by DEPTH_MAX */
-static void
-add_entries(struct walk *walk, const char *name, uint32_t map, bool merged, int depth)
+static void add_merged(struct walk *walk, const char *name, uint32_t value, int depth)
 {
     const struct doc_node *nodes = walk->doc->nodes.ptr;
-    for (uint32_t key = map + 1; key < nodes[map].after && !is_too_big(walk);
-         key = nodes[nodes[key].after].after) {
-        const char *text = text_or(node_at(walk, key)->text, "?");
-        uint32_t value = document_resolve(walk->doc, nodes[key].after);
-        if (merged != (strcmp(text, "<<") == 0)) {
-            continue;
+    if (nodes[value].kind == DOC_MAP) {
+        add_node(walk, name, value, depth + 1);
+        return;
+    }
+    for (uint32_t item = nodes[value].after - 1; item > value; item--) {
+        if (nodes[item].parent == value && node_at(walk, item)->kind == DOC_MAP) {
+            add_node(walk, name, document_resolve(walk->doc, item), depth + 1);
         }
-        if (!merged) {
-            char *AUTO_FREE inner =
-                mem_printf("%s%s%s", name, name[0] != '\0' ? "." : "", text);
-            add_node(walk, inner, value, depth + 1);
-        } else if (nodes[value].kind == DOC_MAP) {
-            add_node(walk, name, value, depth + 1);
-        } else {
-            /* Of several maps, the first has precedence, so it is added last. */
-            for (uint32_t item = nodes[value].after - 1; item > value; item--) {
-                if (nodes[item].parent == value) {
-                    add_node(walk, name, document_resolve(walk->doc, item), depth + 1);
-                }
+    }
+}
+
+/* A map's own keys override those that `<<` brings in, so they come second. */
+/* NOLINTNEXTLINE(misc-no-recursion): bounded by DEPTH_MAX */
+static void add_map(struct walk *walk, const char *name, uint32_t map, int depth)
+{
+    const struct doc_node *nodes = walk->doc->nodes.ptr;
+    for (int pass = 0; pass < 2; pass++) {
+        for (uint32_t key = map + 1; key < nodes[map].after && !is_too_big(walk);
+             key = nodes[nodes[key].after].after) {
+            const char *text = text_or(node_at(walk, key)->text, "?");
+            uint32_t value = document_resolve(walk->doc, nodes[key].after);
+            bool is_merge = strcmp(text, "<<") == 0;
+            if (is_merge && pass == 0) {
+                add_merged(walk, name, value, depth);
+            } else if (!is_merge && pass == 1) {
+                char *AUTO_FREE inner =
+                    mem_printf("%s%s%s", name, name[0] != '\0' ? "." : "", text);
+                add_node(walk, inner, value, depth + 1);
             }
         }
     }
@@ -139,8 +148,7 @@ static void add_node(struct walk *walk, const char *name, uint32_t index, int de
         return;
     }
     if (node_at(walk, index)->kind == DOC_MAP) {
-        add_entries(walk, name, index, true, depth);
-        add_entries(walk, name, index, false, depth);
+        add_map(walk, name, index, depth);
     } else if (name[0] != '\0') {
         add_leaf(walk, name, index);
     }

@@ -172,6 +172,17 @@ def config_files(lab):
     equal(lab.read("base.json"), config)
 
 
+def config_with_anchors(lab):
+    lab.write("base.yaml", """\ufeffa: &a {lr: 0.1}\r
+b: &b {lr: 0.2, dropout: 0.3}  # comment\r
+net: {<<: [*a, *b], dropout: !!float 0.4, batch_size: !ref <size>}\r
+""")
+    script(lab, "import sys\nfit(**load(sys.argv[1]))\n")
+    Draft(lab, "base.yaml").has("net.lr: {float: [0.001, 1], scale: log, guess: 0.1}",
+                                "net.dropout: {float: [0, 0.5], guess: 0.4}",
+                                "net.batch_size=<size>: computed from other settings")
+
+
 def files_that_are_read_back(lab):
     text = """import argparse, os
 from record import record
@@ -321,5 +332,5 @@ def mlproject_names(lab):
 
 
 main(only_hyperparameters_are_searched, nothing_is_trained, the_real_error_is_shown,
-     declarations_without_help, config_files, files_that_are_read_back, metric_sources,
-     wandb_config, lightning_cli, hydra, hugging_face, mlproject_names)
+     declarations_without_help, config_files, config_with_anchors, files_that_are_read_back,
+     metric_sources, wandb_config, lightning_cli, hydra, hugging_face, mlproject_names)
