@@ -304,9 +304,14 @@ static void tell_remarks(struct trial *trial)
         log_say(trial, remark);
         mem_free(remark);
     }
+    /* The choice among printed series matters only if W&B does not replace them. */
+    struct wandb_source *wandb = follow_wandb(trial->follow);
     struct metric_note note;
-    while (metric_names_take_note(trial->names, &note)) {
-        report_note(trial, &note);
+    while ((wandb == NULL || !wandb_source_is_holding(wandb))
+           && metric_names_take_note(trial->names, &note)) {
+        if (wandb == NULL || !wandb_source_has_results(wandb)) {
+            report_note(trial, &note);
+        }
         mem_free(note.text);
     }
 }

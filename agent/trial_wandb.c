@@ -7,6 +7,7 @@
 
 #include "agent/agent_internal.h"
 #include "agent/follow/wandb_source.h"
+#include "agent/logged_param.h"
 #include "agent/metrics/state/scan.h"
 #include "agent/prepare/environment.h"
 #include "base/sys/fsx.h"
@@ -127,9 +128,10 @@ static void report_outcome(struct trial *trial, const struct wandb_outcome *outc
     if (!outcome->has_run && succeeded && !trial->stopping) {
         warn_user(
             trial, WARNING_NO_RUN,
-            mem_strdup("no W&B run was found, so nothing was read from wandb.log: "
-                       "check that the program calls wandb.init, that W&B is not "
-                       "disabled, and that the command keeps $PYTHONPATH" GUIDE));
+            mem_strdup("no W&B run was found, so wandb.log was not read, and "
+                       "wandb.config may have had its defaults: check that the program "
+                       "calls wandb.init, that W&B is not disabled, and that the "
+                       "command keeps $PYTHONPATH" GUIDE));
     }
     if (outcome->buffered) {
         warn_user(
@@ -166,9 +168,7 @@ void trial_wandb_report(struct trial *trial)
     struct wandb_param param;
     struct wandb_outcome outcome;
     while (source != NULL && wandb_source_take_param(source, &param)) {
-        struct agent_event event = { .kind = AGENT_EV_NOTE, .serial = trial->serial };
-        event.as.note = (struct agent_ev_note){ NOTE_PARAM, param.name, param.value };
-        agent_feed(trial->agent, &event);
+        logged_param_check(trial, param.name, param.value);
         mem_free(param.name);
         mem_free(param.value);
     }

@@ -15,7 +15,7 @@ void trial_wandb_variables(const struct trial_env *env,
                            const struct trial_words *words,
                            struct env_texts *changes);
 
-/* Reports the parameters that the program has logged, and at its end, warnings. */
+/* Checks the parameters in wandb.config, and at the program's end, reports warnings. */
 void trial_wandb_report(struct trial *trial);
 
 #endif

@@ -54,7 +54,8 @@ struct wandb_source {
     VEC(struct wandb_param) params; /* not taken yet */
     struct map_str param_values;    /* the newest value of each */
     struct wandb_outcome outcome;
-    bool has_outcome; /* which was not taken yet */
+    bool ended;
+    bool outcome_taken;
 };
 
 static void on_config(void *ctx, const char *name, const char *value)
@@ -186,10 +187,15 @@ static void release_printed(struct wandb_source *source, struct metric_points *p
     }
 }
 
+bool wandb_source_is_holding(struct wandb_source *source)
+{
+    return !source->ended && wandb_source_has_run(source);
+}
+
 void wandb_source_hold_printed(struct wandb_source *source,
                                struct metric_points *points)
 {
-    if (points->items.len == 0 || !wandb_source_has_run(source)) {
+    if (points->items.len == 0 || !wandb_source_is_holding(source)) {
         return;
     }
     for (size_t i = 0; i < points->items.len; i++) {
@@ -205,6 +211,17 @@ void wandb_source_hold_printed(struct wandb_source *source,
 
 /* ---- results ---- */
 
+bool wandb_source_has_results(const struct wandb_source *source)
+{
+    const struct sweep_spec *spec = source->spec;
+    for (size_t i = 0; i < results_len(spec); i++) {
+        if (!wandb_curves_has(source->curves, results_at(spec, i)->metric)) {
+            return false;
+        }
+    }
+    return wandb_curves_has(source->curves, spec->stop_metric);
+}
+
 void wandb_source_end(struct wandb_source *source, const struct metric_sink *sink)
 {
     const struct sweep_spec *spec = source->spec;
@@ -217,7 +234,7 @@ void wandb_source_end(struct wandb_source *source, const struct metric_sink *sin
         }
     }
     source->outcome.has_run = wandb_source_has_run(source);
-    source->has_outcome = true;
+    source->ended = true;
 }
 
 bool wandb_source_take_param(struct wandb_source *source, struct wandb_param *param_out)
@@ -233,10 +250,10 @@ bool wandb_source_take_param(struct wandb_source *source, struct wandb_param *pa
 bool wandb_source_take_outcome(struct wandb_source *source,
                                struct wandb_outcome *outcome_out)
 {
-    if (!source->has_outcome) {
+    if (!source->ended || source->outcome_taken) {
         return false;
     }
-    source->has_outcome = false;
+    source->outcome_taken = true;
     *outcome_out = source->outcome;
     return true;
 }

@@ -51,6 +51,11 @@ bool wandb_source_has_run(struct wandb_source *source);
 void wandb_source_hold_printed(struct wandb_source *source,
                                struct metric_points *points);
 
+/* Whether printed points are being held back now. */
+bool wandb_source_is_holding(struct wandb_source *source);
+/* Whether W&B has received every metric that decides results or pruning. */
+bool wandb_source_has_results(const struct wandb_source *source);
+
 /* Takes the oldest one; false: there is none. */
 bool wandb_source_take_param(struct wandb_source *source,
                              struct wandb_param *param_out);
