@@ -20,14 +20,17 @@ class Sweep(NamedTuple):
     metric: str
     expected: str  # parameters that must be among the searched ones
     precision: float  # greatest error of a value as the program reports it
+    options: str = ""  # of `winnow run`
 
 
 SWEEPS = {
     "lightning": Sweep("lightning", "init python main.py fit --config config.yaml", "val_loss",
                        "model.lr", 1e-7),
     "hydra": Sweep("hydra", "init python train.py", "val_loss", "optimizer.lr", 5.1e-5),
+    # Hydra's sweepers have no early stopping that could be converted.
     "hydra-sweeper": Sweep("hydra", "convert conf/hparams_search/optuna.yaml python train.py",
-                           "val_loss", "optimizer optimizer.lr model.dropout batch_size", 5.1e-5),
+                           "val_loss", "optimizer optimizer.lr model.dropout batch_size", 5.1e-5,
+                           "--set stop.pruner=auto"),
     "trainer": Sweep("trainer", "init python train.py --output_dir out --num_train_epochs 1 "
                      "--eval_strategy steps --eval_steps 0.1", "eval_loss", "learning_rate",
                      5.1e-4),

@@ -55,7 +55,7 @@ def check_sweep(lab, sweep, count):
     path = "converted.yaml" if sweep.command.startswith("convert") else "sweep.yaml"
     os.mkdir(lab.path("records"))
     lab.winnow("run", path, "--set", f"budget.trials={count}", "--slots", "1", "--http", "none",
-               env={"PEER_RECORDS": lab.path("records")})
+               *sweep.options.split(), env={"PEER_RECORDS": lab.path("records")})
 
     equal(lab.json("show", "last")["metric"], sweep.metric, "objective")
     trials = lab.json("trials", "last")

@@ -30,14 +30,14 @@ def curves(lab, trial):
     names = [metric["key"] for metric in lab.json("metrics", trial["run_id"])]
     return {name: [(point["step"], point["value"])
                    for point in lab.json("metrics", trial["run_id"], name)]
-            for name in names if not name.startswith("system/")}
+            for name in names if not name.startswith(("system/", "train loss"))}
 
 
 STEPS = """
 run = wandb.init(config={"x": 1, "other": 2})
 run.define_metric("val/*", step_metric="samples")
 for epoch in 1, 2:
-    print(f"loss={1 / (3 * epoch):.2f} printed={epoch}")
+    print(f"train: loss=9\\nval: loss={1 / (3 * epoch):.2f}\\nprinted={epoch}")
     for batch in range(3):
         wandb.log({"batch": batch})
     wandb.log({"loss": 1 / (3 * epoch)}, commit=False)
@@ -64,7 +64,7 @@ def exact_values_and_steps(lab):
     output, [trial] = run(lab, "steps", STEPS)
     equal(curves(lab, trial), STEPS_CURVES)
     equal(trial["value"], 1 / 6)
-    assert "W&B" not in output, output
+    assert "W&B" not in output and "series" not in output, output
     assert glob.glob(lab.path("wandb/offline-run-*/run-*.wandb")), "W&B's files were moved"
 
 
@@ -116,11 +116,11 @@ os._exit(0)
 def summary_is_no_metric(lab):
     """As printed lines, both summaries would match the objective `loss`."""
     _, trials = run(lab, "summary", """
-wandb.init().log({"train loss": 1 / 3})
+wandb.init().log({"val loss": 1 / 3})
 if x == "finish":
     wandb.finish()
 """, values="[finish, exit]", status=None)
-    equal([curves(lab, trial) for trial in trials], [{"train loss": [(0, THIRD)]}] * 2)
+    equal([curves(lab, trial) for trial in trials], [{"val loss": [(0, THIRD)]}] * 2)
 
 
 def several_runs(lab):
@@ -154,6 +154,11 @@ print("loss=2\\nloss=1")
     assert "no W&B run was found" in output, output
 
 
+def config_is_compared(lab):
+    output, _ = run(lab, "config", "wandb.init(config={'x': 5}).log({'loss': 1})")
+    assert "given x = 1, but its program logged x = 5" in output, output
+
+
 def numpy_values(lab):
     _, [trial] = run(lab, "arrays", """
 import numpy as np
@@ -167,7 +172,7 @@ wandb.log({"single": np.float32("nan")})
 
 
 CHECKS = (exact_values_and_steps, without_the_hook, last_values_after_any_exit,
-          summary_is_no_metric, several_runs, users_own_settings)
+          summary_is_no_metric, several_runs, users_own_settings, config_is_compared)
 
 
 def check_all(lab):
