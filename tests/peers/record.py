@@ -21,6 +21,7 @@ def settings(values):
 
 
 def evaluation(value):
-    """One value of the objective. The pause stands for the training that real data would take."""
+    """One value of the objective, before the program reports it and may be stopped for it. The
+    pause stands for the training that real data would take."""
     time.sleep(float(os.environ.get("PEER_PAUSE_S", 0)))
     append({"value": float(value)})

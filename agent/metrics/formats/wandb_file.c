@@ -138,7 +138,8 @@ static void find_media(Wandb__Item *const *items, size_t len, struct map_str *me
         AUTO_STRBUF struct strbuf path = STRBUF_INIT(LINE_BYTES_MAX);
         item_path(items[i], &path);
         struct str name = str_from(strbuf_cstr(&path));
-        if (str_ends(name, STR_LIT("._type")) && name.len <= METRIC_NAME_BYTES_MAX) {
+        if (str_ends(name, STR_LIT("._type"))
+            && name.len <= (size_t)METRIC_NAME_BYTES_MAX) {
             map_str_set(media, str_sub(name, 0, name.len - strlen("._type")), NULL);
         }
     }
@@ -146,7 +147,7 @@ static void find_media(Wandb__Item *const *items, size_t len, struct map_str *me
 
 static bool is_in_media(const struct map_str *media, struct str name)
 {
-    for (size_t i = 0; i < name.len && i < METRIC_NAME_BYTES_MAX; i++) {
+    for (size_t i = 0; i < name.len && i < (size_t)METRIC_NAME_BYTES_MAX; i++) {
         if (name.ptr[i] == '.' && map_str_has(media, str_sub(name, 0, i))) {
             return true;
         }

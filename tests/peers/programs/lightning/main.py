@@ -38,7 +38,7 @@ class Classifier(L.LightningModule):
                          "model.dropout": self.net[2].p,
                          "data.batch_size": self.trainer.train_dataloader.batch_size})
 
-    def on_validation_end(self):
+    def on_validation_epoch_end(self):
         if not self.trainer.sanity_checking:
             record.evaluation(self.trainer.callback_metrics["val_loss"])
 

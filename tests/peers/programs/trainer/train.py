@@ -32,8 +32,9 @@ class Recorder(TrainerCallback):
             "gradient_accumulation_steps": args.gradient_accumulation_steps,
             "lr_scheduler_type": args.lr_scheduler_type.value})
 
-    def on_evaluate(self, args, state, control, metrics, **kwargs):
-        record.evaluation(metrics["eval_loss"])
+    def on_log(self, args, state, control, logs, **kwargs):
+        if "eval_loss" in logs:
+            record.evaluation(logs["eval_loss"])
 
 
 def examples(count, length):
