@@ -5,6 +5,7 @@
 #include "agent/metrics/emit/emit.h"
 #include "agent/metrics/name/context.h"
 #include "agent/metrics/name/naming.h"
+#include "agent/metrics/name/outcomes.h"
 #include "agent/metrics/name/shape_learn.h"
 #include "agent/metrics/shape_match.h"
 #include "agent/metrics/tokenize/columns.h"
@@ -23,6 +24,7 @@ static void take_pairs(struct line_scan *scan)
         names->section = DATA_PHASE_NONE;
     }
     name_pairs(scan);
+    join_outcomes(scan);
     scan_settle(scan, from);
 }
 

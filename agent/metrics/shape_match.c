@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "agent/metrics/emit/emit.h"
+#include "agent/metrics/name/outcomes.h"
 #include "agent/metrics/tokenize/number.h"
 #include "base/ascii.h"
 #include "base/num.h"
@@ -111,6 +112,9 @@ const struct line_shape *scan_shape(struct line_scan *scan, struct str line)
             size_t from = scan->points->items.len;
             take_slots(scan, shape, values);
             scan_accumulate_step(scan);
+            if (names->observed.len > 0) {
+                join_outcomes(scan);
+            }
             scan_settle(scan, from);
         }
         return shape;

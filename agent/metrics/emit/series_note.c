@@ -18,8 +18,10 @@ struct findings {
     uint64_t early;    /* points reported before the chosen series appeared … */
     bool early_counts; /* … one of which is the result */
     uint64_t parts;    /* values of single folds or classes */
-    bool stale;        /* its only value precedes a whole other series */
+    bool stale;        /* another series continues after its last value */
     unsigned doubts;
+    uint64_t skipped; /* lines that could not be parsed, and would have counted */
+    const char *skipped_line;
 };
 
 /* A repeated value, or the plain result after a curve, is no alternative. */
@@ -32,6 +34,17 @@ static bool is_alternative(const struct series *series, const struct series *cho
                      && series_is_used(series)
                      && strcmp(series->name, chosen->name) == 0;
     return series->differs && !is_result;
+}
+
+/* The chosen series may be an early stage of training that the other one continues. */
+static bool outlasts(const struct series *series, const struct series *chosen)
+{
+    return series->order > chosen->order && series->stepped && chosen->stepped
+           && series->counts_steps == chosen->counts_steps && series->count > 1
+           && series->last_step > chosen->last_step && !series->traits.part
+           && series->traits.has_batch == chosen->traits.has_batch
+           && chosen->traits.phase == DATA_PHASE_NONE
+           && chosen->choice->wanted->phase == DATA_PHASE_NONE;
 }
 
 static void add_alternative(struct findings *found, const struct series *series)
@@ -51,6 +64,7 @@ static void add_alternative(struct findings *found, const struct series *series)
     vec_push(&found->unused, series);
     found->stale |= rival && chosen->count == 1 && series->count > 1
                     && series->order > chosen->order && !series->traits.part;
+    found->stale |= rival && outlasts(series, chosen);
     if (rival && series->choice->origin != ORIGIN_OTHER_CASE) {
         found->early += series->emitted;
         found->early_counts |= ((use & USE_LEAST) && series->least < chosen->least)
@@ -69,6 +83,22 @@ static void add_alternatives(struct findings *found, const struct series_choice 
     }
 }
 
+/* Lines of the series in use, or of one that would have been preferred. */
+static void add_skipped(struct findings *found)
+{
+    const struct series_choice *choice = found->choice;
+    for (size_t i = 0; i < choice->all.len; i++) {
+        const struct series *series = choice->all.ptr[i];
+        if (series->skipped > 0
+            && (strcmp(series->full_name, choice->chosen->full_name) == 0
+                || (series_compare(series, choice->chosen) > 0
+                    && series->traits.phase > DATA_PHASE_TRAIN))) {
+            found->skipped += series->skipped;
+            found->skipped_line = series->skipped_line;
+        }
+    }
+}
+
 static void gather(struct findings *found, bool complete)
 {
     const struct series_choice *choice = found->choice;
@@ -76,6 +106,7 @@ static void gather(struct findings *found, bool complete)
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
     vec_push(&found->used, chosen);
     add_alternatives(found, choice);
+    add_skipped(found);
     if (choice->origin == ORIGIN_OUTPUT) {
         add_alternatives(found, &choice->wanted->choices[ORIGIN_OTHER_CASE]);
     }
@@ -84,7 +115,7 @@ static void gather(struct findings *found, bool complete)
     found->parts = chosen->traits.part && complete ? found->parts + chosen->count : 0;
     found->doubts = chosen->doubts;
     /* The last of many batches is a common result, but pairs suggest two series. */
-    bool in_pairs = chosen->repeats > 1 && chosen->count == 2 * chosen->repeats;
+    bool in_pairs = chosen->repeats > 1 && chosen->count / 2 == chosen->repeats;
     if (!(choice->wanted->use & (USE_LEAST | USE_MOST)) && !in_pairs) {
         found->doubts &= ~(unsigned)DOUBT_PER_BATCH;
     }
@@ -92,8 +123,10 @@ static void gather(struct findings *found, bool complete)
 
 static bool is_warning(const struct findings *found)
 {
-    return found->tied || found->stale || found->early_counts || found->parts > 1
-           || found->doubts != 0;
+    bool misleads_pruner =
+        found->early > 0 && (found->choice->wanted->use & USE_PRUNED);
+    return misleads_pruner || found->tied || found->stale || found->early_counts
+           || found->parts > 1 || found->doubts != 0 || found->skipped > 0;
 }
 
 static void add_list(const char *title,
@@ -123,7 +156,7 @@ static void add_findings(const struct findings *found, struct strbuf *out)
         "count",
         "It has several values for one step, which may be those of single batches or "
         "of different series",
-        "The number in parentheses after it is not used",
+        "The number after it, in parentheses or after a slash, is not used",
     };
     const struct series_choice *choice = found->choice;
     for (size_t i = 0; i < ARRAY_LEN(doubts); i++) {
@@ -131,9 +164,18 @@ static void add_findings(const struct findings *found, struct strbuf *out)
             strbuf_addf(out, ". %s", doubts[i]);
         }
     }
+    if (found->doubts & DOUBT_COUNT) {
+        strbuf_adds(out, ". The value is the count before the slash, not a fraction or "
+                         "percentage, also for `target` and constraints");
+    }
+    if (found->skipped > 0) {
+        strbuf_addf(
+            out, ". Skipped %llu line%s whose value could not be parsed, such as `%s`",
+            (unsigned long long)found->skipped, found->skipped == 1 ? "" : "s",
+            found->skipped_line);
+    }
     if (found->stale) {
-        strbuf_adds(out,
-                    ". The chosen series has only one value, from before the others");
+        strbuf_adds(out, ". The chosen series ends earlier than the others");
     }
     if (found->parts > 1) {
         strbuf_adds(out, ". Each value is that of one fold or class, not their mean");

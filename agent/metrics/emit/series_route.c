@@ -38,7 +38,11 @@ static bool displaces(const struct series *series, const struct series *chosen)
 {
     int order = series_compare(series, chosen);
     if (order != 0) {
-        return order > 0;
+        /* "Saving (val_loss=0.5)" repeats "Val Loss: 0.5", but only on some epochs. */
+        bool repeats = !series->differs && chosen->stepped
+                       && series->traits.rank == chosen->traits.rank
+                       && series->traits.exact && !chosen->traits.exact;
+        return order > 0 && !repeats;
     }
     if (series->traits.best != chosen->traits.best) {
         return chosen->traits.best;

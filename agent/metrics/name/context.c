@@ -113,8 +113,12 @@ read_head(struct str head, size_t lead, struct label *label, struct pair_context
             out->reference = false; /* it described an earlier number */
         }
         out->reference |= kind == WORD_REFERENCE;
+        out->outcome |= kind == WORD_OUTCOME || kind == WORD_BEST;
         out->part |= kind == WORD_PART && is_numbered(head, at);
-        if (word_kind_phase(kind) != DATA_PHASE_NONE) {
+        /* Validation goes on during a warm-up, and "warmup=500" is a setting. */
+        bool is_aside = kind == WORD_WARMUP
+                        && (out->phase != DATA_PHASE_NONE || is_numbered(head, at));
+        if (word_kind_phase(kind) != DATA_PHASE_NONE && !is_aside) {
             out->phase = word_kind_phase(kind);
         }
         if (kind == WORD_OTHER && str_at(head, at) == ':' && is_numbered(head, at)) {
@@ -128,7 +132,9 @@ read_head(struct str head, size_t lead, struct label *label, struct pair_context
         }
     }
     out->reference &= !has_digit(previous, head.ptr + head.len);
-    out->best |= word_kind_of(trailing_word(head)) == WORD_BEST;
+    /* "Best" in Chinese, which has no blanks between words. */
+    out->best |= word_kind_of(trailing_word(head)) == WORD_BEST
+                 || str_find(head, STR_LIT("\xe6\x9c\x80\xe4\xbd\xb3")) < head.len;
 }
 
 /* "Accuracy of the network on the test images: 55 %" */
@@ -164,6 +170,8 @@ static enum data_phase phase_after(struct str text)
         }
         char before = str_at(text, begin > 0 ? begin - 1 : text.len);
         bool closed = end == text.len || is_blank_or(text.ptr[end], ")]},;|");
+        closed |= str_starts(str_sub(text, end, text.len), STR_LIT("set)"))
+                  || str_starts(str_sub(text, end, text.len), STR_LIT("data)"));
         if (before == '=' || (closed && is_blank_or(before, ":(["))) {
             enum data_phase phase = word_kind_phase(word_kind_of(word));
             if (phase != DATA_PHASE_NONE) {
@@ -208,6 +216,7 @@ void pair_context(const struct line_scan *scan,
         read_head(pair->before, 0, &label, out);
     }
     read_other_pairs(scan->names, out);
+    out->phase = pair->phase != DATA_PHASE_NONE ? pair->phase : out->phase;
     out->phase = out->phase == DATA_PHASE_NONE ? scan->phase : out->phase;
     out->training =
         out->phase == DATA_PHASE_NONE ? out->training : out->phase == DATA_PHASE_TRAIN;
@@ -234,6 +243,7 @@ struct str modifier_before(struct str text)
 enum data_phase heading_phase(struct str line)
 {
     enum data_phase phase = DATA_PHASE_NONE;
+    bool evaluates = false;
     for (size_t words = 0; words < HEADING_WORDS_MAX; words++) {
         size_t end = line.len;
         while (line.len > 0 && !ascii_is_letter(line.ptr[line.len - 1])) {
@@ -245,7 +255,11 @@ enum data_phase heading_phase(struct str line)
         }
         struct str word = trailing_word(line);
         enum word_kind kind = word_kind_of(word);
-        if (word_kind_phase(kind) != DATA_PHASE_NONE && phase == DATA_PHASE_NONE) {
+        /* In "Test evaluation" the first word names the data. */
+        if (word_kind_phase(kind) != DATA_PHASE_NONE
+            && (phase == DATA_PHASE_NONE || evaluates)) {
+            evaluates =
+                str_starts(word, STR_LIT("eval")) || str_starts(word, STR_LIT("Eval"));
             phase = word_kind_phase(kind);
         } else if (kind != WORD_FILLER && kind != WORD_NOISE && kind != WORD_EPOCH) {
             return DATA_PHASE_NONE; /* "Loading test data" */

@@ -9,7 +9,7 @@
 
 struct pair_context {
     enum data_phase phase;
-    bool reference, part, best, training, has_epoch,
+    bool reference, part, best, outcome, training, has_epoch,
         has_batch; /* as in series_traits */
     /* The line's fixed words, in lower case: "epoch batch". Empty: it has none. */
     char label[LABEL_BYTES_MAX];

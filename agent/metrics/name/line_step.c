@@ -3,6 +3,7 @@
  */
 #include "agent/metrics/name/line_step.h"
 
+#include <math.h>
 #include <string.h>
 
 #include "agent/metrics/emit/emit.h"
@@ -104,12 +105,38 @@ take_fraction(struct line_scan *scan, struct str text, size_t begin, size_t dot)
     }
 }
 
+/* "step 1.2k", "iter 2M". False: the number at `begin` has no such factor. */
+static bool
+take_scaled(struct line_scan *scan, struct str text, size_t begin, size_t rank)
+{
+    size_t end = begin;
+    while (ascii_is_digit(str_at(text, end)) || str_at(text, end) == '.') {
+        end++;
+    }
+    char unit = str_at(text, end);
+    double factor = unit == 'k' || unit == 'K' ? 1e3 : unit == 'M' ? 1e6 : 0;
+    double value = 0;
+    int64_t step = 0;
+    if (factor == 0 || ascii_is_alnum(str_at(text, end + 1))
+        || num_parse_f64(str_sub(text, begin, end - begin), &value) != ERR_OK
+        || i64_from_f64(round(value * factor), &step) != ERR_OK) {
+        return false;
+    }
+    scan->names->learning = false;
+    scan_step(scan, rank, step);
+    return true;
+}
+
 /* Reads the number after a step's name, which ends at `at`. */
 static void take_step(struct line_scan *scan, struct str text, size_t at, size_t rank)
 {
     at = scan->names->legacy ? at : skip_phase(text, at, rank);
     while (at < text.len && strchr(" \t[(#:", text.ptr[at]) != NULL) {
         at++;
+    }
+    size_t value = at + (str_at(text, at) == '=' ? 1u : 0u);
+    if (!scan->names->legacy && take_scaled(scan, text, value, rank)) {
+        return;
     }
     size_t begin = at;
     size_t digits = 0;

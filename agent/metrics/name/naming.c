@@ -69,6 +69,7 @@ static bool has_duplicate(const struct metric_names *names, size_t at, size_t wo
     struct str name = pairs[at].name;
     for (size_t i = 0; i < names->pairs.len; i++) {
         if (pairs[i].name.len == name.len && i != at && str_eq(pairs[i].name, name)
+            && pairs[i].phase == pairs[at].phase
             && (words == 0
                 || str_eq(with_words(&pairs[i], words),
                           with_words(&pairs[at], words)))) {
@@ -316,6 +317,7 @@ static void add_doubts(const struct metric_names *names,
                        struct series *series)
 {
     series->doubts |= pair->has_second ? DOUBT_PARENTHESES : 0u;
+    series->doubts |= pair->is_count ? DOUBT_COUNT : 0u;
     for (size_t i = 0; i < names->observed.len && i < DUPLICATE_PAIRS_MAX; i++) {
         series->doubts |=
             names->observed.ptr[i].series == series ? DOUBT_SAME_LINE : 0u;
@@ -335,7 +337,7 @@ static struct series *observe(struct line_scan *scan,
         struct wanted_name *wanted = &names->wanted.ptr[w];
         seen.series =
             series_match(scan, candidate, wanted, match_rank(candidate, wanted->name));
-        if (seen.series != NULL) {
+        if (seen.series != NULL && !candidate->pair->unreadable) {
             add_doubts(names, candidate->pair, seen.series);
             scan_observe(scan, seen, candidate->pair->value);
             names->learning &= last == NULL; /* a slot has one series */
@@ -353,7 +355,8 @@ static void take_value(struct line_scan *scan,
     const struct metric_pair *pair = candidate->pair;
     struct str name = names->legacy ? resolve_name(names, candidate) : candidate->name;
     struct series *series = names->legacy ? NULL : observe(scan, candidate, seen);
-    if (series == NULL && (!pair->unclear || is_wanted_entry(names, name))) {
+    if (series == NULL && !pair->unreadable
+        && (!pair->unclear || is_wanted_entry(names, name))) {
         scan_point(scan, name, pair->value);
     }
     if (names->learning) {
@@ -384,6 +387,9 @@ void name_pairs(struct line_scan *scan)
     if (!names->pairs.ptr[0].in_row) {
         pair_rename_from_sentence(&names->pairs.ptr[0]);
     }
+    for (size_t i = 1; i < names->pairs.len && !names->legacy; i++) {
+        pair_skip_verb(&names->pairs.ptr[i]);
+    }
     if (names->legacy) {
         find_exact(names);
     } else if (scan->line.len > 0) {
@@ -396,7 +402,7 @@ void name_pairs(struct line_scan *scan)
     for (size_t i = 0; i < names->pairs.len; i++) {
         const struct metric_pair *pair = &names->pairs.ptr[i];
         size_t rank = metric_step_rank(pair->name);
-        if (rank < STEP_NONE && !pair_is_duration(scan, pair)) {
+        if (rank < STEP_NONE && !pair->unreadable && !pair_is_duration(scan, pair)) {
             take_step(scan, pair, rank);
         } else {
             struct candidate candidate = candidate_of(names, i, &heading);

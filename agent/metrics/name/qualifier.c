@@ -119,12 +119,15 @@ static bool is_preposition(struct str word)
            || str_eq_nocase_c(word, "in");
 }
 
-/* "score is: 0.5" */
-static void skip_verb(struct metric_pair *pair)
+void pair_skip_verb(struct metric_pair *pair)
 {
+    if (pair->name.len > strlen("was")
+        || (!str_eq_nocase_c(pair->name, "is")
+            && !str_eq_nocase_c(pair->name, "was"))) {
+        return;
+    }
     struct str word = last_word(pair->before);
-    if ((str_eq_nocase_c(pair->name, "is") || str_eq_nocase_c(pair->name, "was"))
-        && word.len > 0) {
+    if (word.len > 0) {
         pair->name = word;
         pair->suffix_len = 0;
         pair->before = str_sub(pair->before, 0, (size_t)(word.ptr - pair->before.ptr));
@@ -133,7 +136,7 @@ static void skip_verb(struct metric_pair *pair)
 
 void pair_rename_from_sentence(struct metric_pair *pair)
 {
-    skip_verb(pair);
+    pair_skip_verb(pair);
     struct str text = pair->before;
     if (text.len < 6 || text.len > SENTENCE_MAX
         || !ascii_is_blank(text.ptr[text.len - 1])) {

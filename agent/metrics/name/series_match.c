@@ -108,8 +108,29 @@ static enum series_rank rank_of(const struct match *match, enum data_phase phase
     if (match->kind == MATCH_BASE) {
         return RANK_VALIDATION; /* below the name itself */
     }
+    if (match->context.training && match->context.has_batch
+        && match->wanted->phase == DATA_PHASE_NONE) {
+        return RANK_PLAIN_TRAIN; /* a batch with its learning rate */
+    }
     bool other_case = match->kind == MATCH_OTHER_CASE && phase > DATA_PHASE_TRAIN;
     return other_case ? qualified[phase] : plain[phase];
+}
+
+/* Of "Dev BLEU" and "Validation BLEU", `validation_bleu` means the second. */
+static bool has_own_phase_word(const struct match *match)
+{
+    const struct wanted_name *wanted = match->wanted;
+    struct str own = { wanted->name.ptr, 0 };
+    struct str word;
+    while (ascii_is_letter(str_at(wanted->name, own.len))) {
+        own.len++;
+    }
+    for (size_t at = 0; next_word(match->candidate->pair->before, &at, &word);) {
+        if (str_eq_nocase(word, own)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static struct series_traits traits_of(const struct match *match)
@@ -126,12 +147,13 @@ static struct series_traits traits_of(const struct match *match)
     return (struct series_traits){
         .rank = rank_of(match, phase),
         .phase = phase,
-        .exact = exact,
+        .exact = exact || (match->kind == MATCH_BASE && has_own_phase_word(match)),
         .other_case = !exact && str_eq_nocase(pair->name, name),
         .inferred = match->kind == MATCH_BASE && !match->wanted->has_label,
         .reference = context->reference,
         .part = context->part || of_row,
         .best = context->best,
+        .outcome = context->outcome,
         .running = pair->running,
         .training = context->training,
         .has_epoch = context->has_epoch,
@@ -171,7 +193,7 @@ static size_t print_name(const struct match *match, struct strbuf *out)
     strbuf_adds(out, " [");
     strbuf_adds(out, shows_phase ? "" : phases[context->phase]);
     strbuf_adds(out, context->label[0] != '\0' ? context->label : "plain");
-    strbuf_addc(out, ']');
+    strbuf_adds(out, pair->running ? " running]" : "]");
     return len;
 }
 
@@ -224,6 +246,26 @@ static struct series *find(const struct series_choice *choice,
     return choice->all.len >= SERIES_MAX ? alike : NULL;
 }
 
+/* The series whose only value was taken for a running mean, before the second one
+ * showed that it is none. It gets the traits of the probe. */
+static struct series *reclassify(const struct series_choice *choice,
+                                 const struct series *probe,
+                                 struct str full_name)
+{
+    for (size_t i = 0; i < choice->all.len; i++) {
+        struct series *series = choice->all.ptr[i];
+        if (series->traits.running
+            && str_starts(str_from(series->full_name),
+                          str_sub(full_name, 0, full_name.len - 1))) {
+            mem_free(series->full_name);
+            series->full_name = mem_printf("%.*s", STR_ARG(full_name));
+            series->traits = probe->traits;
+            return series;
+        }
+    }
+    return NULL;
+}
+
 static struct series *find_or_add(struct line_scan *scan,
                                   const struct match *match,
                                   struct str full_name,
@@ -244,6 +286,9 @@ static struct series *find_or_add(struct line_scan *scan,
     }
     struct series_choice *choice = &match->wanted->choices[origin];
     struct series *series = find(choice, &probe, full_name);
+    if (series == NULL && scan->names->mean_check.refuted) {
+        series = reclassify(choice, &probe, full_name);
+    }
     if (series != NULL) {
         return series;
     }
@@ -282,5 +327,10 @@ struct series *series_match(struct line_scan *scan,
                               : found.context.phase != wanted->phase)) {
         return NULL;
     }
-    return find_or_add(scan, &found, strbuf_str(name), name_len);
+    struct series *series = find_or_add(scan, &found, strbuf_str(name), name_len);
+    if (series != NULL && candidate->pair->unreadable && series->skipped++ == 0) {
+        series->skipped_line = example_of(scan->line, candidate->pair);
+        series->choice->note_due = true;
+    }
+    return series;
 }

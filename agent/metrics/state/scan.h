@@ -99,7 +99,10 @@ struct metric_pair {
     bool loose;        /* it was found in a line of no regular format */
     bool in_row;       /* `before` is the label of a table row */
     bool running;      /* the value is a running mean */
-    bool has_second;   /* a number of unknown meaning follows in parentheses */
+    bool has_second;   /* another number follows in parentheses or after a slash */
+    bool is_count;     /* the 470 of "470/1000" */
+    bool unreadable;   /* it should have a value, but that could not be parsed */
+    enum data_phase phase; /* by its position in "loss (train/val): 0.3/0.6" */
 };
 
 /* How the words before a name qualify it. If the sweep file has the bare name, later
@@ -148,7 +151,16 @@ struct printed_table {
     size_t width;         /* … and that row's bytes */
 };
 
+/* Whether numbers in parentheses are running means; see name/running_mean.c. */
+struct mean_check {
+    bool confirmed, refuted;
+    bool has_first; /* the last such line could be the first batch of a pass … */
+    int64_t batch;  /* … with this number … */
+    double first;   /* … and value */
+};
+
 struct metric_names {
+    struct mean_check mean_check;
     bool
         legacy; /* the sweep began before SWEEP_RULES 4, so series are not told apart */
     bool splits_epochs; /* fractional epochs are steps, see epoch_steps.h */

@@ -13,6 +13,7 @@ void series_choice_fini(struct series_choice *choice)
         mem_free(series->name);
         mem_free(series->full_name);
         mem_free(series->example);
+        mem_free(series->skipped_line);
         mem_free(series);
     }
     vec_fini(&choice->all);

@@ -47,6 +47,7 @@ struct series_traits {
     bool part;       /* of one fold or class */
     bool best;       /* the best so far */
     bool running;    /* a running mean */
+    bool outcome;    /* its line says whether the value has improved */
     bool training;   /* named so, or printed with a learning rate */
     bool has_epoch;  /* its label counts epochs … */
     bool has_batch;  /* … or something finer */
@@ -55,6 +56,7 @@ struct series_traits {
 
 /* Signs that a series is really several, or is not what the user meant. */
 enum series_doubt {
+    DOUBT_COUNT = 1u << 15,     /* "470/1000" */
     DOUBT_SAME_LINE = 1u << 0,  /* twice on one line */
     DOUBT_LAYOUTS = 1u << 1,    /* on alternating lines with different fields */
     DOUBT_PER_BATCH = 1u << 2,  /* several values for a step */
@@ -71,7 +73,9 @@ struct series {
     struct name_entry *target; /* takes its points while it is chosen */
     struct name_entry *entry;  /* … and while it is not; NULL until needed */
     uint64_t count;
-    bool differs; /* it does not just repeat values of the chosen series */
+    uint64_t skipped;   /* its lines whose value could not be parsed … */
+    char *skipped_line; /* … and the first of them */
+    bool differs;       /* it does not just repeat values of the chosen series */
     bool stepped;
     bool counts_steps; /* its step is named `step`, not `epoch` */
     int64_t last_step;
@@ -114,7 +118,8 @@ struct series_choice {
     int64_t chosen_ms;
     bool emitted;
     bool note_due;
-    uint64_t noted; /* hash of the last note */
+    bool shares_steps; /* a step has had several values; see name/outcomes.c */
+    uint64_t noted;    /* hash of the last note */
 };
 
 /* A point of the current line that belongs to a series. */

@@ -17,8 +17,9 @@ static const struct {
     { "a", WORD_FILLER }, { "after", WORD_FILLER }, { "all", WORD_FILLER },
     { "am", WORD_NOISE }, { "and", WORD_FILLER }, { "apr", WORD_NOISE },
     { "at", WORD_FILLER }, { "aug", WORD_NOISE }, { "baseline", WORD_REFERENCE },
-    { "batch", WORD_BATCH }, { "batches", WORD_BATCH }, { "before", WORD_REFERENCE },
-    { "best", WORD_BEST }, { "category", WORD_PART }, { "chance", WORD_REFERENCE },
+    { "batch", WORD_BATCH }, { "batch_id", WORD_BATCH }, { "batch_idx", WORD_BATCH },
+    { "batches", WORD_BATCH }, { "before", WORD_REFERENCE }, { "best", WORD_BEST },
+    { "better", WORD_OUTCOME }, { "category", WORD_PART }, { "chance", WORD_REFERENCE },
     { "class", WORD_PART }, { "complete", WORD_FILLER }, { "completed", WORD_FILLER },
     { "constant", WORD_REFERENCE }, { "constant's", WORD_REFERENCE },
     { "cross-validation", WORD_VALIDATION }, { "current", WORD_FILLER },
@@ -30,20 +31,25 @@ static const struct {
     { "evaluating", WORD_VALIDATION }, { "evaluation", WORD_VALIDATION },
     { "feb", WORD_NOISE }, { "finished", WORD_FILLER }, { "fold", WORD_PART },
     { "for", WORD_FILLER }, { "fri", WORD_NOISE }, { "highest", WORD_BEST },
-    { "holdout", WORD_VALIDATION }, { "in", WORD_FILLER }, { "inf", WORD_NOISE },
-    { "infinity", WORD_NOISE }, { "info", WORD_NOISE }, { "initial", WORD_REFERENCE },
-    { "is", WORD_FILLER }, { "it", WORD_BATCH }, { "iter", WORD_BATCH },
-    { "iteration", WORD_BATCH }, { "iters", WORD_BATCH }, { "jan", WORD_NOISE },
-    { "jul", WORD_NOISE }, { "jun", WORD_NOISE }, { "learn", WORD_TRAIN },
-    { "lowest", WORD_BEST }, { "majority", WORD_REFERENCE }, { "mar", WORD_NOISE },
-    { "may", WORD_NOISE }, { "metrics", WORD_FILLER }, { "minibatch", WORD_BATCH },
+    { "holdout", WORD_VALIDATION }, { "improve", WORD_OUTCOME },
+    { "improved", WORD_OUTCOME }, { "improvement", WORD_OUTCOME },
+    { "in", WORD_FILLER }, { "inf", WORD_NOISE }, { "infinity", WORD_NOISE },
+    { "info", WORD_NOISE }, { "initial", WORD_REFERENCE }, { "is", WORD_FILLER },
+    { "it", WORD_BATCH }, { "iter", WORD_BATCH }, { "iteration", WORD_BATCH },
+    { "iters", WORD_BATCH }, { "jan", WORD_NOISE }, { "jul", WORD_NOISE },
+    { "jun", WORD_NOISE }, { "learn", WORD_TRAIN }, { "lowest", WORD_BEST },
+    { "majority", WORD_REFERENCE }, { "mar", WORD_NOISE }, { "may", WORD_NOISE },
+    { "metrics", WORD_FILLER }, { "minibatch", WORD_BATCH }, { "mode", WORD_FILLER },
     { "model", WORD_FILLER }, { "mon", WORD_NOISE }, { "ms", WORD_NOISE },
-    { "naive", WORD_REFERENCE }, { "nan", WORD_NOISE }, { "nov", WORD_NOISE },
-    { "oct", WORD_NOISE }, { "of", WORD_FILLER }, { "on", WORD_FILLER },
-    { "overall", WORD_FILLER }, { "performance", WORD_FILLER },
-    { "phase", WORD_FILLER }, { "pm", WORD_NOISE }, { "result", WORD_FILLER },
-    { "results", WORD_FILLER }, { "running", WORD_FILLER }, { "s", WORD_NOISE },
-    { "samples", WORD_FILLER }, { "sanity", WORD_REFERENCE }, { "sat", WORD_NOISE },
+    { "naive", WORD_REFERENCE }, { "nan", WORD_NOISE }, { "new", WORD_OUTCOME },
+    { "nov", WORD_NOISE }, { "oct", WORD_NOISE }, { "of", WORD_FILLER },
+    { "on", WORD_FILLER }, { "overall", WORD_FILLER }, { "performance", WORD_FILLER },
+    { "phase", WORD_FILLER }, { "pm", WORD_NOISE }, { "pre-train", WORD_WARMUP },
+    { "pre-training", WORD_WARMUP }, { "pretrain", WORD_WARMUP },
+    { "pretraining", WORD_WARMUP }, { "result", WORD_FILLER },
+    { "results", WORD_FILLER }, { "round", WORD_EPOCH }, { "running", WORD_FILLER },
+    { "s", WORD_NOISE }, { "samples", WORD_FILLER }, { "sanity", WORD_REFERENCE },
+    { "sat", WORD_NOISE }, { "saved", WORD_OUTCOME }, { "saving", WORD_OUTCOME },
     { "sec", WORD_NOISE }, { "seconds", WORD_NOISE }, { "sep", WORD_NOISE },
     { "set", WORD_FILLER }, { "split", WORD_FILLER }, { "start", WORD_FILLER },
     { "starting", WORD_FILLER }, { "stats", WORD_FILLER }, { "step", WORD_BATCH },
@@ -55,8 +61,9 @@ static const struct {
     { "update", WORD_BATCH }, { "utc", WORD_NOISE }, { "val", WORD_VALIDATION },
     { "valid", WORD_VALIDATION }, { "validate", WORD_VALIDATION },
     { "validating", WORD_VALIDATION }, { "validation", WORD_VALIDATION },
-    { "warn", WORD_NOISE }, { "warning", WORD_NOISE }, { "was", WORD_FILLER },
-    { "wed", WORD_NOISE }, { "with", WORD_FILLER },
+    { "warm-up", WORD_WARMUP }, { "warmup", WORD_WARMUP }, { "warn", WORD_NOISE },
+    { "warning", WORD_NOISE }, { "was", WORD_FILLER }, { "wed", WORD_NOISE },
+    { "with", WORD_FILLER }, { "worse", WORD_OUTCOME },
 };
 /* clang-format on */
 
@@ -95,10 +102,10 @@ enum word_kind word_kind_of(struct str word)
 
 enum data_phase word_kind_phase(enum word_kind kind)
 {
-    return kind == WORD_TRAIN        ? DATA_PHASE_TRAIN
-           : kind == WORD_TEST       ? DATA_PHASE_TEST
-           : kind == WORD_VALIDATION ? DATA_PHASE_VALIDATION
-                                     : DATA_PHASE_NONE;
+    return kind == WORD_TRAIN || kind == WORD_WARMUP ? DATA_PHASE_TRAIN
+           : kind == WORD_TEST                       ? DATA_PHASE_TEST
+           : kind == WORD_VALIDATION                 ? DATA_PHASE_VALIDATION
+                                                     : DATA_PHASE_NONE;
 }
 
 enum data_phase name_phase(struct str name)

@@ -17,6 +17,7 @@ enum data_phase {
 enum word_kind {
     WORD_OTHER,
     WORD_TRAIN,
+    WORD_WARMUP, /* an early stage of training */
     WORD_TEST,
     WORD_VALIDATION,
     WORD_EPOCH,
@@ -24,8 +25,9 @@ enum word_kind {
     WORD_REFERENCE, /* the value is not the trained model's: "baseline" */
     WORD_PART,      /* "fold", "class" */
     WORD_BEST,
-    WORD_FILLER, /* does not change the meaning of a following name */
-    WORD_NOISE,  /* may vary within a series: log levels, months, "nan" */
+    WORD_OUTCOME, /* "improved", "worse" */
+    WORD_FILLER,  /* does not change the meaning of a following name */
+    WORD_NOISE,   /* may vary within a series: log levels, months, "nan" */
     WORD_NR
 };
 

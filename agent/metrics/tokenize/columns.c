@@ -10,6 +10,7 @@
 
 #include "agent/metrics/state/wanted.h"
 #include "agent/metrics/tokenize/number.h"
+#include "agent/metrics/tokenize/unreadable.h"
 #include "base/ascii.h"
 #include "base/text.h"
 
@@ -18,6 +19,8 @@
 #define COLUMNS_MAX      64u
 /* Rows of an aligned table differ in length by at most this. */
 #define WIDTH_SLACK 2u
+/* A cell may be this far from the name of its column. */
+#define OFFSET_MAX 2
 
 struct cells {
     struct str at[COLUMNS_MAX];
@@ -73,6 +76,19 @@ static void split(struct str line, size_t blanks, struct cells *out)
     }
 }
 
+/* The cells between bars, also empty ones. */
+static void split_at_bars(struct str line, struct cells *out)
+{
+    size_t begin = 0;
+    out->len = 0;
+    for (size_t at = 0; at <= line.len && out->len < COLUMNS_MAX; at++) {
+        if (at == line.len || bar_len(line, at) > 0) {
+            out->at[out->len++] = str_trim(str_sub(line, begin, at - begin));
+            begin = at + bar_len(line, at);
+        }
+    }
+}
+
 /* A header or row may be the title of a progress bar: "mAP50-95): 100%|███| 4/4". */
 static struct str without_bar(struct str line)
 {
@@ -90,11 +106,43 @@ static bool starts_number(char c)
 static bool read_cell(struct metric_names *names, struct str cell, double *out)
 {
     struct number number = { 0 };
+    while (!names->legacy && str_at(cell, 0) == '*') { /* marks the best value */
+        cell = str_sub(cell, 1, cell.len);
+    }
+    while (!names->legacy && cell.len > 0 && cell.ptr[cell.len - 1] == '*') {
+        cell.len--;
+    }
     if (metric_number(cell, &names->decimal, &number) != NUMBER_READ) {
         return false;
     }
     *out = number.value;
     return number.len == cell.len || str_eq_c(str_sub(cell, number.len, cell.len), "%");
+}
+
+static bool is_number(struct metric_names *names, struct str cell)
+{
+    double value = 0;
+    return read_cell(names, cell, &value);
+}
+
+static size_t count_numbers(struct metric_names *names, const struct cells *cells)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < cells->len; i++) {
+        count += is_number(names, cells->at[i]) ? 1u : 0u;
+    }
+    return count;
+}
+
+/* "|:---:|:---:|", "+-----+", or a mark such as "*" */
+static bool is_rule(struct str text)
+{
+    for (size_t i = 0; i < text.len; i++) {
+        if (ascii_is_alnum(text.ptr[i]) || (unsigned char)text.ptr[i] > 0xe2) {
+            return false;
+        }
+    }
+    return text.len > 0;
 }
 
 /* ---- headers ---- */
@@ -122,25 +170,6 @@ static bool names_of(struct str header, size_t least, size_t most, struct cells 
         }
     }
     return false;
-}
-
-/* The names above a right-aligned row that leaves cells empty. */
-static bool names_above(struct str header,
-                        struct str row,
-                        const struct cells *cells,
-                        struct cells *names)
-{
-    size_t len = 0;
-    split(header, 2, names);
-    for (size_t i = 0; i < names->len && len < cells->len; i++) {
-        struct str name = names->at[i];
-        struct str cell = cells->at[len];
-        if (name.ptr + name.len - header.ptr == cell.ptr + cell.len - row.ptr) {
-            names->at[len++] = name;
-        }
-    }
-    names->len = len;
-    return len == cells->len && len > 1;
 }
 
 static bool has_step(const struct cells *columns)
@@ -177,6 +206,133 @@ static bool is_prose(struct str header)
     return false;
 }
 
+/* ---- which cell belongs to which column ---- */
+
+/* A row that starts with a number, and a line that may be its header. */
+struct row {
+    struct str header, text;
+    struct cells columns;
+    struct cells cells; /* the last ones are those of the columns; some may be empty */
+};
+
+/* Blanks between a cell and a name, as if on one line; negative if they overlap. */
+static ptrdiff_t offset_of(const struct row *row, struct str cell, struct str name)
+{
+    ptrdiff_t shift = (cell.ptr - row->text.ptr) - (name.ptr - row->header.ptr);
+    ptrdiff_t right = shift - (ptrdiff_t)name.len;
+    ptrdiff_t left = -shift - (ptrdiff_t)cell.len;
+    return right > left ? right : left;
+}
+
+/* Gives each column the number below its name, whatever else the row has or lacks.
+ * False: the table is not aligned. */
+static bool match_by_position(struct metric_names *names, struct row *row)
+{
+    const struct str *columns = row->columns.at;
+    struct cells placed = { .len = row->columns.len };
+    size_t column = 0;
+    size_t count = 0;
+    for (size_t i = 0; i < row->cells.len; i++) {
+        struct str cell = row->cells.at[i];
+        if (i > 0 && !is_number(names, cell)) {
+            continue;
+        }
+        while (column + 1 < placed.len
+               && offset_of(row, cell, columns[column + 1])
+                      < offset_of(row, cell, columns[column])) {
+            column++;
+        }
+        bool spans_two = (column > 0 && offset_of(row, cell, columns[column - 1]) < 0)
+                         || (column + 1 < placed.len
+                             && offset_of(row, cell, columns[column + 1]) < 0);
+        if (placed.at[column].len > 0 || spans_two
+            || offset_of(row, cell, columns[column]) > OFFSET_MAX) {
+            return false;
+        }
+        placed.at[column] = cell;
+        count++;
+    }
+    if (count > 1) {
+        row->cells = placed;
+    }
+    return count > 1;
+}
+
+/* Header and row have the same bars, so a cell may be empty or have several words. */
+static bool match_bars(struct metric_names *names, struct row *row)
+{
+    struct cells columns;
+    struct cells cells;
+    split_at_bars(row->text, &cells);
+    if (cells.len < 2) {
+        return false;
+    }
+    split_at_bars(row->header, &columns);
+    if (cells.len != columns.len
+        || count_numbers(names, &cells) != count_numbers(names, &row->cells)) {
+        return false;
+    }
+    row->columns.len = row->cells.len = 0;
+    for (size_t i = 0; i < columns.len; i++) {
+        if (columns.at[i].len > 0) {
+            row->columns.at[row->columns.len++] = columns.at[i];
+            row->cells.at[row->cells.len++] = cells.at[i];
+        }
+    }
+    return true;
+}
+
+static bool match_columns(struct metric_names *names, struct row *row)
+{
+    struct cells *cells = &row->cells;
+    size_t len = row->columns.len;
+    if (names->legacy) {
+        return len == cells->len || len + 1 == cells->len;
+    }
+    struct cells phrases; /* "No log", "1m 2s" */
+    split(row->text, 2, &phrases);
+    bool has_phrases = phrases.len > 1 && phrases.len < cells->len
+                       && count_numbers(names, &phrases) == count_numbers(names, cells);
+    if (has_phrases && phrases.len == len) {
+        *cells = phrases;
+        return true;
+    }
+    if (((has_phrases || len != cells->len) && match_by_position(names, row))
+        || len == cells->len) {
+        return true;
+    }
+    if (len + 1 != cells->len) {
+        return false;
+    }
+    /* The extra cell is an index without a name, or a mark at the end. */
+    bool counts_first = metric_step_rank(row->columns.at[0]) < STEP_NONE;
+    struct str last = cells->at[len];
+    cells->len -=
+        is_rule(last)
+                || (counts_first && !looks_numeric(last) && row->header.ptr[0] != ' ')
+            ? 1u
+            : 0u;
+    return true;
+}
+
+/* Names of several words are two blanks apart. */
+static bool match_row(struct metric_names *names, struct row *row, bool by_position)
+{
+    split(row->text, 1, &row->cells);
+    if (!names->legacy && match_bars(names, row)) {
+        return row->columns.len > 0;
+    }
+    for (size_t blanks = 2; blanks > 0; blanks--) {
+        split(row->header, blanks, &row->columns);
+        if (row->columns.len > 0
+            && (by_position ? match_by_position(names, row)
+                            : match_columns(names, row))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- rows ---- */
 
 /* The last cells, one for each column. */
@@ -188,37 +344,40 @@ static void take_cells(struct line_scan *scan,
     for (size_t i = 0; i < columns->len; i++) {
         struct metric_pair pair = { .name = without_group(columns->at[i]) };
         struct str cell = cells->at[i + skipped];
+        if (cell.len == 0 || !ascii_starts_name(pair.name.ptr[0])) {
+            continue;
+        }
         if (metric_step_rank(pair.name) < STEP_NONE) {
             cell.len = str_chr(cell, '/'); /* "3/100" */
         }
-        if (read_cell(scan->names, cell, &pair.value)
-            && ascii_starts_name(pair.name.ptr[0])) {
+        if (read_cell(scan->names, cell, &pair.value)) {
             vec_push(&scan->names->pairs, pair);
+        } else if (looks_numeric(cell)) {
+            push_unreadable(scan, pair);
         }
     }
 }
 
-/* A row that starts with a number, which may be an index without a name. */
-static bool take_row(struct line_scan *scan,
-                     struct str header,
-                     struct str row,
-                     const struct cells *cells)
+static bool
+take_row(struct line_scan *scan, struct str header, struct str text, bool by_position)
 {
     struct metric_names *names = scan->names;
-    struct cells columns;
-    if (!names_of(header, cells->len - 1, cells->len, &columns)
-        && (names->legacy || !names_above(header, row, cells, &columns))) {
+    struct row row;
+    row.header = header;
+    row.text = text;
+    if (!match_row(names, &row, by_position)) {
         return false;
     }
-    bool stepped = has_step(&columns);
-    if (!stepped && !has_wanted(names, &columns)) {
+    bool stepped = has_step(&row.columns);
+    if (!stepped && !has_wanted(names, &row.columns)) {
         return false;
     }
-    take_cells(scan, &columns, cells);
+    take_cells(scan, &row.columns, &row.cells);
     struct printed_table *table = &names->table;
-    if (!names->legacy && read_cell(names, cells->at[0], &table->first_cell)) {
+    if (!names->legacy && row.cells.at[0].len > 0
+        && read_cell(names, row.cells.at[0], &table->first_cell)) {
         table->stepped = stepped;
-        table->width = row.len;
+        table->width = text.len;
         if (header.ptr != table->header.ptr) {
             strbuf_reset(&table->header);
             strbuf_add_str(&table->header, header);
@@ -227,31 +386,60 @@ static bool take_row(struct line_scan *scan,
     return true;
 }
 
+/* A row that seems to be the table's next one, but does not fit its columns. */
+static void skip_row(struct line_scan *scan, const struct cells *cells)
+{
+    struct cells columns;
+    split(strbuf_str(&scan->names->table.header), 2, &columns);
+    if (!has_wanted(scan->names, &columns)) {
+        split(strbuf_str(&scan->names->table.header), 1, &columns);
+    }
+    size_t numbers = count_numbers(scan->names, cells);
+    if (numbers < 2 || 2 * numbers < cells->len || 2 * numbers < columns.len) {
+        return;
+    }
+    for (size_t i = 0; i < columns.len; i++) {
+        push_unreadable(scan,
+                        (struct metric_pair){ .name = without_group(columns.at[i]) });
+    }
+}
+
+/* Whether the row's first cell continues that of the table's last row. */
+static bool is_next_row(struct metric_names *names, struct str row, struct cells *cells)
+{
+    double first = 0;
+    if (names->table.header.len == 0) {
+        return false;
+    }
+    split(row, 1, cells);
+    return cells->len > 0 && read_cell(names, cells->at[0], &first)
+           && first > names->table.first_cell;
+}
+
 /* Programs print messages between the rows of a table of epochs. */
-static bool
-continues_table(struct line_scan *scan, struct str row, const struct cells *cells)
+static bool continues_table(struct line_scan *scan, struct str row)
 {
     struct printed_table *table = &scan->names->table;
-    double first = 0;
-    return table->header.len > 0 && row.len + WIDTH_SLACK >= table->width
-           && row.len <= table->width + WIDTH_SLACK
-           && read_cell(scan->names, cells->at[0], &first) && first > table->first_cell
-           && take_row(scan, strbuf_str(&table->header), row, cells);
+    bool same_width =
+        row.len + WIDTH_SLACK >= table->width && row.len <= table->width + WIDTH_SLACK;
+    return take_row(scan, strbuf_str(&table->header), row, !same_width);
 }
 
 static bool take_numbered_row(struct line_scan *scan, struct str row)
 {
     struct str header = without_bar(strbuf_str(&scan->names->header));
     struct cells cells;
-    split(row, 1, &cells);
-    if (cells.len == 0) {
-        return false;
+    bool is_next = is_next_row(scan->names, row, &cells);
+    bool table_first = is_next && is_prose(header);
+    if ((table_first && continues_table(scan, row))
+        || (header.len > 0 && take_row(scan, header, row, false))
+        || (is_next && !table_first && continues_table(scan, row))) {
+        return true;
     }
-    if (scan->names->table.header.len > 0 && is_prose(header)) {
-        return continues_table(scan, row, &cells)
-               || take_row(scan, header, row, &cells);
+    if (is_next) {
+        skip_row(scan, &cells);
     }
-    return take_row(scan, header, row, &cells) || continues_table(scan, row, &cells);
+    return false;
 }
 
 /* Names the row's pairs "LABEL COLUMN". Only metrics of the sweep file are kept,
@@ -321,17 +509,6 @@ static bool ends_with_cell(struct str text)
     return at < text.len && at > 1 && ascii_is_blank(text.ptr[at - 1])
            && (text.ptr[at - 1] == '\t' || text.ptr[at - 2] == ' '
                || ascii_is_digit(text.ptr[at - 2]));
-}
-
-/* "|:---:|:---:|", "+-----+" */
-static bool is_rule(struct str text)
-{
-    for (size_t i = 0; i < text.len; i++) {
-        if (ascii_is_alnum(text.ptr[i]) || (unsigned char)text.ptr[i] > 0xe2) {
-            return false;
-        }
-    }
-    return text.len > 0;
 }
 
 void tokenize_columns(struct line_scan *scan, struct str line)

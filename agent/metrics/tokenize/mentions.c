@@ -6,7 +6,10 @@
  * have a fraction, and a phase or step must be named before them. */
 #include "agent/metrics/tokenize/mentions.h"
 
+#include <string.h>
+
 #include "agent/metrics/tokenize/number.h"
+#include "agent/metrics/tokenize/unreadable.h"
 #include "base/text.h"
 
 /* Longest remark in parentheses between a name and its number. */
@@ -25,6 +28,19 @@ static bool has_pair_ending(const struct metric_names *names, const char *end)
     return false;
 }
 
+/* Skips blanks, and the verb of "loss is 0.5". */
+static size_t skip_to_value(struct str line, size_t at)
+{
+    struct str rest = str_sub(line, at, line.len);
+    at += str_starts(rest, STR_LIT(" is "))    ? strlen(" is")
+          : str_starts(rest, STR_LIT(" was ")) ? strlen(" was")
+                                               : 0;
+    while (ascii_is_blank(str_at(line, at))) {
+        at++;
+    }
+    return at;
+}
+
 static void
 take_mention(struct line_scan *scan, struct str line, size_t begin, size_t end)
 {
@@ -33,10 +49,7 @@ take_mention(struct line_scan *scan, struct str line, size_t begin, size_t end)
     if (str_at(line, end) == ' ' && str_at(line, end + 1) == '(') {
         suffix = str_chr(str_sub(line, end, SUFFIX_BYTES_MAX), ')') + 1;
     }
-    size_t at = end + suffix;
-    while (ascii_is_blank(str_at(line, at))) {
-        at++;
-    }
+    size_t at = skip_to_value(line, end + suffix);
     if (at == end + suffix || suffix > SUFFIX_BYTES_MAX
         || (begin > 0 && metric_is_name_char(line.ptr[begin - 1]))
         || has_pair_ending(names, line.ptr + end)
@@ -46,15 +59,20 @@ take_mention(struct line_scan *scan, struct str line, size_t begin, size_t end)
     names->learning = false; /* other digits could give another result */
     struct number number = { 0 };
     struct str rest = str_sub(line, at, line.len);
-    if (metric_number(rest, &names->decimal, &number) == NUMBER_READ
-        && (str_chr(rest, '.') < number.len
-            || !ascii_is_digit(rest.ptr[number.len - 1]))) {
-        struct metric_pair pair = { .name = str_sub(line, begin, end - begin),
-                                    .before = str_sub(line, 0, begin),
-                                    .suffix_len = suffix,
-                                    .value = number.value,
-                                    .digits = str_sub(rest, 0, number.len),
-                                    .loose = true };
+    struct metric_pair pair = { .name = str_sub(line, begin, end - begin),
+                                .before = str_sub(line, 0, begin),
+                                .suffix_len = suffix,
+                                .digits = str_sub(rest, 0, 1) };
+    if (metric_number(rest, &names->decimal, &number) != NUMBER_READ) {
+        /* The ".5" of "AP .5: 0.8" is part of another name. */
+        if (looks_numeric(rest) && str_at(rest, str_chr(rest, ' ') - 1) != ':') {
+            push_unreadable(scan, pair);
+        }
+    } else if (str_chr(rest, '.') < number.len
+               || !ascii_is_digit(rest.ptr[number.len - 1])) {
+        pair.value = number.value;
+        pair.digits.len = number.len;
+        pair.loose = true;
         vec_push(&names->pairs, pair);
     }
 }

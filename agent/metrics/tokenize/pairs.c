@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "agent/metrics/tokenize/number.h"
+#include "agent/metrics/tokenize/unreadable.h"
 #include "base/ascii.h"
 #include "base/text.h"
 
@@ -317,13 +318,18 @@ take_around(struct line_scan *scan, struct str line, size_t sep, size_t sep_len)
     }
     struct behind is;
     struct str name = str_sub(line, place.begin, place.end - place.begin);
-    if (!read_number(scan, name, str_sub(line, at, line.len), &is)) {
-        return sep + 1;
-    }
-    if (!is_list(line, at + is.len)) {
+    bool read = read_number(scan, name, str_sub(line, at, line.len), &is);
+    if (read && !is_list(line, at + is.len)) {
         push(scan, &place, &is);
+    } else if (looks_numeric(str_sub(line, at, line.len))) {
+        struct metric_pair pair = { .name = name,
+                                    .before = str_sub(line, 0,
+                                                      place.quoted ? 0 : place.begin),
+                                    .digits = str_sub(line, at, 1),
+                                    .suffix_len = place.suffix_len };
+        push_unreadable(scan, pair);
     }
-    return at + is.len;
+    return read ? at + is.len : sep + 1;
 }
 
 static size_t find_from(struct str line, char c, size_t from)

@@ -6,6 +6,7 @@
 #include "agent/metrics/tokenize/columns.h"
 #include "agent/metrics/tokenize/json_line.h"
 #include "agent/metrics/tokenize/mentions.h"
+#include "agent/metrics/tokenize/more_values.h"
 #include "agent/metrics/tokenize/pairs.h"
 #include "agent/metrics/tokenize/words.h"
 
@@ -52,7 +53,13 @@ void tokenize_line(struct line_scan *scan, struct str line)
     } else if (only_steps) {
         tokenize_without_separators(scan, line);
     }
-    if (!scan->names->legacy && scan->printed) {
+    if (scan->names->legacy || scan->names->wanted.len == 0) {
+        return;
+    }
+    if (scan->printed) {
         tokenize_mentions(scan, line);
+    }
+    if (scan->names->pairs.len > 0) {
+        tokenize_more_values(scan);
     }
 }
