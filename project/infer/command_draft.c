@@ -349,6 +349,27 @@ static bool write_changed(struct writer *w, size_t index, const char *typed)
     return why == NULL;
 }
 
+/* Copies a word of the user's command, but `--set KEY=VALUE` gets the key's new value.
+ */
+static void write_word(struct writer *w, const char *word)
+{
+    for (size_t i = 0; i < w->settings->list.len; i++) {
+        const struct setting *setting = &w->settings->list.ptr[i];
+        if (setting->override != word
+            || (setting->assigned == NULL
+                && w->decisions[i].choice.kind != RANGE_SEARCH)) {
+            continue;
+        }
+        const char *value =
+            text_or(setting->assigned, draft_keep(w->draft, "{%s}", setting->key));
+        draft_add_pattern(w->draft, draft_keep(w->draft, "%.*s%s",
+                                               (int)(strrchr(word, '=') + 1 - word),
+                                               word, value));
+        return;
+    }
+    draft_add_word(w->draft, str_from(word));
+}
+
 static void write_given(struct writer *w, const struct given_argument *argument)
 {
     if (argument->setting != GIVEN_NO_SETTING && argument->value != NULL
@@ -363,7 +384,7 @@ static void write_given(struct writer *w, const struct given_argument *argument)
         }
     }
     for (size_t i = 0; i < argument->len; i++) {
-        draft_add_word(w->draft, str_from(argument->words[i]));
+        write_word(w, argument->words[i]);
     }
 }
 

@@ -11,11 +11,14 @@
 #include "base/text.h"
 #include "project/infer/find.h"
 #include "project/infer/meaning.h"
+#include "project/infer/python.h"
 #include "project/infer/search_range.h"
 #include "project/infer/settings_tree.h"
+#include "project/infer/source_path.h"
 
 enum {
-    CANDIDATES_MAX = 16
+    CANDIDATES_MAX = 16,
+    SELECTORS_MAX = 8 /* settings whose value names a section */
 };
 
 struct candidate {
@@ -101,9 +104,13 @@ static void find_named(struct inference *init, struct candidates *found)
 {
     for (size_t i = 0; i < init->given.list.len; i++) {
         const struct given_argument *argument = &init->given.list.ptr[i];
-        if (argument->value != NULL
-            && may_name_config(&init->settings.list.ptr[argument->setting])) {
-            add_candidate(init, found, argument->value, argument->setting);
+        if (argument->value == NULL
+            || !may_name_config(&init->settings.list.ptr[argument->setting])) {
+            continue;
+        }
+        for (size_t k = argument->len > 1 ? 1 : 0; k < argument->len; k++) {
+            add_candidate(init, found, k > 0 ? argument->words[k] : argument->value,
+                          argument->setting);
         }
     }
     for (size_t i = 0; i < init->settings.list.len; i++) {
@@ -112,6 +119,19 @@ static void find_named(struct inference *init, struct candidates *found)
             add_candidate(init, found, setting->default_value, i);
         }
     }
+}
+
+/* A path that a statement builds from settings: join(args.model_dir, "params.json"). */
+static char *built_path(struct inference *init, struct str line)
+{
+    struct str joined = python_call(line, "join(");
+    struct str expression = python_argument(python_call(line, "open("), "file", 0);
+    if (joined.len > 0) {
+        expression = str_sub(line, (size_t)(joined.ptr - line.ptr) - 1, joined.len + 2);
+    } else if (expression.len == 0) {
+        expression = str_trim(str_sub(line, python_find(line, '=') + 1, SIZE_MAX));
+    }
+    return source_path(strbuf_str(&init->source), &init->settings, expression);
 }
 
 /* Files that the source names, in the current directory or next to the script. */
@@ -127,15 +147,27 @@ static void find_fixed(struct inference *init, struct candidates *found)
     while (str_split_next(&rest, '\n', &line)) {
         struct pattern_match match = { .end = 0 };
         if (!contains_any(line, ".yaml|.yml|.json")
-            || contains_any(line, "add_argument(|\"w\"|'w'|dump(|save|write")
-            || !find_next(literal, line, &match)) {
+            || contains_any(line, "add_argument(|\"w\"|'w'|dump(|save|write")) {
+            continue;
+        }
+        char *AUTO_FREE built = built_path(init, line);
+        if (!str_contains(line, "__file__") && config_is_path(built)
+            && fsx_exists(built)) {
+            add_candidate(init, found, built, GIVEN_NO_SETTING);
+            continue;
+        }
+        if (!find_next(literal, line, &match)) {
             continue;
         }
         char *AUTO_FREE path =
             mem_printf("%.*s%.*s%s%.*s", above, script, STR_ARG(match.groups[0]),
                        match.groups[0].len > 0 ? "/" : "", STR_ARG(match.groups[1]));
         bool is_beside = str_contains(line, "__file__") || !fsx_exists(path + above);
-        add_candidate(init, found, is_beside ? path : path + above, GIVEN_NO_SETTING);
+        const char *file = is_beside ? path : path + above;
+        if (contains_any(line, "environ.get(|getenv(")) { /* a name, then its default */
+            file = path + strlen(path) - match.groups[1].len;
+        }
+        add_candidate(init, found, file, GIVEN_NO_SETTING);
     }
 }
 
@@ -152,6 +184,72 @@ static const struct candidate *best_of(const struct candidates *found)
         }
     }
     return best;
+}
+
+/* ---- sections that the program does not use ---- */
+
+/* The length of the key up to a section of that name; SIZE_MAX if it is in none. */
+static size_t find_section(const char *key, const char *name)
+{
+    for (const char *at = key; strchr(at, '.') != NULL; at = strchr(at, '.') + 1) {
+        if (text_has_head(at, name, '.')) {
+            return (size_t)(at - key);
+        }
+    }
+    return SIZE_MAX;
+}
+
+/* With `--dataset cifar`, the key `cifar.lr` makes `mnist.lr` an unused alternative. */
+static void doubt_alternatives(struct inference *init,
+                               const struct setting *selector,
+                               const char *selected,
+                               size_t section)
+{
+    const char *rest = strchr(selected + section, '.');
+    for (size_t i = 0; i < init->settings.list.len; i++) {
+        struct setting *other = &init->settings.list.ptr[i];
+        if (other->key == NULL || strncmp(other->key, selected, section) != 0
+            || strcmp(text_or(strchr(other->key + section, '.'), ""), rest) != 0) {
+            continue;
+        }
+        if (strcmp(other->key, selected) == 0) {
+            other->doubt = NULL;
+        } else if (other->doubt == NULL) {
+            other->doubt = draft_keep(&init->draft, "%s selects the section '%s'",
+                                      selector->flag, selector->default_value);
+        }
+    }
+}
+
+static void doubt_unselected(struct inference *init, const struct settings *keys)
+{
+    size_t selectors = 0;
+    for (size_t i = 0; i < init->settings.list.len && selectors < SELECTORS_MAX; i++) {
+        const struct setting *selector = &init->settings.list.ptr[i];
+        bool selects = false;
+        for (size_t k = 0; selector->default_value != NULL && k < keys->list.len; k++) {
+            const char *key = keys->list.ptr[k].flag;
+            size_t section = find_section(key, selector->default_value);
+            if (section != SIZE_MAX) {
+                selects = true;
+                doubt_alternatives(init, selector, key, section);
+            }
+        }
+        selectors += selects ? 1 : 0;
+    }
+}
+
+/* `defaults: &d` usually exists only to be repeated, and a parameter changes no
+ * repetition. */
+static bool is_only_repeated(const struct inference *init, const struct setting *key)
+{
+    if (key->anchor == NULL || meaning_find(key) == NULL) {
+        return false;
+    }
+    char *AUTO_FREE uses =
+        mem_printf("\"%s\"|'%s'|.%s.|.%s)|.%s[", key->anchor, key->anchor, key->anchor,
+                   key->anchor, key->anchor);
+    return !contains_any(strbuf_str(&init->source), uses);
 }
 
 /* ---- its keys ---- */
@@ -184,24 +282,94 @@ static struct setting *find_twin(struct inference *init,
     return similar != NULL && count_same(keys, key) == 1 ? similar : NULL;
 }
 
-/* Whether another file or the command may override the key. */
-static bool is_set_elsewhere(const struct inference *init,
-                             const struct candidates *found,
-                             const struct candidate *chosen,
-                             const char *key)
+/* A file that the user names is taken to override those that the program names. */
+static bool competes(const struct candidate *other, const struct candidate *chosen)
+{
+    return other->path != NULL && other->searched > 0
+           && strcmp(other->path, chosen->path) != 0
+           && (other->given || !chosen->given);
+}
+
+/* Files are usually merged in the order in which they are named. */
+static void exclude_overridden(struct inference *init,
+                               const struct candidates *found,
+                               const struct candidate *chosen,
+                               struct setting *setting)
 {
     for (const struct candidate *other = chosen + 1; other < found->list + found->len;
          other++) {
-        if (other->given && settings_find(&other->keys, str_from(key)) != NULL) {
-            return true;
+        bool is_later = other->given || competes(other, chosen);
+        if (is_later && settings_find(&other->keys, str_from(setting->key)) != NULL) {
+            setting->excluded =
+                draft_keep(&init->draft, "%s sets it too, and may override it",
+                           text_or(other->path, "a later file"));
         }
     }
-    for (char *const *word = init->program.words; *word != NULL; word++) {
-        if (strcmp(*word, key) == 0 && strchr(key, '.') != NULL) {
-            return true; /* yacs: SOLVER.BASE_LR 0.1 */
+}
+
+/* Finds `--set KEY=VALUE` and yacs's `KEY VALUE`, also in the shell script `wrapper`.
+ */
+static void
+find_override(struct inference *init, struct str wrapper, struct setting *setting)
+{
+    char *AUTO_FREE assignment = mem_printf("%s=", setting->key);
+    char *AUTO_FREE within =
+        mem_printf(" %s=|,%s=|=%s=", setting->key, setting->key, setting->key);
+    bool is_dotted = strchr(setting->key, '.') != NULL;
+    if (setting->form == FORM_ENTRY
+        && (contains_any(wrapper, within)
+            || (is_dotted
+                && find_word(wrapper, str_from(setting->key), 0) < wrapper.len))) {
+        setting->excluded = "the shell script overrides it";
+    }
+    for (char *const *word = init->program.words; *word != NULL && !setting->given;
+         word++) {
+        const char *value = strstr(*word, assignment);
+        if (value != *word && !contains_any(str_from(*word), within)) {
+            if (is_dotted && strcmp(*word, setting->key) == 0) {
+                setting->excluded = "a later argument overrides it";
+            }
+        } else if (strpbrk(*word, ", {}") != NULL || setting->override != NULL
+                   || setting->form != FORM_ENTRY) {
+            setting->excluded = "a later argument overrides it";
+        } else {
+            setting->override = *word;
+            setting->default_value = strrchr(*word, '=') + 1;
         }
     }
-    return false;
+}
+
+/* Of several files with hyperparameters, only one can be searched. */
+static void check_other_files(struct inference *init,
+                              const struct candidates *found,
+                              const struct candidate *chosen)
+{
+    const char *rival = NULL;
+    for (const struct candidate *other = found->list; other < found->list + found->len;
+         other++) {
+        for (size_t i = 0; competes(other, chosen) && i < init->settings.list.len;
+             i++) {
+            struct setting *setting = &init->settings.list.ptr[i];
+            if (meaning_find(setting) == NULL
+                || count_same(&other->keys, setting) == 0) {
+                continue;
+            }
+            if (setting->key == NULL && !setting->given) {
+                setting->doubt = draft_keep(
+                    &init->draft, "%s sets it too, and may override it", other->path);
+            } else if (!other->given) {
+                rival = other->path;
+            }
+        }
+    }
+    if (rival != NULL) {
+        vec_push(&init->draft.command_notes,
+                 draft_keep(&init->draft,
+                            DRAFT_CHECK
+                            "'%s' has some of the same settings as '%s'. `config` "
+                            "must be the file whose values the program uses.",
+                            rival, chosen->path));
+    }
 }
 
 static struct setting *
@@ -234,14 +402,23 @@ static void add_keys(struct inference *init,
                      const struct candidates *found,
                      const struct candidate *chosen)
 {
+    struct strbuf AUTO_STRBUF wrapper = STRBUF_INIT(SOURCE_BYTES_MAX);
+    const char *script = init->program.words[init->program.len - 1];
     size_t options = init->settings.list.len;
+    if (str_ends(str_from(script), STR_LIT(".sh"))) {
+        IGNORE_ERR(fsx_read_text(script, &wrapper, NULL), "then it shows no override");
+    }
     for (size_t i = 0; i < chosen->keys.list.len; i++) {
         const struct setting *key = &chosen->keys.list.ptr[i];
         struct setting *setting = add_key(init, &chosen->keys, key);
-        if (is_set_elsewhere(init, found, chosen, key->flag)) {
-            setting->excluded = "a later argument overrides it";
+        exclude_overridden(init, found, chosen, setting);
+        find_override(init, strbuf_str(&wrapper), setting);
+        if (is_only_repeated(init, key)) {
+            setting->doubt = "the sections that repeat it would keep their value";
         }
     }
+    doubt_unselected(init, &chosen->keys);
+    check_other_files(init, found, chosen);
     for (size_t i = 0; i < options; i++) {
         struct setting *option = &init->settings.list.ptr[i];
         if (option->key == NULL && !option->given
@@ -275,8 +452,10 @@ static void use_config(struct inference *init,
     for (size_t i = 0; i < found->len; i++) {
         occurrences += found->list[i].setting == chosen->setting ? 1 : 0;
     }
-    init->config_in_place |= occurrences > 1;
-    if (chosen->setting != GIVEN_NO_SETTING && occurrences == 1) {
+    bool is_alone = chosen->setting != GIVEN_NO_SETTING && occurrences == 1
+                    && !init->settings.list.ptr[chosen->setting].many;
+    init->config_in_place |= !is_alone;
+    if (is_alone) {
         init->settings.list.ptr[chosen->setting].assigned =
             init->config_in_place ? chosen->path : "{config}";
     }
@@ -302,10 +481,9 @@ void config_draft_read(struct inference *init)
 {
     struct candidates found = { .len = 0 };
     find_named(init, &found);
-    if (best_of(&found) == NULL) {
-        find_fixed(init, &found);
-    }
     const struct candidate *chosen = best_of(&found);
+    find_fixed(init, &found);
+    chosen = chosen != NULL ? chosen : best_of(&found);
     if (chosen != NULL) {
         use_config(init, &found, chosen);
     }

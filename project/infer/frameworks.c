@@ -4,6 +4,7 @@
  */
 #include "project/infer/inference.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/num.h"
@@ -354,12 +355,37 @@ static void enable_evaluation(struct inference *init, const char *flag)
     }
 }
 
+/* A script with its own evaluation may report no loss; the metric by which the user
+ * selects the best model is certain to exist. */
+static void choose_trainer_objective(struct inference *init)
+{
+    struct inferred_objective *objective = &init->objective;
+    struct str source = strbuf_str(&init->source);
+    struct str metric = value_of(init, "--metric_for_best_model");
+    struct str greater = value_of(init, "--greater_is_better");
+    *objective = (struct inferred_objective){
+        .origin = ORIGIN_OUTPUT,
+        .sure = metric.len > 0
+                || (str_contains(source, "eval_dataset")
+                    && !contains_any(source, "def evaluate(self|def evaluate( self")),
+    };
+    metric = metric.len > 0 ? metric : STR_LIT("loss");
+    objective->max = greater.len > 0 ? finds("^(?i:true|t|yes|y|1)$", greater)
+                                     : !str_ends(metric, STR_LIT("loss"));
+    (void)snprintf(objective->metric, sizeof objective->metric, "%s%.*s",
+                   str_starts(metric, STR_LIT("eval_")) ? "" : "eval_",
+                   STR_ARG(metric));
+}
+
 static void prepare_hugging_face(struct inference *init)
 {
     static const char *const switches[] = { "--do_train", "--do_eval" };
-    const char *strategy = find_setting(init, "--eval_strategy") != NULL
-                               ? "--eval_strategy"
-                               : "--evaluation_strategy";
+    const struct setting *older = find_setting(init, "--evaluation_strategy");
+    const char *strategy =
+        find_setting(init, "--eval_strategy") != NULL
+                && (older == NULL || !(older->given || older->key != NULL))
+            ? "--eval_strategy"
+            : "--evaluation_strategy";
     assign_directory(init, "--output_dir", true);
     if (find_setting(init, strategy) != NULL
         && !contains_any(value_of(init, strategy), "steps|epoch")) {
@@ -371,11 +397,7 @@ static void prepare_hugging_face(struct inference *init)
             assign(init, switches[i], "true");
         }
     }
-    init->objective = (struct inferred_objective){
-        .metric = "eval_loss",
-        .origin = ORIGIN_OUTPUT,
-        .sure = str_contains(strbuf_str(&init->source), "eval_dataset"),
-    };
+    choose_trainer_objective(init);
 }
 
 void frameworks_prepare(struct inference *init)

@@ -43,6 +43,6 @@ struct usage {
     bool command;       /* a subcommand is required: `train.py fit` */
 };
 /* Marks required options and returns the other arguments, as views into the text. */
-struct usage help_usage(struct str text, const struct settings *settings);
+struct usage help_usage(struct str text, struct settings *settings);
 
 #endif

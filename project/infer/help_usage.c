@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "base/text.h"
 #include "project/infer/find.h"
 
 static bool ends_usage(struct str line)
@@ -71,7 +72,28 @@ static struct str take_program(struct str *rest)
     return program;
 }
 
-struct usage help_usage(struct str text, const struct settings *settings)
+/* The usage line shows `-c` for the option that the help lists as `-c X, --config X`.
+ */
+static struct setting *
+find_option(struct str text, struct settings *settings, struct str flag)
+{
+    struct setting *setting = settings_find(settings, flag);
+    if (setting != NULL || !finds("^-[\\w-]{1,40}$", flag)) {
+        return setting;
+    }
+    struct pattern_match match;
+    char *AUTO_FREE pattern =
+        mem_printf("(?m)^ +%.*s(?: \\S+)*?, (?<flag>--[\\w.-]+)", STR_ARG(flag));
+    setting =
+        find(pattern, text, &match) ? settings_find(settings, match.groups[0]) : NULL;
+    if (setting != NULL) {
+        char *AUTO_FREE quoted = mem_printf("\"%.*s\"", STR_ARG(flag));
+        setting->aliases = settings_keep(settings, str_from(quoted));
+    }
+    return setting;
+}
+
+struct usage help_usage(struct str text, struct settings *settings)
 {
     struct usage usage = { .words_len = 0 };
     struct str rest = help_usage_line(text);
@@ -81,7 +103,7 @@ struct usage help_usage(struct str text, const struct settings *settings)
     next_word(&rest, &word); /* the program itself */
     usage.program = take_program(&rest);
     while (next_word(&rest, &word) && usage.words_len < ARRAY_LEN(usage.words)) {
-        struct setting *setting = settings_find(settings, word);
+        struct setting *setting = find_option(text, settings, word);
         if (setting != NULL) {
             setting->required = true;
             value = setting->form != FORM_SWITCH;

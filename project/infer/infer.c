@@ -92,6 +92,19 @@ static enum err_code report_nothing_found(struct inference *init, struct err *er
 {
     struct strbuf AUTO_STRBUF names = STRBUF_INIT(YAML_BYTES_MAX);
     const char *command = inference_command(init);
+    for (size_t i = 0; i < init->settings.list.len; i++) {
+        const struct setting *setting = &init->settings.list.ptr[i];
+        if (setting->excluded != NULL && meaning_find(setting) != NULL) {
+            init->warn("%s is not searched: %s", setting->flag, setting->excluded);
+        }
+    }
+    if (init->config == NULL
+        && contains_any(strbuf_str(&init->source),
+                        "json.load(|safe_load(|yaml.load(|OmegaConf.load(")) {
+        init->warn(
+            "if the program reads its hyperparameters from a YAML or JSON file, "
+            "write a sweep file with `config: FILE` and the file's keys in `space`");
+    }
     if (init->ignores_arguments) {
         return err_set(
             err, ERR_INVALID,
@@ -99,12 +112,6 @@ static enum err_code report_nothing_found(struct inference *init, struct err *er
             "it to read its hyperparameters from options, a config file or the "
             "WINNOW_PARAM_… environment variables",
             command);
-    }
-    for (size_t i = 0; i < init->settings.list.len; i++) {
-        const struct setting *setting = &init->settings.list.ptr[i];
-        if (setting->excluded != NULL && meaning_find(setting) != NULL) {
-            init->warn("%s is not searched: %s", setting->flag, setting->excluded);
-        }
     }
     for (size_t i = 0; i < init->draft.offered.len && names.len < 60; i++) {
         strbuf_addf(&names, "%s%s", i > 0 ? ", " : " among ",
@@ -266,7 +273,7 @@ static enum err_code draft_project(struct inference *init, struct err *err)
     struct draft *draft = &init->draft;
     char *AUTO_FREE here = NULL;
     const char *path = "";
-    const char *copy = init->copy_project && !init->config_in_place ? "copy: true" : "";
+    const char *copy = init->copy_project ? "copy: true" : "";
     if (strchr(init->file, '/') != NULL) {
         if (fsx_real_path(".", &here, err) != ERR_OK) {
             return err->code;

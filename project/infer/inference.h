@@ -31,7 +31,7 @@ struct inference {
     bool hydra_changes_directory; /* to the run directory, as before Hydra 1.2 */
     const char *config;        /* the file that each trial gets a copy of; NULL: none */
     bool config_in_place;      /* the copy replaces it in the trial's working copy */
-    bool copy_project;         /* each trial needs a working copy */
+    bool copy_project;         /* write `copy: true` */
     VEC(const char *) metrics; /* items of `metrics`, as YAML */
 };
 

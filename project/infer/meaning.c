@@ -41,7 +41,7 @@ static const struct meaning meanings[] = {
       "per_gpu_train_batch_size batch_size_per_gpu minibatch_size mini_batch_size",
       SHAPE_BATCH, .typical = 64, .priority = 8 },
     { "weight_decay *_weight_decay weightdecay wd wdecay l2 l2_reg l2_penalty l2_lambda "
-      "l1 l1_reg l1_penalty l1_lambda",
+      "l2_reg_lambda l2_emb l1 l1_reg l1_penalty l1_lambda",
       SHAPE_DECAY, .default_max = 0.5, .priority = 8 },
     { "decay reg", SHAPE_DECAY, .default_max = 0.5,
       .context = "weight decay|weight_decay|regulari|l2", .priority = 8 },
@@ -51,6 +51,8 @@ static const struct meaning meanings[] = {
     { "*_dropout *_dropout_prob *_dropout_rate dropout[0-9ehi] drop_path drop_path_rate "
       "*_pdrop drop",
       SHAPE_DROP, .default_max = 0.9, .priority = 3 },
+    { "keep_prob *_keep_prob", SHAPE_SAMPLE, .default_max = 1, .priority = 7 },
+    { "lora_r lora_rank", SHAPE_BATCH, .priority = 6 },
     { "momentum sgd_momentum", SHAPE_NEAR_1, .typical = 0.9, .default_max = 0.9999,
       .priority = 5 },
     { "hidden hidden_size hidden_sizes hidden_dim hidden_dims hidden_units hidden_channels "
@@ -66,11 +68,11 @@ static const struct meaning meanings[] = {
       SHAPE_WIDTH, .priority = 3 },
     { "width", SHAPE_WIDTH, .context = "unit|hidden|layer|linear|dense", .priority = 6 },
     { "layers n_layers num_layers nlayers n_layer num_layer num_hidden_layers "
-      "n_hidden_layers hidden_layers",
+      "n_hidden_layers hidden_layers [ed]_layers num_blocks n_blocks",
       SHAPE_LAYERS, .default_max = 12, .priority = 5 },
     { "max_depth", SHAPE_COUNT, .typical = 6, .default_max = 64, .priority = 8 },
     { "depth", SHAPE_COUNT, .default_max = 64, .context = "tree|boost", .priority = 8 },
-    { "n_estimators num_estimators n_trees num_trees ntree ntrees trees",
+    { "n_estimators n_est num_estimators n_trees num_trees ntree ntrees trees",
       SHAPE_COUNT, .typical = 100, .priority = 6 },
     { "min_samples_leaf min_child_samples min_data_in_leaf n_neighbors degree mtry",
       SHAPE_COUNT, .priority = 5 },
@@ -90,6 +92,8 @@ static const struct meaning meanings[] = {
     { "ent_coef entropy_coef entropy_coeff", SHAPE_DECAY, .default_max = 0.5, .priority = 5 },
     { "clip_coef clip_range clip_param clip_ratio eps_clip", SHAPE_FACTOR,
       .default_max = 0.33, .priority = 4 },
+    { "expl_noise exploration_noise policy_noise noise_clip", SHAPE_FACTOR,
+      .default_max = 1, .priority = 2 },
     { "tau", SHAPE_FACTOR, .default_max = 0.1, .context = "target|polyak", .priority = 3 },
     { "optimizer optimiser optim opt optimizer_name optimizer_type activation act act_fn "
       "activation_fn activation_function nonlinearity kernel pooling aggr aggregator",
@@ -112,7 +116,7 @@ static const struct meaning meanings[] = {
     { "*_weight *_coef *_coeff lambda lambda_* *_lambda margin temperature", SHAPE_FACTOR,
       .why = changes_loss },
     { "loss loss_fn loss_type criterion", SHAPE_CHOICE, .why = changes_loss },
-    { "heads n_heads num_heads nhead nheads n_head num_attention_heads", SHAPE_BATCH,
+    { "heads n_heads nb_heads num_heads nhead nheads n_head num_attention_heads", SHAPE_BATCH,
       .why = "must divide the layer width" },
     { "model arch architecture backbone net model_type variant", SHAPE_CHOICE,
       .why = "each model may need settings of its own" },

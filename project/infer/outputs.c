@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/limits.h"
 #include "base/num.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
@@ -16,6 +17,7 @@
 #include "project/infer/meaning.h"
 #include "project/infer/python.h"
 #include "project/infer/source_path.h"
+#include "project/package/ignore.h"
 
 /* A larger project takes too long to copy for each trial. */
 #define COPY_BYTES_MAX  ((int64_t)256 * 1024 * 1024)
@@ -31,6 +33,11 @@ static const char writes[] =
 static bool has_extension(const char *path)
 {
     return finds("[^./]\\.[A-Za-z]\\w{0,10}$", str_from(path));
+}
+
+static bool is_settable(const struct setting *setting)
+{
+    return setting->form != FORM_ENTRY || setting->key != NULL;
 }
 
 static bool is_output(const struct inference *init, const struct setting *setting)
@@ -114,6 +121,50 @@ static const char *separate_path(struct inference *init, const struct setting *s
                : draft_keep(&init->draft, "%.*s-" ATTEMPT_NAME "%s",
                             STR_ARG(str_eq_c(base, ".") ? STR_LIT("outputs") : base),
                             slash);
+}
+
+/* What follows `directory` in `path`: empty, or from a slash on. NULL if it is
+ * elsewhere. */
+static const char *path_below(const char *path, const char *directory)
+{
+    struct str base =
+        str_from(directory + (text_has_head(directory, ".", '/') ? 2 : 0));
+    path += text_has_head(path, ".", '/') ? 2 : 0;
+    base.len -= str_ends(base, STR_LIT("/")) ? 1 : 0;
+    bool is_below = base.len > 0 && str_starts(str_from(path), base)
+                    && (path[base.len] == '/' || path[base.len] == '\0');
+    return is_below ? path + base.len : NULL;
+}
+
+/* A default checkpoint to resume from moves with the output directory that it is in.
+ * Otherwise all trials would continue one earlier run. */
+static void separate_checkpoint(struct inference *init, struct setting *setting)
+{
+    const char *path = setting->default_value;
+    bool resumes = meaning_has_name(setting, "resume* restore*");
+    bool in_output = false;
+    for (size_t i = 0; i < init->settings.list.len; i++) {
+        const struct setting *output = &init->settings.list.ptr[i];
+        const char *rest = output->assigned != NULL && output->default_value != NULL
+                               ? path_below(path, output->default_value)
+                               : NULL;
+        in_output |= rest != NULL;
+        if (rest != NULL && resumes && !setting->given && is_settable(setting)) {
+            rest +=
+                rest[0] == '/' && str_ends(str_from(output->assigned), STR_LIT("/"));
+            setting->assigned =
+                draft_keep(&init->draft, "%s%s", output->assigned, rest);
+            return;
+        }
+    }
+    if (in_output || (resumes && (has_extension(path) || fsx_exists(path)))) {
+        vec_push(&init->draft.command_notes,
+                 draft_keep(&init->draft,
+                            DRAFT_CHECK
+                            "%s is '%s' in every trial. Change it unless all "
+                            "trials should start from that checkpoint.",
+                            setting->flag, path));
+    }
 }
 
 /* ---- files that are read back ---- */
@@ -249,6 +300,21 @@ static bool is_small_project(void)
     return bytes <= COPY_BYTES_MAX;
 }
 
+/* The copy that `config` makes only links the top-level directories in .winnowignore,
+ * so trials would still share the file. */
+static bool is_linked(const char *path)
+{
+    struct strbuf AUTO_STRBUF text = STRBUF_INIT(YAML_BYTES_MAX);
+    char *AUTO_FREE top = mem_strndup(path, strcspn(path, "/"));
+    struct ignore *rules = NULL;
+    bool linked = fsx_is_dir(top)
+                  && fsx_read_text(".winnowignore", &text, NULL) == ERR_OK
+                  && ignore_parse(strbuf_str(&text), &rules, NULL) == ERR_OK
+                  && ignore_matches(rules, top, true);
+    ignore_destroy(rules);
+    return linked;
+}
+
 static void protect_shared_file(struct inference *init, const char *path)
 {
     struct draft *draft = &init->draft;
@@ -257,7 +323,7 @@ static void protect_shared_file(struct inference *init, const char *path)
                           || strstr(inference_command(init), "../") != NULL;
     if (is_inside
         && (init->config_in_place || (!leaves_project && is_small_project()))) {
-        init->copy_project = true;
+        init->copy_project = !init->config_in_place || is_linked(path);
         vec_push(
             &draft->command_notes,
             draft_keep(
@@ -280,6 +346,57 @@ static void protect_shared_file(struct inference *init, const char *path)
                         path));
 }
 
+/* ---- trials that run in a copy ---- */
+
+/* The copy is deleted after the trial, so its outputs must be stored. */
+static void keep_outputs(struct inference *init)
+{
+    struct strbuf AUTO_STRBUF list = STRBUF_INIT(YAML_BYTES_MAX);
+    struct draft *draft = &init->draft;
+    for (size_t i = 0; i < init->settings.list.len; i++) {
+        const char *path = text_or(init->settings.list.ptr[i].assigned, "");
+        const char *name = strstr(path, ATTEMPT_NAME);
+        if (name == NULL || path[0] == '/' || strstr(path, "..") != NULL) {
+            continue;
+        }
+        path += text_has_head(path, ".", '/') ? 2 : 0;
+        const char *rest = name + strlen(ATTEMPT_NAME);
+        const char *pattern =
+            draft_text(draft, draft_keep(draft, "%.*s*-*-*%s", (int)(name - path), path,
+                                         rest[0] == '.' ? rest : "/**/*"));
+        if (strstr(strbuf_cstr(&list), pattern) == NULL) {
+            strbuf_addf(&list, "%s%s", list.len > 0 ? ", " : "", pattern);
+        }
+    }
+    if (list.len > 0) {
+        draft_add_key(draft, "artifacts", draft_keep(draft, "[%s]", strbuf_cstr(&list)),
+                      "kept from each trial's temporary copy of the project");
+    } else if (contains_any(strbuf_str(&init->source), "save|dump(")) {
+        vec_push(&draft->command_notes, "Files that a trial saves in its copy of the "
+                                        "project are deleted afterwards. "
+                                        "To keep them, list them in `artifacts`.");
+    }
+}
+
+static void check_outer_paths(struct inference *init)
+{
+    struct pattern_match match = { .end = 0 };
+    find("[\"'](?<path>\\.\\./[^\"'\\n]{0,80})", strbuf_str(&init->source), &match);
+    struct str path = match.groups[0];
+    for (size_t i = 0; i < init->settings.list.len; i++) {
+        const char *value = text_or(init->settings.list.ptr[i].default_value, "");
+        path = text_has_head(value, "..", '/') ? str_from(value) : path;
+    }
+    if (path.len > 0) {
+        vec_push(&init->draft.command_notes,
+                 draft_keep(&init->draft,
+                            DRAFT_CHECK
+                            "trials run in a copy of the project, where '%.*s' is "
+                            "missing. Make such paths absolute.",
+                            STR_ARG(path)));
+    }
+}
+
 void outputs_separate(struct inference *init)
 {
     if (init->hydra_changes_directory) {
@@ -287,9 +404,20 @@ void outputs_separate(struct inference *init)
     }
     for (size_t i = 0; i < init->settings.list.len; i++) {
         struct setting *setting = &init->settings.list.ptr[i];
-        bool is_settable = setting->form != FORM_ENTRY || setting->key != NULL;
-        if (is_settable && is_output(init, setting)) {
+        bool holds_config =
+            init->config_in_place
+            && path_below(init->config, text_or(setting->default_value, "")) != NULL;
+        if (is_settable(setting) && !holds_config && is_output(init, setting)) {
             setting->assigned = separate_path(init, setting);
+        }
+    }
+    for (size_t i = 0; i < init->settings.list.len; i++) {
+        struct setting *setting = &init->settings.list.ptr[i];
+        if (setting->assigned == NULL && setting->default_value != NULL
+            && !contains_any(str_from(setting->default_value), "{|}")
+            && meaning_has_name(setting,
+                                "resume* restore* load* *checkpoint* *ckpt*")) {
+            separate_checkpoint(init, setting);
         }
     }
     bool uses_run_directory =
@@ -297,5 +425,9 @@ void outputs_separate(struct inference *init)
     const char *shared = uses_run_directory ? NULL : find_shared_file(init);
     if (shared != NULL) {
         protect_shared_file(init, shared);
+    }
+    if (init->config_in_place || init->copy_project) {
+        keep_outputs(init);
+        check_outer_paths(init);
     }
 }

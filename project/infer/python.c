@@ -232,6 +232,15 @@ size_t python_find(struct str text, char wanted)
     return text.len;
 }
 
+bool python_is_in_string(struct str text, size_t at)
+{
+    size_t next = 0;
+    while (next < at && next < text.len) {
+        next = is_quote(text.ptr[next]) ? string_end(text, next) : next + 1;
+    }
+    return next > at;
+}
+
 struct str python_inside(struct str text, size_t at)
 {
     char opening = str_at(text, at);

@@ -37,6 +37,8 @@ struct str python_assigned(struct str source, struct str name);
 
 /* The index of the first `wanted` outside strings and brackets, or text.len. */
 size_t python_find(struct str text, char wanted);
+/* Whether byte `at` is inside a string literal. */
+bool python_is_in_string(struct str text, size_t at);
 /* The text between the bracket at `at` and the one that closes it. */
 struct str python_inside(struct str text, size_t at);
 /* The arguments of the first call that begins with `opening`, such as "open(". The

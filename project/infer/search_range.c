@@ -65,7 +65,7 @@ static void
 put_near_one(const struct setting *setting, double default_value, struct strbuf *out)
 {
     if (default_value > 0.5 && default_value < 1) {
-        double gap = 1 - default_value;
+        double gap = number_round(1 - default_value, DIGITS);
         put_range(setting, "float", fmax(0, 1 - 5 * gap), 1 - gap / 10, false, out);
     } else {
         put_range(setting, "float", 0, 0.99, false, out);

@@ -45,6 +45,9 @@ struct setting {
     const char *dest; /* the attribute that the source declares for it; may be NULL */
     const char *uses; /* lines of the source that mention it */
     const char *key;  /* its key in the config file; NULL: none */
+    const char *override; /* the user's argument that sets the key too; may be NULL */
+    const char
+        *anchor; /* the section that has it, if others repeat that; may be NULL */
     const char *excluded; /* why it must not be searched; NULL: its name decides */
     const char *doubt;    /* why it is at most offered; NULL: its name decides */
     const char *assigned; /* a value, with placeholders, that trials get; NULL: none */

@@ -11,6 +11,7 @@
 #include "base/sys/fsx.h"
 #include "base/text.h"
 #include "core/config/config_file.h"
+#include "project/infer/meaning.h"
 
 enum {
     DEPTH_MAX = 32,
@@ -21,6 +22,8 @@ struct walk {
     const struct document *doc;
     struct settings *out;
     size_t visits;
+    const char *anchor; /* the innermost enclosing map that has aliases */
+    int aliases;        /* followed to get here */
 };
 
 static bool is_too_big(const struct walk *walk)
@@ -82,6 +85,9 @@ static void add_leaf(struct walk *walk, const char *name, uint32_t index)
     struct setting setting = setting_named(walk->out, str_from(name));
     setting.form = FORM_PLAIN;
     setting.untyped = true;
+    if (walk->anchor != NULL && walk->aliases == 0 && node->aliases == 0) {
+        setting.anchor = settings_keep(walk->out, str_from(walk->anchor));
+    }
     if (node->kind == DOC_LIST && node->len > 0) {
         text = print_list(walk, index, &list) ? strbuf_str(&list) : STR_LIT("[…]");
     }
@@ -96,6 +102,18 @@ static void add_leaf(struct walk *walk, const char *name, uint32_t index)
         setting.excluded = "computed from other settings";
     }
     *settings_add(walk->out, &setting) = setting;
+}
+
+/* After `lr: &lr 0.1`, a parameter for `optim.lr: *lr` would override the one for `lr`.
+ */
+static void exclude_alias(struct walk *walk, const char *name, uint32_t target)
+{
+    const struct doc_node *key = &walk->doc->nodes.ptr[target - 1];
+    const struct setting original = { .flag = text_or(key->text, "") };
+    struct setting *alias = settings_find(walk->out, str_from(name));
+    if (alias != NULL && key->is_key && meaning_is_same(alias, &original)) {
+        alias->excluded = "an alias, which follows the value that it refers to";
+    }
 }
 
 static void add_node(struct walk *walk, const char *name, uint32_t index, int depth);
@@ -128,13 +146,24 @@ static void add_map(struct walk *walk, const char *name, uint32_t map, int depth
             const char *text = text_or(node_at(walk, key)->text, "?");
             uint32_t value = document_resolve(walk->doc, nodes[key].after);
             bool is_merge = strcmp(text, "<<") == 0;
+            const char *outer = walk->anchor;
+            int is_alias = is_merge || value != nodes[key].after ? 1 : 0;
+            walk->aliases += is_alias;
+            if (nodes[value].kind == DOC_MAP && nodes[value].aliases > 0) {
+                walk->anchor = text;
+            }
             if (is_merge && pass == 0) {
                 add_merged(walk, name, value, depth);
             } else if (!is_merge && pass == 1) {
                 char *AUTO_FREE inner =
                     mem_printf("%s%s%s", name, name[0] != '\0' ? "." : "", text);
                 add_node(walk, inner, value, depth + 1);
+                if (is_alias && nodes[value].kind == DOC_SCALAR) {
+                    exclude_alias(walk, inner, value);
+                }
             }
+            walk->aliases -= is_alias;
+            walk->anchor = outer;
         }
     }
 }

@@ -168,8 +168,8 @@ static struct str leading_name(struct str text)
     return str_sub(text, 0, len);
 }
 
-/* Notes `metrics` for `wandb.log(metrics)`, so that `metrics = {…}` counts as logged.
- */
+/* Notes `metrics` for `wandb.log(metrics)` and `wandb.log({**metrics})`, so that
+ * `metrics = {…}` counts as logged. */
 static void find_logged_variables(struct scan *scan)
 {
     struct str rest = scan->source;
@@ -177,9 +177,14 @@ static void find_logged_variables(struct scan *scan)
     while (str_split_next(&rest, '\n', &line)) {
         struct str arguments = { 0 };
         enum metric_origin origin = origin_of_call(line, &arguments);
+        size_t unpacked = str_find(arguments, STR_LIT("**"));
+        if (str_at(arguments, 0) == '{' && unpacked < arguments.len) {
+            arguments = str_sub(arguments, unpacked + 2, SIZE_MAX);
+        }
         struct str name = leading_name(arguments);
-        char after = str_at(arguments, name.len);
-        if (name.len > 0 && (after == ')' || after == ',')) {
+        if (name.len > 0 && !str_eq_c(name, "self")
+            && contains_any(str_trim(str_sub(arguments, name.len, 2)), ")|,|}")
+            && str_at(arguments, name.len) != '(') {
             map_str_set(&scan->logged[origin], name, NULL);
         }
     }
@@ -243,7 +248,8 @@ static void scan_line(struct scan *scan, struct str line)
     while (find_next(scan->labels, line, &match)) {
         /* A format string is usually printed, if not by this statement. */
         bool formats = !contains_any(match.whole, "\"|'") && !is_path;
-        if (origin == ORIGIN_OUTPUT || (origin == ORIGIN_UNKNOWN && formats)) {
+        if ((origin == ORIGIN_OUTPUT || (origin == ORIGIN_UNKNOWN && formats))
+            && python_is_in_string(line, (size_t)(match.whole.ptr - line.ptr))) {
             add_candidate(scan, line, name_in(&match), ORIGIN_OUTPUT);
         }
     }
@@ -390,6 +396,35 @@ static bool find_staged(struct str source, struct inferred_objective *out)
     return true;
 }
 
+/* Validation metrics are often named in a loop: f"val_{key}" or "val_" + key. The key
+ * is taken to be the first usual one that the source has. */
+static bool find_prefixed(const struct scan *scan, struct inferred_objective *out)
+{
+    static const char *const keys[] = { "loss", "accuracy", "acc", "return", "reward" };
+    struct pattern *AUTO_COMPILED prefixed =
+        find_compile("[\"'](?<before>e?val[\\w/]*[/_])(?:\\{(?:k|key|name|metric)\\}"
+                     "(?<after>\\w*)[\"']|[\"'] *\\+ *(?:k|key|name|metric)\\b)");
+    struct pattern_match match = { .end = 0 };
+    if (!find_next(prefixed, scan->source, &match)) {
+        return false;
+    }
+    struct str line =
+        python_line_at(scan->source, (size_t)(match.whole.ptr - scan->source.ptr));
+    for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
+        char *AUTO_FREE quoted = mem_printf("\"%s\"|'%s'", keys[i], keys[i]);
+        if (contains_any(scan->source, quoted)) {
+            struct str arguments = { 0 };
+            enum metric_origin origin = origin_of_call(line, &arguments);
+            (void)snprintf(out->metric, sizeof out->metric, "%.*s%s%.*s",
+                           STR_ARG(match.groups[0]), keys[i], STR_ARG(match.groups[1]));
+            out->origin = origin != ORIGIN_UNKNOWN ? origin : ORIGIN_OUTPUT;
+            out->max = i > 0;
+            return true;
+        }
+    }
+    return false;
+}
+
 struct inferred_objective source_objective(struct str source)
 {
     struct inferred_objective guess = { .origin = ORIGIN_OUTPUT };
@@ -400,16 +435,18 @@ struct inferred_objective source_objective(struct str source)
     scan_source(&scan);
     const struct candidate *best = best_of(&scan);
     if (((best == NULL || best->rank < RANK_VALID_MAX) && find_staged(source, &guess))
+        || ((best == NULL || best->rank < RANK_HELD_OUT)
+            && find_prefixed(&scan, &guess))
         || best == NULL) {
         return guess;
     }
     (void)snprintf(guess.metric, sizeof guess.metric, "%.*s", STR_ARG(best->name));
     guess.origin = best->origin;
     guess.max = best->max;
-    /* The only loss of a neural network is most likely that of its training data. */
+    /* The only metric of a neural network is most likely that of its training data. */
     bool is_training =
         best->rank == RANK_TRAIN
-        || (best->rank == RANK_LOSS && str_contains(source, ".backward("));
+        || (best->rank < RANK_HELD_OUT && str_contains(source, ".backward("));
     guess.sure = best->rank >= RANK_TEST
                  || (scan.len == 1 && !is_training && best->origin != ORIGIN_UNKNOWN);
     list_others(&scan, best, &guess);

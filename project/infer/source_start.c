@@ -136,14 +136,16 @@ static bool walk_definition(struct walk *walk, size_t at, int depth)
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): bounded by CALL_DEPTH_MAX */
-static bool walk_call(struct walk *walk, struct str name, int depth)
+static bool walk_call(struct walk *walk, struct str name, bool is_attribute, int depth)
 {
     if (depth > CALL_DEPTH_MAX || !map_str_has(&walk->names, name)) {
         return false;
     }
     for (size_t i = 0; i < walk->definitions.len; i++) {
         struct definition *definition = &walk->definitions.ptr[i];
-        if (!definition->visited && str_eq(definition->name, name)) {
+        if (!definition->visited && str_eq(definition->name, name)
+            && (is_attribute
+                || !str_contains(walk->lines.ptr[definition->line], "(self"))) {
             definition->visited = true;
             if (walk_definition(walk, definition->line, depth)) {
                 return true;
@@ -164,7 +166,8 @@ static bool walk_calls(struct walk *walk, struct str line, int depth)
             start--;
         }
         if (start < end
-            && walk_call(walk, str_sub(line, start, end - start), depth + 1)) {
+            && walk_call(walk, str_sub(line, start, end - start),
+                         start > 0 && line.ptr[start - 1] == '.', depth + 1)) {
             return true;
         }
     }

@@ -102,18 +102,36 @@ static bool has_unnamed_uses(struct str source)
     return false;
 }
 
+/* Whether a dictionary gives it a number: {"lr": 0.1} or dict(lr=0.1). */
+static bool has_preset(const struct setting *setting)
+{
+    char *AUTO_FREE identifier = setting_identifier(setting);
+    char *AUTO_FREE preset = mem_printf(
+        "(?:[\"']\\Q%s\\E[\"'] *:|(?:dict|update)\\(.*\\b\\Q%s\\E *=) *[-.0-9]",
+        identifier, identifier);
+    return finds(preset, str_from(setting->uses));
+}
+
 void source_find_uses(struct str source, struct settings *settings)
 {
     bool *AUTO_FREE unused = mem_alloc_array(settings->list.len, sizeof *unused);
     size_t checked = 0;
     size_t unused_len = 0;
+    /* Hugging Face's Trainer reads the keys that the script does not declare. */
+    bool library_reads_keys =
+        contains_any(source, "HfArgumentParser(|TrainingArguments(**");
+    bool updates =
+        finds("(?:vars\\(\\w+\\)|" NAMESPACE "\\.__dict__)\\.update\\(", source);
     for (size_t i = 0; i < settings->list.len; i++) {
         struct setting *setting = &settings->list.ptr[i];
         struct use use = find_uses(source, settings, setting);
         if (use.overwritten) {
             setting->excluded = "the program overwrites it";
         }
-        if (setting->dest != NULL || setting->key != NULL) {
+        if (updates && setting_is_option(setting) && has_preset(setting)) {
+            setting->doubt = "the program may overwrite it with a preset";
+        }
+        if (setting->dest != NULL || (setting->key != NULL && !library_reads_keys)) {
             unused[i] = setting->dest != NULL ? !use.accessed : !use.mentioned;
             unused_len += unused[i] ? 1 : 0;
             checked++;

@@ -71,7 +71,7 @@ static void set_default(struct str source,
     setting_set_default(out, key, literal);
 }
 
-/* Reads `{"lr": 0.1}` or `dict(lr=0.1)`. Returns false for other expressions. */
+/* Reads `{"lr": 0.1}` or `dict(lr=0.1)`. Returns false if there may be other keys. */
 static bool
 read_defaults(struct str source, struct str expression, struct settings *out)
 {
@@ -83,19 +83,19 @@ read_defaults(struct str source, struct str expression, struct settings *out)
     struct str items =
         python_inside(expression, is_call ? str_chr(expression, '(') : 0);
     struct str item = { 0 };
+    bool complete = true;
     while (python_next_item(&items, ',', &item)) {
         size_t at = python_find(item, is_call ? '=' : ':');
         struct str name = str_trim(str_sub(item, 0, at));
         name = is_call ? name : python_string(name);
         if (at == item.len) {
-            return false; /* `**more` may supply any key */
-        }
-        if (finds("^[A-Za-z_][\\w-]*$", name)) {
+            complete = false; /* `**more` and `vars(args)` may supply any key */
+        } else if (finds("^[A-Za-z_][\\w-]*$", name)) {
             set_default(source, out, add_key(out, name),
                         str_trim(str_sub(item, at + 1, SIZE_MAX)));
         }
     }
-    return true;
+    return complete;
 }
 
 /* Reads the keys that one statement uses. `complete`: a key without a known default has
@@ -132,8 +132,17 @@ static void read_accesses(struct str source,
     }
 }
 
+/* Whether a function gets the whole config, and may read it under another name. */
+static bool is_passed_on(struct str source, const char *config)
+{
+    char *AUTO_FREE text = mem_printf(
+        "(?m)^(?! *def |.*\\b(?:print|init|info)\\().*\\w\\((?:.*[,=])? *%s *[,)]",
+        config);
+    return finds(text, source);
+}
+
 /* A key that is only passed to wandb.init() documents the run, and has no effect. */
-static void exclude_unread(struct settings *out)
+static void exclude_unread(struct str source, bool passed_on, struct settings *out)
 {
     bool any_read = false;
     for (size_t i = 0; i < out->list.len; i++) {
@@ -142,7 +151,10 @@ static void exclude_unread(struct settings *out)
     }
     for (size_t i = 0; any_read && i < out->list.len; i++) {
         struct setting *key = &out->list.ptr[i];
-        if (key->form == FORM_ENTRY && key->dest == NULL) {
+        char *AUTO_FREE access =
+            mem_printf("\\.\\Q%s\\E\\b|\\[[\"']\\Q%s\\E[\"']\\]", key->flag, key->flag);
+        if (key->form == FORM_ENTRY && key->dest == NULL
+            && !(passed_on && finds(access, source))) {
             key->excluded = "the source never reads it from wandb.config";
         }
     }
@@ -170,6 +182,6 @@ void source_read_wandb(struct str source, struct settings *out)
         read_accesses(source, line, access, complete, out);
     }
     if (!contains_any(source, "(**|, **")) {
-        exclude_unread(out);
+        exclude_unread(source, is_passed_on(source, config), out);
     }
 }

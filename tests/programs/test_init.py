@@ -207,6 +207,104 @@ print(f"val_loss={open(PATH).read()}")
     Draft(lab).has("run: {parallel: 1}", "CHECK: the program writes and reads back '../best.pt'")
 
 
+def options(*declarations):
+    return ("import argparse, json, os\nfrom record import record\np = argparse.ArgumentParser()\n"
+            + "".join(f"p.add_argument({text})\n" for text in declarations) + "a = p.parse_args()\n")
+
+
+LR = "'--lr', type=float, default=0.1"
+
+
+def unused_sections(lab):
+    for config, section, searched in (
+            ("defaults: &d {lr: 0.1}\nrun: {<<: *d}\n", "'run'", ["run.lr"]),
+            ("enc: &e {dropout: 0.1}\ndec: *e\n", "'enc'", ["enc.dropout", "dec.dropout"]),
+            ("lr: &lr 0.1\nrun: {lr: *lr}\n", "'run'", ["lr"]),
+            ("mnist: {lr: 0.1}\ncifar: {lr: 0.2}\n", "a.dataset", ["cifar.lr"]),
+            ("mnist: {lr: 0.1}\ncifar: &c {lr: 0.2}\nsvhn: *c\n", "a.dataset", ["cifar.lr"])):
+        lab.write("c.yaml", config)
+        script(lab, options("'--dataset', default='cifar'")
+               + f"fit(**load(open('c.yaml'))[{section}])\n")
+        equal(Draft(lab).searched, searched, config)
+
+
+def overridden_keys(lab):
+    lab.write("c.json", '{"train": {"lr": 0.1, "momentum": 0.8}}')
+    script(lab, options("'-c', '--config', required=True", "'--set', nargs='*'") + """
+c = json.load(open(a.config))["train"]
+c.update({k[6:]: float(v) for k, v in (item.split("=") for item in a.set)})
+record(**{"train.lr": c["lr"], "train.momentum": c["momentum"]})
+print(f"val_loss={c['lr']}")
+""")
+    draft = Draft(lab, "-c", "c.json", "--set", "train.lr=0.01")
+    equal(draft.arguments, "-c {config} --set train.lr={train.lr}")
+    draft.has("guess: 0.01", "{float: [0, 0.98], guess: 0.8}")
+    run_and_compare(lab)
+    lab.write("run.sh", f'{sys.executable} train.py --set train.lr=0.01 "$@"\n')
+    text = lab.winnow("init", "-o", "-", "sh", "run.sh", "-c", "c.json").out
+    assert "\n  train.momentum:" in text and "\n  train.lr:" not in text, text
+
+
+def layered_files(lab):
+    lab.write("base.json", '{"lr": 0.1, "dropout": 0.2}')
+    lab.write("exp.json", '{"lr": 0.001}')
+    script(lab, options("'--name'") + "c = json.load(open('base.json'))\n"
+           "c.update(json.load(open(f'{a.name}.json')))\nfit(**c)\n")
+    draft = Draft(lab, "--name", "exp")
+    equal(draft.searched, ["dropout"])
+    draft.has("exp.json sets it too", "CHECK: 'exp.json' has some of the same settings")
+    script(lab, options("'--config', nargs='+'") + "fit(**merge(a.config))\n")
+    draft = Draft(lab, "--config", "base.json", "exp.json")
+    equal((draft.arguments, draft.searched), ("--config base.json exp.json", ["dropout"]))
+    script(lab, options(LR, "'--dropout', type=float, default=0.1")
+           + "PRESET = {'dropout': 0.4}\nvars(a).update(PRESET)\nfit(a.lr, a.dropout)\n")
+    equal(Draft(lab).searched, ["lr"])
+
+
+def outputs_in_a_copy(lab):
+    os.makedirs(lab.path("exp"))
+    os.makedirs(lab.path("tmp"))
+    lab.write(".winnowignore", "tmp/\n")
+    lab.write("exp/params.json", '{"lr": 0.1, "output_dir": "out"}')
+    script(lab, options("'--model_dir', default='exp'") + """
+c = json.load(open(os.path.join(a.model_dir, 'params.json')))
+os.makedirs(c['output_dir'])
+os.makedirs('tmp', exist_ok=True)
+json.dump(c['lr'], open(os.path.join(c['output_dir'], 'model.json'), 'w'))
+assert not os.path.exists('tmp/best'), "another trial was here"
+json.dump(c['lr'], open('tmp/best', 'w'))
+record(lr=c['lr'])
+print(f"val_loss={json.load(open('tmp/best'))}")
+""")
+    Draft(lab).has("path: exp/params.json", "project: {copy: true}")
+    run_and_compare(lab)
+    assert "/model.json" in lab.winnow("artifacts", "last/1").out
+    lab.write("exp/params.json", '{"lr": 0.1, "data_dir": "../data"}')
+    Draft(lab).has("CHECK: trials run in a copy of the project, where '../data' is missing")
+
+
+def checkpoints_to_resume(lab):
+    script(lab, options(LR, "'--out', default='runs/exp'", "'--resume', default='runs/exp/last.pt'")
+           + "os.makedirs(a.out)\nsave(fit(a.lr, a.resume), a.out)\n")
+    Draft(lab).has(f"--out=runs/exp/{ATTEMPT} --resume=runs/exp/{ATTEMPT}/last.pt")
+    Draft(lab, "--resume", "old.pt").has("CHECK: --resume is 'old.pt' in every trial")
+
+
+def objectives(lab):
+    for text, *parts in (
+            ("def f():\n    return {'a': 1}\nprint(f'loss: {x}')\n", "{metric: loss,"),
+            ("x.backward()\nprint(f'Reward: {x}')\n", "CHECK: is this the metric"),
+            ("logs['eval_return'] = x\nwandb.log({'speed': 1, **logs})\n",
+             "{metric: eval_return, goal: max}", "metrics: [wandb]"),
+            ("w = SummaryWriter('tb')\nstats = {'return': x}\nw.add_scalar(f'eval/mean_{k}s', v)\n",
+             "eval/mean_returns", "goal: max", "{tensorboard: tb}"),
+            ("log = {'loss': x}\nlog.update({'val_' + k: v})\n", "{metric: val_loss, goal: min}"),
+            ("print(self)\nself.r['test_auc'] = x\nprint(f'Test set AUC: {x}')\n",
+             "{metric: Test set AUC,")):
+        script(lab, options(LR) + text)
+        Draft(lab).has(*parts)
+
+
 def metric_sources(lab):
     head = """import argparse
 p = argparse.ArgumentParser()
@@ -246,6 +344,9 @@ wandb.log({"train/loss": a, "val/loss": b})
     draft = Draft(lab)
     equal((draft.arguments, draft.searched), ("", ["learning_rate", "dropout", "batch_size"]))
     draft.has("wandb: true", "metrics: [wandb]", "val/loss", "momentum=0.9: the source never reads")
+    script(lab, options(LR) + "wandb.init(config=dict(vars(a), momentum=0.9, dropout=0.1))\n"
+           "cfg = wandb.config\ndef net(h):\n    return h.dropout\nfit(a.lr, cfg.momentum)\nnet(cfg)\n")
+    equal(Draft(lab).searched, ["lr", "momentum", "dropout"])
 
 
 def prints_help(lab, text, config="", more=""):
@@ -312,6 +413,13 @@ def hugging_face(lab):
     draft.has(f"--output_dir out/{ATTEMPT}", "--eval_strategy=steps --eval_steps=0.1",
               "--do_eval=true", "{metric: eval_loss, goal: min}")
     Draft(lab).has(f"--output_dir=outputs/{ATTEMPT}", "--eval_strategy=epoch")
+    draft = Draft(lab, "--evaluation_strategy", "steps", "--metric_for_best_model", "spearman")
+    draft.has("{metric: eval_spearman, goal: max}")
+    assert "--eval_strategy" not in draft.arguments, draft.text
+    lab.write("a.json", '{"learning_rate": 2e-4, "per_device_train_batch_size": 4}')
+    script(lab, "import no_such_module\np = HfArgumentParser(TrainingArguments)\n"
+           "p.parse_args_into_dataclasses()\nt, = p.parse_json_file(path)\nprint(t.learning_rate)\n")
+    equal(Draft(lab, "a.json").searched, ["learning_rate", "per_device_train_batch_size"])
 
 
 def mlproject_names(lab):
@@ -333,4 +441,6 @@ def mlproject_names(lab):
 
 main(only_hyperparameters_are_searched, nothing_is_trained, the_real_error_is_shown,
      declarations_without_help, config_files, config_with_anchors, files_that_are_read_back,
-     metric_sources, wandb_config, lightning_cli, hydra, hugging_face, mlproject_names)
+     unused_sections, overridden_keys, layered_files, outputs_in_a_copy, checkpoints_to_resume,
+     objectives, metric_sources, wandb_config, lightning_cli, hydra, hugging_face,
+     mlproject_names)
