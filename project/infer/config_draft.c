@@ -441,6 +441,15 @@ static bool includes_files(const struct settings *keys)
     return false;
 }
 
+/* `"./" + args.config` fails with the absolute path of a copy. */
+static bool is_prefixed(const struct inference *init, const struct setting *setting)
+{
+    char *AUTO_FREE identifier = setting_identifier(setting);
+    char *AUTO_FREE prefixed =
+        mem_printf("/(?:[\"'] *\\+ *|\\{)\\w+\\.\\Q%s\\E\\b", identifier);
+    return finds(prefixed, strbuf_str(&init->source));
+}
+
 static void use_config(struct inference *init,
                        const struct candidates *found,
                        const struct candidate *chosen)
@@ -454,7 +463,8 @@ static void use_config(struct inference *init,
     }
     bool is_alone = chosen->setting != GIVEN_NO_SETTING && occurrences == 1
                     && !init->settings.list.ptr[chosen->setting].many;
-    init->config_in_place |= !is_alone;
+    init->config_in_place |=
+        !is_alone || is_prefixed(init, &init->settings.list.ptr[chosen->setting]);
     if (is_alone) {
         init->settings.list.ptr[chosen->setting].assigned =
             init->config_in_place ? chosen->path : "{config}";

@@ -150,6 +150,15 @@ bool frameworks_read_jsonargparse(struct inference *init)
     struct err ignored = { 0 };
     const struct setting *print = find_setting(init, "--print_config");
     settings_init(&keys);
+    if (init->is_lightning_unstarted) {
+        take_named_files(init);
+        find_option(init, "trainer.default_root_dir");
+        vec_push(
+            &init->draft.command_notes, DRAFT_CHECK
+            "the program did not start, so settings and loggers that are not in its "
+            "config file are unknown.");
+        return true;
+    }
     if (print == NULL || !str_contains(str_from(print->description), "and exit")) {
         return false;
     }
@@ -230,7 +239,8 @@ static void choose_cli_logger(struct inference *init, const char *directory)
         assign(init, find_option(init, "trainer.logger.init_args.save_dir")->flag,
                directory);
         assign(init, find_option(init, "trainer.logger.init_args.name")->flag, "logs");
-    } else if (str_eq_nocase_c(value, "false")) {
+    } else if (str_eq_nocase_c(value, "false")
+               || (init->is_lightning_unstarted && logger.len + value.len == 0)) {
         assign(init, "--trainer.logger", "true");
     } else if (logger.len > 0 || (value.len > 0 && !str_eq_nocase_c(value, "true"))) {
         assign(init, "--trainer.logger+", "CSVLogger");

@@ -26,7 +26,9 @@ struct inference {
     struct strbuf mlproject;
     struct inferred_objective objective;
     struct draft draft;
-    bool ignores_arguments; /* the source does not read the command line */
+    bool ignores_arguments;      /* the source does not read the command line */
+    bool is_lightning_unstarted; /* a LightningCLI that failed; only its files are known
+                                  */
     bool is_hydra;
     bool hydra_changes_directory; /* to the run directory, as before Hydra 1.2 */
     const char *config;        /* the file that each trial gets a copy of; NULL: none */

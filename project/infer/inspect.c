@@ -83,17 +83,20 @@ static void find_error(struct str output, struct strbuf *out)
     error_line(output, out);
 }
 
-static void warn_no_help(struct inference *init, enum err_code code, struct str error)
+static void warn_no_help(struct inference *init,
+                         enum err_code code,
+                         struct str error,
+                         const char *fallback)
 {
     const char *command = inference_command(init);
     if (code == ERR_TIMEOUT) {
         init->warn("'%s --help' printed no help and was killed after %d s%s", command,
-                   (int)(timeout_ms(init) / 1000), fallback_of(init));
+                   (int)(timeout_ms(init) / 1000), fallback);
     } else if (code != ERR_OK) {
         init->warn("'%s --help' failed%s%.*s%s", command, error.len > 0 ? ": " : "",
-                   STR_ARG(error), fallback_of(init));
+                   STR_ARG(error), fallback);
     } else {
-        init->warn("'%s --help' printed no options%s", command, fallback_of(init));
+        init->warn("'%s --help' printed no options%s", command, fallback);
     }
 }
 
@@ -169,6 +172,15 @@ static void read_help(struct inference *init, enum err_code code)
     }
 }
 
+static bool names_config(const struct inference *init)
+{
+    char *const *word = init->program.words;
+    while (*word != NULL && !config_is_path(*word)) {
+        word++;
+    }
+    return *word != NULL;
+}
+
 static enum err_code read_by_starting(struct inference *init, struct err *err)
 {
     struct strbuf AUTO_STRBUF error = STRBUF_INIT(YAML_BYTES_MAX);
@@ -191,13 +203,20 @@ static enum err_code read_by_starting(struct inference *init, struct err *err)
         return ERR_OK;
     }
     if (is_composed && code != ERR_OK) {
-        warn_no_help(init, code, strbuf_str(&error));
+        init->is_lightning_unstarted = !init->is_hydra && names_config(init);
+        if (init->is_lightning_unstarted) {
+            init->usage.command = given_first_word(&init->program) != NULL;
+            warn_no_help(init, code, strbuf_str(&error),
+                         "; the settings were read from its config file instead");
+            return ERR_OK;
+        }
+        warn_no_help(init, code, strbuf_str(&error), "");
         return err_set(err, ERR_INVALID,
                        "cannot read the program's configuration: fix the error above");
     }
     init->usage =
         source_read(source, given_first_word(&init->program), &init->settings);
-    warn_no_help(init, code, strbuf_str(&error));
+    warn_no_help(init, code, strbuf_str(&error), fallback_of(init));
     return ERR_OK;
 }
 

@@ -135,7 +135,15 @@ static const char *add_sources(struct inference *init)
         vec_push(&init->metrics, "wandb");
         return NULL;
     case ORIGIN_UNKNOWN:
+        return "the source names this metric, but no statement that prints or logs it "
+               "was "
+               "found. If `winnow plan FILE --try` does not show it, print it as "
+               "`NAME=VALUE`.";
     case ORIGIN_OUTPUT:
+        if (init->objective.pattern[0] != '\0') {
+            objective_add_source(init, "pattern", init->objective.pattern, "");
+        }
+        break;
     case ORIGIN_NR:
         break;
     }

@@ -254,6 +254,7 @@ static const char *find_shared_file(struct inference *init)
     for (size_t i = 0; i < len && shared == NULL; i++) {
         const char *path = accesses[i].path;
         if (accesses[i].is_write || strchr(path, '{') != NULL
+            || strcmp(path, text_or(init->config, "")) == 0
             || path[strspn(path, "*/")] == '\0') {
             continue;
         }

@@ -50,9 +50,10 @@ enum metric_origin {
 struct inferred_objective {
     char metric[128]; /* "": none was found */
     enum metric_origin origin;
-    bool max;         /* greater is better */
-    bool sure;        /* a validation or test metric, or the only one */
-    char others[256]; /* other metrics, separated by ", " */
+    bool max;          /* greater is better */
+    bool sure;         /* a validation or test metric, or the only one */
+    char pattern[320]; /* that reads it from the output; "": none is needed */
+    char others[256];  /* other metrics, separated by ", " */
 };
 struct inferred_objective source_objective(struct str source);
 

@@ -47,6 +47,7 @@ struct scan {
     struct map_str logged[ORIGIN_NR]; /* variables that are passed to logging calls */
     struct candidate list[CANDIDATES_MAX];
     size_t len;
+    bool prints_items; /* of a dictionary: print(f"{key}: {value}") */
 };
 
 static bool matches(struct pattern *pattern, struct str text)
@@ -115,7 +116,9 @@ static void add_candidate(struct scan *scan,
                               .max = metric_is_max(meaning, &known) };
     next.rank = rank_of(scan, meaning, str_sub(line, 0, (size_t)(name.ptr - line.ptr)));
     if (origin == ORIGIN_UNKNOWN && next.rank != RANK_NONE) {
-        next.rank = next.rank >= RANK_TEST ? RANK_UNLOGGED : RANK_TRAIN;
+        bool may_be_printed = scan->prints_items && next.rank == RANK_OTHER;
+        next.rank =
+            next.rank >= RANK_TEST || may_be_printed ? RANK_UNLOGGED : RANK_TRAIN;
     }
     for (size_t i = 0; i < scan->len; i++) {
         if (str_eq(scan->list[i].name, next.name)) {
@@ -151,7 +154,7 @@ static enum metric_origin origin_of_call(struct str line, struct str *arguments_
         while (str_split_next(&calls, '|', &call)) {
             size_t at = str_find(line, call);
             if (at < line.len) {
-                *arguments_out = str_sub(line, at + call.len, SIZE_MAX);
+                *arguments_out = str_trim(str_sub(line, at + call.len, SIZE_MAX));
                 return logging_calls[i].origin;
             }
         }
@@ -282,6 +285,10 @@ static void scan_source(struct scan *scan)
     scan->keys = keys;
     scan->held_out = held_out;
     scan->training = training;
+    scan->prints_items =
+        finds("\\{(?:k|key|name)\\} *[:=] *\\{|"
+              "\\} *[:=] *\\{[^\\n]{0,20}\\.format\\((?:str\\()?(?:k|key|name)\\b",
+              scan->source);
     find_logged_variables(scan);
     while (str_split_next(&rest, '\n', &line)) {
         scan_line(scan, str_sub(line, 0, SOURCE_LINE_MAX));
@@ -425,6 +432,46 @@ static bool find_prefixed(const struct scan *scan, struct inferred_objective *ou
     return false;
 }
 
+/* In print(f"Evaluation over {n} episodes: {reward:.3f}") only the variable names the
+ * metric, so it needs a pattern. */
+static bool find_unlabeled(struct str source, struct inferred_objective *out)
+{
+    struct pattern *AUTO_COMPILED printed = find_compile(
+        "(?:print|\\.info)\\(f[\"'](?<text>(?i:eval|valid|test)(?:[\\w "
+        ":=,]|\\{[\\w.]+\\}){0,80}?"
+        "[:=] *)\\{(?<name>[A-Za-z]\\w{0,30})(?::\\.\\d[fge])?\\}[\"']\\)");
+    struct pattern_match match = { .end = 0 };
+    while (find_next(printed, source, &match)) {
+        struct strbuf AUTO_STRBUF pattern = STRBUF_INIT(SOURCE_LINE_MAX);
+        struct str text = match.groups[0];
+        bool known = false;
+        bool max = metric_is_max(match.groups[1], &known);
+        if (!known) {
+            continue;
+        }
+        for (size_t at = 0; (at = str_chr(text, '{')) < text.len;) {
+            strbuf_addf(&pattern, "%.*s\\S+", (int)at, text.ptr);
+            text = str_sub(text, str_chr(text, '}') + 1, SIZE_MAX);
+        }
+        (void)snprintf(out->pattern, sizeof out->pattern, "%s%.*s(?<%.*s>-?[0-9.]+)",
+                       strbuf_cstr(&pattern), STR_ARG(text), STR_ARG(match.groups[1]));
+        (void)snprintf(out->metric, sizeof out->metric, "%.*s",
+                       STR_ARG(match.groups[1]));
+        out->max = max;
+        return true;
+    }
+    return false;
+}
+
+/* For a held-out metric whose name is not spelled out in a logging call. */
+static bool
+find_indirect(const struct scan *scan, enum rank best, struct inferred_objective *out)
+{
+    return (best < RANK_VALID_MAX && find_staged(scan->source, out))
+           || (best < RANK_HELD_OUT
+               && (find_prefixed(scan, out) || find_unlabeled(scan->source, out)));
+}
+
 struct inferred_objective source_objective(struct str source)
 {
     struct inferred_objective guess = { .origin = ORIGIN_OUTPUT };
@@ -434,9 +481,7 @@ struct inferred_objective source_objective(struct str source)
     }
     scan_source(&scan);
     const struct candidate *best = best_of(&scan);
-    if (((best == NULL || best->rank < RANK_VALID_MAX) && find_staged(source, &guess))
-        || ((best == NULL || best->rank < RANK_HELD_OUT)
-            && find_prefixed(&scan, &guess))
+    if (find_indirect(&scan, best != NULL ? best->rank : RANK_NONE, &guess)
         || best == NULL) {
         return guess;
     }

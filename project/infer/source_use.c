@@ -43,17 +43,20 @@ find_uses(struct str source, struct settings *owner, struct setting *setting)
     struct str line = { 0 };
     struct use use = { .mentioned = false };
     bool declares = false;
+    bool is_field = false; /* `lr: float = 0.1` in a dataclass does not read the key */
     for (size_t at = 0; (at = find_word(source, name, at)) < source.len; at++) {
         if (line.ptr == NULL || source.ptr + at > line.ptr + line.len) {
             line = python_line_at(source, at);
             declares = contains_any(line, "add_argument(|DEFINE_");
+            is_field = setting->key != NULL && str_starts(str_trim(line), name)
+                       && str_at(str_trim(line), name.len) == ':';
             if (!declares && uses.len + line.len < USES_BYTES_MAX) {
                 strbuf_addf(&uses, "%.*s\n", STR_ARG(line));
             }
         }
         if (!declares) {
             size_t column = (size_t)(source.ptr + at - line.ptr);
-            use.mentioned = true;
+            use.mentioned |= !is_field;
             use.accessed |= at > 0 && strchr(".\"'", source.ptr[at - 1]) != NULL;
             use.overwritten |= is_overwritten(source, line, column, name.len);
         }
@@ -70,7 +73,7 @@ static bool has_unnamed_uses(struct str source)
         "print pprint pformat vars str repr format info debug warning write init "
         "update "
         "dump dumps safe_dump save log log_params log_hyperparams add_text dict "
-        "deepcopy "
+        "deepcopy asdict "
         "parse_args parse_known_args hasattr setattr isinstance";
     struct pattern *AUTO_COMPILED dynamic = find_compile(
         "[(,{] *\\*\\*(?!kw)|getattr\\(" NAMESPACE ", *[^\"' ]|__dict__\\.update\\(|"

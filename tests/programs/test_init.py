@@ -226,6 +226,13 @@ def unused_sections(lab):
         script(lab, options("'--dataset', default='cifar'")
                + f"fit(**load(open('c.yaml'))[{section}])\n")
         equal(Draft(lab).searched, searched, config)
+    lab.write("c.yaml", "lr: 0.1\ndropout: 0.2\n")
+    script(lab, "import no_such_module\nclass Config:\n    lr: float\n    dropout: float\n"
+           "class Agent:\n    def train(self):\n        loss.backward()\n"
+           "@pyrallis.wrap()\ndef train(config):\n    print(asdict(config), config.lr)\ntrain()\n")
+    draft = Draft(lab, "--config_path", "c.yaml")
+    equal(draft.searched, ["lr"])
+    assert "not started" not in draft.err, draft.err
 
 
 def overridden_keys(lab):
@@ -256,6 +263,8 @@ def layered_files(lab):
     script(lab, options("'--config', nargs='+'") + "fit(**merge(a.config))\n")
     draft = Draft(lab, "--config", "base.json", "exp.json")
     equal((draft.arguments, draft.searched), ("--config base.json exp.json", ["dropout"]))
+    script(lab, options("'--config'") + "fit(**load(open('./' + a.config)))\n")
+    equal(Draft(lab, "--config", "base.json").arguments, "--config base.json")
     script(lab, options(LR, "'--dropout', type=float, default=0.1")
            + "PRESET = {'dropout': 0.4}\nvars(a).update(PRESET)\nfit(a.lr, a.dropout)\n")
     equal(Draft(lab).searched, ["lr"])
@@ -293,6 +302,8 @@ def checkpoints_to_resume(lab):
 def objectives(lab):
     for text, *parts in (
             ("def f():\n    return {'a': 1}\nprint(f'loss: {x}')\n", "{metric: loss,"),
+            ("plot('val_acc', x)\n", "no statement that prints or logs it"),
+            ("m = {'accuracy': f}\nprint(f'loss={x}')\nprint(f'{k}: {v}')\n", "{metric: accuracy,"),
             ("x.backward()\nprint(f'Reward: {x}')\n", "CHECK: is this the metric"),
             ("logs['eval_return'] = x\nwandb.log({'speed': 1, **logs})\n",
              "{metric: eval_return, goal: max}", "metrics: [wandb]"),
@@ -303,6 +314,14 @@ def objectives(lab):
              "{metric: Test set AUC,")):
         script(lab, options(LR) + text)
         Draft(lab).has(*parts)
+    script(lab, options(LR) + """record(lr=a.lr)
+n, avg_reward = 10, -a.lr
+print(f"Reward: {n}")
+print(f"Evaluation over {n} episodes: {avg_reward}")
+""")
+    Draft(lab).has("{metric: avg_reward, goal: max}")
+    for trial in run_and_compare(lab):
+        equal(trial["value"], -trial["params"]["lr"])
 
 
 def metric_sources(lab):
@@ -376,6 +395,13 @@ model:
     prints_help(lab, fixture("lightning-cli.txt"),
                 config + "optimizer:\n  class_path: torch.optim.SGD\n  init_args: {lr: 0.1}\n")
     equal(Draft(lab, "fit").searched, ["model.init_args.dropout", "optimizer.init_args.lr"])
+    lab.write("c.yaml", "model: {lr: 0.1}\n")
+    script(lab, "import no_such_module, net\nLightningCLI(net.Net)\n")
+    draft = Draft(lab, "fit", "--config", "c.yaml")
+    equal(draft.arguments, "fit --config c.yaml --model.lr={model.lr} "
+          f"--trainer.default_root_dir=outputs/{ATTEMPT} --trainer.logger=true")
+    draft.has("CHECK: the program did not start")
+    assert "No module named 'no_such_module'" in draft.err, draft.err
 
 
 def hydra(lab):
