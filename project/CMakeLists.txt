@@ -9,7 +9,7 @@ target_link_libraries(points PUBLIC client analysis)
 
 # Drafts sweep files from a program's --help and source, and from other tools' files.
 add_module(infer infer convert)
-target_link_libraries(infer PUBLIC core base_sys samplers pruners)
+target_link_libraries(infer PUBLIC core base_sys packages samplers pruners)
 
 # Loads a sweep file and its project, checks them, and submits them.
 add_module(project . follow_up)
