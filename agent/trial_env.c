@@ -19,6 +19,7 @@
 #include "base/str.h"
 #include "base/text.h"
 #include "core/spec/point.h"
+#include "core/spec/spec_reproduce.h"
 #include "core/spec/sweep_spec.h"
 #include "core/value.h"
 
@@ -350,7 +351,8 @@ static void add_env(struct trial_launch *launch,
         env_add(payload, &launch->envc, "MLFLOW_RUN_ID", words->run_id->hex);
         env_add(payload, &launch->envc, "MLFLOW_TRACKING_TOKEN", words->tracking_token);
     }
-    struct run_of of = run_of_number(words->key.trial);
+    struct run_of of =
+        run_of_number(spec_number_for_program(words->spec, words->key.trial));
     add_number(launch, "WINNOW_TRIAL", of.trial);
     add_number(launch, "WINNOW_REPEAT", of.run);
     add_number(launch, "WINNOW_SEED", seed_of_run(words->spec->seed, words->key.trial));
@@ -382,7 +384,7 @@ struct command_setting trial_words_setting(const struct trial_words *words)
     return (struct command_setting){
         .folder = words->work_dir,
         .seed = seed_of_run(words->spec->seed, words->key.trial),
-        .number = words->key.trial,
+        .number = spec_number_for_program(words->spec, words->key.trial),
         .attempt = words->key.attempt,
         .run_id = words->run_id->hex,
         .artifacts = words->artifacts_dir,

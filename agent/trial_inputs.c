@@ -10,6 +10,7 @@
 
 #include "agent/agent_internal.h"
 #include "agent/process/overlay.h"
+#include "agent/process/write_watch.h"
 #include "base/limits.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
@@ -17,6 +18,7 @@
 #include "base/text.h"
 #include "core/config/trial_config.h"
 #include "project/package/ignore.h"
+#include "project/package/show.h"
 
 #define UNREAD_TAG "winnow.config.unread"
 
@@ -25,7 +27,8 @@ struct trial_inputs {
     struct strbuf merged, wandb, json;
     /* Paths; NULL: not needed. */
     char *config_path, *wandb_path, *json_path, *checkpoint_dir;
-    struct read_watch watch; /* of the config file */
+    struct read_watch watch;   /* of the config file */
+    struct write_watch shared; /* what the trial reaches through links */
 };
 
 /* ---- the working directory ---- */
@@ -43,6 +46,17 @@ static bool holds_work_dir(const struct agent *agent, const char *dir)
     return fsx_real_path(dir, &outer, NULL) == ERR_OK
            && fsx_real_path(agent->work_dir, &inner, NULL) == ERR_OK
            && (text_has_head(inner, outer, '/') || strcmp(inner, outer) == 0);
+}
+
+static bool is_environment(const char *dir)
+{
+    return has_entry(dir, "pyvenv.cfg") || has_entry(dir, "conda-meta");
+}
+
+static bool is_home(const struct agent *agent, const char *dir)
+{
+    return (has_entry(dir, "store.db") && has_entry(dir, "lock"))
+           || holds_work_dir(agent, dir);
 }
 
 static struct ignore *read_ignore(const char *project)
@@ -72,10 +86,8 @@ static void link_large_directories(const struct trial *trial)
         if (is_own || !fsx_is_dir(path)) {
             continue;
         }
-        bool is_large = has_entry(path, "pyvenv.cfg") || has_entry(path, "conda-meta")
-                        || ignore_matches(ignore, dir.name, true);
-        bool is_home = has_entry(path, "store.db") && has_entry(path, "lock");
-        if ((implied && is_large) || is_home || holds_work_dir(trial->agent, path)) {
+        bool is_large = is_environment(path) || ignore_matches(ignore, dir.name, true);
+        if ((implied && is_large) || is_home(trial->agent, path)) {
             work_copies_link(prepared->copies, dir.name);
         }
     }
@@ -101,6 +113,7 @@ trial_work_dir_take(struct trial *trial, const char **dir_out, struct err *err)
         }
         if (!packaged) {
             link_large_directories(trial);
+            work_copies_keep_outer_links(prepared->copies);
         }
     }
     trial->project = work_copy_take(prepared->copies);
@@ -161,6 +174,39 @@ struct trial_inputs *trial_inputs_create(struct trial_words *words)
     return needed ? mem_dup(&inputs, sizeof inputs) : NULL;
 }
 
+/* The trial seems to have a place of its own, but parts of it are links into the user's
+ * directory. */
+static void watch_shared(const struct trial *trial)
+{
+    const struct sweep_spec *spec = trial->sweep->spec;
+    const char *project = trial->prepared->directory;
+    const char *slash = strrchr(spec->config->path, '/');
+    if (trial->prepared->project.fd >= 0
+        || spec->project.copying == PROJECT_COPYING_ON) {
+        return;
+    }
+    if (!spec->project.needs_copy) {
+        if (slash != NULL && str_is_inner_path(str_from(spec->config->path))) {
+            AUTO_FREE char *dir =
+                mem_printf("%s/%.*s", project, (int)(slash - spec->config->path),
+                           spec->config->path);
+            write_watch_add(&trial->inputs->shared, dir);
+        }
+        return;
+    }
+    struct ignore *ignore = read_ignore(project);
+    AUTO_DIR struct dir dir = dir_open(project);
+    while (ignore != NULL && dir_next(&dir)) {
+        AUTO_FREE char *path = fsx_path_join(project, dir.name);
+        if (!ignore_matches(NULL, dir.name, true)
+            && ignore_matches(ignore, dir.name, true) && !is_environment(path)
+            && !is_home(trial->agent, path)) {
+            write_watch_add(&trial->inputs->shared, path);
+        }
+    }
+    ignore_destroy(ignore);
+}
+
 static enum err_code write_config(struct trial *trial, struct err *err)
 {
     const struct sweep_spec *spec = trial->sweep->spec;
@@ -182,6 +228,7 @@ static enum err_code write_config(struct trial *trial, struct err *err)
         AUTO_FREE char *dir = fsx_path_join(trial->scratch->dir, "config");
         code = overlay_create(dir, from, inner, bytes, err);
     }
+    watch_shared(trial);
     /* Another node's reads may not show here. */
     if (code == ERR_OK && spec->run.resources.nodes == 1) {
         read_watch_begin(&inputs->watch, inputs->config_path);
@@ -230,7 +277,23 @@ void trial_inputs_keep(struct trial *trial)
     artifacts_log(trial, &nobody, fsx_fd_take(&fd), str_from(name));
 }
 
-void trial_inputs_check(struct trial *trial)
+static void check_shared(struct trial *trial)
+{
+    const char *path = trial->inputs != NULL && !trial->prepared->sharing_told
+                           ? write_watch_find(&trial->inputs->shared)
+                           : NULL;
+    if (path == NULL) {
+        return;
+    }
+    AUTO_FREE char *text = mem_printf(
+        "'%s' was overwritten while a trial ran, and all trials share it, so they may "
+        "read each other's results; add project: {copy: true}, or write to {artifacts}",
+        show_path(path).text);
+    trial->prepared->sharing_told = true;
+    agent_tell(trial->agent, AGENT_NOTICE_TRIALS, text);
+}
+
+static void check_read(struct trial *trial)
 {
     const struct sweep_spec *spec = trial->sweep->spec;
     bool succeeded = trial->end.outcome == HELPER_OUTCOME_ENDED
@@ -261,12 +324,19 @@ void trial_inputs_check(struct trial *trial)
     }
 }
 
+void trial_inputs_check(struct trial *trial)
+{
+    check_shared(trial);
+    check_read(trial);
+}
+
 void trial_inputs_destroy(struct trial_inputs *inputs)
 {
     if (inputs == NULL) {
         return;
     }
     config_changes_fini(&inputs->changes);
+    write_watch_fini(&inputs->shared);
     strbuf_fini(&inputs->merged);
     strbuf_fini(&inputs->wandb);
     strbuf_fini(&inputs->json);

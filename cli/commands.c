@@ -264,9 +264,10 @@ static const struct verb commands[] = {
                  "  winnow pool add slurm --dry-run\n"
                  "  winnow pool\n" },
     { .name = "confirm", .fn = cmd_confirm, .args = "SWEEP", .args_min = 1, .args_max = 1,
-      .options = OPTS(QUERY, OPT_TOP, OPT_REPEATS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_HTTP,
-                      OPT_QUIET),
-      .says = { { OPT_TOP, "number of trials to compare (default 5)" } },
+      .options = OPTS(QUERY, OPT_TOP, OPT_REPEATS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_CURRENT,
+                      OPT_HTTP, OPT_QUIET),
+      .says = { { OPT_TOP, "number of trials to compare (default 5)" },
+                { OPT_CURRENT, "run although the project's files have changed" } },
       .summary = "Repeat the best trials to test whether the winner is significant",
       .text = "Runs each of the best trials with new seeds until it has --repeats additional\n"
               "runs. Trials are ranked by these runs only, because the first run may have been\n"

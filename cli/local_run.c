@@ -38,6 +38,7 @@
 #include "coordinator/reports/live_warnings.h"
 #include "coordinator/reports/stop_warning.h"
 #include "project/keep_project.h"
+#include "project/project_changes.h"
 #include "store/s3/offload.h"
 
 /* Below the redraw time of progress, so that it is the one that decides. */
@@ -69,6 +70,8 @@ struct local {
     bool has_pool;   /* there is no agent here */
     bool keeps_jobs; /* they continue with the next coordinator */
     bool submitted;  /* LOCAL_RUN_SUBMIT_ONLY has done its part */
+    bool did_run;    /* the sweep had work to do */
+    bool warned_of_changes;
     struct local_pool pool;
     int status; /* exit status when the loop has ended */
 };
@@ -352,6 +355,24 @@ static void say_begin(struct local *local, const char *status)
     }
 }
 
+/* Trials on this machine run the files as they are at their start. */
+static void warn_changed_project(struct local *local)
+{
+    if (local->has_pool || local->config->once || local->warned_of_changes) {
+        return;
+    }
+    AUTO_FREE char *files = project_changed_files(local->config->home, local->sweep_id,
+                                                  PROJECT_LAST_REVISION);
+    if (files != NULL) {
+        local->warned_of_changes = true;
+        output_say(
+            "the project has changed since the sweep started (%s), and later runs "
+            "use the changed files; to keep their results apart, start a new "
+            "sweep with winnow run FILE --new",
+            files);
+    }
+}
+
 static void sweep_started(struct local *local, const char *name)
 {
     const struct local_run_hooks *hooks = &local->config->hooks;
@@ -391,9 +412,13 @@ static void sweep_begin(struct local *local, const char *id, const char *status)
         && !serves_another(local)
         && coordinator_attempts_live(local->cluster.coordinator) == 0) {
         local_end(local, 0);
-    } else {
-        sweep_started(local, summary.name);
+        return;
     }
+    if (strcmp(status, "created") != 0) {
+        warn_changed_project(local);
+    }
+    local->did_run = true;
+    sweep_started(local, summary.name);
 }
 
 /* Answer to the submission or to `resume`. */
@@ -657,6 +682,9 @@ static int local_result(struct local *local)
     if (local->sweep_id == NULL || local->status == 2 || local->submitted
         || local->status == LOCAL_RUN_HANDED_OVER) {
         return local->status;
+    }
+    if (local->did_run) {
+        warn_changed_project(local);
     }
     if (local->config->sweep_id_out != NULL) {
         *local->config->sweep_id_out = mem_take(&local->sweep_id);

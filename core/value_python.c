@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* value_python.c – prints values as Python's str() does, for programs that expect the
  * command line of W&B's agent. */
-#include "core/value.h"
+#include "core/value_python.h"
 
 #include "base/assert.h"
 #include "base/compiler.h"
 #include "base/json.h"
 #include "base/num.h"
+#include "core/value.h"
 
 #include <inttypes.h>
 #include <math.h>
@@ -124,7 +125,7 @@ static size_t decode_utf8(const char *text, uint32_t *code_out)
     return len;
 }
 
-static void print_repr(const char *text, struct strbuf *out)
+void python_print_repr(const char *text, struct strbuf *out)
 {
     char quote = strchr(text, '\'') != NULL && strchr(text, '"') == NULL ? '"' : '\'';
     const char escaped[] = { quote, '\\', '\n', '\r', '\t', '\0' };
@@ -151,7 +152,7 @@ static void print_repr(const char *text, struct strbuf *out)
 static void print_item(const json_t *item, struct strbuf *out)
 {
     if (json_is_string(item)) {
-        print_repr(json_string_value(item), out);
+        python_print_repr(json_string_value(item), out);
     } else if (json_is_real(item)) {
         print_float(json_real_value(item), out);
     } else if (json_is_boolean(item)) {

@@ -147,6 +147,14 @@ static enum err_code blame_override(const struct spec_file *file,
     AUTO_FREE char *key = key_of(item);
     const char *message = without_position(file, fault);
     AUTO_FREE char *advice = suggest_key(file, text, item, message);
+    if (str_starts(str_from(key), STR_LIT("space."))
+        && strstr(message, "is not a choice of") != NULL) {
+        return err_set(
+            err, fault->code,
+            "--set %s: %s (change or remove the 'when' or 'forbid' that names "
+            "it)",
+            key, message);
+    }
     return advice != NULL ? err_set(err, fault->code,
                                     "--set %s: cannot set this key; %s", key, advice)
                           : err_set(err, fault->code, "--set %s: %s", key, message);

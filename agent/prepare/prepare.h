@@ -49,6 +49,7 @@ struct prepared {
     struct environment *env;    /* NULL: the agent's own */
     struct strbuf config;       /* the bytes of the sweep's base config file */
     bool config_unread_told;    /* the user was warned that trials do not read it */
+    bool sharing_told;          /* … or that they overwrite a file they share */
 };
 struct prepared *prepared_ref(struct prepared *prepared) MUST_USE;
 /* NULL allowed. */
@@ -145,6 +146,8 @@ bool prepare_is_wanted(const struct preparation *prep);
 
 /* prepare_project.c */
 extern const struct prepare_step prepare_project;
+/* Whether trials use the user's directory even if there is a package. */
+bool prepare_is_in_place(const struct preparation *prep);
 /* prepare_config.c */
 extern const struct prepare_step prepare_config;
 /* prepare_environment.c */

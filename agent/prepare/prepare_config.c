@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* prepare_config.c – reads the base file of `config` once for all attempts of a
  * revision. Trials that were merged into different files are not comparable, so a file
- * that differs from the submitted one fails the preparation, which pauses the sweep. */
+ * that differs from the submitted one is taken from the package instead. Without one
+ * the preparation fails, which pauses the sweep. */
 #include "agent/prepare/prepare_config.h"
 
 #include <string.h>
@@ -36,6 +37,15 @@ enum err_code config_base_read(const char *project,
     return code;
 }
 
+bool config_base_is(const char *project, const char *path, const char *sha256)
+{
+    AUTO_STRBUF struct strbuf bytes = { 0 };
+    struct blob_hash hash;
+    struct err err = { 0 };
+    return config_base_read(project, path, &bytes, &hash, &err) == ERR_OK
+           && strcmp(hash.hex, sha256) == 0;
+}
+
 static enum err_code load(struct preparation *prep, struct err *err)
 {
     const struct sweep_spec *spec = prep->sweep->spec;
@@ -45,15 +55,16 @@ static enum err_code load(struct preparation *prep, struct err *err)
     strbuf_fini(&made->config);
     enum err_code code =
         config_base_read(made->directory, config->path, &made->config, &hash, err);
-    if (code == ERR_NOTFOUND && made->project.fd >= 0) {
+    if (code == ERR_NOTFOUND && made->project.fd >= 0 && !prepare_is_in_place(prep)) {
         return err_set(
             err, code,
             "the project's package has no config file '%s'; it must be inside "
             "the project and not in .winnowignore",
             config->path);
     }
-    if (code == ERR_OK && config->sha256 != NULL
-        && strcmp(config->sha256, hash.hex) != 0) {
+    if (config->sha256 != NULL
+        && (code == ERR_NOTFOUND
+            || (code == ERR_OK && strcmp(config->sha256, hash.hex) != 0))) {
         return err_set(
             err, ERR_STATE,
             "the config file '%s' has changed since the sweep started; restore "
@@ -67,8 +78,16 @@ static enum err_code load(struct preparation *prep, struct err *err)
 static void config_begin(struct preparation *prep)
 {
     struct err err = { 0 };
-    prepare_done(prep, prep->sweep->spec->config != NULL ? load(prep, &err) : ERR_OK,
-                 &err);
+    struct prepared *made = prep->made;
+    enum err_code code = prep->sweep->spec->config != NULL ? load(prep, &err) : ERR_OK;
+    /* The package was only needed for this file; it lacks the data that is ignored. */
+    if (made->project.fd >= 0 && prepare_is_in_place(prep)) {
+        cache_close(&made->project);
+        made->project = (struct cache_entry){ .fd = -1 };
+        mem_free(made->directory);
+        made->directory = mem_strdup(prep->sweep->directory);
+    }
+    prepare_done(prep, code, &err);
 }
 
 const struct prepare_step prepare_config = { .name = "config", .begin = config_begin };

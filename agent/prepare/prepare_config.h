@@ -15,4 +15,7 @@ enum err_code config_base_read(const char *project,
                                struct blob_hash *hash_out,
                                struct err *err) MUST_USE;
 
+/* Whether the file can be read and has that SHA-256. */
+bool config_base_is(const char *project, const char *path, const char *sha256);
+
 #endif

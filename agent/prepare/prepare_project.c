@@ -5,10 +5,12 @@
  * late. Does not know what is in it. */
 
 #include "agent/prepare/prepare.h"
+#include "agent/prepare/prepare_config.h"
 #include "agent/prepare/prepare_package.h"
 #include "agent/prepare/sweep_file.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "core/spec/spec_config.h"
 #include "core/spec/sweep_spec.h"
 
 static enum err_code look(const struct sweep_file *sweep, struct err *err)
@@ -28,19 +30,28 @@ static enum err_code look(const struct sweep_file *sweep, struct err *err)
 
 /* An agent that works beside the user uses the folder itself as long as it is there. A
  * revision or an archive is in no folder but its package. */
-static bool is_packaged(const struct preparation *prep)
+bool prepare_is_in_place(const struct preparation *prep)
 {
     const struct sweep_file *sweep = prep->sweep;
     const struct project *project = &sweep->spec->project;
     bool is_folder = project->git == NULL && project->archive == NULL;
+    return prep->preparer->in_place && is_folder && fsx_is_dir(sweep->directory);
+}
+
+static bool needs_package(const struct preparation *prep)
+{
+    const struct sweep_file *sweep = prep->sweep;
+    const struct config_spec *config = sweep->spec->config;
     return sweep->package.hex[0] != '\0'
-           && !(prep->preparer->in_place && is_folder && fsx_is_dir(sweep->directory));
+           && (!prepare_is_in_place(prep)
+               || (config != NULL && config->sha256 != NULL
+                   && !config_base_is(sweep->directory, config->path, config->sha256)));
 }
 
 static void project_begin(struct preparation *prep)
 {
     struct err err = { 0 };
-    if (is_packaged(prep)) {
+    if (needs_package(prep)) {
         package_begin(prep);
         return;
     }

@@ -11,10 +11,14 @@
 #include "base/mem.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 
 /* Links to files in one directory. With more, it holds data or logs, and they would
  * cost each trial seconds. Subdirectories and config files are linked regardless. */
 #define FILE_LINKS_MAX 1000
+/* Small files beside the config file are copied, since programs keep outputs there. */
+#define COPIES_MAX     64
+#define COPY_BYTES_MAX ((size_t)256 * 1024)
 /* Older than any tick of the file system's clock, and too young for a cleaner. */
 #define ACCESS_AGE_S 60
 
@@ -36,9 +40,31 @@ static bool may_be_included(const char *path)
            || str_ends(name, STR_LIT(".json")) || fsx_is_dir(path);
 }
 
-/* Creates `dir` with links to the entries of `from`, except for one. */
-static enum err_code
-link_entries(const char *dir, const char *from, struct str except, struct err *err)
+static bool copy_if_small(const char *from, const char *to)
+{
+    AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(COPY_BYTES_MAX + 1);
+    struct stat status;
+    struct err err = { 0 };
+    if (stat(from, &status) != 0 || !S_ISREG(status.st_mode)
+        || (size_t)status.st_size > COPY_BYTES_MAX
+        || fsx_read_file(from, &bytes, &err) != ERR_OK) {
+        return false;
+    }
+    bool copied = overlay_write(to, strbuf_str(&bytes), &err) == ERR_OK
+                  && chmod(to, (status.st_mode & 0777) | S_IWUSR) == 0;
+    if (!copied) {
+        unlink(to);
+    }
+    return copied;
+}
+
+/* Creates `dir` with the entries of `from`, except for one: up to `copies` as copies,
+ * the others as links. */
+static enum err_code link_entries(const char *dir,
+                                  const char *from,
+                                  struct str except,
+                                  size_t copies,
+                                  struct err *err)
 {
     AUTO_DIR struct dir entries = dir_open(from);
     if (mkdir(dir, 0700) != 0) {
@@ -51,7 +77,9 @@ link_entries(const char *dir, const char *from, struct str except, struct err *e
             || (seen >= FILE_LINKS_MAX && !may_be_included(target))) {
             continue;
         }
-        if (symlink(target, link) != 0) {
+        if (copies > 0 && copy_if_small(target, link)) {
+            copies--;
+        } else if (symlink(target, link) != 0) {
             /* Some mounts have no links; most config files need none. */
             bool unsupported = errno == EPERM || errno == ENOSYS || errno == EOPNOTSUPP;
             return unsupported
@@ -74,7 +102,8 @@ enum err_code overlay_create(const char *dir,
         int done = (int)(part.ptr - path);
         AUTO_FREE char *made = mem_printf("%s/%.*s", dir, done, path);
         AUTO_FREE char *original = mem_printf("%s/%.*s", from, done, path);
-        enum err_code code = link_entries(made, original, part, err);
+        enum err_code code = link_entries(
+            made, original, part, part.ptr[part.len] == '\0' ? COPIES_MAX : 0, err);
         if (code != ERR_OK) {
             return code;
         }
@@ -83,11 +112,11 @@ enum err_code overlay_create(const char *dir,
     return overlay_write(file, bytes, err);
 }
 
-enum err_code overlay_in_copy(const char *copy,
-                              const char *from,
-                              const char *path,
-                              struct str bytes,
-                              struct err *err)
+static enum err_code replace_in_copy(const char *copy,
+                                     const char *from,
+                                     const char *path,
+                                     struct str bytes,
+                                     struct err *err)
 {
     for (const char *end = strchr(path, '/'); end != NULL; end = strchr(end + 1, '/')) {
         AUTO_FREE char *dir = mem_printf("%s/%.*s", copy, (int)(end - path), path);
@@ -104,6 +133,24 @@ enum err_code overlay_in_copy(const char *copy,
     }
     AUTO_FREE char *file = fsx_path_join(copy, path);
     return overlay_write(file, bytes, err);
+}
+
+enum err_code overlay_in_copy(const char *copy,
+                              const char *from,
+                              const char *path,
+                              struct str bytes,
+                              struct err *err)
+{
+    AUTO_FREE char *file = fsx_path_join(copy, path);
+    AUTO_FREE char *root = NULL;
+    AUTO_FREE char *real = NULL;
+    /* Through links within the project, the program may open it by either name. */
+    if (fsx_real_path(copy, &root, NULL) == ERR_OK
+        && fsx_real_path(file, &real, NULL) == ERR_OK
+        && text_has_head(real, root, '/')) {
+        return overlay_write(real, bytes, err);
+    }
+    return replace_in_copy(copy, from, path, bytes, err);
 }
 
 /* ---- whether it was read ---- */

@@ -12,7 +12,8 @@
 #include "base/str.h"
 
 /* Creates `dir` with the file at `path`. Everything else in the directories on that
- * path is a link into `from`, so that paths relative to the file keep working. */
+ * path is a link into `from`, so that paths relative to the file keep working. Small
+ * files beside it are copies. */
 enum err_code overlay_create(const char *dir,
                              const char *from,
                              const char *path,

@@ -21,6 +21,7 @@
 #include "base/sys/clock.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 #include "base/vec.h"
 
 /* Copies with more are removed: it would take long to look through them, and the disk
@@ -55,6 +56,7 @@ struct work_copies {
     uint64_t last; /* number of the newest */
     size_t taken;  /* by attempts */
     bool is_closed;
+    bool has_outer_links; /* possibly; a package has none */
     VEC(struct work_copy *) kept;
     VEC(char *) links; /* top-level names that are not copied */
 };
@@ -159,6 +161,45 @@ bool work_copy_is_made(const struct work_copy *copy)
     return copy->is_made;
 }
 
+/* A relative link that leaves the project would dangle in the copy. */
+static void repoint_link(const char *link, const char *original, const char *root)
+{
+    char first = '/';
+    AUTO_FREE char *target = NULL;
+    if (readlink(link, &first, 1) == 1 && first != '/'
+        && fsx_real_path(original, &target, NULL) == ERR_OK
+        && (!fsx_exists(link)
+            || (!text_has_head(target, root, '/') && strcmp(target, root) != 0))
+        && unlink(link) == 0) {
+        IGNORE_ERR(symlink(target, link), "then it is missing, as a dangling one is");
+    }
+}
+
+static void repoint_links(const struct work_copy *copy)
+{
+    AUTO_FREE char *root = NULL;
+    VEC(char *) dirs = { 0 };
+    if (fsx_real_path(copy->copies->from, &root, NULL) == ERR_OK) {
+        vec_push(&dirs, mem_strdup(copy->dir));
+    }
+    for (size_t i = 0; i < dirs.len; i++) {
+        AUTO_DIR struct dir entries = dir_open(dirs.ptr[i]);
+        while (dir_next(&entries)) {
+            AUTO_FREE char *path = fsx_path_join(dirs.ptr[i], entries.name);
+            struct stat status;
+            mode_t mode = lstat(path, &status) == 0 ? status.st_mode : 0;
+            if (S_ISDIR(mode)) {
+                vec_push(&dirs, mem_take(&path));
+            } else if (S_ISLNK(mode)) {
+                AUTO_FREE char *original =
+                    mem_printf("%s%s", root, path + strlen(copy->dir));
+                repoint_link(path, original, root);
+            }
+        }
+    }
+    vec_destroy_all(&dirs, mem_free);
+}
+
 static enum err_code copy_and_link(const struct work_copy *copy, struct err *err)
 {
     const struct work_copies *copies = copy->copies;
@@ -192,6 +233,9 @@ enum err_code work_copy_make(struct work_copy *copy, struct err *err)
         code = copy_and_link(copy, err);
     }
     copy->is_made = code == ERR_OK;
+    if (copy->is_made && copy->copies->has_outer_links) {
+        repoint_links(copy);
+    }
     copy->can_be_kept = copy->is_made && entries_add(copy);
     return code;
 }
@@ -269,6 +313,11 @@ struct work_copies *work_copies_create(struct uv_loop_s *loop,
 void work_copies_link(struct work_copies *copies, const char *name)
 {
     vec_push(&copies->links, mem_strdup(name));
+}
+
+void work_copies_keep_outer_links(struct work_copies *copies)
+{
+    copies->has_outer_links = true;
 }
 
 void work_copies_close(struct work_copies *copies)

@@ -29,6 +29,9 @@ struct work_copies *work_copies_create(struct uv_loop_s *loop,
 /* Copies get a link to this top-level entry instead of its contents. Before the first
  * copy is taken. */
 void work_copies_link(struct work_copies *copies, const char *name);
+/* Relative links that leave the directory keep their targets in copies. Before the
+ * first copy is taken. */
+void work_copies_keep_outer_links(struct work_copies *copies);
 /* The folder is not needed any more. Copies go when their attempts give them back. NULL
  * allowed. */
 void work_copies_close(struct work_copies *copies);

@@ -13,6 +13,7 @@
 #include "cli/run/resume.h"
 #include "coordinator/reports/confirm.h"
 #include "core/spec/results.h"
+#include "project/project_changes.h"
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
 
@@ -27,6 +28,7 @@ static const char *verdict_of(const struct confirm *confirm, size_t i)
 {
     const struct finalist *finalist = &confirm->leaderboard.finalists[i];
     return finalist_is_unreliable(finalist) ? "mostly fails"
+           : finalist->runs.len == 0        ? "not run"
            : finalist->missed > 0           ? "misses a constraint"
            : i == 0                         ? "best"
            : leaderboard_is_beaten(&confirm->leaderboard, finalist) ? "worse"
@@ -79,10 +81,11 @@ static void warn_of_trial(const struct confirm *confirm,
                    number, low, high);
     }
     if (json_int(finalist->trial, "start_time") < confirm->edit_time) {
-        output_say("trial %u first ran before an edit of the command or project, so "
-                   "its repeats use the old version; to test the edited program, start "
-                   "a new sweep (winnow init --from)",
-                   number);
+        output_say(
+            "trial %u first ran before an edit of the command or project, so "
+            "its repeats use the old sweep file; to test the edited program, start "
+            "a new sweep (winnow init --from)",
+            number);
     }
 }
 
@@ -200,10 +203,40 @@ static int print(struct confirm *confirm, enum output_format format)
     int status = output_flush_as(&out, format);
     print_warnings(confirm);
     warn_of_pruned(confirm);
+    if (confirm->unfinished != NULL) {
+        output_say("no trial is confirmed, because some repeats have not run: %s",
+                   confirm->unfinished);
+        return 1;
+    }
     if (format == OUTPUT_TABLE && confirm->leaderboard.len > 1) {
         print_conclusion(confirm);
     }
     return status;
+}
+
+/* Repeats that run in the project directory are averaged with the first runs for good,
+ * so they must run the same program. */
+static enum err_code check_project(const struct opts *opts,
+                                   const struct where *where,
+                                   const struct ev_steer *steer,
+                                   struct err *err)
+{
+    int64_t since_ms = 0;
+    if (!confirm_runs_here(where, steer, &since_ms)
+        || resume_is_in_pool(opts, where->home, steer->sweep)) {
+        opt_warn_unused(opts, OPTS(OPT_CURRENT),
+                        "unless the repeats run in the project directory");
+        return ERR_OK;
+    }
+    AUTO_FREE char *files = project_changed_files(where->home, steer->sweep, since_ms);
+    if (files != NULL && !opt_given(opts, OPT_CURRENT)) {
+        return err_set(err, ERR_STATE,
+                       "the project has changed since the best trials ran (%s), so "
+                       "repeats may run another program; restore the files (see winnow "
+                       "project), or pass --current if the results are not affected",
+                       files);
+    }
+    return project_check_config(where->home, steer->sweep, since_ms, err);
 }
 
 int cmd_confirm(const struct opts *opts)
@@ -237,6 +270,9 @@ int cmd_confirm(const struct opts *opts)
         where_resolve(opts, &where);
         confirm.wanted = steer.confirm.best;
         steer.confirm.trials_len = confirm_choose(&where, &steer, numbers);
+        code = check_project(opts, &where, &steer, &err);
+    }
+    if (code == ERR_OK) {
         code = where_steer(&where, &steer, &held, &response, &err);
     }
     if (code == ERR_OK && held) {

@@ -12,6 +12,7 @@
 #include "cli/io/where_options.h"
 #include "cli/run/start.h"
 #include "coordinator/launch/coordinator_job.h"
+#include "project/project_changes.h"
 
 /* The home's sweeps, newest first; NULL if none of them has a launch. */
 static json_t *launched_sweeps(const char *home, const char *ref, char **id_out)
@@ -82,6 +83,15 @@ static int start_in_pool(const struct opts *opts,
     return chdir(here) == 0 ? status : 1; /* the caller's paths may be relative */
 }
 
+bool resume_is_in_pool(const struct opts *opts, const char *home, const char *sweep)
+{
+    AUTO_LAUNCH struct launch launch = { .json = NULL };
+    AUTO_FREE char *id = NULL;
+    AUTO_JSON json_t *sweeps = launched_sweeps(home, sweep, &id);
+    return find_launch(home, sweeps, id, &launch) != NULL && launch.first_pool != NULL
+           && !opt_given(opts, OPT_SLOTS);
+}
+
 int resume_sweep(const struct opts *opts,
                  const struct where *where,
                  const char *sweep,
@@ -98,7 +108,9 @@ int resume_sweep(const struct opts *opts,
                                        .sweep_id_out = sweep_id_out };
     struct err err = { 0 };
     if (offer_read(opts, &config.offer, &err) != ERR_OK
-        || where_cache(opts, &cache_dir, &config.cache_bytes_max, &err) != ERR_OK) {
+        || where_cache(opts, &cache_dir, &config.cache_bytes_max, &err) != ERR_OK
+        || project_check_config(where->home, sweep, PROJECT_LAST_REVISION, &err)
+               != ERR_OK) {
         return output_fail(&err);
     }
     config.cache_dir = cache_dir;

@@ -15,6 +15,9 @@ int resume_sweep(const struct opts *opts,
                  const char *sweep,
                  char **sweep_id_out);
 
+/* Whether resume_sweep would use a pool, whose agents run the packaged project. */
+bool resume_is_in_pool(const struct opts *opts, const char *home, const char *sweep);
+
 /* Starts the sweep of config->file. If that was detached with a pool and is unfinished,
  * it continues in this pool unless the options say otherwise. */
 int resume_or_start(const struct opts *opts, struct local_run_config *config);

@@ -147,12 +147,19 @@ enum err_code confirm_read(const struct where *where,
     confirm->stopped = json_int(json_object_get(sweep, "trials"), "pruned");
     confirm->spec = sweep_spec_results(json_text(sweep, "text"));
     confirm->leaderboard.maximize = strcmp(json_text(sweep, "goal"), "max") == 0;
-    while (code == ERR_OK && open) {
+    for (bool waits = code == ERR_OK; waits;) {
         code = poll_trials(look, response, confirm, &open, err);
-        open = open && look_is_held(look); /* otherwise nothing would run them */
-        if (code == ERR_OK && open) {
+        /* Without a coordinator nothing would run them. */
+        waits = code == ERR_OK && open && look_is_held(look);
+        if (waits) {
             nanosleep(&pause, NULL);
         }
+    }
+    if (code == ERR_OK && open) {
+        confirm->unfinished = mem_printf(
+            "the sweep is %s (%s); see winnow explain, then run winnow resume %s",
+            json_text(sweep, "state"), json_text(sweep, "cause"),
+            json_text(sweep, "name"));
     }
     for (size_t i = 0;
          code == ERR_OK && confirm->spec != NULL && i < confirm->leaderboard.len; i++) {
@@ -170,6 +177,7 @@ void confirm_fini(struct confirm *confirm)
         json_decref(confirm->leaderboard.finalists[i].trial);
     }
     json_decref(confirm->best);
+    mem_free(confirm->unfinished);
     sweep_spec_destroy(confirm->spec);
 }
 
@@ -214,4 +222,25 @@ size_t confirm_choose(const struct where *where,
     bool means = json_int(json_array_get(best, 0), "runs") > 1;
     len = add_trials(best, means || most > 3 ? 2 : 1, numbers, len, most);
     return add_trials(expected, most, numbers, len, most);
+}
+
+bool confirm_runs_here(const struct where *where,
+                       const struct ev_steer *steer,
+                       int64_t *since_ms_out)
+{
+    AUTO_LOOK struct look *look = NULL;
+    AUTO_JSON json_t *args = json_object_with("sweep", steer->sweep);
+    AUTO_JSON json_t *best = NULL;
+    json_put_i64(args, "count", steer->confirm.best);
+    if (where->connect != NULL || look_open(where, &look, NULL) != ERR_OK
+        || look_is_held(look)
+        || look_query(look, "best", args, &best, NULL) != ERR_OK) {
+        return false;
+    }
+    *since_ms_out = INT64_MAX;
+    for (size_t i = 0; i < json_array_size(best); i++) {
+        int64_t start = json_int(json_array_get(best, i), "start_time");
+        *since_ms_out = start > 0 && start < *since_ms_out ? start : *since_ms_out;
+    }
+    return json_array_size(best) > 0;
 }

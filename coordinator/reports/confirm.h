@@ -18,6 +18,7 @@ struct confirm {
     json_int_t stopped;             /* pruned trials of the sweep */
     uint32_t wanted;                /* number of trials to compare */
     uint32_t repeats;               /* repeats that the sweep itself gives a trial */
+    char *unfinished;               /* owned; why some repeats have not run, or NULL */
 };
 
 /* With noisy results the best values are partly chance, so this chooses the trials that
@@ -30,6 +31,12 @@ struct confirm {
 size_t confirm_choose(const struct where *where,
                       const struct ev_steer *steer,
                       uint32_t numbers[RUNS_MAX]);
+
+/* Whether there are trials to repeat and no coordinator is running, so that the caller
+ * would run them. *since_ms_out is when the oldest of the best trials started. */
+bool confirm_runs_here(const struct where *where,
+                       const struct ev_steer *steer,
+                       int64_t *since_ms_out);
 
 /* Waits for the repeats of the trials in the response to STEER_CONFIRM, and reads them.
  */

@@ -91,16 +91,51 @@ static bool has_key(const struct config_file *file, const char *name)
            && path.missing == NULL;
 }
 
+/* Whether `text` has the placeholder as a value, not only within a name like run{lr}.
+ */
+static bool has_whole(const char *text, const char *placeholder)
+{
+    size_t len = strlen(placeholder);
+    for (const char *at = strstr(text, placeholder); at != NULL;
+         at = strstr(at + len, placeholder)) {
+        if ((at == text || strchr(" =:,[('\"", at[-1]) != NULL)
+            && strchr(" ,;])}'\"\n", at[len]) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The sweep file names the parameter, but only inside paths and run names. */
+static bool is_only_in_labels(const struct checker *c, const char *name)
+{
+    const struct sweep_spec *spec = c->spec;
+    AUTO_FREE char *placeholder = mem_printf("{%s}", name);
+    AUTO_STRBUF struct strbuf uses = STRBUF_INIT(SIZE_MAX / 2);
+    for (size_t i = 0; spec->command != NULL && i < command_words_len(spec->command);
+         i++) {
+        strbuf_addf(&uses, "%s ", command_word(spec->command, i));
+    }
+    for (size_t i = 0; i < spec->config->set.list.len; i++) {
+        value_template_print(spec->config->set.list.ptr[i].value, &uses);
+        strbuf_addc(&uses, ' ');
+    }
+    const char *text = strbuf_cstr(&uses);
+    return spec->wandb == NULL && strstr(text, placeholder) != NULL
+           && !has_whole(text, placeholder);
+}
+
 static void check_missing(struct checker *c, const struct config_change *change)
 {
     const char *file = c->file->name;
     const char *name = change->name;
     bool optional = change->missing == CONFIG_MISSING_SKIPPED;
+    bool passed = optional && !is_only_in_labels(c, name);
     if (change->missing == CONFIG_MISSING_ADDED
-        || (optional && strchr(name, '.') == NULL)) {
+        || (passed && strchr(name, '.') == NULL)) {
         return;
     }
-    const char *nearest = suggest(c, name, optional);
+    const char *nearest = suggest(c, name, passed);
     if (optional && nearest != NULL) {
         c->warn("%s has no '%s', did you mean '%s'? The parameter is passed only where "
                 "the sweep file names it",
@@ -191,6 +226,56 @@ static enum type type_of_change(const struct checker *c,
     return found;
 }
 
+/* Sweep files read these as strings, and PyYAML as booleans or numbers. */
+static bool is_yaml11_literal(struct str text)
+{
+    static const char *const booleans[] = { "yes", "Yes", "YES", "no",  "No",  "NO",
+                                            "on",  "On",  "ON",  "off", "Off", "OFF" };
+    struct str digits = str_sub(text, str_at(text, 0) == '-', SIZE_MAX);
+    bool number =
+        ascii_is_digit(str_at(digits, 0)) && str_chr(digits, '_') < digits.len;
+    for (size_t i = 0; i < digits.len && number; i++) {
+        number = strchr("0123456789_.", digits.ptr[i]) != NULL;
+    }
+    return number || str_is_one_of(text, booleans, ARRAY_LEN(booleans));
+}
+
+/* Warns of a string such as `no`, `None` or `1_000` where the file has no string.
+ */
+static bool check_yaml11(const struct checker *c,
+                         const struct config_change *change,
+                         const struct doc_node *node)
+{
+    const struct param *param = param_of(c, change->name);
+    enum type was = type_of_node(node);
+    if (node->kind != DOC_SCALAR || !node->plain
+        || !(was == TYPE_BOOL || was == TYPE_NUMBER || config_node_is_null(node)
+             || is_yaml11_literal(str_from(node->text)))) {
+        return false;
+    }
+    for (size_t i = 0; i < (param != NULL ? param->items_len : 1); i++) {
+        struct str json = str_from(change->value);
+        struct str text = param == NULL ? str_sub(json, 1, json.len - 2)
+                                        : str_from(param->items[i].kind == VALUE_STR
+                                                       ? param->items[i].as.str
+                                                       : "");
+        if ((param != NULL || json.ptr[0] == '"')
+            && (is_yaml11_literal(text) || str_eq_c(text, "None"))) {
+            c->warn("%s:%u: '%s' is %s, but the sweep sets the string \"%.*s\"; write "
+                    "true, false, null or a number without '_' in the sweep file, or "
+                    "list it "
+                    "in 'config.new' if a string is intended",
+                    c->file->name, node->line, change->name,
+                    config_node_is_null(node)        ? "null"
+                    : ascii_is_letter(node->text[0]) ? "a boolean"
+                                                     : "a number",
+                    STR_ARG(text));
+            return true;
+        }
+    }
+    return false;
+}
+
 static void check_type(struct checker *c,
                        const struct config_change *change,
                        const struct doc_node *node)
@@ -201,6 +286,10 @@ static void check_type(struct checker *c,
     enum type is = type_of_change(c, change, was);
     bool differs = was != is && was != TYPE_ANY && is != TYPE_ANY;
     int64_t integer = 0;
+    double real = 0;
+    if (!differs && check_yaml11(c, change, node)) {
+        return;
+    }
     if (differs && was == TYPE_MAP) {
         err_set(
             next_error(c), ERR_INVALID,
@@ -220,6 +309,13 @@ static void check_type(struct checker *c,
             "%s:%u: '%s' is the integer %s, but the sweep sets floats; use an 'int' "
             "range, or list it in 'config.new'",
             file, node->line, change->name, node->text);
+    } else if (is == TYPE_NUMBER && node->kind == DOC_SCALAR && !node->plain
+               && node->tag.len == 0
+               && num_parse_f64(str_from(node->text), &real) == ERR_OK) {
+        c->warn("%s:%u: '%s' is a string, but the sweep sets a number; quote the "
+                "values, or "
+                "list it in 'config.new'",
+                file, node->line, change->name);
     } else if (node->kind == DOC_SCALAR && node->tag.len > 0
                && !config_tag_is_standard(node->tag)) {
         c->warn("%s:%u: '%s' keeps its tag %.*s, which the program applies to the new "

@@ -278,6 +278,21 @@ static void add_to_block_map(const struct round *r,
     }
 }
 
+static bool is_index(struct str text)
+{
+    return text.len > 0 && strspn(text.ptr, "0123456789") >= text.len
+           && (text.ptr[0] != '0' || text.len == 1);
+}
+
+/* A number joins the keys of `{0: 1.0}` as an integer, where the program looks for it.
+ */
+static bool has_integer_keys(const struct round *r, uint32_t map)
+{
+    const struct doc_node *first = r->nodes[map].len > 0 ? &r->nodes[map + 1] : NULL;
+    return !r->file->is_json && first != NULL && first->kind == DOC_SCALAR
+           && first->plain && is_index(str_from(first->text));
+}
+
 static void
 add_key(struct round *r, uint32_t map, const char *name, const char *missing)
 {
@@ -291,7 +306,11 @@ add_key(struct round *r, uint32_t map, const char *name, const char *missing)
         }
         follows = follows || r->edits.ptr[i].node == map;
     }
-    config_literal_string(edit.key, key_style(r), &entry);
+    if (is_index(edit.key) && has_integer_keys(r, map)) {
+        strbuf_add_str(&entry, edit.key);
+    } else {
+        config_literal_string(edit.key, key_style(r), &entry);
+    }
     strbuf_adds(&entry, missing[edit.key.len] == '\0' ? ": null" : ": {}");
     if (r->nodes[map].flow) {
         add_to_flow_map(r, &edit, entry.ptr, follows, &text);

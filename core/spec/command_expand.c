@@ -10,6 +10,7 @@
 #include "core/repeat.h"
 #include "core/spec/command_internal.h"
 #include "core/spec/point.h"
+#include "core/value_python.h"
 
 #include <inttypes.h>
 #include <math.h>
@@ -41,36 +42,25 @@ static void find_dropped(const struct command_template *command,
     }
 }
 
-/* repr() differs from str() only for a string, which it quotes as in a list. */
-static void print_repr(struct value value, struct strbuf *out)
-{
-    struct strbuf AUTO_STRBUF json = STRBUF_INIT(SIZE_MAX / 2);
-    struct strbuf AUTO_STRBUF list = STRBUF_INIT(SIZE_MAX / 2);
-    if (value.kind != VALUE_STR) {
-        value_print_python(value, out);
-        return;
-    }
-    strbuf_addc(&json, '[');
-    value_print_json(value, &json);
-    strbuf_addc(&json, ']');
-    value_print_python((struct value){ .kind = VALUE_LIST, .as.str = json.ptr }, &list);
-    strbuf_add(out, list.ptr + 1, list.len - 2);
-}
-
 static void print_param(const struct piece *piece,
                         const struct command_place *place,
                         struct strbuf *out)
 {
     size_t i = (size_t)piece->param;
+    struct value value = space_value(place->space, i, place->x[i]);
     switch (piece->format) {
     case PIECE_TEXT:
         point_print_value(place->space, i, place->x[i], out);
         return;
     case PIECE_JSON:
-        value_print_json(space_value(place->space, i, place->x[i]), out);
+        value_print_json(value, out);
         return;
     case PIECE_REPR:
-        print_repr(space_value(place->space, i, place->x[i]), out);
+        if (value.kind == VALUE_STR) {
+            python_print_repr(value.as.str, out);
+        } else {
+            value_print_python(value, out);
+        }
         return;
     }
     UNREACHABLE();

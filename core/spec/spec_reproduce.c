@@ -4,12 +4,47 @@
 #include "core/spec/spec_reproduce.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/num.h"
+#include "base/yaml.h"
 #include "core/record.h"
 #include "core/spec/spec_set.h"
 #include "core/spec/sweep_spec.h"
+
+#define TAG_TRIAL "winnow.reproduces.trial"
+
+/* As YAML. Reproducing a reproduction keeps the first number. */
+static char *original_number(const struct spec_reproduce *of)
+{
+    AUTO_YAML struct yaml_node *root = NULL;
+    const struct yaml_node *tags =
+        yaml_parse(of->text, strlen(of->text), "", &root, NULL) == ERR_OK
+            ? yaml_get(root, "tags")
+            : NULL;
+    const struct yaml_node *tag = tags != NULL ? yaml_get(tags, TAG_TRIAL) : NULL;
+    uint64_t number = run_of_number(of->number).trial;
+    if (tag != NULL && tag->text != NULL) {
+        IGNORE_ERR(num_parse_u64(str_from(tag->text), &number), "then it is ignored");
+    }
+    return mem_printf("'%" PRIu64 "'", number);
+}
+
+uint32_t spec_number_for_program(const struct sweep_spec *spec, uint32_t number)
+{
+    struct run_of of = run_of_number(number);
+    uint64_t original = 0;
+    for (size_t i = 0; i < spec->tags_len && of.trial == 0; i++) {
+        if (strcmp(spec->tags[i].key, TAG_TRIAL) == 0
+            && num_parse_u64(str_from(spec->tags[i].value), &original) == ERR_OK
+            && original < (of.run > 1 ? RUNS_TRIALS_MAX : RUN_NUMBERS)) {
+            return run_number((uint32_t)original, of.run);
+        }
+    }
+    return number;
+}
 
 enum err_code
 spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err *err)
@@ -21,6 +56,7 @@ spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err
     AUTO_FREE char *search =
         mem_printf("{sampler: random, seed: %" PRIu32 "}",
                    seed_of_run(sweep_seed_of(of->text), of->number));
+    AUTO_FREE char *number = original_number(of);
     const struct {
         const char *key, *value;
     } changes[] = {
@@ -30,6 +66,7 @@ spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err
         { "stop", "{pruner: none}" },
         { "enqueue", points },
         { "tags." TAG_REPRODUCES, of->run_id },
+        { "tags." TAG_TRIAL, number },
     };
     enum err_code code = ERR_OK;
     for (size_t i = 0; i < ARRAY_LEN(changes) && code == ERR_OK; i++) {

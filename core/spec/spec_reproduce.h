@@ -22,6 +22,11 @@ enum err_code spec_reproduce_text(const struct spec_reproduce *of,
                                   char **text_out,
                                   struct err *err) MUST_USE;
 
+struct sweep_spec;
+/* The run number behind {trial} and WINNOW_TRIAL. A reproduction is trial 0 of its own
+ * sweep, but its program must see the number of the original. */
+uint32_t spec_number_for_program(const struct sweep_spec *spec, uint32_t number);
+
 /* Whether trials may compute something else after these keys have changed. `keys` is a
  * list as sweep_spec_diff writes it. */
 bool spec_keys_change_program(const char *keys);

@@ -168,6 +168,7 @@ struct change {
     size_t len;
     struct yaml_node *root, *value;    /* owned; value NULL: remove */
     struct yaml_node choices;          /* `value` as a list */
+    struct shell conditional;          /* `choices` with the parameter's `when` */
     struct shell shells[SEGMENTS_MAX]; /* the first is the whole file */
 };
 
@@ -176,6 +177,7 @@ static void change_fini(struct change *change)
     for (size_t i = 0; i < SEGMENTS_MAX; i++) {
         shell_fini(&change->shells[i]);
     }
+    shell_fini(&change->conditional);
     yaml_free(change->root);
     yaml_free(change->value);
     mem_free(change->words);
@@ -254,16 +256,29 @@ static bool fixes_param(const struct change *change)
            && yaml_get(change->parents[1], change->segments[1]) != NULL;
 }
 
+/* The definition of a fixed parameter, which keeps its condition. */
+static struct yaml_node *fixed_param(struct change *change)
+{
+    static char choice[] = "choice";
+    const struct yaml_node *was = yaml_get(change->parents[1], change->segments[1]);
+    change->choices =
+        (struct yaml_node){ .kind = YAML_SEQ, .items = &change->value, .len = 1 };
+    if (yaml_get(was, "when") == NULL) {
+        return &change->choices;
+    }
+    size_t at = yaml_find(was, "when");
+    const struct yaml_node when = {
+        .kind = YAML_MAP, .keys = &was->keys[at], .items = &was->items[at], .len = 1
+    };
+    shell_make(&change->conditional, &when, choice, &change->choices);
+    return &change->conditional.map;
+}
+
 /* New maps and lists from the inmost to the whole file. One that loses its last entry
  * goes too. */
 static void make_shells(struct change *change)
 {
-    struct yaml_node *value = change->value;
-    if (fixes_param(change)) {
-        change->choices =
-            (struct yaml_node){ .kind = YAML_SEQ, .items = &change->value, .len = 1 };
-        value = &change->choices;
-    }
+    struct yaml_node *value = fixes_param(change) ? fixed_param(change) : change->value;
     for (size_t i = change->len; i > 0; i--) {
         shell_make(&change->shells[i - 1], change->parents[i - 1],
                    change->segments[i - 1], value);

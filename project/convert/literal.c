@@ -9,23 +9,11 @@
 #include "base/limits.h"
 #include "core/spec/spec_sections.h"
 #include "core/value.h"
+#include "core/value_python.h"
 
 static bool is_python(enum literal_style style)
 {
     return style == LITERAL_REPR || style == LITERAL_STR;
-}
-
-/* value_print_python quotes a string only inside a list. */
-static void print_repr(const char *text, struct strbuf *out)
-{
-    struct strbuf AUTO_STRBUF json = STRBUF_INIT(SIZE_MAX / 2);
-    struct strbuf AUTO_STRBUF list = STRBUF_INIT(SIZE_MAX / 2);
-    strbuf_addc(&json, '[');
-    json_emit_str(str_from(text), &json);
-    strbuf_addc(&json, ']');
-    value_print_python(
-        (struct value){ .kind = VALUE_LIST, .as.str = strbuf_cstr(&json) }, &list);
-    strbuf_add_str(out, str_sub(strbuf_str(&list), 1, list.len - 2));
 }
 
 static void print_string(const char *text, enum literal_style style, struct strbuf *out)
@@ -38,7 +26,7 @@ static void print_string(const char *text, enum literal_style style, struct strb
         json_emit_str(str_from(text), out);
         return;
     case LITERAL_REPR:
-        print_repr(text, out);
+        python_print_repr(text, out);
         return;
     case LITERAL_STR:
         strbuf_adds(out, text);

@@ -162,6 +162,7 @@ CONTROLLING = [
     Effect(f"confirm g {NO_WEB} [--top 1] [--repeats 2] [--quiet] -o csv", "!^4,", "^5,32,2,32",
            "!sweep g .*, home"),
     Effect(f"reproduce g/0 {NO_WEB} [--quiet]", "!sweep .*, home"),
+    TestedIn("confirm [--current]", "programs/test_config.py:test_changed_code"),
     TestedIn("reproduce [--current]", "integration/t6600_reproduce.py:edited_file"),
 ]
 

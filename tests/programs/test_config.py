@@ -163,14 +163,102 @@ def test_changed_base_file(lab):
     lab.winnow("edit", "c", "--set", "budget.trials=2")
     lab.write("p q/base.yaml", BASE.replace("relu", "gelu"))
     lab.fails("run", sweep, "--http", "none", says="config (the content of its file)")
-    lab.winnow("resume", "c", "--http", "none", status=None)
-    equal(lab.state("c"), "paused")
-    assert "has changed since the sweep started" in lab.winnow("explain", "c").out
+    lab.winnow("resume", "c", "--http", "none")
+    equal(lab.read("out/1-1"), BASE.replace("0.5", "0.25"))
+    rows = lab.json("confirm", "c", "--repeats", "2", "--http", "none")
+    equal([(r["trial"], r["runs"], r["failed"]) for r in rows], [(0, 2, 0), (1, 2, 0)])
+    equal(lab.read("out/1-3"), lab.read("out/1-1"))
     os.remove(lab.path("out/0-1"))
     lab.winnow("reproduce", "c/0", "--http", "none")
     equal(lab.read("out/0-1"), BASE.replace("0.5", "1.0e-05"))
     edited = lab.json("edit", "c", project(lab, more="budget: {trials: 2}"), "--resume")
     assert "config (the content of its file)" in edited["changed"], edited
+
+
+def test_changed_base_file_without_a_package(lab):
+    run(lab, project(lab, more="budget: {trials: 1}\nproject: {package: false}"))
+    lab.winnow("edit", "c", "--set", "budget.trials=2")
+    lab.write("p q/base.yaml", BASE.replace("relu", "gelu"))
+    for command in "resume", "confirm":
+        lab.fails(command, "c", "--http", "none", status=1, says="no package has the original")
+    equal([t["state"] for t in lab.json("trials", "c") if t["state"] != "queued"], ["finished"])
+    lab.write("p q/base.yaml", BASE)
+    lab.write("p q/train.sh", "echo loss=7\n")
+    lab.fails("confirm", "c", "--http", "none", status=1, says="('train.sh')")
+    lab.winnow("pause", "c")
+    paused = lab.winnow("confirm", "c", "--current", "--http", "none", status=1)
+    assert "some repeats have not run: the sweep is paused" in paused.err, paused
+    assert "not run" in paused.out and "best" not in paused.out, paused
+
+
+def test_changed_code(lab):
+    lab.write("p q/best.json", "")
+    sweep = project(lab, "sh -c 'echo {trial} > best.json; sh train.sh {config}'",
+                    more="budget: {trials: 2}")
+    assert "has changed" not in run(lab, sweep).err
+    confirm = ["confirm", "c", "--http", "none", "--repeats"]
+    project(lab, "sh -c 'echo {trial} > best.json; sh train.sh {config}'",
+            more="budget: {trials: 3}")
+    assert "has changed" not in lab.winnow(*confirm, "2").err
+    lab.write("p q/train.sh", TRAIN + "# edited\n")
+    lab.fails(*confirm, "3", status=1, says="has changed since the best trials ran ('train.sh')")
+    equal(lab.json("show", "c/0")["runs"], 3)
+    assert "the project has changed" in lab.winnow(*confirm, "3", "--current").err
+    equal(run(lab, sweep).err.count("the project has changed since the sweep started"), 1)
+
+
+def test_reproduction_keeps_the_trial_number(lab):
+    run(lab, project(lab, "sh -c 'sh train.sh {config}; echo number={trial}'"))
+    first = lab.read("out/0-1")
+    again = lab.json("reproduce", "c/2", "--http", "none")["again"]
+    equal(lab.json("reproduce", again, "--http", "none")["same"], True)
+    equal(lab.read("out/0-1"), first)
+
+
+def test_links_and_shared_files(lab):
+    lab.write("data/x", "")
+    lab.write("p q/conf/real.yaml", BASE)
+    os.symlink("../data", lab.path("p q/data"))
+    os.symlink("real.yaml", lab.path("p q/conf/link.yaml"))
+    run(lab, project(lab, "sh -c 'test -f data/x && sh train.sh conf/real.yaml'",
+                     "conf/link.yaml"))
+    check_values(lab)
+    equal(lab.read("p q/conf/real.yaml"), BASE)
+
+    lab.write("p q/conf/best", "mine")
+    lab.write("p q/beside.sh", 'best=$(dirname "$1")/best; cp "$1" "$best"; sh train.sh "$best"')
+    beside = run(lab, project(lab, "sh beside.sh {config}", "conf/real.yaml"))
+    assert "overwritten" not in beside.err, beside
+    check_values(lab)
+    equal(lab.read("p q/conf/best"), "mine")
+
+    lab.write("p q/.winnowignore", "outputs/\n")
+    os.utime(lab.write("p q/outputs/best", ""), (1, 1))
+    shared = run(lab, project(lab, "sh -c 'echo 1 > outputs/best; sh train.sh base.yaml'"))
+    equal(shared.err.count("outputs/best' was overwritten"), 1, shared.err)
+
+
+def test_yaml_1_1_values_and_integer_keys(lab):
+    lab.write("p q/base.yaml", BASE + "a: no\nn: 1_000\nmode: auto\nw: {0: 1.0}\n")
+    sweep = project(lab, config="{path: base.yaml, new: [w.1]}", more="budget: {trials: 1}",
+                    space="a: [yes, no], n: [5, 10_000], mode: [auto, no], w.1: [2]")
+    said = run(lab, sweep).err
+    assert "'a' is a boolean, but the sweep sets the string \"yes\"" in said, said
+    assert "'n' is a number, but the sweep sets the string \"10_000\"" in said, said
+    assert "'mode'" not in said, said
+    assert "w: {0: 1.0, 1: 2}" in lab.read("out/0-1")
+
+
+def test_doubtful_names_and_types(lab):
+    lab.write("p q/base.yaml", BASE + 'name: x\nv: "3.10"\nclip: null\ntag: !ENV ${X}\n')
+    for command, names, warns in [("runs/{lr}", "x", True), ("x", "lr{lr}", True),
+                                  ("--lr={lr}", "lr{lr}", False), ("x", "{lr}", False)]:
+        sweep = project(lab, "sh train.sh {config} " + command, space="lr: [a, b]",
+                        config='{path: base.yaml, set: {name: "%s"}}' % names)
+        equal("did you mean 'model.lr'?" in lab.winnow("plan", sweep).err, warns, command)
+    said = lab.winnow("plan", project(lab, space="v: [3.10], clip: [None, 1], tag: [2]")).err
+    for text in "'v' is a string", 'sets the string "None"', "'tag' keeps its tag !ENV":
+        assert text in said, said
 
 
 def test_remote_agent_and_entry_point(lab):
@@ -205,4 +293,6 @@ shift; printf '%s\\n' "$@" > "$OUT/args"; echo loss=1""")
 main(test_passed_file_and_artifact, test_fixed_path_never_writes_the_original, test_refusals,
      test_set_new_conditions_and_repeats, test_placeholders, test_try_confirm_and_retry,
      test_unread_file, test_changed_base_file, test_remote_agent_and_entry_point,
-     test_wandb_files)
+     test_wandb_files, test_changed_base_file_without_a_package, test_changed_code,
+     test_reproduction_keeps_the_trial_number, test_links_and_shared_files,
+     test_yaml_1_1_values_and_integer_keys, test_doubtful_names_and_types)

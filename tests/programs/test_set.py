@@ -130,6 +130,20 @@ def planned(lab):
     assert "loss=0.125" in tried.out, tried
 
 
+def fixed_conditional_parameter(lab):
+    lab.write("s.yaml", """sweep: 1
+name: s
+command: echo loss=1 {opt} [ --momentum {mom} ]
+objective: {metric: loss}
+space: {opt: [sgd, adam], mom: {float: [0, 1], when: opt == sgd}}
+search: {sampler: grid}
+""")
+    run(lab, *sets("space.mom=0.5"))
+    equal({t["params"]["opt"]: t["params"].get("mom") for t in lab.json("trials")},
+          {"sgd": 0.5, "adam": None})
+    lab.fails("plan", "s.yaml", *sets("space.opt=adam", "space.mom=0.5"), says="remove the 'when'")
+
+
 def mistakes(lab):
     lab.write("s.yaml", SWEEP)
     for items, says in [
@@ -160,4 +174,5 @@ def mistakes(lab):
 
 
 main(overrides_and_resumes, files_as_saved, detached, with_a_pool,
-     submitted_with_another_project, with_a_config_file, planned, mistakes)
+     submitted_with_another_project, with_a_config_file, planned, fixed_conditional_parameter,
+     mistakes)

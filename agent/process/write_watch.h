@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* write_watch.h – detects that a file in a directory which trials share is overwritten.
+ * Only the files nearest to the top are watched, so that large data costs little.
+ * Blocking; any thread. */
+#ifndef AGENT_PROCESS_WRITE_WATCH_H
+#define AGENT_PROCESS_WRITE_WATCH_H
+
+#include <time.h>
+
+#include "base/vec.h"
+
+struct watched_file {
+    char *path;
+    struct timespec modified;
+};
+
+/* Zeroed: watches nothing. */
+struct write_watch {
+    VEC(struct watched_file) files;
+};
+
+void write_watch_add(struct write_watch *watch, const char *dir);
+/* The path of a file that was written since; borrowed. NULL: none. */
+const char *write_watch_find(const struct write_watch *watch);
+void write_watch_fini(struct write_watch *watch);
+
+#endif

@@ -1,0 +1,308 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* project_changes.c – compares a sweep's directory with its packages.
+ *
+ * Trials write into that directory too, and the package may hold their first outputs.
+ * So code always counts, configuration files count if they are included or changed
+ * after the last trial ended, and other files do not. */
+#include "project/project_changes.h"
+
+#include <string.h>
+#include <sys/stat.h>
+
+#include "agent/prepare/prepare_config.h"
+#include "base/json_reader.h"
+#include "base/limits.h"
+#include "base/mem.h"
+#include "base/sys/fsx.h"
+#include "base/text.h"
+#include "base/yaml.h"
+#include "coordinator/client/where.h"
+#include "core/spec/spec_config.h"
+#include "project/package/manifest.h"
+#include "project/package/show.h"
+
+#define NAMES_SHOWN_MAX 3
+
+struct stored {
+    json_t *sweep, *revisions;
+    json_t *changed; /* its keys are paths */
+};
+
+/* A revision whose trials run in a directory. */
+struct version {
+    struct yaml_node *file;
+    char *directory;
+    char *package; /* path; NULL: none */
+    int64_t since_ms;
+};
+
+static void stored_fini(struct stored *stored)
+{
+    json_decref(stored->sweep);
+    json_decref(stored->revisions);
+    json_decref(stored->changed);
+}
+
+static bool stored_read(const char *home, const char *sweep, struct stored *stored)
+{
+    const struct where where = { .home = home };
+    AUTO_LOOK struct look *look = NULL;
+    struct err err = { 0 };
+    stored->changed = json_object();
+    return look_open(&where, &look, &err) == ERR_OK
+           && look_ask(look, "show", "ref", sweep, &stored->sweep, &err) == ERR_OK
+           && look_ask(look, "revisions", "sweep", sweep, &stored->revisions, &err)
+                  == ERR_OK;
+}
+
+/* The time of the revision that was current at `ms`. */
+static int64_t revision_time_at(const struct stored *stored, int64_t ms)
+{
+    int64_t found = 0;
+    for (size_t i = 0; i < json_array_size(stored->revisions); i++) {
+        int64_t time = json_int(json_array_get(stored->revisions, i), "time");
+        found = time <= ms && time > found ? time : found;
+    }
+    return found;
+}
+
+static void version_fini(struct version *version)
+{
+    yaml_free(version->file);
+    mem_free(version->directory);
+    mem_free(version->package);
+}
+
+static bool version_read(const char *home,
+                         const struct stored *stored,
+                         const json_t *revision,
+                         struct version *version)
+{
+    static const struct yaml_node none = { .kind = YAML_MAP };
+    const char *text = json_text(revision, "text");
+    struct blob_hash hash;
+    if (yaml_parse(text, strlen(text), "", &version->file, NULL) != ERR_OK) {
+        return false;
+    }
+    const struct yaml_node *project = yaml_get(version->file, "project");
+    project = project != NULL ? project : &none;
+    const struct yaml_node *path = yaml_get(project, "path");
+    version->directory = fsx_path_join(json_text(stored->sweep, "directory"),
+                                       path != NULL ? text_or(path->text, ".") : ".");
+    if (blob_hash_parse(str_from(json_text(revision, "project")), &hash)) {
+        AUTO_FREE char *blobs = fsx_path_join(home, BLOB_FOLDER);
+        version->package = blob_path(blobs, &hash);
+    }
+    return yaml_get(project, "git") == NULL && yaml_get(project, "archive") == NULL
+           && fsx_is_dir(version->directory);
+}
+
+/* ---- files ---- */
+
+static bool is_code(const char *path)
+{
+    static const char *const endings[] = { ".py", ".pyx", ".sh",  ".bash", ".R",  ".r",
+                                           ".jl", ".m",   ".lua", ".pl",   ".rb", ".js",
+                                           ".ts", ".jar", ".so",  ".ipynb" };
+    const char *ending = strrchr(path, '.');
+    return ending != NULL && text_is_one_of(ending, endings, ARRAY_LEN(endings));
+}
+
+/* Sweep files are left out: their changes are compared key by key elsewhere. */
+static bool is_configuration(const char *path)
+{
+    static const char *const endings[] = { ".yaml", ".yml", ".json", ".toml",
+                                           ".ini",  ".cfg", ".conf", ".gin" };
+    const char *ending = strrchr(path, '.');
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
+    AUTO_YAML struct yaml_node *root = NULL;
+    return ending != NULL && text_is_one_of(ending, endings, ARRAY_LEN(endings))
+           && !(fsx_read_text(path, &text, NULL) == ERR_OK
+                && yaml_parse(strbuf_cstr(&text), text.len, "", &root, NULL) == ERR_OK
+                && yaml_get(root, "sweep") != NULL
+                && yaml_get(root, "objective") != NULL);
+}
+
+/* A YAML file that the base file of `config` names is an input, whenever it changed. */
+static bool
+is_included(const struct version *version, const char *base, const char *path)
+{
+    AUTO_STRBUF struct strbuf text = { 0 };
+    struct blob_hash hash;
+    struct err err = { 0 };
+    return base != NULL
+           && (str_ends(str_from(path), STR_LIT(".yaml"))
+               || str_ends(str_from(path), STR_LIT(".yml")))
+           && config_base_read(version->directory, base, &text, &hash, &err) == ERR_OK
+           && strstr(strbuf_cstr(&text), text_base_name(path)) != NULL;
+}
+
+/* Unlike the modification time, this one is not carried along by mv or cp -p. */
+static int64_t change_ms(const struct stat *status)
+{
+    return (int64_t)status->st_ctim.tv_sec * 1000 + status->st_ctim.tv_nsec / 1000000;
+}
+
+static bool has_changed(const struct stored *stored,
+                        const struct version *version,
+                        const struct manifest_entry *entry)
+{
+    AUTO_FREE char *path = fsx_path_join(version->directory, entry->path);
+    const char *base = spec_config_path(version->file);
+    bool code = is_code(entry->path)
+                || (entry->executable && strchr(text_base_name(path), '.') == NULL);
+    struct stat status;
+    struct blob_hash hash;
+    uint64_t size = 0;
+    if (stat(path, &status) != 0 || !S_ISREG(status.st_mode)) {
+        return code;
+    }
+    if (base != NULL && str_starts(str_from(base), STR_LIT("./"))) {
+        base += strlen("./");
+    }
+    if (change_ms(&status) <= version->since_ms
+        || strcmp(entry->path, text_or(base, "")) == 0) {
+        return false;
+    }
+    bool is_late = change_ms(&status) > json_int(stored->sweep, "last_end_time");
+    return (code
+            || (is_late ? is_configuration(path) : is_included(version, base, path)))
+           && blob_of_file(path, &hash, &size, NULL) == ERR_OK
+           && !blob_hash_eq(&hash, &entry->hash);
+}
+
+/* Without a package, only the times of the scripts in the command can tell. */
+static void compare_words(const struct stored *stored,
+                          const struct version *version,
+                          const char *words)
+{
+    struct str rest = str_from(words);
+    struct str word;
+    while (str_split_next(&rest, ' ', &word)) {
+        word = str_trim(word);
+        AUTO_FREE char *name = mem_strndup(word.ptr, word.len);
+        AUTO_FREE char *path = fsx_path_join(version->directory, name);
+        struct stat status;
+        if (is_code(name) && stat(path, &status) == 0
+            && change_ms(&status) > version->since_ms) {
+            json_put_bool(stored->changed, name, true);
+        }
+    }
+}
+
+static void compare(const struct stored *stored, const struct version *version)
+{
+    CLEANUP(manifest_fini) struct manifest manifest = { .place = NULL };
+    const struct yaml_node *command = yaml_get(version->file, "command");
+    struct err err = { 0 };
+    if (version->package != NULL
+        && manifest_read_package(version->package, &manifest, &err) == ERR_OK) {
+        for (size_t i = 0; i < manifest.entries.len; i++) {
+            const struct manifest_entry *entry = &manifest.entries.ptr[i];
+            if (entry->kind == PACKAGE_FILE && has_changed(stored, version, entry)) {
+                json_put_bool(stored->changed, show_path(entry->path).text, true);
+            }
+        }
+    } else if (command != NULL) {
+        compare_words(stored, version, text_or(command->text, ""));
+        for (size_t i = 0; command->kind == YAML_SEQ && i < command->len; i++) {
+            compare_words(stored, version, text_or(command->items[i]->text, ""));
+        }
+    }
+}
+
+static char *list_names(json_t *names)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
+    size_t len = json_object_size(names);
+    void *at = json_object_iter(names);
+    for (size_t i = 0; at != NULL && i < NAMES_SHOWN_MAX; i++) {
+        strbuf_addf(&text, "%s'%s'", i > 0 ? ", " : "", json_object_iter_key(at));
+        at = json_object_iter_next(names, at);
+    }
+    if (len > NAMES_SHOWN_MAX) {
+        strbuf_addf(&text, " and %zu more", len - NAMES_SHOWN_MAX);
+    }
+    return len > 0 ? strbuf_take(&text) : NULL;
+}
+
+char *project_changed_files(const char *home, const char *sweep, int64_t since_ms)
+{
+    CLEANUP(stored_fini) struct stored stored = { .sweep = NULL };
+    if (!stored_read(home, sweep, &stored)
+        || json_int(stored.sweep, "last_end_time") == 0) {
+        return NULL;
+    }
+    int64_t oldest = revision_time_at(&stored, since_ms);
+    /* An edit of single keys keeps the package, so it does not accept a change. */
+    int64_t since = since_ms != PROJECT_LAST_REVISION           ? since_ms
+                    : json_str(stored.sweep, "project") == NULL ? oldest
+                                                                : 0;
+    const char *compared = NULL;
+    for (size_t i = 0; i < json_array_size(stored.revisions); i++) {
+        const json_t *revision = json_array_get(stored.revisions, i);
+        const char *package = json_text(revision, "project");
+        CLEANUP(version_fini) struct version version = { .since_ms = since };
+        if (json_int(revision, "time") >= oldest
+            && (compared == NULL || strcmp(compared, package) != 0)
+            && version_read(home, &stored, revision, &version)) {
+            compare(&stored, &version);
+            compared = package;
+        }
+    }
+    return list_names(stored.changed);
+}
+
+/* ---- the base file of `config` ---- */
+
+static bool package_has(const char *package, const char *hash)
+{
+    CLEANUP(manifest_fini) struct manifest manifest = { .place = NULL };
+    struct err err = { 0 };
+    bool found = false;
+    if (package != NULL && manifest_read_package(package, &manifest, &err) == ERR_OK) {
+        for (size_t i = 0; i < manifest.entries.len && !found; i++) {
+            found = strcmp(manifest.entries.ptr[i].hash.hex, hash) == 0;
+        }
+    }
+    return found;
+}
+
+static enum err_code
+check_base(const struct version *version, const char *name, struct err *err)
+{
+    const char *path = spec_config_path(version->file);
+    AUTO_FREE char *recorded = spec_config_hash(version->file);
+    if (recorded == NULL || config_base_is(version->directory, path, recorded)
+        || package_has(version->package, recorded)) {
+        return ERR_OK;
+    }
+    return err_set(
+        err, ERR_STATE,
+        "the config file '%s' has changed since the sweep started, and no "
+        "package has the original; restore it, accept it for new trials with "
+        "winnow edit %s FILE, or start a new sweep with --new",
+        path, name);
+}
+
+enum err_code project_check_config(const char *home,
+                                   const char *sweep,
+                                   int64_t since_ms,
+                                   struct err *err)
+{
+    CLEANUP(stored_fini) struct stored stored = { .sweep = NULL };
+    enum err_code code = ERR_OK;
+    if (!stored_read(home, sweep, &stored)) {
+        return ERR_OK; /* the caller's next step reports that */
+    }
+    int64_t oldest = revision_time_at(&stored, since_ms);
+    for (size_t i = 0; i < json_array_size(stored.revisions) && code == ERR_OK; i++) {
+        const json_t *revision = json_array_get(stored.revisions, i);
+        CLEANUP(version_fini) struct version version = { .file = NULL };
+        if (json_int(revision, "time") >= oldest
+            && version_read(home, &stored, revision, &version)) {
+            code = check_base(&version, json_text(stored.sweep, "name"), err);
+        }
+    }
+    return code;
+}

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* project_changes.h – what has changed in the directory of a stored sweep. Trials that
+ * run there would mix the results of two programs. */
+#ifndef PROJECT_PROJECT_CHANGES_H
+#define PROJECT_PROJECT_CHANGES_H
+
+#include <stdint.h>
+
+#include "base/compiler.h"
+#include "base/err.h"
+
+/* For `since_ms`: only changes after the sweep's last revision. */
+#define PROJECT_LAST_REVISION INT64_MAX
+
+/* Lists the code and configuration files that were changed or removed after that time,
+ * as "'a.py', 'b.py' and 3 more"; owned. NULL: none, or it cannot be told. The base
+ * file of `config` is not among them, since trials get its recorded version. */
+char *
+project_changed_files(const char *home, const char *sweep, int64_t since_ms) MUST_USE;
+
+/* Fails if a revision in use since then has a base file of `config` that has changed,
+ * and no package with the recorded one. */
+enum err_code project_check_config(const char *home,
+                                   const char *sweep,
+                                   int64_t since_ms,
+                                   struct err *err) MUST_USE;
+
+#endif
