@@ -12,6 +12,7 @@
 struct converted_objective {
     const char *metric; /* NULL: unknown */
     const char *goal;   /* "min" or "max"; NULL: unknown */
+    const char *read;   /* NULL: the default */
 };
 
 struct conversion {

@@ -469,6 +469,27 @@ static void warn_of_unused_settings(struct hydra *h)
 
 /* ---- the file ---- */
 
+/* Only a multirun numbers its jobs, so a trial that uses the number is given its own.
+ */
+static void add_job_number(struct hydra *h, const char *key)
+{
+    char *AUTO_FREE reference = mem_printf("${hydra:%s}", key);
+    bool used = str_contains(strbuf_str(&h->app.source), key);
+    const char *path = NULL;
+    void *node = NULL;
+    for (size_t at = 0; map_str_next(&h->config.settings, &at, &path, &node);) {
+        used = used
+               || (!is_below(path, "hydra")
+                   && strstr(node_text(node, ""), reference) != NULL);
+    }
+    for (size_t i = 0; i < h->overrides.len; i++) {
+        used = used || strstr(text_or(h->overrides.ptr[i].text, ""), reference) != NULL;
+    }
+    if (used) {
+        conversion_add_word(h->c, draft_keep(&h->c->draft, "hydra.%s={trial}", key));
+    }
+}
+
 static void add_command(struct hydra *h)
 {
     struct conversion *c = h->c;
@@ -486,6 +507,8 @@ static void add_command(struct hydra *h)
             conversion_add_word(c, conversion_literal(c, word));
         }
     }
+    add_job_number(h, "job.num");
+    add_job_number(h, "job.id");
     conversion_add_word(c, RUN_DIRECTORY);
     if (c->draft.space.len == 0) {
         conversion_refuse(

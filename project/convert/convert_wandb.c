@@ -144,6 +144,32 @@ static void add_budget(struct conversion *c, const struct yaml_node *root)
                            open ? "added; the W&B configuration has no run_cap" : "");
 }
 
+/* define_metric("loss", summary="min") makes W&B compute `loss.min`. */
+static void convert_summary(struct conversion *c, struct converted_objective *objective)
+{
+    const char *name = text_or(objective->metric, "");
+    const char *dot = strrchr(name, '.');
+    if (dot == NULL || dot == name) {
+        return;
+    }
+    if (str_list_has(STR_LIT("min max best last"), ' ', dot + 1)) {
+        objective->metric = draft_keep(&c->draft, "%.*s", (int)(dot - name), name);
+        objective->read = dot + 1;
+        conversion_warn(
+            c, "metric.name",
+            DRAFT_CHECK
+            "'%s' is taken for a summary from define_metric; if "
+            "the program logs this name itself, restore it and remove `read`",
+            name);
+    } else if (str_list_has(STR_LIT("mean first"), ' ', dot + 1)) {
+        conversion_warn(c, "metric.name",
+                        DRAFT_CHECK
+                        "winnow does not compute this summary of "
+                        "define_metric, so the program must log '%s' itself",
+                        name);
+    }
+}
+
 static void add_metric(struct conversion *c, const struct yaml_node *metric)
 {
     const char *name = node_text(setting(metric, "name"), node_text(metric, NULL));
@@ -155,6 +181,7 @@ static void add_metric(struct conversion *c, const struct yaml_node *metric)
                           "it must be minimize or maximize, not '%.40s'", goal);
     }
     conversion_add_objective(c, name, max ? "max" : "min");
+    convert_summary(c, &c->objectives.ptr[c->objectives.len - 1]);
     conversion_warn_unknown(c, "metric.", metric, "name goal target");
 }
 

@@ -48,24 +48,24 @@ static const char *without_extension(struct conversion *c, const char *name)
 
 /* ---- the source ---- */
 
-/* The last `return` in the function that follows the decorator. */
-static const char *find_returned(struct conversion *c, struct str rest)
+/* Reads the function that follows the decorator, and its last `return`. */
+static void read_function(struct conversion *c, struct str rest, struct hydra_app *app)
 {
-    const char *returned = NULL;
+    app->body = rest;
     struct str line = { 0 };
     bool inside = false;
     while (str_split_next(&rest, '\n', &line)) {
         struct str code = str_trim(str_sub(line, 0, str_chr(line, '#')));
         if (inside && ascii_is_letter(str_at(line, 0))) {
+            app->body.len = (size_t)(line.ptr - app->body.ptr);
             break;
         }
         inside = inside || str_starts(code, STR_LIT("def "));
         if (str_starts(code, STR_LIT("return ")) && !str_eq_c(code, "return None")) {
-            returned = draft_keep(&c->draft, "%.*s",
-                                  STR_ARG(str_trim(str_sub(code, 7, SIZE_MAX))));
+            app->returned = draft_keep(&c->draft, "%.*s",
+                                       STR_ARG(str_trim(str_sub(code, 7, SIZE_MAX))));
         }
     }
-    return returned;
 }
 
 /* Reads `@hydra.main(…)`, and returns its config_path; NULL if that is not a literal.
@@ -81,7 +81,7 @@ static const char *read_decorator(struct conversion *c, struct hydra_app *app)
     size_t open = match.end - 1;
     size_t close = find_closing(source, open);
     struct str arguments = str_sub(source, open, close + 1 - open);
-    app->returned = find_returned(c, str_sub(source, close, SIZE_MAX));
+    read_function(c, str_sub(source, close, SIZE_MAX), app);
     if (find("(?:config_name\\s*=|^\\(\\s*[\"'][^,]*,)\\s*" LITERAL, arguments,
              &match)) {
         app->config_name = without_extension(

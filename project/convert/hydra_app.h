@@ -15,6 +15,7 @@ struct hydra_app {
     const char *extra_root;      /* the same for --config-dir */
     const char *config_name; /* of the primary config, without .yaml; NULL: unknown */
     bool name_given;         /* the command has --config-name */
+    struct str body;         /* of the main function, in `source` */
     const char *returned; /* the expression that the main function returns, or NULL */
 };
 

@@ -11,6 +11,7 @@
 #include "base/ascii.h"
 #include "base/limits.h"
 #include "base/text.h"
+#include "project/infer/find.h"
 #include "project/infer/source.h"
 
 #define RETURN_CALLBACK                                                                \
@@ -95,6 +96,77 @@ static const char *find_returned_metric(struct hydra *h,
     return NULL;
 }
 
+enum printing {
+    PRINTED_ELSEWHERE, /* not by the main function */
+    PRINTED_BEFORE,    /* the variable changes afterwards */
+    PRINTED_ROUNDED,
+    PRINTED_EXACTLY
+};
+
+/* Whether a statement assigns to the name, or to an item of that name. */
+static bool assigns(struct str code, struct str name)
+{
+    AUTO_COMPILED struct pattern *targets = find_compile(
+        "(?m)(?:^|;)[ \\t]*(?<targets>[\\w.,'\"/\\[\\] ]+)(?::[\\w .]+|[-+*])?=(?!=)");
+    struct pattern_match match = { .end = 0 };
+    while (find_next(targets, code, &match)) {
+        if (find_word(match.groups[0], name, 0) < match.groups[0].len) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Judges the last call in the main function that prints or logs the metric. */
+static enum printing judge_printing(struct str body, struct str name)
+{
+    AUTO_COMPILED struct pattern *calls =
+        find_compile("\\b(?:print|info|warning|log\\w*|(?:tqdm|stdout)\\.write)\\(");
+    struct pattern_match match = { .end = 0 };
+    struct str last = { 0 };
+    size_t end = 0;
+    while (find_next(calls, body, &match)) {
+        size_t close = find_closing(body, match.end - 1);
+        struct str call = str_sub(body, match.end, close - match.end);
+        if (find_word(call, name, 0) < call.len) {
+            last = str_sub(call, find_word(call, name, 0), call.len);
+            end = close;
+        }
+        match.end = close;
+    }
+    if (last.len == 0) {
+        return PRINTED_ELSEWHERE;
+    }
+    if (assigns(str_sub(body, end, body.len), name)) {
+        return PRINTED_BEFORE;
+    }
+    return finds("^[^{%]*(?:\\{[^}]*:[^}]*|%\\d*)\\.\\d|round\\(", last)
+               ? PRINTED_ROUNDED
+               : PRINTED_EXACTLY;
+}
+
+/* False if the printed metric is known to differ from the return value. */
+static bool use_printed_metric(struct hydra *h, const char *metric)
+{
+    enum printing printing = judge_printing(h->app.body, str_from(metric));
+    if (printing == PRINTED_BEFORE) {
+        return false;
+    }
+    h->c->objectives.ptr[0].metric = metric;
+    if (printing == PRINTED_EXACTLY) {
+        vec_push(&h->c->draft.objective_notes,
+                 "The program prints this metric and returns it.");
+    } else {
+        conversion_warn(h->c, "objective",
+                        DRAFT_CHECK "the program returns '%s', but %s", metric,
+                        printing == PRINTED_ROUNDED
+                            ? "prints it rounded; print all digits if trials may tie"
+                            : "winnow reads the last printed value; if the best one is "
+                              "returned, add `read: best`");
+    }
+    return true;
+}
+
 /* The callback logs `0.5`, or for several objectives `(0.5, np.float64(2.0))`. */
 static void use_return_value(struct hydra *h)
 {
@@ -138,9 +210,9 @@ void hydra_add_objectives(struct hydra *h)
                          || (h->app.returned == NULL
                              && strcmp(first->goal, found.max ? "max" : "min") == 0));
     if (c->objectives.len == 1 && returned != NULL) {
-        first->metric = returned;
-        vec_push(&c->draft.objective_notes,
-                 "The program prints this metric and returns it.");
+        if (!use_printed_metric(h, returned)) {
+            use_return_value(h);
+        }
     } else if (c->objectives.len == 1 && may_guess) {
         first->metric = draft_keep(&c->draft, "%s", found.metric);
         conversion_warn(

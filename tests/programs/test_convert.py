@@ -372,5 +372,40 @@ def hydra_return_value(lab):
     assert "{metric: return_value, goal: max}" in convert(lab, "conf/search/optuna.yaml").out
 
 
+def hydra_printed_value_may_differ(lab):
+    shown = 'print(f"val_loss={val_loss%s}")\n    '
+    for body, metric, checked in [
+        ("val_loss = f(); " + shown % "", "val_loss", False),
+        (shown % "" + "val_loss = min(losses)\n    ", "return_value", False),
+        (shown % "" + "a = 1; b, val_loss = f()\n    ", "return_value", False),
+        (shown % "" + "val_loss /= 3\n    " + shown % "", "val_loss", False),
+        (shown % "" + "best = val_loss\n    ", "val_loss", False),
+        (shown % ":.2f", "val_loss", True),
+    ]:
+        lab.write("app.py", f"@hydra.main()\ndef main(cfg):\n    {body}return val_loss\n")
+        result = convert(lab, "python", "app.py", "-m", "lr=1,2")
+        assert f"metric: {metric}," in result.out, (body, result)
+        equal("CHECK: the program returns" in result.err, checked, body)
+
+
+def hydra_job_numbers(lab):
+    hydra_project(lab)
+    command = ["python", "src/train.py", "-m", "x=1,2"]
+    assert "hydra.job" not in convert(lab, *command).out
+    assert "hydra.job.num={trial}" in convert(lab, *command, "+z=${hydra:job.num}").out
+    lab.write("conf/train.yaml", "seed: ${hydra:job.id}\n")
+    assert "hydra.job.id={trial}" in convert(lab, *command).out
+
+
+def wandb_summary_is_the_best_value(lab):
+    lab.write("train.py", "print('val_loss=2\\nval_loss=1\\nval_loss=3')")
+    lab.write("w.yaml", "{method: grid, metric: {name: val_loss.min}, parameters: {x: {values: "
+                        "[1, 2]}}, command: [python3, train.py]}")
+    assert "define_metric" in convert(lab, "w.yaml").err
+    lab.winnow("run", "new.yaml", "--http", "none", "-q")
+    equal(lab.json("best", "last")["value"], 1)
+
+
 main(wandb_macros, wandb_ranges, wandb_settings, values_stay_within_bounds, nni_types,
-     hydra_sweeper_config, hydra_search_space, hydra_multirun, hydra_return_value)
+     hydra_sweeper_config, hydra_search_space, hydra_multirun, hydra_return_value,
+     hydra_printed_value_may_differ, hydra_job_numbers, wandb_summary_is_the_best_value)
