@@ -20,6 +20,8 @@ enum wandb_warning {
     WARNING_NO_RUN,
     WARNING_BUFFERED,
     WARNING_DAMAGED,
+    WARNING_FAILED,
+    WARNING_WENT_BACK,
     WARNING_SEVERAL_RUNS,
     WARNING_ONLY_PRINTED
 };
@@ -144,6 +146,21 @@ static void report_outcome(struct trial *trial, const struct wandb_outcome *outc
         warn_user(trial, WARNING_DAMAGED,
                   mem_strdup("later values of wandb.log are missing: a W&B record is "
                              "damaged or larger than 16 MiB"));
+    }
+    if (outcome->failed && succeeded && !trial->stopping) {
+        warn_user(
+            trial, WARNING_FAILED,
+            mem_strdup("a W&B run ended as failed, but its trial counts as finished "
+                       "because the program exited with status 0: call sys.exit(1) "
+                       "after wandb.finish(exit_code=1)"));
+    }
+    if (outcome->went_back != NULL) {
+        warn_user(
+            trial, WARNING_WENT_BACK,
+            mem_printf("'%s' was logged with a lower step= than before; W&B drops "
+                       "such values, but winnow continues the curve with them: "
+                       "log increasing steps",
+                       outcome->went_back));
     }
     if (outcome->of_several_runs != NULL) {
         warn_user(trial, WARNING_SEVERAL_RUNS,

@@ -15,6 +15,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 HERE = os.path.dirname(os.path.abspath(__file__))
+COPIED = ("run", "config", "metric", "summary", "history", "exit")
 CHUNK_BYTES_MAX = 0xFFFF
 FULL, FIRST, MIDDLE, LAST = 1, 2, 3, 4
 
@@ -44,8 +45,7 @@ def patch_wandb() -> None:
 
     def assign_and_copy(self: "Any", record: "Any") -> None:
         assign(self, record)
-        if (record.WhichOneof("record_type") in ("run", "config", "metric", "summary", "history")
-                or record.request.HasField("partial_history")):
+        if record.WhichOneof("record_type") in COPIED or record.request.HasField("partial_history"):
             append(record.SerializeToString())
 
     interface._assign = assign_and_copy

@@ -58,9 +58,15 @@ struct wandb_source {
     bool outcome_taken;
 };
 
-static void on_config(void *ctx, const char *name, const char *value)
+static void on_config(void *ctx, const char *key, const char *value)
 {
     struct wandb_source *source = ctx;
+    AUTO_FREE char *name = mem_strdup(key);
+    if (space_find(source->spec->space, name) < 0) { /* `a_b` for the parameter `a-b` */
+        for (char *at = strchr(name, '_'); at != NULL; at = strchr(at, '_')) {
+            *at = '-';
+        }
+    }
     const char *known = map_str_get(&source->param_values, str_from(name));
     if (space_find(source->spec->space, name) < 0
         || (known != NULL && strcmp(known, value) == 0)) {
@@ -232,6 +238,13 @@ void wandb_source_end(struct wandb_source *source, const struct metric_sink *sin
         if (wandb_curves_has_several_runs(source->curves, metric)) {
             source->outcome.of_several_runs = metric;
         }
+        if (wandb_curves_went_back(source->curves, metric)) {
+            source->outcome.went_back = metric;
+        }
+    }
+    source->outcome.failed = wandb_file_has_failed_run(source->hooked.reader);
+    for (size_t i = 0; i < source->runs.len; i++) {
+        source->outcome.failed |= wandb_file_has_failed_run(source->runs.ptr[i].reader);
     }
     source->outcome.has_run = wandb_source_has_run(source);
     source->ended = true;

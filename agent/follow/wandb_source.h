@@ -22,9 +22,11 @@ struct wandb_outcome {
     bool has_run;  /* the program started a W&B run */
     bool buffered; /* the hook was not loaded, so W&B's own files were read */
     bool damaged;  /* a file was not read to its end */
+    bool failed;   /* a run ended with an exit code other than 0 */
     /* A metric that decides results or pruning and that …, or NULL; borrowed from the
      * sweep file. */
     const char *of_several_runs; /* more than one W&B run logged */
+    const char *went_back;       /* was logged with a lower `step=` than before */
     const char *only_printed;    /* the pruner would have needed earlier */
 };
 

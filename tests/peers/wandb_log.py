@@ -159,6 +159,47 @@ def config_is_compared(lab):
     assert "given x = 1, but its program logged x = 5" in output, output
 
 
+def own_spelling_is_compared(lab):
+    """W&B adds the sweep's key beside the one that the program reads."""
+    for name, own in ("opt.lr", {"opt": {"lr": 0.5}}), ("a-b", {"a_b": 0.5}):
+        lab.write("own.py", f"import wandb\nwandb.init(config={ {**own, name: 0.125} })"
+                            ".log({'loss': 1})")
+        lab.write("own.yaml", f"""sweep: 1
+name: spelling
+command: python3 own.py {{{name}}}
+objective: {{metric: loss}}
+space: {{{name}: {{choice: [0.125]}}}}
+budget: {{trials: 1}}
+metrics: [wandb]
+project: {{package: false}}
+""")
+        result = lab.winnow("plan", "own.yaml", "--try", "--http", "none", status=1)
+        assert "contradicted" in result.out, result
+
+
+def epochs_are_steps(lab):
+    _, [trial] = run(lab, "epochs", """
+wandb.init()
+for epoch in 1.0, 1.5, 2.0:
+    wandb.log({"loss": 4 - epoch, "epoch": epoch})
+for number in 1, 2, 3:
+    wandb.log({"acc": number, "step": 7, "round": number})
+""", "stop: {pruner: auto}")
+    equal(curves(lab, trial)["loss"], [(1000, 3), (1500, 2.5), (2000, 2)])
+    equal(curves(lab, trial)["acc"], [(7, 1), (9, 2), (10, 3)])
+
+
+def differences_from_wandb_are_reported(lab):
+    output, _ = run(lab, "differs", """
+wandb.init()
+wandb.log({"loss": 2}, step=10)
+wandb.log({"loss": 1}, step=5)
+wandb.finish(exit_code=1)
+""")
+    assert "'loss' was logged with a lower step=" in output, output
+    assert "a W&B run ended as failed" in output, output
+
+
 def numpy_values(lab):
     _, [trial] = run(lab, "arrays", """
 import numpy as np
@@ -172,7 +213,8 @@ wandb.log({"single": np.float32("nan")})
 
 
 CHECKS = (exact_values_and_steps, without_the_hook, last_values_after_any_exit,
-          summary_is_no_metric, several_runs, users_own_settings, config_is_compared)
+          summary_is_no_metric, several_runs, users_own_settings, config_is_compared,
+          own_spelling_is_compared, epochs_are_steps, differences_from_wandb_are_reported)
 
 
 def check_all(lab):

@@ -32,6 +32,8 @@ struct wandb_curve {
     uint64_t run;      /* hash of the id of the run that logged the point */
     bool fractional;   /* a position was no integer, so points are numbered */
     bool counted;      /* some step is not the program's own */
+    bool varies;       /* it has had different values */
+    bool went_back;    /* a `step=` was below an earlier one of its run */
     bool several_runs; /* have logged it */
     bool ends_in_null; /* null was logged after the newest number */
     bool has_gaps;     /* null was logged before a number */
@@ -47,7 +49,9 @@ struct wandb_curves {
     VEC(struct wandb_curve *) row; /* with a value that is not emitted yet */
     struct map_str step_metrics;   /* name → name of its step metric */
     VEC(struct glob) globs;
-    uint64_t run; /* hash of the current run's id */
+    uint64_t run;        /* hash of the current run's id */
+    bool decimal_epochs; /* `epoch` has been a float */
+    struct epoch_clock clock;
 };
 
 /* NULL: there are too many names. */
@@ -70,6 +74,7 @@ static void curve_destroy(struct wandb_curve *curve)
 
 static void curve_set(struct wandb_curve *curve, double value)
 {
+    curve->varies |= curve->has_value && curve->value != value;
     curve->value = value;
     curve->has_value = true;
     curve->has_gaps |= curve->ends_in_null;
@@ -112,9 +117,9 @@ static void curve_emit(const struct wandb_curve *curve, const struct metric_sink
     }
 }
 
-/* The newest value of the curve's step metric; NaN: none. */
-static double defined_position(const struct wandb_curves *curves,
-                               const struct wandb_curve *curve)
+/* NULL: the curve has no step metric. */
+static const struct wandb_curve *defined_axis(const struct wandb_curves *curves,
+                                              const struct wandb_curve *curve)
 {
     struct str name = str_from(curve->name);
     const char *step_metric = map_str_get(&curves->step_metrics, name);
@@ -126,23 +131,45 @@ static double defined_position(const struct wandb_curves *curves,
     const struct wandb_curve *axis =
         step_metric != NULL ? map_str_get(&curves->by_name, str_from(step_metric))
                             : NULL;
-    return axis != NULL && axis->has_value ? axis->value : (double)NAN;
+    return axis != NULL && axis->has_value ? axis : NULL;
 }
 
-/* The value of the open row's best step key; NaN: none. */
-static double row_position(const struct wandb_curves *curves)
+/* The open row's best step key; NULL: none. A constant `step` may be a step size. */
+static const struct wandb_curve *row_axis(const struct wandb_curves *curves)
 {
     size_t best = SIZE_MAX;
-    double position = (double)NAN;
+    const struct wandb_curve *axis = NULL;
     for (size_t i = 0; i < curves->row.len; i++) {
         const struct wandb_curve *curve = curves->row.ptr[i];
         struct str name = str_from(curve->name);
-        if (metric_rows_is_step(name) && metric_step_rank(name) < best) {
-            best = metric_step_rank(name);
-            position = curve->value;
+        size_t rank = metric_step_rank(name) + (curve->varies ? 0 : STEP_NONE + 1);
+        if (metric_rows_is_step(name) && rank < best) {
+            best = rank;
+            axis = curve;
         }
     }
-    return position;
+    return axis;
+}
+
+/* NaN if there is no axis. */
+static double axis_position(struct wandb_curves *curves,
+                            const struct wandb_curve *axis,
+                            struct metric_names *names)
+{
+    int64_t step = 0;
+    if (axis == NULL) {
+        return (double)NAN;
+    }
+    bool splits = names->splits_epochs && curves->decimal_epochs
+                  && metric_step_rank(str_from(axis->name)) == STEP_EPOCH;
+    return splits && epoch_clock_step(&curves->clock, names, axis->value, &step)
+               ? (double)step
+               : axis->value;
+}
+
+void wandb_curves_note_float(struct wandb_curves *curves, struct str name)
+{
+    curves->decimal_epochs |= metric_step_rank(name) == STEP_EPOCH;
 }
 
 void wandb_curves_select_run(struct wandb_curves *curves,
@@ -194,12 +221,17 @@ void wandb_curves_commit(struct wandb_curves *curves,
                          const int64_t *step,
                          const struct metric_sink *sink)
 {
-    double in_row = row_position(curves);
+    const struct wandb_curve *in_row = row_axis(curves);
     for (size_t i = 0; i < curves->row.len; i++) {
         struct wandb_curve *curve = curves->row.ptr[i];
+        const struct wandb_curve *axis = defined_axis(curves, curve);
         double position =
-            step != NULL ? (double)*step : defined_position(curves, curve);
-        curve_advance(curve, isnan(position) ? in_row : position, curves->run);
+            step != NULL
+                ? (double)*step
+                : axis_position(curves, axis != NULL ? axis : in_row, sink->names);
+        curve->went_back |= step != NULL && curve->has_points
+                            && curve->run == curves->run && position < curve->position;
+        curve_advance(curve, position, curves->run);
         curve_emit(curve, sink);
         curve->in_row = false;
         curve->in_history = true;
@@ -262,6 +294,12 @@ bool wandb_curves_has_several_runs(const struct wandb_curves *curves, const char
 {
     const struct wandb_curve *curve = map_str_get(&curves->by_name, str_from(name));
     return curve != NULL && curve->several_runs;
+}
+
+bool wandb_curves_went_back(const struct wandb_curves *curves, const char *name)
+{
+    const struct wandb_curve *curve = map_str_get(&curves->by_name, str_from(name));
+    return curve != NULL && curve->went_back;
 }
 
 struct wandb_curves *wandb_curves_create(void)

@@ -26,6 +26,8 @@ void wandb_curves_define(struct wandb_curves *curves,
 void wandb_curves_add(struct wandb_curves *curves,
                       struct str name,
                       const double *value);
+/* The value of this name is a float, also if it is whole, as in `epoch: 1.0`. */
+void wandb_curves_note_float(struct wandb_curves *curves, struct str name);
 /* Emits the open row. `step` is the program's `step=`, or NULL. */
 void wandb_curves_commit(struct wandb_curves *curves,
                          const int64_t *step,
@@ -42,5 +44,7 @@ void wandb_curves_end(struct wandb_curves *curves, const struct metric_sink *sin
 bool wandb_curves_has(const struct wandb_curves *curves, const char *name);
 /* Whether more than one W&B run has done so. */
 bool wandb_curves_has_several_runs(const struct wandb_curves *curves, const char *name);
+/* Whether a run has done so with a lower `step=` than before. W&B drops such values. */
+bool wandb_curves_went_back(const struct wandb_curves *curves, const char *name);
 
 #endif

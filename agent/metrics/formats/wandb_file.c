@@ -18,6 +18,8 @@
 #include "base/limits.h"
 #include "base/loose_json.h"
 #include "base/num.h"
+#include "base/text.h"
+#include "base/vec.h"
 #include "core/entry.h"
 
 #define BLOCK_BYTES  32768u
@@ -38,6 +40,8 @@ enum destination {
     TO_CONFIG
 };
 
+typedef VEC(Wandb__Item *) item_list;
+
 struct wandb_file {
     enum wandb_file_kind kind;
     struct wandb_curves *curves;
@@ -48,7 +52,8 @@ struct wandb_file {
     struct strbuf record; /* data of the chunks so far */
     bool in_record;       /* after CHUNK_FIRST */
     int64_t rows;         /* complete rows so far */
-    bool has_own_steps;   /* the program passes `step=` */
+    bool has_failed_run;
+    bool has_own_steps; /* the program passes `step=` */
 };
 
 /* ---- values ---- */
@@ -78,6 +83,9 @@ static void read_metric_value(const struct wandb_file *file,
         || (json_is_string(value)
             && num_parse_f64_ext(str_from(json_string_value(value)), &number)
                    == ERR_OK);
+    if (json_is_real(value)) {
+        wandb_curves_note_float(file->curves, str_from(name));
+    }
     if (json_is_null(value) || (is_number && to == TO_ROW)) {
         wandb_curves_add(file->curves, str_from(name), is_number ? &number : NULL);
     } else if (is_number) {
@@ -210,6 +218,26 @@ static void read_row(struct wandb_file *file,
     wandb_curves_commit(file->curves, file->has_own_steps ? &step : NULL, sink);
 }
 
+/* A sweep's `opt.lr` or `weight-decay` does not replace the program's {"opt": {"lr":
+ * …}} or `weight_decay`. The program's spelling is read last, because it is the one in
+ * use. */
+static void read_config(const struct wandb_file *file,
+                        const Wandb__Update *config,
+                        const struct metric_sink *sink)
+{
+    for (int pass = 0; pass < 2; pass++) {
+        AUTO_VEC item_list items = { 0 };
+        for (size_t i = 0; i < config->n_item; i++) {
+            struct str key = bytes_str(config->item[i]->key);
+            if ((str_contains(key, ".") || str_contains(key, "-")) == (pass == 0)) {
+                /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
+                vec_push(&items, config->item[i]);
+            }
+        }
+        read_items(file, TO_CONFIG, items.ptr, items.len, sink);
+    }
+}
+
 static void read_definition(const struct wandb_file *file, const Wandb__Metric *metric)
 {
     struct str name =
@@ -244,8 +272,9 @@ static void read_record(struct wandb_file *file, const struct metric_sink *sink)
     } else if (summary != NULL) {
         read_items(file, TO_SUMMARY, summary->item, summary->n_item, sink);
     } else if (config != NULL) {
-        read_items(file, TO_CONFIG, config->item, config->n_item, sink);
+        read_config(file, config, sink);
     }
+    file->has_failed_run |= record->exit != NULL && record->exit->exit_code != 0;
     wandb__record__free_unpacked(record, NULL);
 }
 
@@ -327,6 +356,11 @@ bool wandb_file_feed(struct wandb_file *file,
         file->offset += file->chunk.len;
         strbuf_reset(&file->chunk);
     }
+}
+
+bool wandb_file_has_failed_run(const struct wandb_file *file)
+{
+    return file->has_failed_run;
 }
 
 struct wandb_file *wandb_file_create(enum wandb_file_kind kind,

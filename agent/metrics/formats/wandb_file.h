@@ -34,4 +34,7 @@ bool wandb_file_feed(struct wandb_file *file,
                      struct str bytes,
                      const struct metric_sink *sink) MUST_USE;
 
+/* Whether a run has ended with an exit code other than 0. */
+bool wandb_file_has_failed_run(const struct wandb_file *file);
+
 #endif

@@ -146,5 +146,6 @@ def log(*arguments, **options):
     run.log(*arguments, **options)
 
 
-def finish():
+def finish(exit_code=0):
+    run.publish(18, field(1, exit_code))
     run.finish()

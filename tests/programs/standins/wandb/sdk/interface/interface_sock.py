@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The part of W&B's client that winnow's hook wraps, with as much of protobuf as it uses."""
-TYPES = {2: "history", 3: "summary", 12: "metric", 17: "run", 100: "request"}
+TYPES = {2: "history", 3: "summary", 12: "metric", 17: "run", 18: "exit", 100: "request"}
 
 
 def varint(number):
