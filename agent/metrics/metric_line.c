@@ -283,7 +283,7 @@ void metric_names_want_groups(struct metric_names *names,
 }
 
 /* Other pruners, and `max`, have options in the program's own steps. */
-static bool splits_epochs(const struct sweep_spec *spec)
+bool metric_splits_epochs(const struct sweep_spec *spec)
 {
     const struct stop_rule *rule = sweep_spec_stops(spec) ? spec->stop.rules : NULL;
     if (rule == NULL || strcmp(rule->ops->name, "auto") != 0) {
@@ -303,7 +303,7 @@ struct metric_names *metric_names_for_sweep(const struct sweep_spec *spec,
     struct metric_names *names = metric_names_create();
     unsigned resumed = spec->run.checkpoint != CHECKPOINT_NONE ? USE_RESUMED : 0;
     names->legacy = spec->rules < 4;
-    names->splits_epochs = !names->legacy && splits_epochs(spec);
+    names->splits_epochs = !names->legacy && metric_splits_epochs(spec);
     for (size_t i = 0; i < (names->legacy ? 1 : results_len(spec)); i++) {
         const struct objective *result = results_at(spec, i);
         enum objective_read read = objective_reads(result);

@@ -3,6 +3,7 @@
  * order of its echoes, and the report combines the sources. */
 #include "analysis/checks/delivery.h"
 
+#include <float.h>
 #include <math.h>
 #include <string.h>
 
@@ -13,6 +14,7 @@
 #include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/num.h"
 #include "base/text.h"
 #include "base/vec.h"
 #include "core/logged_param.h"
@@ -62,6 +64,7 @@ struct delivery {
     const char *source;
     const char *prefix; /* only keys below it count; NULL: all */
     bool loose;         /* its values may belong to something else */
+    bool unrounded;     /* it is a serialized config, which keeps all digits */
     bool partial;       /* it may lack the parameters' own names */
 };
 
@@ -164,11 +167,34 @@ static bool is_other_choice(const struct expected *e, const struct echo *echo)
     return false;
 }
 
-static enum value_match judge_value(const struct expected *e, const struct echo *echo)
+/* Whether both are numbers, and rounding the given one has left a default's digits. */
+static bool is_coarser(const struct expected *e, const struct echo *echo)
+{
+    double echoed = 0;
+    return json_is_number(e->param.given)
+           && num_parse_f64(echo->value, &echoed) == ERR_OK
+           && echo_digits(echo->value) <= DEFAULT_DIGITS_MAX
+           && fabs(echoed - json_number_value(e->param.given))
+                  > fabs(echoed) * (double)FLT_EPSILON;
+}
+
+/* Whether a string such as "1e3" has become a number, which may or may not be meant. */
+static bool is_respelled(const struct expected *e, const struct echo *echo)
+{
+    return json_is_string(e->param.given) && echo_digits(str_from(e->given)) > 0
+           && !str_eq_c(echo->value, e->given);
+}
+
+static enum value_match
+judge_value(const struct delivery *d, const struct expected *e, const struct echo *echo)
 {
     enum value_match match = echo_match_value(echo->value, str_from(e->given));
+    if (d->unrounded && is_coarser(e, echo)) {
+        return VALUE_MATCH_OTHER;
+    }
     if (match == VALUE_MATCH_SAME) { /* which may be the default too, after rounding */
-        return is_default(e, echo) ? VALUE_MATCH_UNKNOWN : match;
+        return is_default(e, echo) || is_respelled(e, echo) ? VALUE_MATCH_UNKNOWN
+                                                            : match;
     }
     if (is_other_choice(e, echo) || (match == VALUE_MATCH_OTHER_WORD && echo->quoted)
         || (json_is_string(e->param.given) && is_default(e, echo))) {
@@ -198,7 +224,7 @@ static void count_echo(const struct delivery *d,
                        struct tally *tally,
                        bool certain)
 {
-    enum value_match match = judge_value(e, echo);
+    enum value_match match = judge_value(d, e, echo);
     if (match == VALUE_MATCH_SAME) {
         remember(d, echo, &tally->match);
         if (echo->kind != ECHO_LOOSE) {
@@ -253,12 +279,14 @@ static bool is_on_command_line(const struct delivery *d, struct str text)
     return false;
 }
 
-static bool has_distinctive_value(const struct expected *e, const struct echo *echo)
+static bool has_distinctive_value(const struct delivery *d,
+                                  const struct expected *e,
+                                  const struct echo *echo)
 {
     return e->fractional && e->renamed == NULL && echo->kind == ECHO_SETTING
            && echo_digits(str_from(e->given)) >= DISTINCTIVE_DIGITS
            && echo_digits(echo->value) >= DISTINCTIVE_DIGITS
-           && judge_value(e, echo) == VALUE_MATCH_SAME;
+           && judge_value(d, e, echo) == VALUE_MATCH_SAME;
 }
 
 /* Many unrelated settings have these names. */
@@ -277,16 +305,19 @@ static void weigh_echo(struct delivery *d, const struct echo *echo)
 {
     enum name_match best = NAME_OTHER;
     size_t named = 0;
+    size_t fitting = 0; /* of the named ones, those with this value */
     for (size_t i = 0; i < d->params.len; i++) {
         enum name_match match = match_name(d, &d->params.ptr[i]);
         named += match != NAME_OTHER;
+        fitting += match != NAME_OTHER
+                   && judge_value(d, &d->params.ptr[i], echo) == VALUE_MATCH_SAME;
         best = match > best ? match : best;
     }
     bool trusted = echo->kind != ECHO_LOOSE && !d->loose;
     for (size_t i = 0; i < d->params.len; i++) {
         struct expected *e = &d->params.ptr[i];
         enum name_match match = match_name(d, e);
-        bool renamed = best == NAME_OTHER && has_distinctive_value(e, echo)
+        bool renamed = best == NAME_OTHER && has_distinctive_value(d, e, echo)
                        && !words_has("argv command cmd", strbuf_str(&d->key));
         if ((match == NAME_OTHER && !renamed) || is_on_command_line(d, echo->text)) {
             continue;
@@ -295,6 +326,8 @@ static void weigh_echo(struct delivery *d, const struct echo *echo)
             remember(d, echo, &e->renamed);
         } else if (match == NAME_SAME) {
             count_echo(d, e, echo, &e->exact, trusted);
+        } else if (best != NAME_SAME && fitting > 1) {
+            remember(d, echo, &e->unclear);
         } else if (best != NAME_SAME) {
             count_echo(d, e, echo, &e->nested,
                        trusted && named == 1 && !has_common_leaf(strbuf_str(&d->key))
@@ -384,6 +417,7 @@ static void end_source(struct delivery *d, bool complete)
     d->prefix = NULL;
     d->loose = false;
     d->partial = false;
+    d->unrounded = false;
 }
 
 void delivery_read_output(struct delivery *delivery, struct str output, bool complete)
@@ -430,6 +464,7 @@ void delivery_read_file(struct delivery *delivery, const char *path, struct str 
     /* The configs of a pretrained model and its tokenizer are not the script's. */
     delivery->loose = str_contains(bytes, "\"transformers_version\"")
                       || str_contains(bytes, "\"tokenizer_class\"");
+    delivery->unrounded = !str_ends(str_from(path), STR_LIT(".txt"));
     if (is_pickle(path)) {
         echo_scan_pickle(bytes, on_echo, delivery);
     } else {

@@ -262,11 +262,30 @@ static size_t skip_group(struct str line, size_t at)
                : at;
 }
 
+/* The end of words between commas, as in "loss, at last, was 2"; `at` if there are
+ * none.
+ */
+static size_t skip_aside(struct str line, size_t at)
+{
+    struct str rest = str_sub(line, at + 1, BETWEEN_BYTES_MAX);
+    size_t len = 0;
+    while (ascii_is_letter(str_at(rest, len)) || str_at(rest, len) == ' ') {
+        len++;
+    }
+    size_t next = len;
+    struct str verb;
+    return str_at(line, at) == ',' && str_at(rest, len) == ','
+                   && words_next(rest, &next, &verb)
+                   && words_has("is was reached equals", verb)
+               ? at + len + 2
+               : at;
+}
+
 /* The number that belongs to the label; empty if none does. */
 static struct str
 find_number(const struct name *name, struct str line, struct str label)
 {
-    size_t begin = offset_of(line, label) + label.len;
+    size_t begin = skip_aside(line, offset_of(line, label) + label.len);
     struct str weak = { "", 0 };
     bool has_words = false;
     for (size_t at = begin; at < line.len && at - begin < BETWEEN_BYTES_MAX; at++) {

@@ -3,7 +3,7 @@
  * needs no clock, and leaves out what winnow itself prepared. A copy of an input file
  * is left out too, because it shows nothing about the values that the program used.
  *
- * _GNU_SOURCE for O_NOATIME. */
+ * _GNU_SOURCE for O_NOATIME and memmem. */
 #define _GNU_SOURCE
 #include "project/plan/saved_files.h"
 
@@ -18,6 +18,7 @@
 #include "base/mem.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 #include "base/vec.h"
 #include "core/spec/spec_config.h"
 
@@ -38,6 +39,7 @@ struct saved_files {
     const struct sweep_spec *spec;
     json_t *stamps;       /* absolute path → its state before the program started */
     VEC(uint64_t) inputs; /* hashes of the input files */
+    char *merged;         /* text of the trial's `config` file; NULL: none */
     VEC(struct saved_file) saved;
 };
 
@@ -86,8 +88,16 @@ static void
 add_input(struct saved_files *files, const char *directory, const char *path)
 {
     AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(FILE_BYTES_MAX);
-    if (input_file_read(directory, path, &bytes)) {
-        vec_push(&files->inputs, str_hash64(strbuf_str(&bytes)));
+    if (!input_file_read(directory, path, &bytes)) {
+        return;
+    }
+    vec_push(&files->inputs, str_hash64(strbuf_str(&bytes)));
+    /* With {config}, the base file is found first, and then the merged one. */
+    const struct config_spec *config = files->spec->config;
+    if (config != NULL
+        && strcmp(text_base_name(path), text_base_name(config->path)) == 0) {
+        mem_free(files->merged);
+        files->merged = strbuf_take(&bytes);
     }
 }
 
@@ -261,6 +271,7 @@ void saved_files_destroy(struct saved_files *files)
     }
     vec_fini(&files->saved);
     vec_fini(&files->inputs);
+    mem_free(files->merged);
     json_decref(files->stamps);
     mem_free(files);
 }
@@ -268,6 +279,36 @@ void saved_files_destroy(struct saved_files *files)
 const struct trial_observer *saved_files_observer(const struct saved_files *files)
 {
     return &files->observer;
+}
+
+static void add_lines(struct str text, struct strbuf *out)
+{
+    struct str line;
+    while (words_next_line(&text, &line)) {
+        strbuf_add_str(out, line);
+        strbuf_addc(out, '\n');
+    }
+}
+
+void saved_files_omit_config(const struct saved_files *files,
+                             struct str output,
+                             struct strbuf *out)
+{
+    /* Output from a terminal, and files from Windows, have CRLF. */
+    AUTO_STRBUF struct strbuf config = STRBUF_INIT(FILE_BYTES_MAX + 1);
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(output.len + 1);
+    add_lines(str_trim(str_from(files->merged)), &config);
+    add_lines(output, &text);
+    struct str rest = strbuf_str(&text);
+    const char *found = NULL;
+    while (config.len > 0
+           && (found = memmem(rest.ptr, rest.len, config.ptr, config.len)) != NULL) {
+        size_t at = (size_t)(found - rest.ptr);
+        strbuf_add_str(out, str_sub(rest, 0, at));
+        strbuf_addc(out, '\n');
+        rest = str_sub(rest, at + config.len, rest.len);
+    }
+    strbuf_add_str(out, rest);
 }
 
 void saved_files_deliver(const struct saved_files *files, struct delivery *delivery)

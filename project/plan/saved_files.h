@@ -28,4 +28,9 @@ json_t *input_files(const struct sweep_spec *spec) MUST_USE;
 /* Reads a regular file as text; `out` is empty before. False on any error. */
 bool input_file_read(const char *directory, const char *path, struct strbuf *out);
 
+/* Appends the output without verbatim copies of the trial's merged config file. */
+void saved_files_omit_config(const struct saved_files *files,
+                             struct str output,
+                             struct strbuf *out);
+
 #endif

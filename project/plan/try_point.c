@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* try_point.c – moves a point away from the defaults. It stays close to them, because
- * far away a program may diverge or run out of memory. */
+/* try_point.c – moves a point away from the defaults, and gives similar parameters
+ * different values. It stays close to the defaults, because far away a program may
+ * diverge or run out of memory. */
 #include "project/plan/try_point.h"
 
 #include <math.h>
@@ -111,6 +112,45 @@ static bool looks_like_default(const struct mover *m, size_t i, double x)
                && json_is_number(fallback));
 }
 
+static const char *leaf_of(const char *name)
+{
+    const char *dot = strrchr(name, '.');
+    return dot != NULL ? dot + 1 : name;
+}
+
+/* Whether an echo of an earlier parameter could be taken for one of this value. */
+static bool
+repeats_value(const struct mover *m, const double *x, size_t i, double value)
+{
+    const struct space *space = m->spec->space;
+    const struct param *param = &space->params[i];
+    for (size_t k = 0; k < i && !isnan(value); k++) {
+        const struct param *other = &space->params[k];
+        if (param->kind == PARAM_FLOAT && other->kind == PARAM_FLOAT) {
+            if (x[k] == value) {
+                return true;
+            }
+        } else if (!isnan(x[k])
+                   && strcmp(leaf_of(param->name), leaf_of(other->name)) == 0) {
+            AUTO_JSON json_t *own = try_value_json(space, i, value);
+            AUTO_JSON json_t *earlier = try_value_json(space, k, x[k]);
+            if (json_equal(own, earlier)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* How badly the value suits parameter i of the point; 0: its echo is unmistakable. One
+ * default outweighs all repetitions, which other parents' names can still tell apart.
+ */
+static size_t ambiguity(const struct mover *m, const double *x, size_t i, double value)
+{
+    return looks_like_default(m, i, value) ? m->spec->space->len
+                                           : repeats_value(m, x, i, value);
+}
+
 /* Three digits survive most formats, and do not occur by chance. */
 static double round_value(const struct space *space, size_t i, double x)
 {
@@ -123,34 +163,38 @@ static double round_value(const struct space *space, size_t i, double x)
     return space_snap(space, i, rounded);
 }
 
-/* Smaller values come first, because they usually cost less. Returns x if none is
+/* Smaller values come first, because they usually cost less. Returns x[i] if none is
  * better. */
-static double move_value(const struct mover *m, size_t i, double x)
+static double move_value(const struct mover *m, const double *x, size_t i)
 {
     const struct space *space = m->spec->space;
-    double share = fresh_share(space, i, x);
-    for (int k = 0; k < 2 * MOVES_MAX; k++) {
+    double best = x[i];
+    size_t least = ambiguity(m, x, i, best);
+    for (int k = 0; k < 2 * MOVES_MAX && least > 0; k++) {
         int steps = k / 2 + 1;
-        double u = share + (k % 2 == 0 ? -SHARE_STEP : SHARE_STEP) * steps;
+        double u = fresh_share(space, i, x[i])
+                   + (k % 2 == 0 ? -SHARE_STEP : SHARE_STEP) * steps;
         double moved =
-            u >= 0 && u < 1 ? round_value(space, i, fresh_value(space, i, u)) : x;
-        if (!looks_like_default(m, i, moved)) {
-            return moved;
+            u >= 0 && u < 1 ? round_value(space, i, fresh_value(space, i, u)) : best;
+        size_t found = ambiguity(m, x, i, moved);
+        if (found < least) {
+            best = moved;
+            least = found;
         }
     }
-    return x;
+    return best;
 }
 
-static size_t count_defaults(const struct mover *m, const double *x)
+static size_t total_ambiguity(const struct mover *m, const double *x)
 {
     size_t count = 0;
     for (size_t i = 0; i < m->spec->space->len; i++) {
-        count += looks_like_default(m, i, x[i]);
+        count += ambiguity(m, x, i, x[i]);
     }
     return count;
 }
 
-/* Replaces x by the completion of `given`, if that is allowed and has fewer defaults.
+/* Replaces x by the completion of `given`, if that is allowed and less ambiguous.
  */
 static bool improve(const struct mover *m, const double *given, double *x)
 {
@@ -158,7 +202,7 @@ static bool improve(const struct mover *m, const double *given, double *x)
     AUTO_FREE double *found = mem_alloc_array(space->len, sizeof *found);
     const struct point_draw draw = { .seed = m->spec->seed };
     if (!point_complete(space, given, draw, found)
-        || count_defaults(m, found) >= count_defaults(m, x)) {
+        || total_ambiguity(m, found) >= total_ambiguity(m, x)) {
         return false;
     }
     memcpy(x, found, space->len * sizeof *x);
@@ -173,9 +217,7 @@ static void move_all(const struct mover *m, double *x)
     for (size_t i = 0; i < space->len; i++) {
         given[i] =
             isnan(x[i]) && space->params[i].has_guess ? space->params[i].guess : x[i];
-        if (looks_like_default(m, i, given[i])) {
-            given[i] = move_value(m, i, given[i]);
-        }
+        given[i] = move_value(m, given, i);
     }
     improve(m, given, x);
 }
@@ -186,7 +228,7 @@ static void move_one(const struct mover *m, size_t moved, double *x)
 {
     size_t len = m->spec->space->len;
     AUTO_FREE double *given = mem_dup(x, len * sizeof *given);
-    given[moved] = move_value(m, moved, x[moved]);
+    given[moved] = move_value(m, x, moved);
     if (given[moved] == x[moved] || improve(m, given, x)) {
         return;
     }
@@ -210,12 +252,12 @@ enum err_code try_point(const struct sweep_spec *spec,
                != ERR_OK) {
         return err->code;
     }
-    if (count_defaults(&m, x_out) > 0) {
+    if (total_ambiguity(&m, x_out) > 0) {
         move_all(&m, x_out);
     }
     size_t moves = 0;
     for (size_t i = 0; i < spec->space->len && moves < SINGLE_MOVES_MAX; i++) {
-        if (looks_like_default(&m, i, x_out[i])) {
+        if (ambiguity(&m, x_out, i, x_out[i]) > 0) {
             move_one(&m, i, x_out);
             moves++;
         }

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "agent/metrics/metric_line.h"
 #include "analysis/checks/command_usage.h"
 #include "analysis/checks/metric_advice.h"
 #include "analysis/checks/series.h"
@@ -69,7 +70,9 @@ enum err_code try_sweep_text(struct str original,
         bool needed;
     } changes[] = {
         { "budget", "{trials: 1, failures: {first: 1}}", true },
-        { "stop", "{pruner: none}", true },
+        /* `auto` has nothing to compare one trial with, but determines its steps. */
+        { "stop", metric_splits_epochs(spec) ? "{pruner: auto}" : "{pruner: none}",
+          true },
         { "enqueue", points, true },
         { "repeats", "1", spec->repeats.most > 1 },
         { "import", "[]", spec->imports_len > 0 },
@@ -347,7 +350,10 @@ static void put_delivery(const struct try_source *run,
             delivery_expect(delivery, &param);
         }
     }
-    delivery_read_output(delivery, log, strcmp(json_text(report, "end"), "ended") == 0);
+    AUTO_STRBUF struct strbuf output = STRBUF_INIT(log.len + 1);
+    saved_files_omit_config(run->files, log, &output);
+    delivery_read_output(delivery, strbuf_str(&output),
+                         strcmp(json_text(report, "end"), "ended") == 0);
     delivery_read_logged(delivery, trial, true);
     saved_files_deliver(run->files, delivery);
     json_t *rows = delivery_report(delivery);

@@ -19,6 +19,8 @@
 #define WINDOW_TRIALS 50
 /* Autologging adds hundreds of parameters to a run, so they are read for fewer. */
 #define WINDOW_LOGGED 4u
+/* Followed by a metric; the value is the phase of the series that it was read from. */
+#define SERIES_TAG "winnow.series."
 
 /* Columns of SQL_WARNINGS_SWEEP. */
 enum {
@@ -36,6 +38,7 @@ struct sample {
     int64_t since_ms; /* earlier trials ran another program */
     const char *text; /* of the sweep file */
     char *command;    /* read from it on demand */
+    json_t *finished; /* the first such trial, as {number, tags}; NULL: none yet */
 };
 
 int64_t program_edit_time(struct store_reader *reader, uint64_t sweep)
@@ -150,6 +153,40 @@ static void put_first(json_t *warnings, const char *kind, const char *text)
     }
 }
 
+/* Warns if `run` has a metric from another phase than `other`. */
+static void compare_series(const json_t *run, const json_t *other, json_t *warnings)
+{
+    const char *key = NULL;
+    json_t *phase = NULL;
+    json_object_foreach(json_object_get(run, "tags"), key, phase)
+    {
+        const json_t *others = json_object_get(json_object_get(other, "tags"), key);
+        if (str_starts(str_from(key), STR_LIT(SERIES_TAG))
+            && !json_equal(phase, others)) {
+            AUTO_FREE char *text = mem_printf(
+                "trials are ranked on different series: '%s' is a %s value in trial "
+                "%lld, "
+                "but %s%s value in trial %lld, so the best trial may be wrong; use the "
+                "full name of one series in the sweep file, and print it in every "
+                "trial",
+                key + strlen(SERIES_TAG), json_string_value(phase),
+                (long long)json_int(run, "number"), others != NULL ? "a " : "another",
+                others != NULL ? json_string_value(others) : "",
+                (long long)json_int(other, "number"));
+            put_first(warnings, "mixed", text);
+        }
+    }
+}
+
+static void check_series(struct sample *sample, json_t *run, json_t *warnings)
+{
+    if (sample->finished == NULL) {
+        sample->finished = json_incref(run);
+    }
+    compare_series(sample->finished, run, warnings);
+    compare_series(run, sample->finished, warnings);
+}
+
 static void check_trial(struct sample *sample,
                         const json_t *trial,
                         bool all_params,
@@ -171,6 +208,10 @@ static void check_trial(struct sample *sample,
     AUTO_FREE char *logged = warn_of_logged(sample, trial, run);
     put_first(warnings, "logged", logged);
     put_first(warnings, "series", json_str(tags, "winnow.metric_note"));
+    if (strcmp(json_text(trial, "state"), "finished") == 0) {
+        json_put_i64(run, "number", json_int(trial, "number"));
+        check_series(sample, run, warnings);
+    }
     if (json_object_get(tags, "winnow.config.unread") != NULL) {
         put_first(
             warnings, "config",
@@ -208,6 +249,7 @@ static json_t *sweep_warnings(struct store_reader *reader, uint64_t sweep)
                     i < WINDOW_LOGGED || i + WINDOW_LOGGED >= len, warnings);
     }
     mem_free(sample.command);
+    json_decref(sample.finished);
     if (identical_is_possible(trials)) {
         AUTO_JSON json_t *measured = read_trials(&sample, true);
         AUTO_FREE char *identical = identical_warning(measured, metric, final);

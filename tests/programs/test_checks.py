@@ -106,6 +106,48 @@ def the_merged_config_is_no_evidence(lab):
         equal((report["params"], verdicts(report)), ({"opt": "sgd"}, {"opt": ("unverified", None)}))
 
 
+def a_printed_config_file_is_no_evidence(lab):
+    lab.write("c.yaml", "lr: 0.1\r\nopt: sgd\r\n")
+    lab.write("t.sh", 'cat "$1"; echo loss=1')
+    for path in ("'{config}'", "c.yaml"):
+        report = tried(lab, sweep(lab, f"sh t.sh {path}", more="config: c.yaml"))
+        equal(verdicts(report), {"lr": ("unverified", None), "opt": ("unverified", None)})
+
+
+def one_echo_confirms_one_parameter(lab):
+    lab.write("t.sh", 'echo "lr = $2"; echo "on = $4"; echo loss=1')
+    space = "".join(f"\n  {name}.lr: {{float: [0, 1], guess: 0.5}}" for name in "ab")
+    space += "".join(f"\n  {name}.on: {{choice: [true, false], guess: true}}" for name in "ab")
+    report = tried(lab, sweep(lab, "sh t.sh {a.lr} {b.lr} {a.on} {b.on}", space))
+    assert len({0.5, report["params"]["a.lr"], report["params"]["b.lr"]}) == 3, report
+    equal([name for name, (status, _) in verdicts(report).items() if status == "confirmed"],
+          ["b.lr"])
+
+
+def saved_files_do_not_round(lab):
+    lab.write("t.sh", 'printf "a: 0.2\\nb: 0.25\\nc: 1000.0\\nd: 0.5\\n" >hparams.yaml; echo loss=1')
+    file = sweep(lab, "sh t.sh {a}", "{a: [0.197], b: [0.248], c: ['1e3'], d: [0.5]}")
+    equal([row["status"] for row in tried(lab, file, status=1)["delivery"]],
+          ["contradicted", "contradicted", "unverified", "confirmed"])
+
+
+def the_trial_has_the_steps_of_the_sweep(lab):
+    lab.write("t.sh", 'echo "epoch=0.5 loss=2"; echo "epoch=1.5 loss=1"')
+    report = tried(lab, sweep(lab, "sh t.sh {lr}", more="stop: {pruner: auto}"))
+    equal([row["step"] for row in report["metrics"] if row["key"] == "loss"], [1500])
+
+
+def trials_with_different_series_draw_a_warning(lab):
+    lab.write("t.sh", 'echo "[train] epoch 1 loss=0.$1"\n'
+                      'if [ "$1" -gt 1 ]; then echo "[val] epoch 1 loss=$1"; fi')
+    for values, warns in ("[2, 3]", False), ("[1, 2]", True):
+        file = sweep(lab, "sh t.sh {n}", f"{{n: {{choice: {values}}}}}", "search: {sampler: grid}")
+        result = lab.winnow("run", file, "--new", *RUN)
+        equal("mixed" in lab.json("show", "last")["warnings"], warns)
+        for text in (result.out, lab.winnow("explain", "last").out):
+            equal("ranked on different series" in one_line(text), warns, text)
+
+
 def an_unread_config_fails_the_trial_run(lab):
     """The check reads the merged file too, which must not count as a read by the program."""
     lab.write("c.yaml", "lr: 0.1\nopt: sgd\n")
@@ -223,4 +265,6 @@ main(echoes_are_compared_away_from_the_defaults, the_command_line_is_no_evidence
      a_submitted_sweep_warns_until_it_is_corrected, rounding_and_other_parents_draw_no_warning,
      a_pasted_pattern_reads_the_values_shown, plan_warns_of_a_command_without_parameters,
      the_merged_config_is_no_evidence, an_unread_config_fails_the_trial_run,
-     the_choice_of_a_series_is_shown_once)
+     the_choice_of_a_series_is_shown_once, a_printed_config_file_is_no_evidence,
+     one_echo_confirms_one_parameter, saved_files_do_not_round,
+     the_trial_has_the_steps_of_the_sweep, trials_with_different_series_draw_a_warning)

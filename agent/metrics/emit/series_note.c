@@ -213,6 +213,25 @@ static void print_note(const struct findings *found, struct strbuf *out)
     strbuf_adds(out, " (see docs/reference/metrics.md)");
 }
 
+/* If the name leaves the phase open, trials may differ in it. The `warnings` query
+ * compares their tags. */
+static void tag_phase(struct metric_names *names, const struct series_choice *choice)
+{
+    static const char *const phases[DATA_PHASE_NR] = {
+        [DATA_PHASE_TRAIN] = "training",
+        [DATA_PHASE_TEST] = "test",
+        [DATA_PHASE_VALIDATION] = "validation",
+    };
+    const char *phase = phases[choice->chosen->traits.phase];
+    if (phase != NULL && choice->wanted->phase == DATA_PHASE_NONE) {
+        struct log_hit hit = { .action = LOG_TAG,
+                               .name = mem_printf("winnow.series.%.*s",
+                                                  STR_ARG(choice->wanted->name)),
+                               .text = mem_strdup(phase) };
+        vec_push(&names->hits, hit);
+    }
+}
+
 void series_note(struct metric_names *names,
                  struct series_choice *choice,
                  bool complete)
@@ -221,6 +240,9 @@ void series_note(struct metric_names *names,
     choice->note_due = false;
     if (choice->chosen == NULL) {
         return;
+    }
+    if (complete && series_is_used(choice->chosen)) {
+        tag_phase(names, choice);
     }
     gather(&found, complete);
     const struct series_traits *traits = &choice->chosen->traits;
