@@ -77,9 +77,11 @@ static bool has_shape(const struct line_scan *scan,
     return same;
 }
 
-static void
+/* Returns whether one of them is of a series without values of its own. */
+static bool
 take_slots(struct line_scan *scan, const struct line_shape *shape, const double *values)
 {
+    bool has_new = false;
     for (size_t i = 0; i < shape->len; i++) {
         const struct shape_slot *slot = &shape->slots[i];
         if (slot->series != NULL) {
@@ -87,6 +89,7 @@ take_slots(struct line_scan *scan, const struct line_shape *shape, const double 
                                         .layout = shape->layout,
                                         .batch = -1 };
             scan_observe(scan, seen, values[i]);
+            has_new |= slot->series->count == 0;
         } else if (slot->kind == SLOT_POINT) {
             scan_entry(scan, slot->entry, values[i]);
         } else if (slot->kind == SLOT_STEP) {
@@ -95,6 +98,7 @@ take_slots(struct line_scan *scan, const struct line_shape *shape, const double 
             scan_step(scan, slot->rank, (int64_t)values[i]);
         }
     }
+    return has_new;
 }
 
 const struct line_shape *scan_shape(struct line_scan *scan, struct str line)
@@ -110,9 +114,9 @@ const struct line_shape *scan_shape(struct line_scan *scan, struct str line)
         }
         if (shape->has_pairs) {
             size_t from = scan->points->items.len;
-            take_slots(scan, shape, values);
+            bool has_new = take_slots(scan, shape, values);
             scan_accumulate_step(scan);
-            if (names->observed.len > 0) {
+            if (has_new) {
                 join_outcomes(scan);
             }
             scan_settle(scan, from);

@@ -115,7 +115,8 @@ static void gather(struct findings *found, bool complete)
     found->parts = chosen->traits.part && complete ? found->parts + chosen->count : 0;
     found->doubts = chosen->doubts;
     /* The last of many batches is a common result, but pairs suggest two series. */
-    bool in_pairs = chosen->repeats > 1 && chosen->count / 2 == chosen->repeats;
+    bool in_pairs = chosen->repeats > 1 && chosen->count + 1 >= 2 * chosen->repeats
+                    && chosen->count <= 2 * chosen->repeats + 1;
     if (!(choice->wanted->use & (USE_LEAST | USE_MOST)) && !in_pairs) {
         found->doubts &= ~(unsigned)DOUBT_PER_BATCH;
     }

@@ -38,14 +38,9 @@ void join_outcomes(struct line_scan *scan)
     struct metric_names *names = scan->names;
     for (size_t i = 0; i < names->observed.len && scan->step_rank < STEP_NONE; i++) {
         struct observation *seen = &names->observed.ptr[i];
-        struct series_choice *choice = seen->series->choice;
-        struct series *chosen = choice->chosen;
-        if (chosen == NULL || !chosen->stepped) {
-            continue;
-        }
-        choice->shares_steps |=
-            seen->series == chosen && scan->step <= chosen->last_step;
-        if (seen->series != chosen && seen->series->count == 0 && !choice->shares_steps
+        struct series *chosen = seen->series->choice->chosen;
+        if (chosen != NULL && chosen != seen->series && chosen->stepped
+            && seen->series->count == 0 && chosen->repeats == 0
             && scan->step > chosen->last_step && are_alike(seen->series, chosen)
             && is_alone(names, seen)) {
             seen->series = chosen;

@@ -118,8 +118,7 @@ struct series_choice {
     int64_t chosen_ms;
     bool emitted;
     bool note_due;
-    bool shares_steps; /* a step has had several values; see name/outcomes.c */
-    uint64_t noted;    /* hash of the last note */
+    uint64_t noted; /* hash of the last note */
 };
 
 /* A point of the current line that belongs to a series. */

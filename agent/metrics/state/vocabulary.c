@@ -2,6 +2,9 @@
 /* vocabulary.c – classifies the words around a metric. Pure. */
 #include "agent/metrics/state/vocabulary.h"
 
+#include <stdint.h>
+#include <string.h>
+
 #include "agent/metrics/state/chars.h"
 #include "base/text.h"
 
@@ -67,16 +70,13 @@ static const struct {
 };
 /* clang-format on */
 
-static int compare_word(struct str word, const char *known)
+/* The first eight bytes as a number that sorts as they do. */
+static inline uint64_t key_of(const char *word)
 {
-    size_t i = 0;
-    while (i < word.len && known[i] != '\0' && ascii_lower(word.ptr[i]) == known[i]) {
-        i++;
-    }
-    if (i == word.len || known[i] == '\0') {
-        return (i < word.len) - (known[i] != '\0');
-    }
-    return ascii_lower(word.ptr[i]) - known[i];
+    const unsigned char *b = (const unsigned char *)word;
+    return (uint64_t)b[0] << 56 | (uint64_t)b[1] << 48 | (uint64_t)b[2] << 40
+           | (uint64_t)b[3] << 32 | (uint64_t)b[4] << 24 | (uint64_t)b[5] << 16
+           | (uint64_t)b[6] << 8 | (uint64_t)b[7];
 }
 
 enum word_kind word_kind_of(struct str word)
@@ -84,18 +84,27 @@ enum word_kind word_kind_of(struct str word)
     while (word.len > 0 && !ascii_is_letter(word.ptr[word.len - 1])) {
         word.len--;
     }
+    if (word.len == 0 || word.len > WORD_BYTES_MAX) {
+        return WORD_OTHER;
+    }
+    char lower[WORD_BYTES_MAX] = { 0 };
+    for (size_t i = 0; i < word.len; i++) {
+        lower[i] = ascii_lower(word.ptr[i]);
+    }
+    uint64_t key = key_of(lower);
     size_t low = 0;
-    size_t high = word.len > 0 && word.len <= WORD_BYTES_MAX ? ARRAY_LEN(words) : 0;
-    char initial = ascii_lower(str_at(word, 0));
-    while (low < high) {
+    for (size_t high = ARRAY_LEN(words); low < high;) {
         size_t middle = (low + high) / 2;
-        int order = initial - words[middle].word[0];
-        order = order != 0 ? order : compare_word(word, words[middle].word);
-        if (order == 0) {
-            return words[middle].kind;
+        if (key_of(words[middle].word) < key) {
+            low = middle + 1;
+        } else {
+            high = middle;
         }
-        low = order > 0 ? middle + 1 : low;
-        high = order < 0 ? middle : high;
+    }
+    for (; low < ARRAY_LEN(words) && key_of(words[low].word) == key; low++) {
+        if (memcmp(words[low].word, lower, sizeof lower) == 0) {
+            return words[low].kind;
+        }
     }
     return WORD_OTHER;
 }
