@@ -32,6 +32,7 @@ struct candidate {
 struct candidates {
     struct candidate list[CANDIDATES_MAX];
     size_t len;
+    struct str wrapper; /* the shell script that starts the program, if any */
 };
 
 bool config_is_path(const char *text)
@@ -100,6 +101,18 @@ static bool may_name_config(const struct setting *setting)
                              "log* result*");
 }
 
+/* The file that an option names unless the user's command does. */
+static const char *
+default_file(struct inference *init, struct str wrapper, const struct setting *setting)
+{
+    struct pattern_match match;
+    char *AUTO_FREE passed = mem_printf(
+        "(?m)^[^#\\n]* \\Q%s\\E[ =][\"']?(?<path>[^\\s\"']+)", setting->flag);
+    return wrapper.len > 0 && find(passed, wrapper, &match)
+               ? settings_keep(&init->settings, match.groups[0])
+               : setting->default_value;
+}
+
 static void find_named(struct inference *init, struct candidates *found)
 {
     for (size_t i = 0; i < init->given.list.len; i++) {
@@ -116,7 +129,7 @@ static void find_named(struct inference *init, struct candidates *found)
     for (size_t i = 0; i < init->settings.list.len; i++) {
         const struct setting *setting = &init->settings.list.ptr[i];
         if (!setting->given && may_name_config(setting)) {
-            add_candidate(init, found, setting->default_value, i);
+            add_candidate(init, found, default_file(init, found->wrapper, setting), i);
         }
     }
 }
@@ -134,14 +147,30 @@ static char *built_path(struct inference *init, struct str line)
     return source_path(strbuf_str(&init->source), &init->settings, expression);
 }
 
-/* Files that the source names, in the current directory or next to the script. */
-static void find_fixed(struct inference *init, struct candidates *found)
+/* A file that a string names, in the current directory or next to the script. */
+static void add_literal(struct inference *init,
+                        struct candidates *found,
+                        struct str line,
+                        const struct pattern_match *match)
 {
-    struct pattern *AUTO_COMPILED literal =
-        find_compile("(?:[\"'](?<directory>[\\w./-]+)[\"'] *[,/] *)?"
-                     "[\"'](?<path>[\\w./-]+\\.(?:ya?ml|json))[\"']");
     const char *script = init->program.words[init->program.len - 1];
     int above = (int)(text_base_name(script) - script);
+    /* In getenv("CONFIG", "c.yaml"), the first string is not a directory. */
+    struct str directory =
+        contains_any(line, "environ.get(|getenv(") ? STR_LIT("") : match->groups[0];
+    char *AUTO_FREE path =
+        mem_printf("%.*s%.*s%s%.*s", above, script, STR_ARG(directory),
+                   directory.len > 0 ? "/" : "", STR_ARG(match->groups[1]));
+    bool is_beside = str_contains(line, "__file__") || !fsx_exists(path + above);
+    add_candidate(init, found, is_beside ? path : path + above, GIVEN_NO_SETTING);
+}
+
+/* Files that the source names. */
+static void find_fixed(struct inference *init, struct candidates *found)
+{
+    struct pattern *AUTO_COMPILED literal = find_compile(
+        "(?:[\"'](?<directory>[\\w./-]+)(?<!\\.yml|\\.yaml|\\.json)[\"'] *[,/] *)?"
+        "[\"'](?<path>[\\w./-]+\\.(?:ya?ml|json))[\"']");
     struct str rest = strbuf_str(&init->source);
     struct str line = { 0 };
     while (str_split_next(&rest, '\n', &line)) {
@@ -154,20 +183,11 @@ static void find_fixed(struct inference *init, struct candidates *found)
         if (!str_contains(line, "__file__") && config_is_path(built)
             && fsx_exists(built)) {
             add_candidate(init, found, built, GIVEN_NO_SETTING);
-            continue;
+            find_next(literal, line, &match); /* the same file */
         }
-        if (!find_next(literal, line, &match)) {
-            continue;
+        while (find_next(literal, line, &match)) {
+            add_literal(init, found, line, &match);
         }
-        char *AUTO_FREE path =
-            mem_printf("%.*s%.*s%s%.*s", above, script, STR_ARG(match.groups[0]),
-                       match.groups[0].len > 0 ? "/" : "", STR_ARG(match.groups[1]));
-        bool is_beside = str_contains(line, "__file__") || !fsx_exists(path + above);
-        const char *file = is_beside ? path : path + above;
-        if (contains_any(line, "environ.get(|getenv(")) { /* a name, then its default */
-            file = path + strlen(path) - match.groups[1].len;
-        }
-        add_candidate(init, found, file, GIVEN_NO_SETTING);
     }
 }
 
@@ -316,7 +336,7 @@ find_override(struct inference *init, struct str wrapper, struct setting *settin
     char *AUTO_FREE within =
         mem_printf(" %s=|,%s=|=%s=", setting->key, setting->key, setting->key);
     bool is_dotted = strchr(setting->key, '.') != NULL;
-    if (setting->form == FORM_ENTRY
+    if ((is_dotted || setting->form == FORM_ENTRY)
         && (contains_any(wrapper, within)
             || (is_dotted
                 && find_word(wrapper, str_from(setting->key), 0) < wrapper.len))) {
@@ -402,17 +422,12 @@ static void add_keys(struct inference *init,
                      const struct candidates *found,
                      const struct candidate *chosen)
 {
-    struct strbuf AUTO_STRBUF wrapper = STRBUF_INIT(SOURCE_BYTES_MAX);
-    const char *script = init->program.words[init->program.len - 1];
     size_t options = init->settings.list.len;
-    if (str_ends(str_from(script), STR_LIT(".sh"))) {
-        IGNORE_ERR(fsx_read_text(script, &wrapper, NULL), "then it shows no override");
-    }
     for (size_t i = 0; i < chosen->keys.list.len; i++) {
         const struct setting *key = &chosen->keys.list.ptr[i];
         struct setting *setting = add_key(init, &chosen->keys, key);
         exclude_overridden(init, found, chosen, setting);
-        find_override(init, strbuf_str(&wrapper), setting);
+        find_override(init, found->wrapper, setting);
         if (is_only_repeated(init, key)) {
             setting->doubt = "the sections that repeat it would keep their value";
         }
@@ -489,7 +504,12 @@ static void drop_options(struct inference *init)
 
 void config_draft_read(struct inference *init)
 {
-    struct candidates found = { .len = 0 };
+    struct strbuf AUTO_STRBUF wrapper = STRBUF_INIT(SOURCE_BYTES_MAX);
+    const char *script = init->program.words[init->program.len - 1];
+    if (str_ends(str_from(script), STR_LIT(".sh"))) {
+        IGNORE_ERR(fsx_read_text(script, &wrapper, NULL), "then it shows no arguments");
+    }
+    struct candidates found = { .wrapper = strbuf_str(&wrapper) };
     find_named(init, &found);
     const struct candidate *chosen = best_of(&found);
     find_fixed(init, &found);

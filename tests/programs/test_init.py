@@ -247,8 +247,8 @@ print(f"val_loss={c['lr']}")
     equal(draft.arguments, "-c {config} --set train.lr={train.lr}")
     draft.has("guess: 0.01", "{float: [0, 0.98], guess: 0.8}")
     run_and_compare(lab)
-    lab.write("run.sh", f'{sys.executable} train.py --set train.lr=0.01 "$@"\n')
-    text = lab.winnow("init", "-o", "-", "sh", "run.sh", "-c", "c.json").out
+    lab.write("run.sh", f'{sys.executable} train.py --config c.json --set train.lr=0.01 "$@"\n')
+    text = lab.winnow("init", "-o", "-", "sh", "run.sh").out
     assert "\n  train.momentum:" in text and "\n  train.lr:" not in text, text
 
 
@@ -260,6 +260,8 @@ def layered_files(lab):
     draft = Draft(lab, "--name", "exp")
     equal(draft.searched, ["dropout"])
     draft.has("exp.json sets it too", "CHECK: 'exp.json' has some of the same settings")
+    script(lab, "import json\nfit(**merge(load('base.json'), load('exp.json')))\n")
+    equal(Draft(lab).searched, ["dropout"])
     script(lab, options("'--config', nargs='+'") + "fit(**merge(a.config))\n")
     draft = Draft(lab, "--config", "base.json", "exp.json")
     equal((draft.arguments, draft.searched), ("--config base.json exp.json", ["dropout"]))
