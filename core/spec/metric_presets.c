@@ -88,6 +88,12 @@ static const struct preset_line lightning[] = {
     { .hint = "                              ",
       .line = "^ {30,}(?=[^ ])(?:(?<name>[A-Za-z_][^ :]*):? *)?" VALUE "? *$",
       .begins = "          " },
+    /* rich may wrap between a name and its value. */
+    { .hint = "                              ",
+      .line = "^ {30,}+(?=[-0-9]|nan |inf |.*: *$)"
+              "(?=(?:(?:[A-Za-z_][^ :]*+:|[-0-9][-+.0-9e]*+|nan|inf)(?: ++|$))++$)",
+      .pair = "(?<= )(?:(?<name>[A-Za-z_][^ :]*): *)?" VALUE "?(?<=[^ ])(?= |$)",
+      .begins = "          " },
     { .hint = "Epoch ",
       .line = "^Epoch (?<step>[0-9]+):",
       .begins = "Epoch #:",
