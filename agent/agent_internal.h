@@ -365,6 +365,10 @@ void output_finish(struct output *output);
 void trial_tell_found(struct trial *trial);
 /* Both outputs have finished: tells the metrics that waited for a line to come. */
 void outputs_end(struct trial *trial);
+/* Before its program starts: continues the steps and series of the earlier attempt. */
+void trial_metrics_resume(struct trial *trial);
+/* After the last point of its output and files. */
+void trial_metrics_end(struct trial *trial);
 /* Reports the points of running trials that have waited long enough. */
 void outputs_poll(struct agent *agent);
 /* Closes without reading. */

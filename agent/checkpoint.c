@@ -41,6 +41,31 @@ static char *trial_dir(const char *root, const char *sweep_id, uint32_t trial)
     return mem_printf("%s/%s/%u", root, sweep_id, trial);
 }
 
+/* ---- the state of metric parsing ---- */
+
+static char *state_path(const char *dir)
+{
+    return mem_printf("%s.steps", dir);
+}
+
+void checkpoint_save_state(const char *dir, const char *state)
+{
+    AUTO_FREE char *path = state_path(dir);
+    struct err err = { 0 };
+    if (state == NULL || !fsx_exists(dir)) {
+        unlink(path);
+    } else if (fsx_write_atomic(path, state, strlen(state), 0644, &err) != ERR_OK) {
+        log_warn("checkpoint.state_not_saved", "path=%s reason=\"%s\"", path, err.msg);
+        unlink(path);
+    }
+}
+
+void checkpoint_read_state(const char *dir, struct strbuf *out)
+{
+    AUTO_FREE char *path = state_path(dir);
+    IGNORE_ERR(fsx_read_file(path, out, NULL), "most trials need none");
+}
+
 /* ---- taking ---- */
 
 /* Moves the folder out of the way and has it removed; false: it is not there. */
@@ -91,6 +116,9 @@ enum err_code checkpoint_take(struct agent *agent,
         return code;
     }
     checkpoint_out->resume = dir_has_entries(dir);
+    if (!checkpoint_out->resume) {
+        checkpoint_save_state(dir, NULL);
+    }
     checkpoint_out->dir = mem_take(&dir);
     return ERR_OK;
 }
@@ -177,6 +205,7 @@ static void drop(struct agent *agent,
 {
     AUTO_FREE char *dir = trial_dir(root, sweep_id->hex, trial);
     struct run_id run_id = run_id_of_trial(sweep_id, trial);
+    checkpoint_save_state(dir, NULL);
     if (remove_dir(agent, root, dir, run_id.hex) && !shared) {
         AUTO_FREE char *parent = fsx_path_join(root, sweep_id->hex);
         rmdir(parent); /* unless it holds other trials */

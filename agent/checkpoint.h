@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 struct agent;
+struct strbuf;
 struct sweep_file;
 
 /* Local folders that nobody has touched for so long are removed at the agent's start:
@@ -31,6 +32,12 @@ enum err_code checkpoint_take(struct agent *agent,
                               bool fresh,
                               struct checkpoint *checkpoint_out,
                               struct err *err) MUST_USE;
+
+/* The state of metric parsing (metrics/state/history.h) is a file next to the trial's
+ * directory, where the program does not see it. NULL removes it. */
+void checkpoint_save_state(const char *dir, const char *state);
+/* Appends it, if there is one. */
+void checkpoint_read_state(const char *dir, struct strbuf *out);
 
 /* A hash of what the directory holds, to tell whether a program changed it. */
 uint64_t checkpoint_digest(const char *dir);

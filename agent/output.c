@@ -21,6 +21,7 @@
 #include "agent/agent_internal.h"
 
 #include "agent/follow/wandb_source.h"
+#include "agent/metrics/emit/series_route.h"
 #include "agent/trial_wandb.h"
 #include "base/limits.h"
 #include "base/num.h"
@@ -326,9 +327,56 @@ static void tell_log(struct trial *trial, uint64_t log_size_before)
     }
 }
 
+static bool keeps_state(const struct trial *trial)
+{
+    return trial->checkpoint_dir != NULL && trial->sweep->spec->rules >= 4;
+}
+
+static void save_state(const struct trial *trial, bool ended)
+{
+    if (keeps_state(trial)) {
+        AUTO_FREE char *state = metric_names_save(trial->names, ended);
+        checkpoint_save_state(trial->checkpoint_dir, state);
+    }
+}
+
+void trial_metrics_resume(struct trial *trial)
+{
+    if (trial->resumed && keeps_state(trial)) {
+        AUTO_STRBUF struct strbuf state = STRBUF_INIT(JSON_BYTES_MAX);
+        checkpoint_read_state(trial->checkpoint_dir, &state);
+        metric_names_resume(trial->names, str_from(strbuf_cstr(&state)));
+    }
+}
+
+static bool ran_to_its_end(const struct trial *trial)
+{
+    const struct helper_news *end = &trial->end;
+    return end->outcome == HELPER_OUTCOME_ENDED && end->exit_code == 0
+           && end->signal == 0 && !end->signalled && !trial->stopping;
+}
+
+void trial_metrics_end(struct trial *trial)
+{
+    uint64_t before = trial->log.size;
+    struct metric_note note;
+    size_t next = 0;
+    while (trial->resumed && keeps_state(trial)
+           && metric_names_resume_warning(trial->names, &next, &note)) {
+        report_note(trial, &note);
+        mem_free(note.text);
+    }
+    trial->sweep->series.completed |= ran_to_its_end(trial) && !trial->resumed;
+    save_state(trial, true);
+    tell_log(trial, before);
+}
+
 /* Tells the core what was found, and that the log grew. */
 static void tell_found(struct trial *trial, uint64_t log_size_before)
 {
+    if (metric_names_take_change(trial->names)) {
+        save_state(trial, false);
+    }
     tell_points(trial);
     tell_remarks(trial);
     tell_log(trial, log_size_before);
@@ -448,6 +496,9 @@ static void tell_unsearched(struct trial *trial)
 
 void outputs_end(struct trial *trial)
 {
+    if (!ran_to_its_end(trial)) {
+        series_interrupt(trial->names);
+    }
     metric_line_end(trial->sweep->rules, trial->names, clock_wall().ms, &trial->points);
     hold_printed_points(trial);
     tell_found(trial, trial->log.size);

@@ -249,6 +249,7 @@ static void on_over(void *ctx)
         artifacts_warn(trial, STR_LIT("the agent's work-dir was removed while this "
                                       "attempt ran; files written there are lost\n"));
     }
+    trial_metrics_end(trial);
     trial_inputs_check(trial);
     artifacts_end(trial);
 }
@@ -395,8 +396,8 @@ static void on_news(struct helper_attempt *process, const struct helper_news *ne
     }
     output_finish(&trial->outputs[0]);
     output_finish(&trial->outputs[1]);
-    outputs_end(trial);
     trial->end = *news;
+    outputs_end(trial);
     trial->end_memory = memory;
     if (trial->follow != NULL) {
         follow_finish(trial->follow, on_over);
@@ -497,6 +498,7 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
     trial->checkpoint_dir = checkpoint.dir;
     trial->checkpoint_digest =
         checkpoint.resume ? checkpoint_digest(checkpoint.dir) : 0;
+    trial_metrics_resume(trial);
     return code;
 }
 
@@ -603,6 +605,7 @@ static struct trial *trial_create(struct agent *agent,
     sweep->refs++;
     trial->name = attempt_name(&trial->run_id, trial->key.attempt);
     trial->names = metric_names_for_sweep(sweep->spec, sweep->rules);
+    metric_names_share(trial->names, &sweep->series);
     trial_log_init(&trial->log, agent_path(agent, "logs", trial->name));
     trial->wait = (struct prepare_wait){ .sweep = sweep,
                                          .log = &trial->log,

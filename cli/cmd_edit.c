@@ -234,6 +234,9 @@ static int print_answer(const struct opts *opts,
         output_object(answer, format, &out);
     }
     int status = output_flush_as(&out, format);
+    if (json_str(answer, "warning") != NULL) {
+        output_say("warning: %s", json_str(answer, "warning"));
+    }
     if (!held && !opt_given(opts, OPT_DRY_RUN) && state != NULL
         && strcmp(state, "running") == 0) {
         output_say("no coordinator is running in this home: continue the sweep with "

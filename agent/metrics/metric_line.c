@@ -19,6 +19,7 @@
 #include "base/pattern.h"
 #include "core/spec/metric_presets.h"
 #include "core/spec/results.h"
+#include "core/spec/spec_sections.h"
 #include "core/spec/sweep_spec.h"
 
 #define ESC '\x1b'
@@ -282,28 +283,13 @@ void metric_names_want_groups(struct metric_names *names,
     }
 }
 
-/* Other pruners, and `max`, have options in the program's own steps. */
-bool metric_splits_epochs(const struct sweep_spec *spec)
-{
-    const struct stop_rule *rule = sweep_spec_stops(spec) ? spec->stop.rules : NULL;
-    if (rule == NULL || strcmp(rule->ops->name, "auto") != 0) {
-        return false;
-    }
-    for (size_t i = 0; i < rule->ops->options_len; i++) {
-        if (strcmp(rule->ops->options[i].name, "max") == 0 && rule->options[i] > 0) {
-            return false;
-        }
-    }
-    return true;
-}
-
 struct metric_names *metric_names_for_sweep(const struct sweep_spec *spec,
                                             const struct metric_rules *rules)
 {
     struct metric_names *names = metric_names_create();
     unsigned resumed = spec->run.checkpoint != CHECKPOINT_NONE ? USE_RESUMED : 0;
     names->legacy = spec->rules < 4;
-    names->splits_epochs = !names->legacy && metric_splits_epochs(spec);
+    names->splits_epochs = sweep_spec_splits_epochs(spec);
     for (size_t i = 0; i < (names->legacy ? 1 : results_len(spec)); i++) {
         const struct objective *result = results_at(spec, i);
         enum objective_read read = objective_reads(result);

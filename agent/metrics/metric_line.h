@@ -86,7 +86,4 @@ void metric_line_end(const struct metric_rules *rules,
                      int64_t time_ms,
                      struct metric_points *points);
 
-/* Whether the sweep's steps are thousandths of fractional epochs. */
-bool metric_splits_epochs(const struct sweep_spec *spec);
-
 #endif

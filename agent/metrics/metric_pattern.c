@@ -42,11 +42,8 @@ static void scan_match(struct line_scan *scan,
             || !read_group(scan->line, match->groups[i], &value)) {
             continue;
         }
-        int64_t step = 0;
         if (str_eq_c(name, "step")) {
-            if (i64_from_f64(value, &step) == ERR_OK) {
-                scan_set_step(scan, step);
-            }
+            scan_set_position(scan, value, match->groups[i]);
         } else {
             scan_point(scan, wanted_spelling(scan->names, name), value * rule->scale);
         }

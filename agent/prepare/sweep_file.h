@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "agent/metrics/state/history.h"
 #include "base/compiler.h"
 #include "base/err.h"
 #include "core/message.h"
@@ -35,6 +36,7 @@ struct sweep_file {
     char *error;
     bool takes_turns;        /* the user was told that its trials do not run at once */
     unsigned wandb_warnings; /* bits of those shown, see agent/trial_wandb.c */
+    struct series_history series;
 };
 
 /* Parses what the coordinator sent; never fails, see `error`. One reference. */

@@ -43,6 +43,9 @@ void spec_read_stop(struct spec_item item,
 /* What letting stopped trials go on needs of the rest of the file, read before. */
 void spec_check_promotion(struct spec_item item, const struct sweep_spec *spec);
 
+/* Whether the steps of fractional epochs are thousandths of an epoch. */
+bool sweep_spec_splits_epochs(const struct sweep_spec *spec);
+
 /* Appends the line `stop: {…}`. */
 void spec_print_stop(const struct sweep_spec *spec, struct strbuf *out);
 

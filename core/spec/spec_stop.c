@@ -5,6 +5,8 @@
  * one array, so the children of a pruner are adjacent and follow it. */
 #include "core/spec/spec_sections.h"
 
+#include <string.h>
+
 #include "base/assert.h"
 #include "base/limits.h"
 #include "base/mem.h"
@@ -214,4 +216,19 @@ void spec_print_stop(const struct sweep_spec *spec, struct strbuf *out)
                 goal_name(spec->stop_goal));
     put_rules(&spec->stop, out);
     strbuf_addc(out, '\n');
+}
+
+/* Other pruners, and `max`, have options in the program's own steps. */
+bool sweep_spec_splits_epochs(const struct sweep_spec *spec)
+{
+    const struct stop_rule *rule = sweep_spec_stops(spec) ? spec->stop.rules : NULL;
+    if (spec->rules < 4 || rule == NULL || strcmp(rule->ops->name, "auto") != 0) {
+        return false;
+    }
+    for (size_t i = 0; i < rule->ops->options_len; i++) {
+        if (strcmp(rule->ops->options[i].name, "max") == 0 && rule->options[i] > 0) {
+            return false;
+        }
+    }
+    return true;
 }

@@ -5,8 +5,6 @@
 
 #include <string.h>
 
-#include "agent/metrics/metric_line.h"
-#include "analysis/checks/command_usage.h"
 #include "analysis/checks/metric_advice.h"
 #include "analysis/checks/series.h"
 #include "base/json_reader.h"
@@ -20,6 +18,8 @@
 #include "core/spec/guess.h"
 #include "core/spec/point.h"
 #include "core/spec/spec_config.h"
+#include "core/spec/spec_sections.h"
+#include "core/spec/spec_sections.h"
 #include "core/spec/spec_set.h"
 #include "project/plan/metric_source.h"
 #include "project/plan/saved_files.h"
@@ -71,7 +71,7 @@ enum err_code try_sweep_text(struct str original,
     } changes[] = {
         { "budget", "{trials: 1, failures: {first: 1}}", true },
         /* `auto` has nothing to compare one trial with, but determines its steps. */
-        { "stop", metric_splits_epochs(spec) ? "{pruner: auto}" : "{pruner: none}",
+        { "stop", sweep_spec_splits_epochs(spec) ? "{pruner: auto}" : "{pruner: none}",
           true },
         { "enqueue", points, true },
         { "repeats", "1", spec->repeats.most > 1 },

@@ -124,7 +124,8 @@ void scan_finish(struct line_scan *scan)
     for (size_t i = 0; i < scan->names->wanted.len; i++) {
         struct wanted_name *wanted = &scan->names->wanted.ptr[i];
         const struct name_entry *entry = wanted->entry;
-        size_t len = entry->count == 0 ? wanted->capital.len : 0;
+        bool found = entry->count > 0 || wanted->choices[ORIGIN_OUTPUT].least_score > 0;
+        size_t len = found ? 0 : wanted->capital.len;
         for (size_t p = 0; p < len; p++) {
             struct agent_point point = wanted->capital.ptr[p];
             point.name = entry->text;
@@ -209,13 +210,14 @@ static void number_points(struct line_scan *scan, size_t from)
     for (size_t i = from; i < scan->points->items.len; i++) {
         struct agent_point point = scan->points->items.ptr[i];
         struct name_entry *entry = entry_of(&point);
-        point.step = stepped ? scan->step : (int64_t)entry->count;
+        point.step = stepped ? scan->step : name_entry_next_step(entry);
         if (!stepped && scan->names->clock.begun && entry->last_step > point.step) {
             point.step = entry->last_step; /* a count is far below thousandths */
         }
         scan->settled++;
         if (is_new(scan, entry, &point, stepped)) {
             entry->counted |= !stepped || scan->numbered;
+            entry->positioned |= stepped && !scan->numbered;
             take_point(scan->names, &point);
             scan->points->items.ptr[len++] = point;
         }
@@ -242,8 +244,11 @@ void scan_settle(struct line_scan *scan, size_t from)
 
 void scan_fractional(struct metric_names *names, size_t rank)
 {
-    names->meant += (names->fractions & 1u << rank) == 0 ? 1u : 0u;
-    names->fractions |= 1u << rank;
+    if ((names->fractions & 1u << rank) == 0) {
+        names->meant++;
+        names->fractions |= 1u << rank;
+        names->state_changed = true;
+    }
 }
 
 void scan_split_epoch(struct line_scan *scan, double epoch)
@@ -293,6 +298,38 @@ void scan_step_pair(struct line_scan *scan, struct str name, size_t rank, double
     }
 }
 
+void scan_set_position(struct line_scan *scan, double value, struct str text)
+{
+    struct metric_names *names = scan->names;
+    int64_t step = 0;
+    bool whole = i64_from_f64(value, &step) == ERR_OK;
+    if (!names->legacy
+        && (!whole || (names->splits_epochs && str_chr(text, '.') < text.len))) {
+        names->state_changed |= (names->fractions & FRACTIONAL_PATTERN) == 0;
+        names->fractions |= FRACTIONAL_PATTERN;
+    }
+    if ((names->fractions & FRACTIONAL_PATTERN) != 0) {
+        whole = names->splits_epochs
+                && epoch_clock_step(&names->clock, names, value, &step);
+    }
+    if (whole) {
+        scan_set_step(scan, step);
+    }
+}
+
+/* The checkpoint may be from any epoch, and all are taken to be equally long. */
+static void resume_at_epoch(struct epoch_steps *steps, int64_t epoch)
+{
+    double before = (double)steps->before
+                    + ((double)epoch - (double)steps->epoch) * (double)steps->length;
+    if (steps->length > 0 && before >= 0
+        && i64_from_f64(before, &steps->before) == ERR_OK) {
+        steps->epoch = epoch;
+        steps->top = 0;
+    }
+    steps->resumed = false;
+}
+
 /* "epoch=2 step=100" behind "epoch=1 step=200" is step 300. */
 void scan_accumulate_step(struct line_scan *scan)
 {
@@ -300,13 +337,18 @@ void scan_accumulate_step(struct line_scan *scan)
     if (!scan->has_epoch || scan->step_rank == STEP_EPOCH) {
         return;
     }
+    if (steps->resumed) {
+        resume_at_epoch(steps, scan->epoch);
+    }
     if (!steps->begun || scan->epoch != steps->epoch) {
         bool restarted =
             steps->begun && scan->epoch > steps->epoch && scan->step <= steps->top;
         steps->begun = true;
         if (restarted) {
             int64_t first = scan->step == 0 ? 1 : 0;
-            steps->before = num_add_sat_i64(steps->before, steps->top + first);
+            scan->names->state_changed |= steps->length == 0;
+            steps->length = num_add_sat_i64(steps->top, first);
+            steps->before = num_add_sat_i64(steps->before, steps->length);
         }
         steps->epoch = scan->epoch;
         steps->top = scan->step;

@@ -37,6 +37,8 @@ void scan_fractional(struct metric_names *names, size_t rank);
 void scan_split_epoch(struct line_scan *scan, double epoch);
 /* Sets the step unconditionally. */
 void scan_set_step(struct line_scan *scan, int64_t step);
+/* The same for a number that may be a fractional epoch, printed as `text`. */
+void scan_set_position(struct line_scan *scan, double value, struct str text);
 /* Makes a step that restarts with each epoch cumulative. */
 void scan_accumulate_step(struct line_scan *scan);
 

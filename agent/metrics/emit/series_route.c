@@ -3,19 +3,21 @@
  *
  * A reported point cannot be withdrawn, and training lines usually precede the first
  * validation line. That does not affect the last value, but it can affect the best one.
- * So if the sweep reads the best value, the first points wait in a queue for a better
- * series. series_note.c warns if they were released too early. */
+ * So if the sweep reads the best value or prunes, the first points wait in a queue for
+ * a better series. series_note.c warns if they were released too early. */
 #include "agent/metrics/emit/series_route.h"
 
 #include <math.h>
 
 #include "agent/metrics/emit/emit.h"
 #include "agent/metrics/emit/series_note.h"
+#include "agent/metrics/state/history.h"
 
 /* How long points wait if they look like training values, and if nothing suggests so.
  * Progress is invisible meanwhile. */
 #define WAIT_TRAINING_MS 60000
 #define WAIT_OTHER_MS    1000
+#define WAIT_UNTIL_EXIT  INT64_MAX
 #define QUEUE_MAX        10000u
 /* A short trial gets one note at its exit; a long one gets it after this time. */
 #define NOTE_AFTER_MS 30000
@@ -54,28 +56,56 @@ static bool displaces(const struct series *series, const struct series *chosen)
     return series->differs && (series->count >= 1 || !may_be_result);
 }
 
-static int64_t wait_ms_for(const struct series *series)
+/* Its bit in struct series_history. */
+static uint64_t history_bit(const struct metric_names *names,
+                            const struct series_choice *choice)
+{
+    size_t index = (size_t)(choice->wanted - names->wanted.ptr);
+    return index < 64 ? UINT64_C(1) << index : 0;
+}
+
+static bool expects_validation(const struct metric_names *names,
+                               const struct series_choice *choice)
+{
+    return names->history != NULL
+           && (names->history->validated[choice->origin] & history_bit(names, choice))
+                  != 0;
+}
+
+static bool has_seen_whole_run(const struct metric_names *names)
+{
+    return names->history != NULL && names->history->completed;
+}
+
+static int64_t wait_ms_for(const struct metric_names *names,
+                           const struct series *series)
 {
     const struct series_choice *choice = series->choice;
     const struct wanted_name *wanted = choice->wanted;
     const struct series_traits *traits = &series->traits;
     bool evaluated =
         traits->phase > DATA_PHASE_TRAIN || wanted->phase != DATA_PHASE_NONE;
-    if (!(wanted->use & (USE_LEAST | USE_MOST)) || choice->emitted
+    bool reads_best = (wanted->use & (USE_LEAST | USE_MOST)) != 0;
+    bool prunes = (wanted->use & USE_PRUNED) != 0 && !wanted->has_label;
+    if (!(reads_best || prunes) || choice->emitted
         || choice->origin == ORIGIN_OTHER_CASE) {
         return 0;
+    }
+    if (!evaluated && expects_validation(names, choice)) {
+        return WAIT_UNTIL_EXIT;
     }
     bool of_batch =
         traits->has_epoch && traits->has_batch && wanted->phase == DATA_PHASE_NONE;
     if (traits->reference || traits->part || of_batch
         || (traits->training && !evaluated)) {
-        return WAIT_TRAINING_MS;
+        return reads_best || !has_seen_whole_run(names) ? WAIT_TRAINING_MS : 0;
     }
-    bool may_wait = choice->origin == ORIGIN_OUTPUT && !(wanted->use & USE_RESUMED);
+    bool may_wait =
+        reads_best && choice->origin == ORIGIN_OUTPUT && !(wanted->use & USE_RESUMED);
     return may_wait && !evaluated ? WAIT_OTHER_MS : 0;
 }
 
-static void choose(struct series *series, int64_t time_ms)
+static void choose(const struct line_scan *scan, struct series *series)
 {
     struct series_choice *choice = series->choice;
     struct series *previous = choice->chosen;
@@ -87,12 +117,14 @@ static void choose(struct series *series, int64_t time_ms)
         vec_reset(&choice->wanted->capital);
     }
     choice->chosen = series;
-    choice->chosen_ms = time_ms;
-    choice->wait_ms = wait_ms_for(series);
+    choice->chosen_ms = scan->time_ms;
+    choice->chosen_epoch = scan->epoch;
+    choice->wait_ms = wait_ms_for(scan->names, series);
+    scan->names->state_changed = true;
     choice->note_due = true;
 }
 
-static void consider(struct series *series, double value, int64_t time_ms)
+static void consider(const struct line_scan *scan, struct series *series, double value)
 {
     const struct series *chosen = series->choice->chosen;
     if (series->traits.rank == RANK_NEVER) {
@@ -101,7 +133,7 @@ static void consider(struct series *series, double value, int64_t time_ms)
     }
     series->differs |= chosen != NULL && !is_echo(value, chosen->last_value);
     if (chosen == NULL || displaces(series, chosen)) {
-        choose(series, time_ms);
+        choose(scan, series);
     }
 }
 
@@ -178,6 +210,28 @@ static bool replaces(const struct line_scan *scan,
                        : scan->once && same_step && same_value;
 }
 
+/* Waiting delays the pruner, so it lasts beyond the first step or epoch only if a
+ * validation line is likely. `last`: the previous point in the queue, or NULL. */
+static bool pruner_ends_wait(const struct line_scan *scan,
+                             const struct queued_point *point,
+                             const struct queued_point *last)
+{
+    const struct series_choice *choice = point->series->choice;
+    if ((choice->wanted->use & USE_PRUNED) == 0 || choice->wait_ms == WAIT_UNTIL_EXIT) {
+        return false;
+    }
+    if (has_seen_whole_run(scan->names)) {
+        return true;
+    }
+    if (choice->chosen->traits.phase == DATA_PHASE_TRAIN) {
+        return false;
+    }
+    if (scan->has_epoch && choice->wait_ms == WAIT_TRAINING_MS) {
+        return scan->epoch != choice->chosen_epoch;
+    }
+    return scan->step_rank == STEP_NONE || (last != NULL && last->step != point->step);
+}
+
 static void
 enqueue(struct line_scan *scan, const struct observation *seen, double value)
 {
@@ -204,9 +258,7 @@ enqueue(struct line_scan *scan, const struct observation *seen, double value)
     if (last != NULL) {
         last->batch = -1;
     }
-    /* A pruner must get its steps, and the same ones however fast the trial runs. */
-    if ((choice->wanted->use & USE_PRUNED)
-        && (!stepped || (last != NULL && last->step != point.step))) {
+    if (pruner_ends_wait(scan, &point, last)) {
         choice->wait_ms = 0;
     }
     vec_push(&choice->queue, point);
@@ -219,11 +271,17 @@ route(struct line_scan *scan, const struct observation *seen, double value)
 {
     struct series *series = seen->series;
     struct series_choice *choice = series->choice;
-    if (series != choice->chosen && !series_is_used(series)) {
+    if (!series_is_used(series)) {
         if (choice->queue.len > 0) {
             choice->queue.ptr[choice->queue.len - 1].batch = -1; /* its pass is over */
         }
         return own_entry(scan->names, series);
+    }
+    /* A single value may be a final result, for which no pruner can wait. */
+    if (series->traits.phase > DATA_PHASE_TRAIN && series->count == 2
+        && scan->names->history != NULL) {
+        scan->names->history->validated[choice->origin] |=
+            history_bit(scan->names, choice);
     }
     if (choice->wait_ms > 0 || choice->queue.len > 0 || seen->batch >= 0
         || (choice->step_source != NULL && inherits_step(scan, series))) {
@@ -266,6 +324,15 @@ static void remove_unnamed(struct line_scan *scan, size_t from)
     points->items.len = len;
 }
 
+/* A resumed attempt that has not seen its series yet has made no choice. */
+static void
+note_choice(struct metric_names *names, struct series_choice *choice, bool complete)
+{
+    if (choice->chosen == NULL || series_is_used(choice->chosen)) {
+        series_note(names, choice, complete);
+    }
+}
+
 void series_route(struct line_scan *scan)
 {
     struct metric_names *names = scan->names;
@@ -276,7 +343,7 @@ void series_route(struct line_scan *scan)
     /* The whole line first: it may have the better series further right. */
     for (const struct observation *seen = first; seen < end; seen++) {
         if (seen->series != seen->series->choice->chosen) {
-            consider(seen->series, points[seen->point].value, scan->time_ms);
+            consider(scan, seen->series, points[seen->point].value);
         }
     }
     for (const struct observation *seen = first; seen < end; seen++) {
@@ -287,7 +354,7 @@ void series_route(struct line_scan *scan)
         points[seen->point].name = entry != NULL ? entry->text : NULL;
         removes |= entry == NULL;
         if (choice->note_due && scan->time_ms - choice->chosen_ms >= NOTE_AFTER_MS) {
-            series_note(names, choice, false);
+            note_choice(names, choice, false);
         }
     }
     if (removes) {
@@ -311,12 +378,13 @@ static void release_point(struct line_scan *scan, const struct queued_point *que
                                  .time_ms = queued->time_ms,
                                  .value = queued->value };
     if (!queued->stepped && !queued->inherited) {
-        point.step = (int64_t)entry->count;
+        point.step = name_entry_next_step(entry);
     } else if (queued->inherited && series->emitted > 0
                && point.step <= entry->last_step) {
         point.step = entry->last_step + (entry->last_step < INT64_MAX ? 1 : 0);
     }
     entry->counted |= !queued->stepped;
+    entry->positioned |= queued->stepped || queued->inherited;
     if (used) {
         record_emitted(series, point.value);
     }
@@ -356,6 +424,18 @@ void series_release(struct line_scan *scan)
     }
 }
 
+void series_interrupt(struct metric_names *names)
+{
+    for (size_t w = 0; w < names->wanted.len; w++) {
+        for (size_t origin = 0; origin < ORIGIN_NR; origin++) {
+            struct series_choice *choice = &names->wanted.ptr[w].choices[origin];
+            if (choice->wait_ms == WAIT_UNTIL_EXIT && series_is_used(choice->chosen)) {
+                choice->least_score = series_score(choice->chosen) + 1;
+            }
+        }
+    }
+}
+
 void series_finish(struct line_scan *scan)
 {
     struct metric_names *names = scan->names;
@@ -366,6 +446,6 @@ void series_finish(struct line_scan *scan)
         struct series_choice *other_case = &wanted->choices[ORIGIN_OTHER_CASE];
         release_queue(scan, choice, true);
         release_queue(scan, other_case, true);
-        series_note(names, wanted->entry->count > 0 ? choice : other_case, true);
+        note_choice(names, wanted->entry->count > 0 ? choice : other_case, true);
     }
 }

@@ -9,6 +9,9 @@
 void series_route(struct line_scan *scan);
 /* Appends the queued points that need not wait any longer. */
 void series_release(struct line_scan *scan);
+/* The program was stopped or failed: values that wait for the validation line that
+ * other trials had are not used, in this attempt or a resumed one. */
+void series_interrupt(struct metric_names *names);
 /* The scan's origin has ended: appends all its queued points. */
 void series_finish(struct line_scan *scan);
 

@@ -301,6 +301,9 @@ static int64_t give_step(struct metric_rows *rows,
     if (names->splits_epochs && cell->column->rank == STEP_EPOCH
         && (!whole || cell->column->decimal || rows->clock.begun)) {
         rows->numbered |= !rows->clock.begun && rows->top > 0;
+        if (told < rows->clock.epoch) {
+            rows->clock.begun = false; /* restarts are handled below */
+        }
         whole = epoch_clock_step(&rows->clock, names, told, &step);
     }
     rows->fractions = rows->fractions || !whole;

@@ -18,10 +18,18 @@ bool epoch_clock_step(struct epoch_clock *clock,
     if (i64_from_f64(floor(epoch * STEPS_PER_EPOCH + 0.5), &step) != ERR_OK) {
         return false;
     }
-    if (clock->begun && epoch >= clock->epoch && step <= clock->step) {
-        step = num_add_sat_i64(clock->step, epoch > clock->epoch ? 1 : 0);
+    if (clock->begun && floor(epoch) < floor(clock->epoch)) {
+        clock->before = clock->step;
+        names->state_changed = true;
     }
-    *clock = (struct epoch_clock){ .begun = true, .epoch = epoch, .step = step };
+    step = num_add_sat_i64(clock->before, step);
+    if (clock->begun && step <= clock->step) {
+        step = num_add_sat_i64(clock->step, epoch != clock->epoch ? 1 : 0);
+    }
+    clock->went_back |= clock->begun && epoch < clock->epoch;
+    clock->begun = true;
+    clock->epoch = epoch;
+    clock->step = step;
     if (!names->split_noted) {
         names->split_noted = true;
         metric_names_remark(

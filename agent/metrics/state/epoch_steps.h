@@ -13,11 +13,13 @@ struct epoch_clock {
     bool begun;
     double epoch;
     int64_t step;
+    int64_t before; /* steps of earlier folds or stages */
+    bool went_back; /* an epoch was below the one before */
 };
 
 /* The epoch in thousandths. Unlike a count of reports, this is the same for any batch
- * size and after a resume. Epochs that are closer still get different steps. False: the
- * epoch is not finite, or too large. */
+ * size and after a resume. Steps increase whenever the epoch changes: if it restarts,
+ * or goes back as from 1.9 to 1.10. False: the epoch is not finite, or too large. */
 bool epoch_clock_step(struct epoch_clock *clock,
                       struct metric_names *names,
                       double epoch,

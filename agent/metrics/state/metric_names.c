@@ -149,7 +149,9 @@ uint64_t metric_names_refused(const struct metric_names *names)
 bool metric_names_counted(const struct metric_names *names, const char *name)
 {
     const struct name_entry *entry = map_str_get(&names->entries, str_from(name));
-    return entry != NULL && entry->counted;
+    bool shifted =
+        names->epoch.before > 0 || names->clock.before > 0 || names->clock.went_back;
+    return entry != NULL && (entry->counted || (shifted && !names->legacy));
 }
 
 bool metric_name_is_valid(struct str name)
@@ -252,7 +254,7 @@ bool metric_names_point(struct metric_names *names,
         return false;
     }
     point_out->name = entry->text;
-    point_out->step = step != NULL ? *step : (int64_t)entry->count;
+    point_out->step = step != NULL ? *step : name_entry_next_step(entry);
     entry->counted |= step == NULL;
     name_entry_count(entry, point_out);
     return true;

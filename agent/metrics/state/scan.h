@@ -15,11 +15,13 @@
 
 /* A name of an attempt; points refer to `text`. */
 struct name_entry {
-    uint64_t count;    /* points so far */
-    int64_t last_step; /* of the newest, when count > 0 */
-    int64_t top_step;  /* the greatest */
+    uint64_t count;       /* points so far */
+    int64_t count_before; /* … and in the attempts that this one resumes */
+    int64_t last_step;    /* of the newest, when count > 0 */
+    int64_t top_step;     /* the greatest */
     double last_value;
     bool counted;      /* a step was not the program's, or below the one before */
+    bool positioned;   /* a step was parsed from the output or a file */
     bool wanted;       /* it is a name in the sweep file */
     size_t capital_of; /* 1 + the place of a wanted name; 0: of none */
     char text[];
@@ -141,6 +143,8 @@ struct epoch_steps {
     int64_t epoch;
     int64_t top;    /* the greatest step printed in it */
     int64_t before; /* steps of earlier epochs */
+    int64_t length; /* steps of the last complete epoch; 0: they have not restarted */
+    bool resumed;   /* all this is from an earlier attempt */
 };
 
 /* The printed table whose rows were read last. */
@@ -159,6 +163,9 @@ struct mean_check {
     double first;   /* … and value */
 };
 
+/* In metric_names.fractions: the group `step` of a pattern. */
+#define FRACTIONAL_PATTERN (1u << STEP_NONE)
+
 struct metric_names {
     struct mean_check mean_check;
     bool
@@ -167,6 +174,9 @@ struct metric_names {
     bool split_noted;
     bool had_whole_epochs; /* as steps, before the first fraction */
     struct epoch_clock clock;
+    struct series_history *history; /* NULL: other trials are unknown */
+    bool state_changed;             /* see metric_names_take_change */
+    bool counts_lost; /* it resumes an attempt whose number of points is unknown */
     VEC(struct observation) observed; /* of the line being looked at */
     bool has_queued;                  /* some choice's queue may have points */
     bool prints_means;                /* see name/running_mean.c */
@@ -229,6 +239,12 @@ struct line_scan {
     bool muted;     /* nothing is emitted */
     size_t settled; /* points so far, also those left out */
 };
+
+/* The step of a point that is reported without one. */
+static inline int64_t name_entry_next_step(const struct name_entry *entry)
+{
+    return entry->count_before + (int64_t)entry->count;
+}
 
 /* Records a point of this name. */
 static inline void name_entry_count(struct name_entry *entry,

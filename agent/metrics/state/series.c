@@ -40,6 +40,11 @@ static int score(const struct series_traits *traits)
     return (level * RANK_NR + (int)traits->rank) * 2 + (traits->exact ? 1 : 0);
 }
 
+int series_score(const struct series *series)
+{
+    return score(&series->traits);
+}
+
 /* Some programs use "Loss" and "loss" for different things. */
 static bool wins_by_case(const struct series_traits *a, const struct series_traits *b)
 {
@@ -69,8 +74,14 @@ int series_compare(const struct series *a, const struct series *b)
 bool series_is_used(const struct series *series)
 {
     const struct series *chosen = series->choice->chosen;
+    if (series_score(series) < series->choice->least_score) {
+        return false;
+    }
+    /* A repetition without its step would be given a wrong one. */
+    bool repeats =
+        !series->differs && chosen != NULL && (series->stepped || !chosen->stepped);
     return series == chosen
            || (chosen != NULL && series->order > chosen->order
-               && (series->count <= 1 || !series->differs)
+               && (series->count <= 1 || repeats)
                && series_compare(series, chosen) == 0);
 }

@@ -116,6 +116,9 @@ struct series_choice {
     VEC(struct queued_point) queue;
     int64_t wait_ms; /* points wait this long for a better series; 0: they do not */
     int64_t chosen_ms;
+    int64_t chosen_epoch;
+    int least_score;       /* that a series needs, from an earlier attempt; 0: any */
+    bool resumed_training; /* that attempt used training values */
     bool emitted;
     bool note_due;
     uint64_t noted; /* hash of the last note */
@@ -133,6 +136,8 @@ void series_choice_fini(struct series_choice *choice);
 /* The shortest name that selects only this series in a sweep file. */
 const char *series_name(const struct series *series);
 
+/* How well it fits the name; higher is better. */
+int series_score(const struct series *series);
 /* Positive if `a` fits the name better than `b`; 0 if their wording does not decide. */
 int series_compare(const struct series *a, const struct series *b);
 /* Whether its points go to the metric of the sweep file. */

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* outdated.c – agents that predate SWEEP_RULES 4 pass 1.0 as 1. They still get such
- * trials, because a cluster must keep working while it is upgraded. */
+/* outdated.c – agents that predate SWEEP_RULES 4 pass 1.0 as 1, and parse steps and
+ * series by older rules. They still get such trials, because a cluster must keep
+ * working while it is upgraded. */
 #include "coordinator/engine/agents/outdated.h"
 
 #include "base/limits.h"
 #include "base/mem.h"
 #include "coordinator/engine/apply/apply.h"
+#include "core/spec/spec_sections.h"
 
 #define QUOTE_BYTES_MAX 40
 
-/* Appends "share=1.0 as 1" for the first such value; false: there is none. */
+/* Appends "passes share=1.0 as 1" for the first such value; false: there is none. */
 static bool
 describe_respelled(const struct space *space, const double *x, struct strbuf *out)
 {
@@ -20,7 +22,7 @@ describe_respelled(const struct space *space, const double *x, struct strbuf *ou
         value_print(value, &typed);
         value_print((struct value){ .kind = value.kind, .as = value.as }, &passed);
         if (!str_eq(strbuf_str(&typed), strbuf_str(&passed))) {
-            strbuf_addf(out, "%s=%.*s as %.*s", space->params[i].name,
+            strbuf_addf(out, "passes %s=%.*s as %.*s", space->params[i].name,
                         STR_ARG(str_head(strbuf_str(&typed), QUOTE_BYTES_MAX)),
                         STR_ARG(str_head(strbuf_str(&passed), QUOTE_BYTES_MAX)));
             return true;
@@ -47,23 +49,41 @@ static void warn_of_agent(struct engine *engine,
     sweep->spelling_warned = true;
 }
 
-void outdated_check_spelling(struct engine *engine,
-                             const struct agent *agent,
-                             const struct trial *trial,
-                             struct strbuf *cause,
-                             struct effects *effects)
+/* Appends what the agent would do differently, and returns the remedy; NULL: nothing.
+ */
+static const char *describe_difference(const struct trial *trial, struct strbuf *out)
+{
+    const struct sweep_spec *spec = trial->revision->spec;
+    if (describe_respelled(spec->space, trial->x, out)) {
+        return "upgrade it, or quote such choices";
+    }
+    if (sweep_spec_splits_epochs(spec)) {
+        strbuf_adds(out, "does not count fractional epochs in thousandths");
+    } else if (spec->rules >= 4 && sweep_spec_stops(spec)) {
+        strbuf_adds(out, "does not separate training and validation values");
+    } else {
+        return NULL;
+    }
+    return "upgrade it, or early stopping may compare unrelated values";
+}
+
+void outdated_check(struct engine *engine,
+                    const struct agent *agent,
+                    const struct trial *trial,
+                    struct strbuf *cause,
+                    struct effects *effects)
 {
     AUTO_STRBUF struct strbuf value = STRBUF_INIT(CAUSE_BYTES_MAX);
-    if (!agent->loses_spelling
-        || !describe_respelled(trial->revision->spec->space, trial->x, &value)) {
+    const char *remedy =
+        agent->loses_spelling ? describe_difference(trial, &value) : NULL;
+    if (remedy == NULL) {
         return;
     }
-    strbuf_addf(cause, "%sthe agent is outdated and passes %s",
-                cause->len > 0 ? "; " : "", strbuf_cstr(&value));
+    strbuf_addf(cause, "%sthe agent is outdated and %s", cause->len > 0 ? "; " : "",
+                strbuf_cstr(&value));
     if (!trial->sweep->spelling_warned) {
-        AUTO_FREE char *warning = mem_printf("the agent on %s is outdated and passes "
-                                             "%s; upgrade it, or quote such choices",
-                                             agent->host, strbuf_cstr(&value));
+        AUTO_FREE char *warning = mem_printf("the agent on %s is outdated and %s; %s",
+                                             agent->host, strbuf_cstr(&value), remedy);
         warn_of_agent(engine, trial->sweep, warning, effects);
     }
 }

@@ -6,12 +6,13 @@
 #include "base/strbuf.h"
 #include "coordinator/engine/engine_state.h"
 
-/* If the agent would pass one of the trial's values in another spelling, appends that
- * to the cause of the assignment, and warns once per sweep in the log and in a tag. */
-void outdated_check_spelling(struct engine *engine,
-                             const struct agent *agent,
-                             const struct trial *trial,
-                             struct strbuf *cause,
-                             struct effects *effects);
+/* If the agent would pass one of the trial's values in another spelling, or give a
+ * pruner other steps or series, appends that to the cause of the assignment, and warns
+ * once per sweep in the log and in a tag. */
+void outdated_check(struct engine *engine,
+                    const struct agent *agent,
+                    const struct trial *trial,
+                    struct strbuf *cause,
+                    struct effects *effects);
 
 #endif

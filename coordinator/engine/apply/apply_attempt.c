@@ -148,6 +148,9 @@ apply_assigned(struct engine *engine, const struct record *record, struct err *e
     if (assigned->checkpoint) {
         trial->joined = trial->joined != NULL ? trial->joined : joined_create(more);
         trial->joined->let_go = false;
+        if (trial->sweep->rules >= 4) {
+            joined_keep_best(trial->joined);
+        }
         joined_assigned(trial->joined, attempt->number);
     }
     trial->resumed = false;

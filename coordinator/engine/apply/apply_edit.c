@@ -149,7 +149,9 @@ static void number_bounds(const char *text, const struct space *space, char **se
 static char *text_for_agents(const char *text, const struct sweep_spec *spec)
 {
     const bool spans = spec->run.resources.nodes > 1;
-    const bool judges = results_len(spec) > 1 && !measures_more(spec);
+    /* Since rules 4, agents choose a series for each objective and constraint. */
+    const bool judges =
+        spec->rules < 4 && results_len(spec) > 1 && !measures_more(spec);
     AUTO_STRBUF struct strbuf first = STRBUF_INIT(YAML_BYTES_MAX);
     AUTO_STRBUF struct strbuf kept = STRBUF_INIT(YAML_BYTES_MAX);
     const bool registers = spec->model.path != NULL;

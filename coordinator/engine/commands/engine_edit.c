@@ -28,6 +28,7 @@
 #include "coordinator/engine/trials/retention.h"
 #include "core/spec/guess.h"
 #include "core/spec/space_map.h"
+#include "core/spec/spec_sections.h"
 
 /* An edit under way. */
 struct edit {
@@ -38,8 +39,9 @@ struct edit {
     const struct origin *origin;
     const char *project;                  /* hash of the package; NULL: none */
     bool space, sampler, enqueue, budget; /* what differs */
-    size_t differing;                     /* keys */
-    struct strbuf keys;                   /* their names, as many as fit */
+    bool step_unit;     /* a pruner would compare steps of different units */
+    size_t differing;   /* keys */
+    struct strbuf keys; /* their names, as many as fit */
 };
 
 /* ---- what may be edited ---- */
@@ -59,6 +61,10 @@ static void find_differences(struct edit *edit)
     const struct budget *a = &edit->was->budget;
     const struct budget *b = &edit->spec->budget;
     edit->space = !space_same_points(edit->was->space, edit->spec->space);
+    edit->step_unit =
+        edit->sweep->trials.len > 0 && sweep_spec_stops(edit->was)
+        && sweep_spec_stops(edit->spec)
+        && sweep_spec_splits_epochs(edit->was) != sweep_spec_splits_epochs(edit->spec);
     edit->sampler = edit->was->sampler != edit->spec->sampler;
     edit->enqueue = !same_prints(edit, sweep_spec_print_enqueue);
     edit->budget = a->trials != b->trials || a->time_ms != b->time_ms
@@ -400,6 +406,14 @@ static void answer(struct effects *effects,
                 sweep_state_name(sweep->state), sweep->revisions.len,
                 sweep->counts[TRIAL_QUEUED], outside);
     json_emit_str(strbuf_str(&edit->keys), &text);
+    if (edit->step_unit) {
+        strbuf_adds(&text,
+                    ",\"warning\":\"this edit changes the unit of steps if the "
+                    "program reports fractional epochs: only `pruner: auto` "
+                    "without `max` counts them in thousandths. Earlier and later "
+                    "trials are then not comparable; undo the edit, or submit the "
+                    "file with --new\"");
+    }
     strbuf_addc(&text, '}');
     engine_reply(effects, token, ERR_OK, strbuf_take(&text));
 }

@@ -257,7 +257,7 @@ static void assign(struct engine *engine,
     if (fresh) {
         strbuf_addf(&why, "%s%s", why.len > 0 ? "; " : "", trial_fresh_cause(trial));
     }
-    outdated_check_spelling(engine, agent, trial, &why, effects);
+    outdated_check(engine, agent, trial, &why, effects);
     struct record record = {
         .kind = REC_ASSIGNED,
         .key = { .sweep = trial->sweep->key,

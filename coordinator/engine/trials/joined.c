@@ -54,6 +54,13 @@ static struct joined_part *part_of(const struct joined *joined, uint32_t attempt
     return NULL;
 }
 
+void joined_keep_best(struct joined *joined)
+{
+    for (size_t i = 0; i <= joined->more_len; i++) {
+        result_at(joined, i)->keeps_best = true;
+    }
+}
+
 void joined_assigned(struct joined *joined, uint32_t attempt)
 {
     ASSERT(joined->parts.len == 0
@@ -288,6 +295,8 @@ void joined_add(struct joined *joined,
         return;
     }
     steps_add(part, point);
+    part->shares_steps |=
+        part->any && point.step == part->last_step && point.seq != part->last_seq;
     if (!part->any || point.seq >= part->last_seq) {
         part->last_step = point.step;
         part->last_seq = point.seq;
@@ -321,6 +330,7 @@ struct walk {
     struct joined_best last, best;
     bool limited; /* points at `limit` and above do not count any more */
     int64_t limit;
+    bool keeps_limit; /* a step has several points, which a resume need not repeat */
 };
 
 static void walk_part(struct walk *walk, const struct joined_part *part, bool replaces)
@@ -328,6 +338,10 @@ static void walk_part(struct walk *walk, const struct joined_part *part, bool re
     size_t below = walk->limited ? best_at(part, walk->limit) : part->best.len;
     if (!part->any) {
         return;
+    }
+    if (walk->keeps_limit && below < part->best.len
+        && part->best.ptr[below].step == walk->limit) {
+        below++;
     }
     if (!walk->any) { /* nothing is above it: all of it counts */
         walk->any = true;
@@ -355,9 +369,14 @@ bool joined_value(const struct joined *joined,
     struct walk walk = { .read = objective_reads(objective) };
     size_t at = joined->parts.len;
     bool resumed = at > 0 && joined->parts.ptr[at - 1].resumed;
+    bool inexact = joined->keeps_best && steps_counted;
+    for (size_t i = 0; i < at && joined->keeps_best; i++) {
+        walk.keeps_limit |= joined->parts.ptr[i].shares_steps;
+    }
     for (bool more = at > 0; more; more = resumed && at > 0) {
         const struct joined_part *part = &joined->parts.ptr[--at];
-        walk_part(&walk, part, !restarts_steps(joined, part, steps_counted));
+        walk_part(&walk, part,
+                  !inexact && !restarts_steps(joined, part, steps_counted));
     }
     if (!walk.any) {
         return false;

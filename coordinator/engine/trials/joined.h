@@ -62,6 +62,7 @@ struct joined_part {
     int64_t below_top;           /* the greatest below it; top_step: there is none */
     uint64_t first_seq;          /* of one point at first_step */
     bool repeats;                /* first_step has several points */
+    bool shares_steps;           /* so has any step */
     int64_t last_step;           /* of the point numbered last */
     uint64_t last_seq;
     double last;
@@ -74,6 +75,7 @@ struct joined {
     size_t more_len;
     struct agent *holder; /* where an attempt started last; NULL: nowhere */
     bool steps_counted;   /* as in rec_ended, of any attempt */
+    bool keeps_best;      /* since rules 4: only exact steps replace an earlier best */
     bool strays;          /* an attempt before the first part may still have saved */
     bool from_scratch; /* the checkpoint is unusable until an attempt starts without */
     /* not recorded: */
@@ -88,6 +90,9 @@ struct joined {
 struct joined *joined_create(size_t more);
 /* NULL allowed. */
 void joined_destroy(struct joined *joined);
+
+/* Sets keeps_best for all results. */
+void joined_keep_best(struct joined *joined);
 
 /* A newer attempt than all before. */
 void joined_assigned(struct joined *joined, uint32_t attempt);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_engine_project.c – which package a sweep's trials run with, and its tags. */
+#include "pruners/registry.h"
 #include "tests/lib/engine_rig.h"
 
 #include <string.h>
@@ -201,11 +202,38 @@ static void test_outdated_agent_is_tagged_once(void **state)
     }
 }
 
+static void test_outdated_agent_with_a_pruner_is_tagged(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    rig_init_with(&rig, &pruner_registry_all);
+    rig_submit(&rig,
+               "sweep: 1\nname: e\ncommand: 'true {x}'\nobjective: {metric: acc}\n"
+               "space: {x: [a, b]}\nbudget: {trials: 2}\nstop: {pruner: auto}\n"
+               "enqueue: [{x: a}, {x: b}]\n");
+    rig_step(&rig, (struct event){ .kind = EV_HELLO,
+                                   .peer = 1,
+                                   .as.hello = { .agent_id = "a",
+                                                 .host = "h",
+                                                 .boot = 1,
+                                                 .slots = 2,
+                                                 .cpus = 2,
+                                                 .loses_spelling = true } });
+    assert_int_equal(rig_records(&rig, REC_PROJECT), 1);
+    assert_non_null(
+        strstr(first(&rig, REC_PROJECT)->as.project.tags->value, "fractional epochs"));
+    rig_fini(&rig);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = { TEST(test_keeps_what_it_began_with),
-                                        TEST(test_edits), TEST(test_late_package),
-                                        TEST(test_tags),
-                                        TEST(test_outdated_agent_is_tagged_once) };
+    const struct CMUnitTest tests[] = {
+        TEST(test_keeps_what_it_began_with),
+        TEST(test_edits),
+        TEST(test_late_package),
+        TEST(test_tags),
+        TEST(test_outdated_agent_is_tagged_once),
+        TEST(test_outdated_agent_with_a_pruner_is_tagged)
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
