@@ -135,6 +135,28 @@ static void add_merged(struct walk *walk, const char *name, uint32_t value, int 
     }
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): bounded by DEPTH_MAX */
+static void add_entry(struct walk *walk, const char *name, uint32_t key, int depth)
+{
+    const struct doc_node *nodes = walk->doc->nodes.ptr;
+    const char *text = text_or(node_at(walk, key)->text, "?");
+    const char *outer = walk->anchor;
+    uint32_t value = document_resolve(walk->doc, nodes[key].after);
+    int is_alias = value != nodes[key].after ? 1 : 0;
+    char *AUTO_FREE inner =
+        mem_printf("%s%s%s", name, name[0] != '\0' ? "." : "", text);
+    if (nodes[value].kind == DOC_MAP && nodes[value].aliases > 0) {
+        walk->anchor = text;
+    }
+    walk->aliases += is_alias;
+    add_node(walk, inner, value, depth + 1);
+    walk->aliases -= is_alias;
+    walk->anchor = outer;
+    if (is_alias && nodes[value].kind == DOC_SCALAR) {
+        exclude_alias(walk, inner, value);
+    }
+}
+
 /* A map's own keys override those that `<<` brings in, so they come second. */
 /* NOLINTNEXTLINE(misc-no-recursion): bounded by DEPTH_MAX */
 static void add_map(struct walk *walk, const char *name, uint32_t map, int depth)
@@ -143,27 +165,15 @@ static void add_map(struct walk *walk, const char *name, uint32_t map, int depth
     for (int pass = 0; pass < 2; pass++) {
         for (uint32_t key = map + 1; key < nodes[map].after && !is_too_big(walk);
              key = nodes[nodes[key].after].after) {
-            const char *text = text_or(node_at(walk, key)->text, "?");
-            uint32_t value = document_resolve(walk->doc, nodes[key].after);
-            bool is_merge = strcmp(text, "<<") == 0;
-            const char *outer = walk->anchor;
-            int is_alias = is_merge || value != nodes[key].after ? 1 : 0;
-            walk->aliases += is_alias;
-            if (nodes[value].kind == DOC_MAP && nodes[value].aliases > 0) {
-                walk->anchor = text;
-            }
+            bool is_merge = strcmp(text_or(node_at(walk, key)->text, ""), "<<") == 0;
             if (is_merge && pass == 0) {
-                add_merged(walk, name, value, depth);
+                walk->aliases++;
+                add_merged(walk, name, document_resolve(walk->doc, nodes[key].after),
+                           depth);
+                walk->aliases--;
             } else if (!is_merge && pass == 1) {
-                char *AUTO_FREE inner =
-                    mem_printf("%s%s%s", name, name[0] != '\0' ? "." : "", text);
-                add_node(walk, inner, value, depth + 1);
-                if (is_alias && nodes[value].kind == DOC_SCALAR) {
-                    exclude_alias(walk, inner, value);
-                }
+                add_entry(walk, name, key, depth);
             }
-            walk->aliases -= is_alias;
-            walk->anchor = outer;
         }
     }
 }
