@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "analysis/checks/command_usage.h"
 #include "analysis/checks/metric_advice.h"
 #include "analysis/checks/series.h"
 #include "base/json_reader.h"
@@ -18,7 +19,6 @@
 #include "core/spec/guess.h"
 #include "core/spec/point.h"
 #include "core/spec/spec_config.h"
-#include "core/spec/spec_sections.h"
 #include "core/spec/spec_sections.h"
 #include "core/spec/spec_set.h"
 #include "project/plan/metric_source.h"
