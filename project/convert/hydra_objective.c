@@ -11,6 +11,7 @@
 #include "base/ascii.h"
 #include "base/limits.h"
 #include "base/text.h"
+#include "core/metric_name.h"
 #include "project/infer/find.h"
 #include "project/infer/source.h"
 
@@ -181,6 +182,15 @@ static void use_return_value(struct hydra *h)
         c->objectives.ptr[i].metric = name;
         strbuf_addf(&pattern, "%s%s(?<%s>[-+.\\de]+|-?inf|nan)", i > 0 ? ".*?, " : "",
                     len > 1 ? "(?:[\\w.]+\\()?" : "", name);
+    }
+    /* The invented name says nothing about the goal. */
+    if (c->objectives.ptr[0].goal == NULL && c->request->goals_len == 0) {
+        bool known = false;
+        bool max = metric_is_max(str_from(h->app.returned), &known);
+        c->objectives.ptr[0].goal = known && max ? "max" : "min";
+        conversion_warn(c, "objective",
+                        DRAFT_CHECK "the goal is assumed to be %s; set it with --goal",
+                        c->objectives.ptr[0].goal);
     }
     conversion_add_word(c, RETURN_CALLBACK);
     draft_add_key(

@@ -177,6 +177,20 @@ project: {{package: false}}
         assert "contradicted" in result.out, result
 
 
+def numbering_continues_after_a_resume(lab):
+    _, [trial] = run(lab, "resumed", """
+path = os.path.join(os.environ["WINNOW_CHECKPOINT_DIR"], "state")
+resumed = os.path.exists(path)
+wandb.init()
+for loss in (2, 1) if resumed else (4, 3):
+    print(f"loss={loss}")
+    wandb.log({"loss": loss})
+open(path, "w").close()
+sys.exit(not resumed)
+""", "run: {checkpoint: local, retry: {failed: 1}}")
+    equal(curves(lab, trial)["loss"], [(0, 4), (1, 3), (2, 2), (3, 1)])
+
+
 def epochs_are_steps(lab):
     _, [trial] = run(lab, "epochs", """
 wandb.init()
@@ -214,7 +228,8 @@ wandb.log({"single": np.float32("nan")})
 
 CHECKS = (exact_values_and_steps, without_the_hook, last_values_after_any_exit,
           summary_is_no_metric, several_runs, users_own_settings, config_is_compared,
-          own_spelling_is_compared, epochs_are_steps, differences_from_wandb_are_reported)
+          own_spelling_is_compared, epochs_are_steps, differences_from_wandb_are_reported,
+          numbering_continues_after_a_resume)
 
 
 def check_all(lab):

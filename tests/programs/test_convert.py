@@ -384,7 +384,7 @@ def hydra_printed_value_may_differ(lab):
     ]:
         lab.write("app.py", f"@hydra.main()\ndef main(cfg):\n    {body}return val_loss\n")
         result = convert(lab, "python", "app.py", "-m", "lr=1,2")
-        assert f"metric: {metric}," in result.out, (body, result)
+        assert f"metric: {metric}, goal: min" in result.out, (body, result)
         equal("CHECK: the program returns" in result.err, checked, body)
 
 

@@ -83,7 +83,10 @@ static void curve_set(struct wandb_curve *curve, double value)
 
 /* Moves the curve to the step for the program's `position`, which is NaN if it gave
  * none. Steps never decrease: when positions restart, the curve continues. */
-static void curve_advance(struct wandb_curve *curve, double position, uint64_t run)
+static void curve_advance(struct wandb_curve *curve,
+                          double position,
+                          uint64_t run,
+                          const struct metric_names *names)
 {
     int64_t next = curve->has_points ? num_add_sat_i64(curve->step, 1) : 0;
     bool new_run = curve->has_points && curve->run != run;
@@ -93,7 +96,11 @@ static void curve_advance(struct wandb_curve *curve, double position, uint64_t r
         curve->fractional = true;
     }
     if (isnan(position) || curve->fractional) {
-        curve->step = same ? curve->step : next;
+        /* A resumed attempt continues the numbering. */
+        const struct name_entry *entry =
+            curve->has_points ? NULL
+                              : map_str_get(&names->entries, str_from(curve->name));
+        curve->step = same ? curve->step : entry != NULL ? entry->count_before : next;
         curve->counted = true;
     } else if (!same) {
         if (num_add_sat_i64(curve->offset, whole) < next) {
@@ -231,7 +238,7 @@ void wandb_curves_commit(struct wandb_curves *curves,
                 : axis_position(curves, axis != NULL ? axis : in_row, sink->names);
         curve->went_back |= step != NULL && curve->has_points
                             && curve->run == curves->run && position < curve->position;
-        curve_advance(curve, position, curves->run);
+        curve_advance(curve, position, curves->run, sink->names);
         curve_emit(curve, sink);
         curve->in_row = false;
         curve->in_history = true;
@@ -256,7 +263,7 @@ void wandb_curves_summary(struct wandb_curves *curves,
     bool repeated = replaces && curve->value == value;
     curve_set(curve, value);
     if (!replaces) {
-        curve_advance(curve, (double)NAN, curves->run);
+        curve_advance(curve, (double)NAN, curves->run, sink->names);
     }
     if (!repeated) {
         curve_emit(curve, sink);
@@ -275,11 +282,15 @@ void wandb_curves_end(struct wandb_curves *curves, const struct metric_sink *sin
             curve->step = num_add_sat_i64(curve->step, 1);
             curve_emit(curve, sink);
         }
-        /* Printed values of the same name were discarded, but have set this flag. */
+        /* Printed values of the same name were discarded, but were counted. */
         struct name_entry *entry =
             map_str_get(&sink->names->entries, str_from(curve->name));
         if (curve->has_points && entry != NULL) {
             entry->counted = curve->counted;
+            if (curve->counted) {
+                entry->count_before =
+                    num_add_sat_i64(curve->step, 1 - (int64_t)entry->count);
+            }
         }
     }
 }
