@@ -492,6 +492,12 @@ static void tell_unsearched(struct trial *trial)
     struct agent_event event = { .kind = AGENT_EV_NOTE, .serial = trial->serial };
     event.as.note = (struct agent_ev_note){ NOTE_TAG, "winnow.lines_unsearched", text };
     agent_feed(trial->agent, &event);
+    AUTO_FREE char *warning = mem_printf(
+        "warning: the output came too fast for patterns, presets and log rules, which "
+        "skipped up to %s lines, so metrics may be missing; print less, or log the "
+        "metrics to a file",
+        text);
+    report_note(trial, &(struct metric_note){ .text = warning, .key = 0 });
 }
 
 void outputs_end(struct trial *trial)

@@ -135,6 +135,13 @@ recognise(struct line_scan *scan, struct preset_memory *memory, size_t preset)
     }
 }
 
+/* Only a skipped line of a program that was recognised counts as a loss. */
+static bool may_match(struct line_scan *scan, const struct preset_memory *memory)
+{
+    return memory->known ? metric_names_may_search(scan->names, scan->time_ms)
+                         : metric_names_has_credit(scan->names, scan->time_ms);
+}
+
 bool scan_known(struct line_scan *scan,
                 struct known_programs *known,
                 struct preset_memory *memories,
@@ -145,8 +152,7 @@ bool scan_known(struct line_scan *scan,
         const struct sort *sort = &known->sorts[known->by_first[first].sorts[i]];
         struct preset_memory *memory = &memories[sort->preset];
         if ((line.ptr[0] == ' ' || sort->begins.ptr[0] != ' ')
-            && begins_with(line, sort->begins)
-            && metric_names_has_credit(scan->names, scan->time_ms)
+            && begins_with(line, sort->begins) && may_match(scan, memory)
             && scan_preset_sort(scan, preset_of(known, sort->preset), sort->line,
                                 memory, line)) {
             recognise(scan, memory, sort->preset);

@@ -127,5 +127,14 @@ def evaluations_within_an_epoch(lab):
     equal(quarter_steps(lab, "max", ["trainer"], "{pruner: auto, max: 2}"), epochs)
 
 
+def skipped_lines_draw_a_warning(lab):
+    lab.write("out.txt", "loss=1\n" + ("a" * 25 + "!\n") * 2000)
+    write_sweep(lab, "s", "cat out.txt", "{metric: loss}",
+                "metrics: [output, {pattern: '^(a+)+(?<loss>\\d)'}]")
+    done = lab.winnow("run", lab.path("s.yaml"), "--http", "none")
+    assert "the output came too fast for patterns" in done.err, done
+
+
 main(the_choice_is_reported_once, a_late_validation_line_draws_a_warning,
-     a_table_with_a_split_column, a_pattern_reads_the_whole_number, evaluations_within_an_epoch)
+     a_table_with_a_split_column, a_pattern_reads_the_whole_number, evaluations_within_an_epoch,
+     skipped_lines_draw_a_warning)
