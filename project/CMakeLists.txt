@@ -11,9 +11,18 @@ target_link_libraries(points PUBLIC client analysis)
 add_module(infer infer convert)
 target_link_libraries(infer PUBLIC core base_sys packages samplers pruners)
 
+# python/, for python_code.c. packaging/build_wheel.py ships the same kinds of files.
+include(Embed)
+file(GLOB_RECURSE python_files CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/python/*.py"
+  "${PROJECT_SOURCE_DIR}/python/*.yaml" "${PROJECT_SOURCE_DIR}/python/*.typed")
+embed_files(OUTPUT "${CMAKE_CURRENT_BINARY_DIR}/python_tree.c" PREFIX python_tree
+  ROOT "${PROJECT_SOURCE_DIR}/python" FILES ${python_files})
+add_library(python_tree STATIC "${CMAKE_CURRENT_BINARY_DIR}/python_tree.c")
+
 # Loads a sweep file and its project, checks them, and submits them.
 add_module(project . follow_up)
-target_link_libraries(project PUBLIC findings infer points packages client agent)
+target_link_libraries(project PUBLIC findings infer points packages client agent
+  PRIVATE python_tree)
 
 # Previews, simulates and tries a sweep for `winnow plan`.
 add_module(plan plan)
