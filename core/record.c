@@ -62,11 +62,12 @@ static void pack_notes(struct packer *packer, const struct rec_note **notes, siz
     *notes = to != NULL ? to : from;
 }
 
-static void pack_params(struct packer *packer, struct rec_trial_created *created)
+static void
+pack_params(struct packer *packer, const struct rec_param **params, size_t len)
 {
-    const struct rec_param *from = created->params;
-    struct rec_param *to = pack_bytes(packer, from, created->params_len * sizeof *from);
-    for (size_t i = 0; i < created->params_len; i++) {
+    const struct rec_param *from = *params;
+    struct rec_param *to = pack_bytes(packer, from, len * sizeof *from);
+    for (size_t i = 0; from != NULL && i < len; i++) {
         struct rec_param param = from[i];
         pack_text(packer, &param.name);
         pack_text(packer, &param.text);
@@ -74,7 +75,7 @@ static void pack_params(struct packer *packer, struct rec_trial_created *created
             to[i] = param;
         }
     }
-    created->params = to != NULL ? to : from;
+    *params = to != NULL ? to : from;
 }
 
 /* A column without pointers in it. */
@@ -145,6 +146,12 @@ static void pack_agent(struct packer *packer, struct rec_agent *agent)
     pack_text(packer, &agent->node);
 }
 
+static void pack_taken(struct packer *packer, struct rec_taken *taken)
+{
+    pack_notes(packer, &taken->notes, taken->len);
+    pack_params(packer, &taken->params, taken->len);
+}
+
 static void pack_record(struct packer *packer, struct record *record)
 {
     pack_text(packer, &record->cause);
@@ -164,7 +171,11 @@ static void pack_record(struct packer *packer, struct record *record)
         return;
     case REC_TRIAL_CREATED:
         PACK_COLUMN(packer, record->as.trial_created.x, record->as.trial_created.x_len);
-        pack_params(packer, &record->as.trial_created);
+        pack_params(packer, &record->as.trial_created.params,
+                    record->as.trial_created.params_len);
+        return;
+    case REC_TAKEN:
+        pack_taken(packer, &record->as.taken);
         return;
     case REC_PRIOR:
         PACK_COLUMN(packer, record->as.prior.x, record->as.prior.x_len);

@@ -58,7 +58,8 @@
     X(POOL, 26)              /* jobs are wanted from a site, and how; or no more */    \
     X(JOB, 27)               /* one of them was asked for, waits, runs or ended */     \
     X(MODEL, 28)    /* what became of a sweep's best model; cause: in words */         \
-    X(LATE_END, 29) /* the last report of a lost attempt arrived; as.ended */
+    X(LATE_END, 29) /* the last report of a lost attempt arrived; as.ended */          \
+    X(TAKEN, 30)    /* a trial's program asked for parameters of an open space */
 
 #define RECORD_ENUM(suffix, number) REC_##suffix = (number),
 enum record_kind {
@@ -80,6 +81,8 @@ enum note_kind {
     NOTE_FILE = 3,    /* name: its path below the run's artifacts; value: its hash */
     NOTE_REQUEST = 4, /* of the tracking interface: name: its endpoint's; value: as
                          agent/mirror/mirror.h has it */
+    NOTE_TAKEN = 5,   /* a parameter that the program asked for; value: see
+                         core/suggest/suggest_value.h */
 };
 
 struct rec_note {
@@ -148,6 +151,7 @@ struct rec_sweep_edited {
     size_t tags_len;
     const char *project; /* hash of the project's package, NULL: none */
     bool ends_standby;   /* as in rec_sweep_state */
+    bool learned;        /* a trial has extended the open space; not a user's edit */
 };
 
 /* What was found out of a sweep's project after it began. */
@@ -336,6 +340,12 @@ struct rec_notes {
     size_t len;
 };
 
+struct rec_taken {
+    const struct rec_note *notes;   /* of kind NOTE_TAKEN */
+    const struct rec_param *params; /* their values as people see them; not replayed */
+    size_t len;                     /* of both */
+};
+
 struct rec_artifacts_dropped {
     const char *path; /* base/glob.h: those that it names … */
     uint32_t keep;    /* … but the newest so many */
@@ -408,6 +418,7 @@ struct record {
         struct rec_adopted adopted;
         struct rec_points points;
         struct rec_notes notes;
+        struct rec_taken taken;
         struct rec_log log;
         struct rec_mark mark;
         struct rec_prior prior;

@@ -48,10 +48,11 @@ void batch_fini(struct batch *batch)
     strbuf_fini(&batch->blob);
 }
 
-static void put_param(struct store *store, uint64_t run, struct rec_param param)
+static void
+put_param(struct store *store, enum sql_id sql, uint64_t run, struct rec_param param)
 {
     int64_t key = names_key(store, param.name);
-    struct stmt *stmt = stmt_of(&store->db, SQL_PARAM_INSERT, run);
+    struct stmt *stmt = stmt_of(&store->db, sql, run);
     bind_i64(stmt, key);
     bind_i64(stmt, (int64_t)param.kind);
     bind_text(stmt, param.text == NULL ? "" : param.text);
@@ -75,7 +76,15 @@ static void put_params(struct store *store, const struct record *record)
 {
     const struct rec_trial_created *created = &record->as.trial_created;
     for (size_t i = 0; i < created->params_len; i++) {
-        put_param(store, record->run_key, created->params[i]);
+        put_param(store, SQL_PARAM_INSERT, record->run_key, created->params[i]);
+    }
+}
+
+static void put_taken(struct store *store, const struct record *record)
+{
+    const struct rec_taken *taken = &record->as.taken;
+    for (size_t i = 0; i < taken->len; i++) {
+        put_param(store, SQL_PARAM_REPLACE, record->run_key, taken->params[i]);
     }
 }
 
@@ -105,9 +114,9 @@ static void put_notes(struct store *store, const struct record *record)
             artifacts_put(store, record, note);
         } else if (note->kind == NOTE_TAG) {
             put_tag(store, record->run_key, note);
-        } else {
+        } else if (note->kind == NOTE_PARAM) { /* NOTE_TAKEN has its own record */
             struct rec_param param = { note->name, VALUE_NONE, note->value };
-            put_param(store, record->run_key, param);
+            put_param(store, SQL_PARAM_INSERT, record->run_key, param);
         }
     }
 }
@@ -155,6 +164,8 @@ static void apply_event(struct store *store, const struct record *record)
         agents_put(store, record);
     } else if (record->kind == REC_TRIAL_CREATED) {
         put_params(store, record);
+    } else if (record->kind == REC_TAKEN) {
+        put_taken(store, record);
     }
 }
 
@@ -191,6 +202,7 @@ static void apply_record(struct store *store, const struct record *record)
     case REC_AGENT_STATE:
     case REC_PRIOR:
     case REC_RUNG:
+    case REC_TAKEN:
     case REC_ARTIFACTS_DROPPED:
     case REC_MODEL:
     case REC_POOL:

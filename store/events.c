@@ -28,6 +28,7 @@
  *                                                                       over:
  *                                        step       runs         value  spread, first
  *   AGENT_STATE     1: aside     -       -          -            -      -
+ *   TAKEN           -            -       -          parameters   -      strings
  *   MODEL           -            -       trial      version      -      -
  *   POOL            1: stopped   -       pool       -            -      text
  *   JOB             job state    -       pool       job          -      size, id
@@ -92,6 +93,7 @@ static void put_edited(const struct rec_sweep_edited *edited,
                        struct event_row *row,
                        struct strbuf *blob)
 {
+    row->flags = flag(edited->learned, EVENT_LEARNED);
     row->number = edited->revision;
     row->number2 = edited->tags_len;
     blob_put_u64(blob, edited->cursor);
@@ -325,6 +327,9 @@ put_body(const struct record *record, struct event_row *row, struct strbuf *blob
     case REC_SESSION:
         put_session(&record->as.session, row);
         return;
+    case REC_TAKEN:
+        event_put_taken(&record->as.taken, row, blob);
+        return;
     case REC_REQUEUED:
         return;
     case REC_POINTS:
@@ -456,6 +461,7 @@ static void get_edited(struct stmt *row,
                        struct event_scratch *scratch,
                        struct rec_sweep_edited *out)
 {
+    out->learned = has_flag(row, EVENT_LEARNED);
     out->revision = col_u32(row, COL_NUMBER);
     out->cursor = blob_get_u64(in);
     uint64_t used = blob_get_u64(in);
@@ -712,6 +718,9 @@ static bool get_body(struct stmt *row,
         return true;
     case REC_SESSION:
         get_session(row, &out->as.session);
+        return true;
+    case REC_TAKEN:
+        event_get_taken(row, in, scratch, &out->as.taken);
         return true;
     case REC_REQUEUED:
         return true;

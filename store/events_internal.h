@@ -34,6 +34,7 @@ enum event_flags {
     EVENT_FROM_SCRATCH = 1u << 26,
     EVENT_STOP_UNDONE = 1u << 28,
     EVENT_FILES_ONLY = 1u << 29,
+    EVENT_LEARNED = 1u << 17,
 };
 
 /* The columns that differ by kind. */
@@ -87,6 +88,15 @@ void event_get_stop(struct stmt *row,
                     struct blob_reader *in,
                     struct rec_stop_requested *out);
 void event_get_rung(struct stmt *row, struct rec_rung *out);
+
+/* events_taken.c: parameters of an open space. */
+void event_put_taken(const struct rec_taken *taken,
+                     struct event_row *row,
+                     struct strbuf *blob);
+void event_get_taken(struct stmt *row,
+                     struct blob_reader *in,
+                     struct event_scratch *scratch,
+                     struct rec_taken *out);
 
 /* events_pool.c: pools and their jobs. */
 void event_put_pool(const struct record *record,

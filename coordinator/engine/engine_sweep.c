@@ -134,7 +134,8 @@ bool sweep_has_used_up(const struct engine *engine,
         *end_out = SWEEP_END_TARGET;
     } else if (time_used_up(engine, sweep, budget)) {
         *end_out = SWEEP_END_TIME;
-    } else if (budget->trials > 0 && done >= budget->trials && !sweep_goes_on(sweep)) {
+    } else if (budget->trials > 0 && sweep_spent(sweep, budget) >= budget->trials
+               && !sweep_goes_on(sweep)) {
         *end_out = SWEEP_END_TRIALS;
     } else if (improve_has_ended(&sweep->improved, done, &budget->patience)
                && !sweep_goes_on(sweep)) {

@@ -31,7 +31,7 @@ point_fault(const struct space *space, const double *x, size_t *index_out)
         const struct expr *when = space->params[i].when;
         bool active = when == NULL || expr_eval(when, space, x) == TRUTH_TRUE;
         *index_out = i;
-        if (active && isnan(x[i])) {
+        if (active && isnan(x[i]) && !space_is_on_request(space, i)) {
             return POINT_MISSING;
         }
         if (!active && !isnan(x[i])) {

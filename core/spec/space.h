@@ -49,6 +49,8 @@ struct param {
     bool has_guess;    /* the user expects good results near `guess` */
     double guess;      /* a legal internal value */
     struct expr *when; /* active only when this is true; NULL: always */
+    bool in_command;   /* in an open space: the command passes it, so trials use it
+                          without asking for it */
     uint32_t line;     /* of the file, for messages */
 };
 
@@ -65,6 +67,8 @@ struct space {
     bool old_rules; /* of a sweep that began before SWEEP_RULES 2: expressions compare
                        doubles as they are, and points are only drawn */
     bool python_spelling; /* programs get values as Python's str() prints them */
+    bool open; /* trials ask for their parameters and may add new ones; len may be 0,
+                  and a point may lack any parameter that is not in_command */
 };
 
 /* Releases what the space owns. NULL and half-built spaces are fine. */
@@ -72,6 +76,12 @@ void space_destroy(struct space *space);
 
 /* Index of the parameter `name`, or -1. */
 int32_t space_find(const struct space *space, const char *name);
+
+/* True if a trial uses parameter i only after it has asked for it. */
+static inline bool space_is_on_request(const struct space *space, size_t i)
+{
+    return space->open && !space->params[i].in_command;
+}
 
 /* Sets every inactive parameter of the point x (len doubles) to NaN, following
  * conditions in topological order. x must hold a legal internal value for each

@@ -164,7 +164,7 @@ bool space_allows_point(const struct space *from,
         uint32_t i = to->topo[k];
         const struct expr *when = to->params[i].when;
         bool active = when == NULL || expr_eval(when, to, x) == TRUTH_TRUE;
-        if (active == isnan(x[i])) {
+        if (active == isnan(x[i]) && !(active && space_is_on_request(to, i))) {
             return false;
         }
     }

@@ -152,28 +152,36 @@ static void put_choice(const struct param *param, struct strbuf *out)
     }
 }
 
+void sweep_spec_print_param(const struct space *space, size_t i, struct strbuf *out)
+{
+    const struct param *param = &space->params[i];
+    strbuf_addc(out, '{');
+    if (param->kind == PARAM_CHOICE) {
+        put_choice(param, out);
+    } else {
+        put_range(space, i, out);
+    }
+    if (param->has_guess) {
+        strbuf_adds(out, ", guess: ");
+        put_value(space_value(space, i, param->guess), out);
+    }
+    if (param->when != NULL) {
+        strbuf_adds(out, ", when: ");
+        spec_print_text(expr_text(param->when), out);
+    }
+    strbuf_addc(out, '}');
+}
+
 void sweep_spec_print_space(const struct sweep_spec *spec, struct strbuf *out)
 {
     const struct space *space = spec->space;
-    strbuf_adds(out, "space:\n");
+    strbuf_adds(out, space->len > 0 ? "space:\n" : "space: open\n");
     for (size_t i = 0; i < space->len; i++) {
-        const struct param *param = &space->params[i];
-        strbuf_addf(out, "  %s: {", param->name);
-        if (param->kind == PARAM_CHOICE) {
-            put_choice(param, out);
-        } else {
-            put_range(space, i, out);
-        }
-        if (param->has_guess) {
-            strbuf_adds(out, ", guess: ");
-            put_value(space_value(space, i, param->guess), out);
-        }
-        if (param->when != NULL) {
-            strbuf_adds(out, ", when: ");
-            spec_print_text(expr_text(param->when), out);
-        }
-        strbuf_adds(out, "}\n");
+        strbuf_addf(out, "  %s: ", space->params[i].name);
+        sweep_spec_print_param(space, i, out);
+        strbuf_addc(out, '\n');
     }
+    strbuf_adds(out, space->open && space->len > 0 ? "open: true\n" : "");
     if (space->forbids_len > space->bounds_len) {
         strbuf_adds(out, "forbid:\n");
     }
@@ -204,6 +212,7 @@ static void put_budget(const struct budget *budget, struct strbuf *out)
     if (budget->trials != 0) {
         strbuf_addf(out, "trials: %" PRIu32 ", ", budget->trials);
     }
+    strbuf_adds(out, budget->count_failed ? "count: all, " : "");
     if (budget->time_ms != 0) {
         strbuf_adds(out, "time: ");
         put_duration(budget->time_ms, out);

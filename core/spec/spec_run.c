@@ -82,8 +82,11 @@ static void read_failures(struct spec_item item, struct budget *budget)
 void spec_read_budget(struct spec_item item, struct budget *budget)
 {
     struct spec_map map = spec_map(item);
+    static const char *const counts[] = { "results", "all" };
     *budget = (struct budget){ .failures_share = 0.5, .failures_first = 3 };
     spec_u32(spec_key(&map, "trials"), 1, TRIALS_MAX, &budget->trials);
+    budget->count_failed =
+        spec_word(spec_key(&map, "count"), counts, ARRAY_LEN(counts), 0) == 1;
     spec_duration(spec_key(&map, "time"), &budget->time_ms);
     budget->has_target = spec_f64(spec_key(&map, "target"), &budget->target);
     spec_u32(spec_key(&map, "patience"), 1, TRIALS_MAX, &budget->patience.trials);

@@ -35,7 +35,12 @@ static void check_sampler(struct spec_item item, const struct sweep_spec *spec)
 {
     struct err problem = { 0 };
     const struct sampler_ops *ops = spec->sampler;
-    if (ops->check != NULL && ops->check(spec->space, &problem) != ERR_OK) {
+    if (ops->count != NULL && spec->space->len == 0) {
+        spec_fail(item,
+                  "sampler '%s' needs its parameters in advance: list them in 'space' "
+                  "and add 'open: true', or choose another sampler",
+                  ops->name);
+    } else if (ops->check != NULL && ops->check(spec->space, &problem) != ERR_OK) {
         spec_fail(item, "sampler '%s' cannot search this space: %s", ops->name,
                   problem.msg);
     }
@@ -85,7 +90,8 @@ static void preset_search(struct sweep_spec *spec, const struct sampler_ops *ops
         mem_alloc_array(ops->options_len, sizeof *spec->sampler_options);
     option_presets(ops->options, ops->options_len, spec->sampler_options);
     /* A sampler that counts its points gives each of them once. */
-    spec->avoid_duplicates = space_size(spec->space) != 0 || ops->count != NULL;
+    spec->avoid_duplicates =
+        (space_size(spec->space) != 0 && !spec->space->open) || ops->count != NULL;
 }
 
 static bool has_options_of(struct spec_item search, const struct sampler_ops *ops)
@@ -143,6 +149,11 @@ void spec_read_search(struct spec_item item,
         spec_word(duplicates, duplicates_words, ARRAY_LEN(duplicates_words),
                   spec->avoid_duplicates ? 1 : 0)
         == 1;
+    if (spec->avoid_duplicates && spec->space->open && ops->count == NULL) {
+        spec_fail(duplicates,
+                  "'duplicates: avoid' cannot be combined with an open space, where a "
+                  "point is known only after its trial has run; remove that key");
+    }
     spec_map_end(&map);
 }
 

@@ -76,7 +76,8 @@ static void read_params(struct spec_item item, struct space *space)
     space->len = item.node->len;
     for (size_t i = 0; i < space->len; i++) {
         const struct yaml_node *key = item.node->keys[i];
-        if (check_name(spec_at(item, key))) {
+        /* Programs that ask for their parameters may use both `C` and `c`. */
+        if (check_name(spec_at(item, key)) && !space->open) {
             check_env_name(spec_at(item, key), &seen);
         }
         space->params[i].name = mem_strdup(key->text);
@@ -231,7 +232,7 @@ static void find_relations(struct space *space)
     }
 }
 
-static bool check_node(struct spec_item item)
+static bool check_node(struct spec_item item, bool open)
 {
     const struct yaml_node *node = item.node;
     char found[SPEC_DESCRIBE_SIZE];
@@ -239,16 +240,32 @@ static bool check_node(struct spec_item item)
         return false;
     }
     if (node->kind != YAML_MAP) {
-        return spec_fail(item, "'space' must be a map of parameters, not %s",
+        return spec_fail(item, "'space' must be a map of parameters or 'open', not %s",
                          spec_describe(node, found));
     }
-    if (node->len == 0) {
+    if (node->len == 0 && !open) {
         return spec_fail(item, "'space' needs at least one parameter");
     }
     if (node->len > PARAMS_MAX) {
         return spec_fail(item, "'space' has %zu parameters, at most %d are allowed",
                          node->len, PARAMS_MAX);
     }
+    return true;
+}
+
+/* `space: open` is short for an empty map and `open: true`. */
+static bool read_open(struct spec_item *item, struct spec_item key)
+{
+    static const struct yaml_node no_params = { .kind = YAML_MAP };
+    bool open = false;
+    bool given = spec_bool(key, &open);
+    if (!spec_is(*item, "open")) {
+        return open;
+    }
+    if (given && !open) {
+        spec_fail(key, "'open: false' contradicts 'space: open'; remove one");
+    }
+    item->node = &no_params;
     return true;
 }
 
@@ -259,12 +276,14 @@ struct space *spec_read_space(struct spec_item item, struct spec_map *file)
     const struct spec_item sum = spec_key(file, "sum");
     const struct spec_faults *faults = item.r->faults;
     size_t before = faults->len;
-    if (!check_node(item)) {
+    bool open = read_open(&item, spec_get(file->item, "open"));
+    if (!check_node(item, open)) {
         return NULL;
     }
     struct space *space = mem_alloc(sizeof *space);
     space->params = mem_alloc_array(item.node->len, sizeof *space->params);
     space->old_rules = item.r->old_rules;
+    space->open = open;
     read_params(item, space);
     if (faults->len == before) { /* expressions need parameters that are good */
         read_spellings(item, space);

@@ -139,6 +139,30 @@ static void read_program(struct spec_item root,
     }
 }
 
+/* Config files and entry points get every parameter of the space, also those that only
+ * other trials asked for. */
+static void check_open(struct spec_item root, struct sweep_spec *spec)
+{
+    if (spec->space == NULL || !spec->space->open) {
+        return;
+    }
+    const char *key = spec->config != NULL       ? "config"
+                      : spec->wandb != NULL      ? "wandb"
+                      : spec->command_from_entry ? "project"
+                                                 : NULL;
+    if (key != NULL) {
+        spec_fail(spec_get(root, key),
+                  "an open space cannot be combined with %s; use a 'command' whose "
+                  "program asks for its parameters, or list all parameters in 'space'",
+                  spec->config != NULL  ? "'config'"
+                  : spec->wandb != NULL ? "'wandb'"
+                                        : "an entry point");
+    }
+    for (size_t i = 0; spec->command != NULL && i < spec->space->len; i++) {
+        spec->space->params[i].in_command = command_uses_param(spec->command, i);
+    }
+}
+
 /* ---- all sections ---- */
 
 static void check_bound(struct spec_item root,
@@ -197,6 +221,7 @@ static void read_all(struct spec_item root,
     read_program(root, input, spec);
     spec_read_config(root, spec);
     spec_read_wandb(spec_get(root, "wandb"), spec);
+    check_open(root, spec);
     spec_read_search(spec_key(&file, "search"), input->samplers, spec);
     struct spec_item stop = spec_key(&file, "stop");
     spec_read_stop(stop, input->pruners, spec);
@@ -221,6 +246,7 @@ static void read_all(struct spec_item root,
     spec_read_tags(spec_key(&file, "tags"), spec);
     spec_key(&file, "config"); /* read above; errors list the common keys first */
     spec_key(&file, "wandb");
+    spec_key(&file, "open");
     spec_key(&file, CONFIG_HASH_KEY);
     spec_read_guess(space, spec);
     if (spec_map_end(&file)) {

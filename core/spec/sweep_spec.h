@@ -68,8 +68,9 @@ struct retry_limits {
 #define FAILURES_SHARE_FROM 20u
 
 struct budget {
-    uint32_t trials; /* finished and pruned trials; 0: not bounded */
-    int64_t time_ms; /* while a coordinator runs; 0: not bounded */
+    uint32_t trials;   /* finished and pruned trials; 0: not bounded */
+    bool count_failed; /* `count: all`: failed trials count too */
+    int64_t time_ms;   /* while a coordinator runs; 0: not bounded */
     bool has_target;
     double target;            /* stop when the objective is this good or better */
     struct patience patience; /* stop when nothing gets better any more */
@@ -246,6 +247,7 @@ struct sweep_spec {
     struct stop_rules stop;  /* early stopping; empty or led by `none`: off */
     char *stop_metric;       /* what it looks at; the objective's by default */
     enum goal stop_goal;     /* … and which way is better there */
+    bool stop_advisory;      /* a decision to prune sends no signal */
     uint64_t seed;           /* drawn from the name's hash when not given */
     struct budget budget;
     struct repeat_rules repeats; /* how often each point runs */
@@ -327,6 +329,9 @@ void sweep_spec_print(const struct sweep_spec *spec, struct strbuf *out);
 void sweep_spec_print_space(const struct sweep_spec *spec, struct strbuf *out);
 void sweep_spec_print_enqueue(const struct sweep_spec *spec, struct strbuf *out);
 void sweep_spec_print_imports(const struct sweep_spec *spec, struct strbuf *out);
+
+/* Appends the definition of parameter i as `{float: [0, 1], …}`. */
+void sweep_spec_print_param(const struct space *space, size_t i, struct strbuf *out);
 
 /* spec->guess, unless `enqueue` lists that point: then it runs once, in its place
  * there, and this is NULL. */

@@ -53,6 +53,7 @@ static const char *state_set_by(const struct record *record)
     case REC_STOP_REQUESTED:
     case REC_PRIOR:
     case REC_RUNG:
+    case REC_TAKEN:
     case REC_ARTIFACTS_DROPPED:
     case REC_MODEL:
     case REC_POOL:
@@ -187,8 +188,9 @@ json_t *history_event(struct stmt *row, const struct record *record)
 static const char *
 push_event(struct stmt *row, const struct record *record, json_t *events)
 {
-    /* That a project was packed explains nothing. */
-    if (record->kind == REC_PROJECT || count_prior(record, events)) {
+    /* That a project was packed, or a parameter taken, explains nothing. */
+    if (record->kind == REC_PROJECT || record->kind == REC_TAKEN
+        || count_prior(record, events)) {
         return NULL;
     }
     json_push(events, history_event(row, record));

@@ -697,6 +697,7 @@ void oracle_committed(struct sim *sim, const struct record *record)
         oracle_job(sim, record);
         return;
     case REC_LATE_END:
+    case REC_TAKEN:
     case REC_SESSION:
     case REC_PROJECT:
     case REC_PRIOR:

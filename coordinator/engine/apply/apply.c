@@ -195,6 +195,11 @@ uint32_t sweep_done(const struct sweep *sweep)
     return sweep->counts[TRIAL_FINISHED] + sweep->counts[TRIAL_PRUNED];
 }
 
+uint32_t sweep_spent(const struct sweep *sweep, const struct budget *budget)
+{
+    return sweep_done(sweep) + (budget->count_failed ? sweep->counts[TRIAL_FAILED] : 0);
+}
+
 void trial_set_value(struct trial *trial, double value, int64_t step)
 {
     trial->has_value = true;
@@ -541,7 +546,9 @@ apply_trial_created(struct engine *engine, const struct record *record, struct e
     trial->number = record->key.trial;
     trial->run_key = record->run_key;
     trial->state = TRIAL_QUEUED;
-    memcpy(trial->x, created->x, bytes);
+    if (bytes > 0) {
+        memcpy(trial->x, created->x, bytes);
+    }
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
     vec_push(&sweep->trials, trial);
     trial->retried = created->by_user && !created->guess && !created->related;
@@ -658,6 +665,7 @@ apply_kind(struct engine *engine, const struct record *record, struct err *err)
     case REC_LOG:
     case REC_MARK:
     case REC_RUNG:
+    case REC_TAKEN:
         return apply_to_attempt(engine, record, err);
     case RECORD_KIND_NR:
         break;

@@ -20,8 +20,10 @@ void sweep_destroy(struct sweep *sweep);
  * query_best. */
 bool trial_ranks(const struct trial *trial);
 
-/* Trials that budgets count: finished and pruned ones. */
+/* Finished and pruned trials. */
 uint32_t sweep_done(const struct sweep *sweep);
+/* Ended trials that count against `budget->trials`. */
+uint32_t sweep_spent(const struct sweep *sweep, const struct budget *budget);
 
 /* Its results by the newest file, core/spec/results.h; out: RESULTS_MAX doubles. */
 void trial_results(const struct trial *trial, double *out);

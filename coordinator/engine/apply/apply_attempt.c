@@ -380,6 +380,7 @@ apply_to_live(struct engine *engine, const struct record *record, struct err *er
         trial_reached_rung(attempt->trial, &record->as.rung);
         return ERR_OK;
     case REC_NOTES:
+    case REC_TAKEN:
         return ERR_OK;
     case REC_LATE_END:
     case REC_SESSION:

@@ -171,7 +171,9 @@ static char *text_for_agents(const char *text, const struct sweep_spec *spec)
         { "run.weight", NULL, "weight" },
         { "run.priority", NULL, "priority" },
         { "run.resources.nodes", NULL, spans ? NULL : "nodes" },
-        { "budget", "{trials: 1}", spec->budget.patience.trials > 0 ? "budget" : NULL },
+        { "budget", "{trials: 1}",
+          spec->budget.patience.trials > 0 || strstr(text, "count") != NULL ? "budget"
+                                                                            : NULL },
         { "constraints", NULL, judges ? "constraints" : NULL },
         { "objectives", NULL, judges ? "objectives" : NULL },
         { "objective", strbuf_cstr(&first), judges ? "" : NULL },

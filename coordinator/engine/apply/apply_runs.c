@@ -40,7 +40,8 @@ enum err_code apply_run_created(const struct sweep *sweep,
     size_t runs = trial != NULL && trial->runs != NULL ? trial->runs->more.len : 0;
     if (trial == NULL || (trial->runs == NULL && !trial->has_value)
         || of.run != runs + 2 || created->x_len != trial->revision->spec->space->len
-        || memcmp(created->x, trial->x, created->x_len * sizeof *trial->x) != 0) {
+        || (created->x_len > 0
+            && memcmp(created->x, trial->x, created->x_len * sizeof *trial->x) != 0)) {
         return err_set(err, ERR_CORRUPT, "run %u of trial %u is out of order", of.run,
                        of.trial);
     }
@@ -53,7 +54,7 @@ enum err_code apply_run_created(const struct sweep *sweep,
     run->run_key = record->run_key;
     run->state = TRIAL_QUEUED;
     run->retried = created->by_user;
-    memcpy(run->x, created->x, bytes);
+    memcpy(run->x, trial->x, bytes);
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
     vec_push(&runs_of(trial)->more, run);
     queue_add_new(run);

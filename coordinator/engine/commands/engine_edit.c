@@ -67,8 +67,8 @@ static void find_differences(struct edit *edit)
         && sweep_spec_splits_epochs(edit->was) != sweep_spec_splits_epochs(edit->spec);
     edit->sampler = edit->was->sampler != edit->spec->sampler;
     edit->enqueue = !same_prints(edit, sweep_spec_print_enqueue);
-    edit->budget = a->trials != b->trials || a->time_ms != b->time_ms
-                   || a->has_target != b->has_target
+    edit->budget = a->trials != b->trials || a->count_failed != b->count_failed
+                   || a->time_ms != b->time_ms || a->has_target != b->has_target
                    || a->patience.trials != b->patience.trials
                    || a->patience.gain != b->patience.gain
                    || a->patience.relative != b->patience.relative

@@ -8,6 +8,7 @@
 
 #include "base/compiler.h"
 #include "base/mem.h"
+#include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/schedule/sched.h"
 
@@ -88,8 +89,8 @@ bool why_budget(const struct asking *ask)
     if (trial == NULL || trial_is_in_budget(trial)) {
         return false;
     }
-    uint32_t begun = sweep->counts[TRIAL_RUNNING] + sweep->counts[TRIAL_FINISHED]
-                     + sweep->counts[TRIAL_PRUNED];
+    uint32_t begun =
+        sweep->counts[TRIAL_RUNNING] + sweep_spent(sweep, &sweep->spec->budget);
     because(ask, EXPLAIN_BUDGET,
             mem_printf("%u trial%s running or complete and budget.trials is %u; %s "
                        "starts only if enough running trials fail",

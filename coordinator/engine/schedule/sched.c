@@ -59,9 +59,8 @@ uint64_t sweep_budget_left(const struct sweep *sweep)
     if (budget == 0) {
         return UINT64_MAX;
     }
-    uint64_t begun = (uint64_t)sweep->counts[TRIAL_FINISHED]
-                     + sweep->counts[TRIAL_PRUNED] + sweep->counts[TRIAL_QUEUED]
-                     + sweep->counts[TRIAL_RUNNING];
+    uint64_t begun = (uint64_t)sweep_spent(sweep, &sweep->spec->budget)
+                     + sweep->counts[TRIAL_QUEUED] + sweep->counts[TRIAL_RUNNING];
     return begun < budget ? budget - begun : 0;
 }
 
@@ -288,8 +287,8 @@ bool trial_is_in_budget(const struct trial *trial)
 {
     const struct sweep *sweep = trial->sweep;
     uint32_t budget = sweep->spec->budget.trials;
-    uint32_t begun = sweep->counts[TRIAL_FINISHED] + sweep->counts[TRIAL_PRUNED]
-                     + sweep->counts[TRIAL_RUNNING];
+    uint32_t begun =
+        sweep_spent(sweep, &sweep->spec->budget) + sweep->counts[TRIAL_RUNNING];
     return budget == 0 || begun < budget || trial->retried || trial->of != NULL;
 }
 

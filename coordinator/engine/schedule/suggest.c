@@ -52,8 +52,12 @@ void suggest_find(const struct suggest_known *known,
     for (uint32_t i = 0; i < ask->count; i++) {
         request.trial = ask->first + i;
         double *x = answer_out->x + i * dims;
-        enum err_code code = spec->sampler->suggest(&request, x, &answer_out->cursor[i],
-                                                    &answer_out->err);
+        answer_out->cursor[i] = dims == 0 ? request.cursor : 0;
+        enum err_code code =
+            dims == 0 /* an open space that is still empty */
+                ? ERR_OK
+                : spec->sampler->suggest(&request, x, &answer_out->cursor[i],
+                                         &answer_out->err);
         if (code != ERR_OK) {
             answer_out->exhausted = code == ERR_NOTFOUND;
             answer_out->failed = code != ERR_NOTFOUND;

@@ -21,6 +21,7 @@
 #include "base/num.h"
 #include "coordinator/engine/agents/engine_agent.h"
 #include "coordinator/engine/agents/exclusion.h"
+#include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/schedule/placement.h"
 #include "coordinator/engine/schedule/sched.h"
 #include "coordinator/engine/trials/engine_stop.h"
@@ -97,7 +98,8 @@ static uint64_t most_at_rungs(const struct sweep *sweep)
 {
     uint64_t budget = sweep->spec->budget.trials;
     uint64_t beside =
-        (uint64_t)sweep->counts[TRIAL_FAILED] + sweep->counts[TRIAL_CANCELLED];
+        (uint64_t)(sweep->spec->budget.count_failed ? 0 : sweep->counts[TRIAL_FAILED])
+        + sweep->counts[TRIAL_CANCELLED];
     return budget > 0 ? budget + beside : 0;
 }
 
@@ -105,8 +107,8 @@ static uint64_t most_at_rungs(const struct sweep *sweep)
  * the user asked for trials again, nothing is begun any more. */
 static bool may_go_on(const struct sweep *sweep, const struct trial *trial)
 {
-    uint32_t begun = sweep->counts[TRIAL_FINISHED] + sweep->counts[TRIAL_PRUNED]
-                     + sweep->counts[TRIAL_RUNNING];
+    uint32_t begun =
+        sweep_spent(sweep, &sweep->spec->budget) + sweep->counts[TRIAL_RUNNING];
     uint32_t budget = sweep->spec->budget.trials;
     return (budget == 0 || begun <= budget) && trial->outside == 0
            && trial->attempts < ATTEMPTS_MAX
