@@ -69,15 +69,14 @@ static void check_env_name(struct spec_item key, struct map_str *seen)
     }
 }
 
-static void read_params(struct spec_item item, struct space *space)
+static void read_params(struct spec_item item, bool in_env, struct space *space)
 {
     struct map_str seen = { 0 };
     uint32_t *AUTO_FREE order = mem_alloc_array(item.node->len, sizeof *order);
     space->len = item.node->len;
     for (size_t i = 0; i < space->len; i++) {
         const struct yaml_node *key = item.node->keys[i];
-        /* Programs that ask for their parameters may use both `C` and `c`. */
-        if (check_name(spec_at(item, key)) && !space->open) {
+        if (check_name(spec_at(item, key)) && in_env) {
             check_env_name(spec_at(item, key), &seen);
         }
         space->params[i].name = mem_strdup(key->text);
@@ -284,7 +283,10 @@ struct space *spec_read_space(struct spec_item item, struct spec_map *file)
     space->params = mem_alloc_array(item.node->len, sizeof *space->params);
     space->old_rules = item.r->old_rules;
     space->open = open;
-    read_params(item, space);
+    /* Programs that ask for their parameters may use both `C` and `c`. */
+    bool starts_programs = spec_get(file->item, "command").node != NULL
+                           || spec_get(file->item, "project").node != NULL;
+    read_params(item, starts_programs && !open, space);
     if (faults->len == before) { /* expressions need parameters that are good */
         read_spellings(item, space);
         read_guesses(item, space);

@@ -108,6 +108,9 @@ const char *import_source_problem(const struct import_source *source)
     if (source->sweep != NULL && (source->metric != NULL || source->has_goal)) {
         return "metric and goal apply only to a file; a sweep has its own objective";
     }
+    if (source->sweep != NULL && source->study != NULL) {
+        return "study applies only to an Optuna storage";
+    }
     if (source->has_goal && !source->related) {
         return "goal applies only to the results of a related task";
     }
@@ -135,6 +138,7 @@ static void read_source(struct spec_item item,
     struct spec_item goal = spec_key(&map, "goal");
     source->has_goal = goal.node != NULL;
     source->goal = spec_read_goal(goal, GOAL_MIN);
+    source->study = read_string(spec_key(&map, "study"));
     if (!spec_map_end(&map)) {
         return;
     }
@@ -175,6 +179,10 @@ void sweep_spec_print_imports(const struct sweep_spec *spec, struct strbuf *out)
         if (source->metric != NULL) {
             strbuf_adds(out, ", metric: ");
             spec_print_text(source->metric, out);
+        }
+        if (source->study != NULL) {
+            strbuf_adds(out, ", study: ");
+            spec_print_text(source->study, out);
         }
         if (source->has_goal) {
             strbuf_addf(out, ", goal: %s", goal_name(source->goal));

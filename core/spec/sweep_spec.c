@@ -352,6 +352,7 @@ void sweep_spec_destroy(struct sweep_spec *spec)
     for (size_t i = 0; i < spec->imports_len; i++) {
         mem_free(spec->imports[i].sweep);
         mem_free(spec->imports[i].file);
+        mem_free(spec->imports[i].study);
         mem_free(spec->imports[i].metric);
     }
     command_destroy(spec->command);

@@ -209,6 +209,7 @@ struct tag {
 struct import_source {
     char *sweep;  /* name or id; NULL: it is a file */
     char *file;   /* relative to the directory of the sweep file */
+    char *study;  /* in an Optuna storage; NULL: its only one */
     bool related; /* of another task: its best points are tried, its values ignored */
     char *metric; /* column of the file that has the values; NULL: the objective's */
     bool has_goal;
