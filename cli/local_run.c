@@ -175,11 +175,20 @@ static void local_fail(struct local *local, enum err_code code, const char *text
 
 /* ---- what is heard --------------------------------------------------------------- */
 
+static void report_to_driver(struct local *local, const struct sweep_summary *summary)
+{
+    const uint32_t *counts = summary->counts;
+    driver_pipe_report(local->config->driver, local->sweep_id,
+                       (uint64_t)counts[TRIAL_FINISHED] + counts[TRIAL_PRUNED]
+                           + counts[TRIAL_FAILED] + counts[TRIAL_CANCELLED]);
+}
+
 static void show(struct local *local)
 {
     struct sweep_summary summary;
     struct progress_view view;
     coordinator_summary(local->cluster.coordinator, local->sweep, &summary);
+    report_to_driver(local, &summary);
     progress_from_summary(&summary, &view);
     progress_show(&local->progress, &view, clock_mono());
 }
@@ -402,6 +411,7 @@ static void sweep_begin(struct local *local, const char *id, const char *status)
     struct sweep_summary summary;
     coordinator_summary(local->cluster.coordinator, local->sweep, &summary);
     local->sweep_id = mem_strdup(summary.run_id.hex);
+    report_to_driver(local, &summary);
     say_begin(local, status);
     spec_file_report_imports(local->config->file, status, output_say);
     if (strcmp(status, "created") == 0 && local->config->origin == NULL) {

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "cli/driver_pipe.h"
 #include "cli/offer.h"
 #include "project/spec_file.h"
 
@@ -56,6 +57,7 @@ struct local_run_config {
     bool
         serves_later_sweeps; /* stays until those that were submitted to it rest, too */
     struct local_run_hooks hooks;
+    struct driver_pipe *driver;            /* may be NULL */
     const struct trial_observer *observer; /* of its agent; may be NULL */
     bool has_pool;      /* jobs run the trials, and not this process */
     const char *pool;   /* added to those of the sweep file (core/spec/pool_spec.h); may

@@ -94,6 +94,7 @@ static int follow_to_end(const struct local_run_config *config,
 {
     struct err err = { 0 };
     uint64_t total = config->spec != NULL ? sweep_spec_trials(config->spec) : 0;
+    driver_pipe_report(config->driver, id, 0);
     output_say("following it; Ctrl-C exits this command and leaves the sweep running");
     return follow_sweep(where, id, total, config->quiet, &err) == ERR_OK
                ? local_run_result(where, id, true, config->quiet)

@@ -79,7 +79,9 @@ int cmd_run(const struct opts *opts)
     where_resolve_home(opts, &where);
     AUTO_FREE char *cache_dir = NULL;
     AUTO_FREE char *pool = NULL;
+    struct driver_pipe driver = driver_pipe_open();
     struct local_run_config config = {
+        .driver = &driver,
         .home = where.home,
         .http = opts->values[OPT_HTTP],
         .artifacts = opts->values[OPT_ARTIFACTS],
