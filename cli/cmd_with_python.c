@@ -3,7 +3,7 @@
  *
  * A sweep's command starts with `winnow with-python` to get the copy of the agent that
  * runs the trial. Other trials keep whatever `winnow` module the user has installed. */
-#include "cli/cmd_with_python.h"
+#include "cli/io/cmd.h"
 
 #include "cli/io/output.h"
 #include "project/python_code.h"

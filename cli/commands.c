@@ -754,6 +754,8 @@ static const struct verb commands[] = {
     { .name = "worker", .fn = cmd_worker, .hidden = true, .args = "TOKEN MODEL", .args_min = 2,
       .args_max = 2,
       .summary = "Run a model worker inside a trial of `winnow serve`" },
+    { .name = "with-python", .fn = cmd_with_python, .hidden = true, .raw = true,
+      .summary = "Run a Python interpreter that imports this program's Python packages" },
     { .name = "version", .fn = cmd_version, .options = OPTS(OPT_OUTPUT),
       .summary = "Print the versions of winnow, its protocol, store and libraries",
       .example = "  winnow version -o json\n" },

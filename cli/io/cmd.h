@@ -75,6 +75,8 @@ int cmd_manual(const struct opts *opts);
 int cmd_worker(const struct opts *opts);
 /* Inside a trial of `models check`. */
 int cmd_evaluate(const struct opts *opts);
+/* Runs a Python with the embedded packages; returns only on failure. */
+int cmd_with_python(const struct opts *opts);
 int cmd_version(const struct opts *opts);
 
 #endif
