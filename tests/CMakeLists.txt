@@ -22,6 +22,9 @@ function(add_python_tests prefix)
   foreach(file ${files})
     get_filename_component(name "${file}" NAME_WE)
     string(REGEX REPLACE "^test_" "${prefix}" name "${name}")
+    if(TEST ${name})
+      continue() # added with settings of its own
+    endif()
     add_test(NAME ${name} COMMAND Python3::Interpreter "${file}")
     set_tests_properties(${name} PROPERTIES
       TIMEOUT 300 LABELS "integration" SKIP_REGULAR_EXPRESSION "skipped: "

@@ -10,3 +10,4 @@ add_test(NAME python_results
   COMMAND "${WINNOW_SYSTEM_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/test_results.py")
 set_tests_properties(python_results PROPERTIES TIMEOUT 300 LABELS "integration"
   ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT};WINNOW_UNDER_TEST=$<TARGET_FILE:winnow>;PYTHONDONTWRITEBYTECODE=1;PYTHONPATH=${PROJECT_SOURCE_DIR}/python:${PROJECT_SOURCE_DIR}/tests/integration")
+add_python_tests(python_)
