@@ -40,10 +40,12 @@ if [ -n "$python" ]; then
     echo "flake8: $(printf '%s\n' "$python" | wc -l) files"
     printf '%s\n' "$python" | xargs flake8 --max-line-length 100
     # examples import what is not installed
-    typed=$(printf '%s\n' "$python" | grep -v '^tests/\|^examples/' || true)
+    typed=$(printf '%s\n' "$python" | grep -v '^tests/\|^examples/\|^python/' || true)
     # what they import may be older, and without types
     [ -z "$typed" ] || printf '%s\n' "$typed" | xargs mypy --strict --scripts-are-modules \
         --follow-imports=silent --allow-untyped-calls
+    packages=$(chosen '^python/.*\.py$')
+    [ -z "$packages" ] || printf '%s\n' "$packages" | xargs mypy --config-file python/mypy.ini
 fi
 pools=$(chosen '^packaging/pools/')
 if [ -n "$pools" ]; then
